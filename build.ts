@@ -22,7 +22,7 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   // A local run loads this twice, the rest once. The nodes of protocols load it, too, so it must import no package.
   first:
     /\/harness\/(compile-cache|errors|resolve-packages|adapt-to-project|cli\/launchers|provision\/local\/enter-namespace)\.ts$|\/helpers\/esm\//,
-  checkers: /\/checkers\/src\/(?!cli\/|pool\/|results\.ts)/,
+  checkers: /\/checkers\/src\/(?!cli\/|results\.ts)/,
   // What the nodes of protocols load, which run without any package on other machines.
   kit: /\/docker\/kit\/(index\.ts$|real\/)/,
   start: /\/harness\/cli\/(program|check-file|commands\/check)\.ts$/,

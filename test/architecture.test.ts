@@ -156,7 +156,7 @@ test('each third-party package is imported in one place only', () => {
 test('the core of knossos-js does not import Node modules, so it runs in browsers', () => {
   const broken = imports.filter(
     ({ file, specifier }) =>
-      file.startsWith('checkers/src/') && !/\/(pool|cli)\//.test(file) && !specifier.startsWith('.'),
+      file.startsWith('checkers/src/') && !file.includes('/cli/') && !specifier.startsWith('.'),
   );
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
 });

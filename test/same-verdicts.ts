@@ -69,6 +69,7 @@ const object =
   ({ operations, ...load }) =>
     eventsOf(objectHistory({ ...load, operations: 5 * operations, nodes }, make(5 * operations)));
 const sets: Draw = (load, pick) => eventsOf(setHistory({ ...load, reads: pick(0, 0.2) }));
+const growingSets: Draw = (load) => eventsOf(growingSetHistory({ ...load, adds: load.operations, reads: 6 }));
 const texts: Draw = (load, pick) =>
   eventsOf(growingHistory({ ...load, ...pick({}, { write: (n: number) => String(n % 3) }) }));
 
@@ -95,11 +96,7 @@ const kinds: readonly (readonly [name: string, options: object, draw: Draw])[] =
   ['stack', {}, container('stack')],
   ['priority-queue', {}, container('priority-queue')],
   ['set', {}, sets],
-  [
-    'set-full',
-    {},
-    ({ operations, ...load }) => eventsOf(growingSetHistory({ ...load, adds: operations, reads: 6 })),
-  ],
+  ['set-full', {}, growingSets],
   ['mutex', {}, lock(false)],
   ['lock', {}, lock(true)],
   ['kv', {}, texts],
@@ -152,7 +149,7 @@ function drawn(draw: Draw, seed: number): readonly HistoryEvent[] {
   if (!target) return events;
   const changed =
     change === 'outcome'
-      ? { type: pick('fail', 'info'), value: undefined }
+      ? { type: pick<'fail' | 'info'>('fail', 'info'), value: undefined }
       : { value: target.value === undefined ? undefined : alter(target.value) };
   return events.with(events.indexOf(target), { ...target, ...changed });
 }

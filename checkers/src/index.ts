@@ -11,11 +11,7 @@ export type { Pieces } from './history/format/source.ts';
 export { MalformedHistory } from './history/format/malformed.ts';
 export { HistoryTooLong } from './history/builder.ts';
 export * from './linearizable/models/index.ts';
-export {
-  linearizable,
-  type LinearizableChecker,
-  type LinearizableOptions,
-} from './linearizable/linearizable.ts';
+export { linearizable, type LinearizableOptions } from './linearizable/linearizable.ts';
 export { verify } from './linearizable/verify/verify.ts';
 export {
   regularRegister,

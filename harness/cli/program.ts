@@ -119,7 +119,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--initial <value>', 'file: the initial value of registers (default: nil)')
     .option('--keyed', 'file: values are [key value] pairs, as of Jepsen’s independent')
     .option('--memory <MB>', 'file: memory limit')
-    .option('--workers <n>', 'file: number of threads')
+
     .option('--proof', 'file, with --json: include the order of operations that proves a valid history')
     .option('--check-budget <duration>', 'time limit for checking the history', '10m')
     .action(

@@ -13,8 +13,7 @@ import {
   type ReadOptions,
 } from '../history/format/read-history.ts';
 import { beginningOf, wholeOf, type Source } from '../history/format/source.ts';
-import type { History, Mark, Operations } from '../history.ts';
-import type { LinearizableChecker } from '../linearizable/linearizable.ts';
+import type { History, Mark } from '../history.ts';
 import { print } from '../linearizable/models/print.ts';
 import { models } from '../linearizable/models/named.ts';
 import type { NamedOptions } from '../named-checkers.ts';
@@ -54,8 +53,7 @@ export interface CheckFileOptions {
   readonly seconds?: number | undefined;
   /** Memory limit of a search. Default: a quarter of the available memory, but at least 2000. */
   readonly megabytes?: number | undefined;
-  /** Number of threads. Default: 1. */
-  readonly workers?: number | undefined;
+
   /** Called before the check if only part of the file could be read. */
   readonly onWarning?: (message: string) => void;
   /** Called about every ten seconds with the time spent and the time limit, in seconds. */
@@ -98,7 +96,7 @@ const VERDICTS = { true: 'valid', false: 'violation', unknown: 'undecided' } as 
  * explains if the file cannot be read or an option does not apply to it.
  */
 export async function checkFile(path: string, options: CheckFileOptions = {}): Promise<FileResult> {
-  const { workers = 1, read = {}, onWarning = () => {} } = options;
+  const { read = {}, onWarning = () => {} } = options;
   const found = findJepsenHistory(path) ?? path;
   const contents = await readContents(found);
   const file = found === '-' ? 'stdin' : found;
@@ -140,11 +138,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     ...(options.deltaMs !== undefined && { deltaMs: options.deltaMs }),
     ...withLevel(model, options.level, history),
   });
-  const threaded =
-    workers > 1 && isLinearizable(checker)
-      ? (await import('./pool/index.ts')).inWorkers(checker, { workers })
-      : checker;
-  const checked = await threaded.check(history, context);
+  const checked = await checker.check(history, context);
   if (checked.valid === 'unknown' && unsupportedOperations(history, model).length === 0)
     rejectMalformed(history, model, contents, place);
   // Such a history satisfies every model, but it is no evidence for the system. Logs return positions.
@@ -295,8 +289,4 @@ function withLevel(
 
 function tornAt(file: string, { line }: Torn): string {
   return `${escapeControls(file)}:${line}: the file ends in the middle of this line; read up to it`;
-}
-
-function isLinearizable(checker: Checker): checker is LinearizableChecker<Operations> {
-  return 'model' in checker;
 }

@@ -21,7 +21,7 @@ export interface OptionValues {
   readonly level?: string | undefined;
   readonly timeout?: string | undefined;
   readonly memory?: string | undefined;
-  readonly workers?: string | undefined;
+
   readonly proof?: boolean | undefined;
 }
 
@@ -44,7 +44,6 @@ Checks a recorded history of concurrent operations against a consistency model.
                      file has neither times nor an order of events)
   --timeout SECONDS  time limit (default: 60)
   --memory MB        memory limit (default: a quarter of the available memory, at least 2000)
-  --workers N        number of threads (default: 1)
   --proof            with --json: include the order of operations that proves a valid history
   --json             print one JSON object
   --help             show this
@@ -88,7 +87,7 @@ export function parseOptions(values: OptionValues): CheckFileOptions {
     proof: values.proof ?? false,
     seconds: positive('--timeout', values.timeout),
     megabytes: positive('--memory', values.memory),
-    workers: positive('--workers', values.workers),
+
     k: whole('--k', values.k),
     deltaMs: positive('--delta-ms', values.deltaMs),
     level: parseLevel(values.level),
@@ -112,7 +111,7 @@ function parse(argv: readonly string[]) {
         level: { type: 'string' },
         timeout: { type: 'string' },
         memory: { type: 'string' },
-        workers: { type: 'string' },
+
         proof: { type: 'boolean' },
         json: { type: 'boolean' },
         help: { type: 'boolean', short: 'h' },

@@ -17,13 +17,11 @@ export type KeyDecision = {
   readonly length: number;
   readonly algorithm: string;
   readonly explored: number;
-} &
-  /** `order` is absent if no proof was requested. */
-  (
-    | { readonly valid: true; order?(): readonly number[] }
-    | { readonly valid: false; evidence(): Evidence }
-    | { readonly valid: 'unknown'; readonly reason: string; readonly reached: number }
-  );
+} & (
+  | { readonly valid: true; order(): readonly number[] }
+  | { readonly valid: false; evidence(): Evidence }
+  | { readonly valid: 'unknown'; readonly reason: string; readonly reached: number }
+);
 
 const ZONES = 'zones (every value is written once)';
 /** The memory that {@link zones} needs. */
@@ -33,27 +31,20 @@ const WITNESS = 'the order reported by the system';
 type RegisterActions = NonNullable<KnownModel<Operations, unknown>['register']>;
 type Limits = Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;
 
-export interface DecideOptions {
-  /** Whether the caller will need the orders. */
-  readonly proof: boolean;
-  /** The rows in the order in which they took effect according to the system, if it reports one. */
-  readonly witness?: readonly number[] | undefined;
-}
-
 /**
  * Decides each key with the cheapest exact algorithm whose precondition it meets. Keys that the linear
  * algorithm decides come first, then the others from the shortest to the longest, so that a timeout leaves as
- * few keys as possible undecided.
+ * few keys as possible undecided. `witness` are the rows in the order in which they took effect according to the system.
  */
 export function* decide<Ops extends Operations, State>(
   history: History<Ops>,
   model: Model<Ops, State>,
   context: Limits,
-  { proof, witness }: DecideOptions,
+  witness?: readonly number[],
 ): Generator<KeyDecision> {
   const { register } = behaviourOf(model);
   const undecided = register
-    ? yield* byRegisterAlgorithms(history, register, model.initial, proof, context)
+    ? yield* byRegisterAlgorithms(history, register, model.initial, context)
     : undefined;
   if (undecided?.size === 0) return;
   const objects = rowsByKey(history).filter(({ key }) => undecided?.has(key) ?? true);
@@ -65,19 +56,11 @@ export function* decide<Ops extends Operations, State>(
       yield { key, length: rows.length, algorithm: WITNESS, explored: 0, valid: true, order: () => reported };
       continue;
     }
-    const judged = judgeAndConfirm(object, model, context);
-    const common = { key, length: rows.length, algorithm: judged.algorithm, explored: judged.explored ?? 0 };
-    if (judged.valid === true)
-      yield inWhole({ ...common, valid: true, order: () => judged.order() }, rows, true);
-    else if (judged.valid === false)
-      yield inWhole({ ...common, valid: false, evidence: () => judged.evidence() }, rows, true);
-    else
-      yield {
-        ...common,
-        valid: 'unknown',
-        reason: judged.reason,
-        reached: 'reached' in judged ? judged.reached : 0,
-      };
+
+    yield inWhole(
+      { key, length: rows.length, explored: 0, ...judgeAndConfirm(object, model, context) },
+      rows,
+    );
   }
 }
 
@@ -112,7 +95,6 @@ function* byRegisterAlgorithms<Ops extends Operations>(
   history: History<Ops>,
   actions: RegisterActions,
   initial: unknown,
-  proof: boolean,
   context: Limits,
 ): Generator<KeyDecision, ReadonlySet<number>> {
   const most = Math.floor(context.memoryBytes / BYTES_PER_OPERATION);
@@ -127,7 +109,7 @@ function* byRegisterAlgorithms<Ops extends Operations>(
     let next = decisions.next();
     for (; next.done !== true; next = decisions.next()) {
       left.delete(next.value.key + 1);
-      yield inWhole(next.value, rows, proof);
+      yield inWhole(next.value, rows);
     }
     for (const key of next.value) {
       left.delete(key + 1);
@@ -171,12 +153,9 @@ function* partsOf(history: Pick<History, 'length' | 'key' | 'keys'>, most: numbe
 }
 
 /** A decision about a part of a history, with the rows of the whole. */
-function inWhole(decision: KeyDecision, rows: Int32Array, proof: boolean): KeyDecision {
+function inWhole(decision: KeyDecision, rows: Int32Array): KeyDecision {
   const toWhole = (row: number): number => rows[row];
-  if (decision.valid === true) {
-    const { order, ...common } = decision;
-    return { ...common, ...(proof && order && { order: () => order().map(toWhole) }) };
-  }
+  if (decision.valid === true) return { ...decision, order: () => decision.order().map(toWhole) };
   if (decision.valid === 'unknown') return decision;
   const evidence = (): Evidence => {
     const { rows: own, closed } = decision.evidence();

@@ -35,7 +35,7 @@ export function judge<Ops extends Operations, State>(
   object: History<Ops>,
   model: Model<Ops, State>,
   budget: Budget,
-): Judgement & { readonly algorithm: string } {
+): Exclude<Judgement, { valid: 'inapplicable' }> & { readonly algorithm: string } {
   const reasons: string[] = [];
   for (const { name, bytes, judge } of algorithms(object, model, budget)) {
     const judged =

@@ -30,12 +30,6 @@ export interface LinearizableOptions {
   readonly explained?: number;
 }
 
-/** A checker that exposes its model and options, so that a pool of workers can use them. */
-export interface LinearizableChecker<Ops extends Operations> extends Checker<Ops> {
-  readonly model: Model<Ops, unknown>;
-  readonly options: LinearizableOptions;
-}
-
 const PROOF_OPERATIONS_MAX = 20_000;
 const EXPLAINED_KEYS = 8;
 const EXPLANATION_MS = 1000;
@@ -56,15 +50,13 @@ const CONCURRENCY_ROWS_MAX = 200_000;
 export function linearizable<Modelled extends Operations, State, Ops extends Modelled = Modelled>(
   model: Model<Modelled, State>,
   options: LinearizableOptions = {},
-): LinearizableChecker<Ops> {
+): Checker<Ops> {
   // A workload's operations may have narrower types than the model's, such as numbers only. The cast is safe
   // because only the model handles its states.
   const ownModel = model as unknown as Model<Ops, unknown>;
   return {
     name: 'linearizable',
     isSafety: true,
-    model: ownModel,
-    options,
     check: (history, context) =>
       judgeUnderstood(history, builtIn(model)?.name, 'linearizable', (part) =>
         check(part, ownModel, options, context),
@@ -75,95 +67,56 @@ export function linearizable<Modelled extends Operations, State, Ops extends Mod
 function check<Ops extends Operations>(
   history: History<Ops>,
   model: Model<Ops, unknown>,
-  options: LinearizableOptions,
+  {
+    proof = history.length <= PROOF_OPERATIONS_MAX,
+    explained = EXPLAINED_KEYS,
+    witness,
+  }: LinearizableOptions,
   context: CheckContext,
 ): Verdict {
   const began = context.now();
-  const hasProof = options.proof ?? history.length <= PROOF_OPERATIONS_MAX;
-  const found = checkKeys(history, model, { ...options, proof: hasProof }, context);
-  const verdict = combineResults(anyHistory(history), model.name, found, context.now() - began);
-  return withExtents(verdict, anyHistory(history), model, context);
-}
-
-/**
- * The result for one key, as plain data that a worker thread can send. Ids are those of the whole history.
- */
-export interface KeyResult {
-  readonly key: number;
-  readonly length: number;
-  readonly algorithm: string;
-  readonly explored: number;
-  readonly valid: boolean | 'unknown';
-  readonly order?: readonly number[];
-  readonly anomaly?: Anomaly;
-  readonly reason?: string;
-  readonly reached?: number;
-}
-
-/** Decides every key and explains the first violations. Includes the orders if a proof is requested. */
-export function checkKeys<Ops extends Operations>(
-  history: History<Ops>,
-  model: Model<Ops, unknown>,
-  { proof = false, explained = EXPLAINED_KEYS, witness }: LinearizableOptions,
-  context: CheckContext,
-): KeyResult[] {
-  const decided: KeyDecision[] = [];
-  let operations = 0;
   // Reserve time to explain a violation that is found just before the deadline.
-  const remaining = context.deadline - context.now();
-  const deadline = context.deadline - Math.min(EXPLANATION_MS, remaining / 10);
+  const deadline = context.deadline - Math.min(EXPLANATION_MS, (context.deadline - began) / 10);
   const validWitness = witness?.filter((id) => id >= 0 && id < history.length);
-  for (const one of decide(history, model, { ...context, deadline }, { proof, witness: validWitness })) {
-    decided.push(one);
+  const found: KeyDecision[] = [];
+  let operations = 0;
+  for (const one of decide(history, model, { ...context, deadline }, validWitness)) {
+    found.push(one);
     context.progress?.((operations += one.length) / history.length);
   }
-  const explainedKeys = new Set(decided.filter((one) => one.valid === false).slice(0, explained));
-  return decided.map((one) => {
-    const { key, length, algorithm, explored } = one;
-    const common = { key, length, algorithm, explored };
-    if (one.valid === true)
-      return { ...common, valid: true, ...(proof && one.order && { order: one.order() }) };
-    if (one.valid === 'unknown')
-      return { ...common, valid: 'unknown', reason: one.reason, reached: one.reached };
-    if (!explainedKeys.has(one)) return { ...common, valid: false };
-    const anomaly = anomalyOf(history, key, one.evidence(), model, context);
-    return anomaly
-      ? { ...common, valid: false, anomaly }
-      : { ...common, valid: 'unknown', reason: DISAGREEMENT, reached: 0 };
-  });
-}
-
-/** Combines the results of all keys. */
-export function combineResults(
-  history: History,
-  model: string,
-  found: readonly KeyResult[],
-  ms: number,
-): Verdict {
+  const anomalies: Anomaly[] = [];
+  for (const [i, one] of found.entries()) {
+    if (one.valid !== false || anomalies.length >= explained) continue;
+    const anomaly = anomalyOf(history, one.key, one.evidence(), model, context);
+    if (anomaly) anomalies.push(anomaly);
+    else found[i] = { ...one, valid: 'unknown', reason: DISAGREEMENT, reached: 0 };
+  }
   const violated = found.filter((one) => one.valid === false);
   const undecided = found.filter((one) => one.valid === 'unknown');
   const valid = violated.length > 0 ? false : undecided.length > 0 ? 'unknown' : true;
-  const hasProof = valid === true && found.every(({ order }) => order !== undefined);
-  return {
+  const whole = anyHistory(history);
+  const orderOf = (one: KeyDecision): Order[] =>
+    one.valid === true ? [{ ...keyOf(whole, one.key), operations: one.order() }] : [];
+  const orders = valid === true && proof && { proof: found.flatMap(orderOf) };
+  const verdict: Verdict = {
     checker: 'linearizable',
     valid,
-    ...(valid === 'unknown' && { reason: reasonOf(undecided, found.length, history) }),
+    ...(valid === 'unknown' && { reason: reasonOf(undecided, found.length, whole) }),
     ...(valid === false && { disproves: ['linearizable'] }),
-    anomalies: violated.flatMap(({ anomaly }) => anomaly ?? []),
+    anomalies,
     facts: {
-      model,
+      model: model.name,
       operations: history.length,
       keys: found.length,
       algorithm: algorithmsOf(found),
       explored: found.reduce((sum, { explored }) => sum + explored, 0),
       'keys violated': violated.length,
       'keys undecided': undecided.length,
-      ms: Math.round(ms * 10) / 10,
+      ms: Math.round((context.now() - began) * 10) / 10,
     },
-    ...(hasProof && {
-      proof: found.map(({ key, order = [] }): Order => ({ ...keyOf(history, key), operations: order })),
-    }),
+    ...orders,
   };
+  return withExtents(verdict, whole, model, context);
 }
 
 const DISAGREEMENT =
@@ -196,7 +149,7 @@ function anomalyOf<Ops extends Operations>(
     part,
     evidence.map((row) => indexOf.get(row) as number),
     model,
-    (smaller) => [...decide(smaller, model, context, { proof: false })].some(({ valid }) => valid === false),
+    (smaller) => [...decide(smaller, model, context)].some(({ valid }) => valid === false),
     () => context.now() > context.deadline,
   );
   if (!minimal) return closed ? anomalyOf(history, key, { rows, closed: false }, model, context) : undefined;
@@ -209,13 +162,8 @@ function anomalyOf<Ops extends Operations>(
       some.map(({ id }) => id),
     );
     const order: Operation<Ops>[] = [];
-    for (const one of decide(
-      selected,
-      model,
-      { ...context, memoryBytes: EXPLANATION_BYTES },
-      { proof: true },
-    )) {
-      if (one.valid !== true || !one.order) return undefined;
+    for (const one of decide(selected, model, { ...context, memoryBytes: EXPLANATION_BYTES })) {
+      if (one.valid !== true) return undefined;
       for (const row of one.order()) order.push(some[row]);
     }
     return order;
@@ -243,7 +191,7 @@ function unminimised(history: History, key: number, operations: readonly number[
   };
 }
 
-function algorithmsOf(found: readonly KeyResult[]): string {
+function algorithmsOf(found: readonly KeyDecision[]): string {
   const algorithms = groupBy(found, ({ algorithm }) => algorithm);
   if (algorithms.size === 0) return 'none: there was nothing to check';
   if (algorithms.size === 1) return found[0]?.algorithm;
@@ -251,7 +199,11 @@ function algorithmsOf(found: readonly KeyResult[]): string {
 }
 
 /** The reason of an `unknown` verdict, taken from the first undecided key. */
-function reasonOf(undecided: readonly KeyResult[], keys: number, history: History): string {
+function reasonOf(
+  undecided: readonly (KeyDecision & { valid: 'unknown' })[],
+  keys: number,
+  history: History,
+): string {
   const { key, reason, reached, length, explored } = undecided[0];
   const onKey = key < 0 ? '' : ` on key ${history.keys[key]}`;
   if (reason === DISAGREEMENT) return `${reason}${onKey}`;

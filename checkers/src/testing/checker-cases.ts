@@ -67,7 +67,7 @@ const object =
 // The models have different operation types; the tests treat all alike.
 const linearizableCase = (model: unknown): Pick<CheckerCase, 'checker' | 'model'> => {
   const checker = linearizable(model as Model<Operations, unknown>, { proof: false });
-  return { checker, model: checker.model.name };
+  return { checker, model: (model as Model<Operations, unknown>).name };
 };
 /** A model without hints, so that only the general search applies. */
 const searchCase = ({ name, initial, step, equals, hash, readOnly }: Partial<Model<never, never>>) =>

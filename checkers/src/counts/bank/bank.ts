@@ -204,7 +204,7 @@ function checkOrder(
         `operation ${id} (${f} ${print(input)}) is not of the form [from, to, amount] or {from, to, amount}`,
       );
   const limits = latest === true ? context : extraBudget(context, context.now(), EXTRA_MS);
-  // Without worker threads, this checker answers at once.
+  // This checker answers at once.
   const found = linearizable(accounts, { proof: false }).check(history, limits) as Verdict;
   if (found.valid === true) return verdict;
   if (found.valid === 'unknown') return undecided(`the order of transfers was not found: ${found.reason}`);

@@ -12,7 +12,7 @@ import { set } from './set.ts';
 
 type AnyModel = KnownModel<Operations, unknown>;
 
-/** The models of this package by name: for command lines, parsed verdicts and worker threads. */
+/** The models of this package by name: for command lines and parsed verdicts. */
 export const models: ReadonlyMap<string, AnyModel> = new Map(
   [
     register,
