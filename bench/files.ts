@@ -10,15 +10,7 @@
  */
 import { strict as assert } from 'node:assert';
 import { spawnSync } from 'node:child_process';
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -135,14 +127,10 @@ try {
     if (!name.includes(positionals[0] ?? '')) continue;
     const file = join(folder, path);
     await write(file);
-    const columns = join(folder, 'recorded.columns');
-    const isRun = existsSync(join(file, 'history.columns'));
-    if (isRun) copyFileSync(join(file, 'history.columns'), columns);
+
     const used = checkouts.map((): Usage[] => []);
     for (let time = 0; time < Number(values.times); time++)
       for (const [i, checkout] of checkouts.entries()) {
-        // Earlier commits write a cache of their own there.
-        if (isRun) copyFileSync(columns, join(file, 'history.columns'));
         used[i]?.push(check(checkout, [file, ...options], code));
       }
     const [ms = 0, otherMs] = used.map((each) => median(each.map((one) => one.ms)));

@@ -43,7 +43,7 @@ function* registerLines(load: RegisterLoad): Generator<string> {
   }
 }
 
-/** The same as a run's recorder writes it, with `history.columns`. */
+/** The same as a run's recorder writes it. */
 export function record(folder: string, load: RegisterLoad): void {
   let now = 0;
   const recorder = openRecorder(folder, { ...realTime(), now: () => now });

@@ -5,14 +5,11 @@ import {
   fsyncSync,
   ftruncateSync,
   openSync,
-  rmSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import type { Key, Outcome } from 'knossos-js';
-import { ColumnsWriter, type ColumnsSource } from 'knossos-js/cli';
 import { EnvironmentError, UsageError, writeFailure } from '../errors.ts';
 import type { Time } from '../time.ts';
 import { endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.ts';
@@ -48,22 +45,16 @@ const flushLength = 1 << 18;
 const syncMs = 1000;
 
 /**
- * Create `history.jsonl` in a run's folder and record to it. A long history is also written as columns, which are read ten times
- * as fast: see {@link ColumnsWriter}. Written events survive the death of this
- * process, and a sync once per second, off the event loop, lets them survive a crash of the machine. Throws a
- * {@link UsageError} if the file exists.
- *
- * @param blockRows the number of operations from which the history is also written as columns. Default: 8192.
+ * Create `history.jsonl` in a run's folder and record to it. Written events survive the death of this process, and a sync once per
+ * second, off the event loop, lets them survive a crash of the machine. Throws a {@link UsageError} if the file exists.
  */
-export function openRecorder(folder: string, time: Time, blockRows?: number): Recorder {
+export function openRecorder(folder: string, time: Time): Recorder {
   const path = join(folder, 'history.jsonl');
   const fd = createHistory(path);
-  const columns = openColumns(folder, blockRows);
   let buffered = '';
   let failure: EnvironmentError | undefined;
   let flushed = time.now();
   let written = 0;
-  let hash = 0;
   let unsynced = false;
   let syncing = false;
   let closed = false;
@@ -76,7 +67,6 @@ export function openRecorder(folder: string, time: Time, blockRows?: number): Re
     try {
       for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);
       written += bytes.length;
-      hash = crc32(bytes, hash);
       unsynced = true;
     } catch (cause) {
       failure = unwritable(path, cause);
@@ -104,13 +94,12 @@ export function openRecorder(folder: string, time: Time, blockRows?: number): Re
   for (const timer of timers) timer.unref();
 
   return {
-    ...eventWriter(time, append, columns.writer),
+    ...eventWriter(time, append),
     close: () => {
       if (closed) return;
       closed = true;
       timers.forEach(clearInterval);
       flush(time.now());
-      columns.close({ bytes: written, hash: formatHash(hash) });
       try {
         if (!failure) fsyncSync(fd);
       } catch (cause) {
@@ -162,74 +151,24 @@ export function memoryRecorder(time: Time): Recorder & {
 const PART_LENGTH = 2 ** 22;
 
 /** Assigns indexes and timestamps. */
-function eventWriter(
-  time: Time,
-  append: (line: string, now: number) => void,
-  columns?: ColumnsWriter,
-): Omit<Recorder, 'close'> {
+function eventWriter(time: Time, append: (line: string, now: number) => void): Omit<Recorder, 'close'> {
   let next = 0;
   return {
     invoke: (process, node, f, key, value) => {
       const now = time.now();
-      const json = jsonOf(value);
-      append(invokeLine(next, now, process, node, f, key, json), now);
-      columns?.call(next, now, process, node, f, key, json);
+      append(invokeLine(next, now, process, node, f, key, jsonOf(value)), now);
       return next++;
     },
     end: (process, type, f, key, value, error) => {
       const now = time.now();
       const json = type === 'ok' ? jsonOf(value) : '';
       append(endLine(next, now, process, type, f, key, json, error), now);
-      columns?.end(next, now, process, OUTCOMES.indexOf(type), json, error);
       return next++;
     },
     mark: (name, what, extra) => {
       const now = time.now();
-      const line = markLine(next, now, name, what, extra);
-      append(line, now);
-      columns?.mark(line);
+      append(markLine(next, now, name, what, extra), now);
       return next++;
-    },
-  };
-}
-
-const OUTCOMES: readonly Outcome[] = ['ok', 'fail', 'info'];
-
-/** Identifies the contents of `history.jsonl` to those who read `history.columns`. */
-export const formatHash = (hash: number): string => `crc32 ${hash.toString(16)}`;
-
-/**
- * Creates `history.columns` once it has its first block, so that short runs have none. Errors are ignored, because the file only
- * saves time: without its last block, it is not used.
- */
-function openColumns(
-  folder: string,
-  blockRows: number | undefined,
-): {
-  readonly writer: ColumnsWriter;
-  readonly close: (source: ColumnsSource) => void;
-} {
-  const path = join(folder, 'history.columns');
-  let fd: number | undefined;
-  let isComplete = true;
-  let isClosing = false;
-  const writer = new ColumnsWriter((block) => {
-    if (!isComplete || (isClosing && fd === undefined)) return;
-    try {
-      fd ??= openSync(path, 'wx');
-      for (let at = 0; at < block.length;) at += writeSync(fd, block, at);
-    } catch {
-      isComplete = false;
-    }
-  }, blockRows);
-  return {
-    writer,
-    close: (source) => {
-      isClosing = true;
-      isComplete &&= writer.finish(source);
-      if (fd === undefined) return;
-      closeSync(fd);
-      if (!isComplete) rmSync(path, { force: true });
     },
   };
 }

@@ -5,7 +5,7 @@ import { explainError } from './errors.ts';
 import { parseArguments, USAGE } from './options.ts';
 
 export { checkFile, type CheckFileOptions, type FileReport, type FileResult } from './check-file.ts';
-export { ColumnsWriter, readColumns, type ColumnsFile, type ColumnsSource } from './columns.ts';
+
 export { describeResult } from './describe-result.ts';
 export { explainError } from './errors.ts';
 export { isTestFolder } from './jepsen-store.ts';

@@ -227,7 +227,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
 }
 
 /** The row of each process's pending operation, also after an `info`, or −1. Most process ids are small and need no map. */
-export class PendingRows {
+class PendingRows {
   #small: Int32Array = new Int32Array(256).fill(-1);
   readonly #others = new Map<number, number>();
 
@@ -274,7 +274,7 @@ export class Dictionary<T extends string | number> {
 }
 
 /** Creates columns in shared memory, if available, so that they can be sent to workers without copying. */
-export function allocate(rows: number, from?: Columns): Columns {
+function allocate(rows: number, from?: Columns): Columns {
   const u8 = () => new Uint8Array(sharedBuffer(rows));
   const i32 = () => new Int32Array(sharedBuffer(rows * 4));
   const f64 = () => new Float64Array(sharedBuffer(rows * 8));
