@@ -4,7 +4,7 @@ import type { History, Operation, Operations } from './history.ts';
 import { answersLogSteps, isLogTransaction, logSteps } from './log/log-steps.ts';
 import { print } from './linearizable/models/print.ts';
 import { withOriginalIds } from './restrict-to.ts';
-import { anyHistory, select } from './history/table.ts';
+import { anyHistory, select, NEVER } from './history/table.ts';
 import { canonical, decode, NOTHING } from './history/values.ts';
 
 /**
@@ -224,8 +224,6 @@ function unaffected<Ops extends Operations>(
   return { part, rows };
 }
 
-/** The position of a return that is not known. */
-const NEVER = 2 ** 31 - 1;
 /** The number of names in a reason. */
 const NAMED_MAX = 5;
 

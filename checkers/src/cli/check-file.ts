@@ -2,7 +2,7 @@ import type { CheckContext, Checker, Verdict } from '../checker.ts';
 import { availableMemory } from '../available-memory.ts';
 import { escapeControls } from '../escape-controls.ts';
 import { extraBudget } from '../extra-budget.ts';
-import type { ReadHistory, Torn } from '../history/format/jsonl.ts';
+import type { ReadHistory } from '../history/format/jsonl.ts';
 import { printJson } from '../exact-json.ts';
 import { MalformedHistory } from '../history/format/malformed.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
@@ -34,6 +34,7 @@ import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
 import { definesInitialValue, findInitialValue, hasInitialValue } from './initial-value.ts';
 import { findJepsenHistory } from './jepsen-store.ts';
+import type { Torn } from '../history/format/lines.ts';
 
 export interface CheckFileOptions {
   /** A name from `checkers`. Default: the model that the operation names suggest. */

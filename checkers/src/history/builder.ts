@@ -1,15 +1,8 @@
 import { availableMemory } from '../available-memory.ts';
 import type { History, Key, Operations } from '../history.ts';
-import type { Columns } from './columns.ts';
 import { sharedBuffer } from './shared-buffer.ts';
-import { Table } from './table.ts';
 import { NOTHING, NULL, ValueEncoder } from './values.ts';
-
-/**
- * The return position of operations that have not returned or whose outcome is unknown: after everything
- * else.
- */
-export const NEVER: number = 2 ** 31 - 1;
+import { NEVER, mapColumns, type Columns, historyWith } from './table.ts';
 
 /** The columns take 50 bytes for each operation, and the checks of registers 20. */
 const BYTES_PER_ROW = 70;
@@ -54,28 +47,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     this.#expected = Math.ceil(rows);
   }
 
-  /** Adds an invocation. Returns why the event is invalid here, or `undefined`. */
-  call(
-    index: number,
-    time: number,
-    process: number,
-    f: keyof Ops & string,
-    key: Key | undefined,
-    input: number,
-    node: string | undefined,
-  ): string | undefined {
-    return this.callOf(
-      index,
-      time,
-      process,
-      this.names.indexOf(f),
-      key === undefined ? -1 : this.keys.indexOf(key),
-      input,
-      node === undefined ? -1 : this.nodes.indexOf(node),
-    );
-  }
-
-  /** Like {@link TableBuilder.call}, with the numbers of names in their dictionaries, or −1. */
+  /** Adds an invocation. Names are numbers in their dictionaries, or −1. Returns why the event is invalid here, or `undefined`. */
   callOf(
     index: number,
     time: number,
@@ -114,20 +86,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
    * follow an `info` of the same operation: its answer came late. Returns why the event is invalid here, or
    * `undefined`.
    */
-  end(
-    index: number,
-    time: number,
-    process: number,
-    f: keyof Ops & string,
-    outcome: number,
-    output: number,
-    error: string | undefined,
-  ): string | undefined {
-    const errorNumber = error === undefined ? -1 : this.errors.indexOf(error);
-    return this.endOf(index, time, process, this.names.indexOf(f), outcome, output, errorNumber);
-  }
 
-  /** Like {@link TableBuilder.end}, with the numbers of names in their dictionaries, or −1. */
   endOf(
     index: number,
     time: number,
@@ -150,46 +109,12 @@ export class TableBuilder<Ops extends Operations = Operations> {
       to.return[row] = index;
     }
     to.outcome[row] = outcome;
-    if (outcome === 0) to.output[row] = this.#resultOf(f, output);
+    // A read without a result found nothing: many programs omit null when they print JSON.
+    if (outcome === 0)
+      to.output[row] = output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
     to.returnTime[row] = time;
     to.error[row] = error;
     return undefined;
-  }
-
-  /**
-   * Adds a whole operation, with the numbers of names in their dictionaries, or −1. Its position is its time, and
-   * `returned` is {@link NEVER} if it has none. The caller ensures that operations are in order of their calls, and those of
-   * a process one after another.
-   */
-  operation(
-    call: number,
-    process: number,
-    f: number,
-    key: number,
-    input: number,
-    outcome: number,
-    returned: number,
-    output: number,
-  ): void {
-    const row = this.#addRow();
-    const to = this.#columns;
-    to.f[row] = f;
-    to.process[row] = process;
-    to.key[row] = key;
-    to.outcome[row] = outcome;
-    to.call[row] = call;
-    to.return[row] = outcome === 2 ? NEVER : returned;
-    to.callTime[row] = call;
-    to.returnTime[row] = returned === NEVER ? Infinity : NaN;
-    to.input[row] = input;
-    to.output[row] = outcome === 0 ? this.#resultOf(f, output) : NOTHING;
-    to.node[row] = -1;
-    to.error[row] = -1;
-  }
-
-  /** The result of a successful operation. A read without one found nothing: many programs omit null when they print JSON. */
-  #resultOf(f: number, output: number): number {
-    return output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
   }
 
   /** Whether the pending operation of a process has ended with `info`. */
@@ -198,9 +123,10 @@ export class TableBuilder<Ops extends Operations = Operations> {
   }
 
   finish(): History<Ops> {
-    const columns = firstRows(this.#columns, this.#length);
+    // The first access to memory is slow, so columns are not copied. That of further rows was never used, and therefore does not exist.
+    const columns = mapColumns(this.#columns, (column) => column.subarray(0, this.#length));
     const lists = this.encoder.lists.finish();
-    return new Table<Ops>({
+    return historyWith<Ops>({
       length: this.#length,
       names: this.names.entries,
       keys: this.keys.entries,
@@ -294,27 +220,4 @@ function allocate(rows: number, from?: Columns): Columns {
   };
   if (from) for (const name of Object.keys(columns) as (keyof Columns)[]) columns[name].set(from[name]);
   return columns;
-}
-
-/**
- * The first rows of some columns. The first access to memory is slow, so large columns are not copied. The memory of
- * other rows was never used, and therefore does not exist.
- */
-function firstRows(columns: Columns, rows: number): Columns {
-  const part = <T extends Int32Array | Uint8Array | Float64Array>(column: T): T =>
-    column.subarray(0, rows) as T;
-  return {
-    f: part(columns.f),
-    process: part(columns.process),
-    key: part(columns.key),
-    outcome: part(columns.outcome),
-    call: part(columns.call),
-    return: part(columns.return),
-    callTime: part(columns.callTime),
-    returnTime: part(columns.returnTime),
-    input: part(columns.input),
-    output: part(columns.output),
-    node: part(columns.node),
-    error: part(columns.error),
-  };
 }

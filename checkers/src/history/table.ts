@@ -1,114 +1,93 @@
 import type { History, Key, Operation, Operations, Outcome } from '../history.ts';
-import type { Columns } from './columns.ts';
-import { decode, type Values } from './values.ts';
+import { decode } from './values.ts';
 
-/** The data of a table without its methods, as sent to a worker. */
-export interface TableData extends Columns {
-  readonly length: number;
-  readonly names: readonly string[];
-  readonly keys: readonly Key[];
-  readonly nodes: readonly string[];
-  readonly errors: readonly string[];
-  readonly values: Values;
-  readonly origin?: Int32Array;
+/** The data of a history without its methods, as sent to a worker. */
+export type TableData = Omit<History, 'operation' | 'byKey' | typeof Symbol.iterator>;
+
+const COLUMNS = [
+  'f',
+  'process',
+  'key',
+  'outcome',
+  'call',
+  'return',
+  'callTime',
+  'returnTime',
+  'input',
+  'output',
+  'node',
+  'error',
+] as const;
+export type Columns = Pick<History, (typeof COLUMNS)[number]>;
+type Column = Columns[keyof Columns];
+
+/** By their numbers in {@link History.outcome}. */
+export const OUTCOMES: readonly Outcome[] = ['ok', 'fail', 'info'];
+
+/** The return position of operations that have not returned or whose outcome is unknown: after everything else. */
+export const NEVER: number = 2 ** 31 - 1;
+
+/** The history with this data, such as that which {@link dataOf} returned in another thread. */
+export function historyWith<Ops extends Operations = Operations>(data: TableData): History<Ops> {
+  // The columns were built from events of these types, which the compiler cannot see.
+  return { ...data, operation, byKey, [Symbol.iterator]: operations } as unknown as History<Ops>;
 }
 
-const OUTCOMES: readonly Outcome[] = ['ok', 'fail', 'info'];
-const NEVER = 2 ** 31 - 1;
+function operation(this: History, id: number): Operation {
+  if (!(id >= 0 && id < this.length))
+    throw new RangeError(`there is no operation ${id} in a history of ${this.length} operations`);
+  const [key, node, error] = [this.key[id], this.node[id], this.error[id]];
+  return {
+    id,
+    process: this.process[id],
+    node: node < 0 ? undefined : this.nodes[node],
+    f: this.names[this.f[id]],
+    key: key < 0 ? undefined : this.keys[key],
+    input: decode(this.input[id], this.values),
+    output: decode(this.output[id], this.values),
+    outcome: OUTCOMES[this.outcome[id]],
+    call: this.call[id],
+    return: this.return[id] === NEVER ? Infinity : this.return[id],
+    callTime: this.callTime[id],
+    returnTime: this.returnTime[id],
+    error: error < 0 ? undefined : this.errors[error],
+  };
+}
 
-/** A history stored in columns. The fields are described at {@link History}. */
-export class Table<Ops extends Operations = Operations> implements History<Ops> {
-  readonly length: number;
-  readonly names: readonly (keyof Ops & string)[];
-  readonly keys: readonly Key[];
-  readonly nodes: readonly string[];
-  readonly errors: readonly string[];
-  readonly values: Values;
-  readonly f: Uint8Array;
-  readonly process: Int32Array;
-  readonly key: Int32Array;
-  readonly outcome: Uint8Array;
-  readonly call: Int32Array;
-  readonly return: Int32Array;
-  readonly callTime: Float64Array;
-  readonly returnTime: Float64Array;
-  readonly input: Int32Array;
-  readonly output: Int32Array;
-  readonly node: Int32Array;
-  readonly error: Int32Array;
-  readonly origin?: Int32Array;
-  #byKey: ReadonlyMap<Key, History<Ops>> | undefined;
+function* operations(this: History): Iterator<Operation> {
+  for (let id = 0; id < this.length; id++) yield this.operation(id);
+}
 
-  constructor(data: TableData) {
-    this.length = data.length;
-    this.names = data.names;
-    this.keys = data.keys;
-    this.nodes = data.nodes;
-    this.errors = data.errors;
-    this.values = data.values;
-    this.f = data.f;
-    this.process = data.process;
-    this.key = data.key;
-    this.outcome = data.outcome;
-    this.call = data.call;
-    this.return = data.return;
-    this.callTime = data.callTime;
-    this.returnTime = data.returnTime;
-    this.input = data.input;
-    this.output = data.output;
-    this.node = data.node;
-    this.error = data.error;
-    if (data.origin) this.origin = data.origin;
-  }
+function byKey(this: History): ReadonlyMap<Key, History> {
+  const groups = rowsByKey(this).filter(({ key }) => key >= 0);
+  return new Map(groups.map(({ key, rows }) => [this.keys[key], select(this, rows)]));
+}
 
-  operation(id: number): Operation<Ops> {
-    if (!(id >= 0 && id < this.length))
-      throw new RangeError(`there is no operation ${id} in a history of ${this.length} operations`);
-    const key = this.key[id];
-    const node = this.node[id];
-    const error = this.error[id];
-    const returned = this.return[id];
-    // The columns were built from events of these types, which the compiler cannot see.
-    return {
-      id,
-      process: this.process[id],
-      node: node < 0 ? undefined : this.nodes[node],
-      f: this.names[this.f[id]],
-      key: key < 0 ? undefined : this.keys[key],
-      input: decode(this.input[id], this.values),
-      output: decode(this.output[id], this.values),
-      outcome: OUTCOMES[this.outcome[id]],
-      call: this.call[id],
-      return: returned === NEVER ? Infinity : returned,
-      callTime: this.callTime[id],
-      returnTime: this.returnTime[id],
-      error: error < 0 ? undefined : this.errors[error],
-    };
-  }
+/** Replaces each column by another one of the same type. */
+export function mapColumns(columns: Columns, replace: (column: Column) => Column): Columns {
+  return Object.fromEntries(COLUMNS.map((name) => [name, replace(columns[name])])) as Columns;
+}
 
-  *[Symbol.iterator](): Iterator<Operation<Ops>> {
-    for (let id = 0; id < this.length; id++) yield this.operation(id);
-  }
-
-  byKey(): ReadonlyMap<Key, History<Ops>> {
-    this.#byKey ??= new Map(
-      rowsByKey(this)
-        .filter(({ key }) => key >= 0)
-        .map(({ key, rows }) => [this.keys[key], select(this, rows)]),
-    );
-    return this.#byKey;
-  }
+/** A history of the given rows, in this order. Its ids start at 0; `origin` maps them to the original ones. */
+export function select<Ops extends Operations>(history: History<Ops>, rows: ArrayLike<number>): History<Ops> {
+  const { names, keys, nodes, errors, values } = history;
+  const columns = mapColumns(history, (column) => gather(column, rows));
+  return historyWith({
+    length: rows.length,
+    names,
+    keys,
+    nodes,
+    errors,
+    values,
+    ...columns,
+    origin: Int32Array.from(rows),
+  });
 }
 
 /** A history's data without its methods. The columns are in shared memory and are not copied when sent to a thread. */
 export function dataOf(history: History): TableData {
   const { operation: _, byKey: __, [Symbol.iterator]: ___, origin: ____, ...data } = history;
   return data;
-}
-
-/** The history with the data that {@link dataOf} returned, in another thread. */
-export function historyWith(data: TableData): History {
-  return new Table(data);
 }
 
 /** Erases the operation types of a history, for code that only reads columns. */
@@ -135,37 +114,9 @@ export function rowsByKey(
   );
 }
 
-/**
- * A history of the given rows, in this order. Its ids start at 0; `origin` maps them to the original ones.
- */
-export function select<Ops extends Operations>(history: History<Ops>, rows: ArrayLike<number>): History<Ops> {
-  const n = rows.length;
-  const i32 = (from: Int32Array) => gather(from, new Int32Array(n), rows);
-  return new Table<Ops>({
-    length: n,
-    names: history.names,
-    keys: history.keys,
-    nodes: history.nodes,
-    errors: history.errors,
-    values: history.values,
-    f: gather(history.f, new Uint8Array(n), rows),
-    process: i32(history.process),
-    key: i32(history.key),
-    outcome: gather(history.outcome, new Uint8Array(n), rows),
-    call: i32(history.call),
-    return: i32(history.return),
-    callTime: gather(history.callTime, new Float64Array(n), rows),
-    returnTime: gather(history.returnTime, new Float64Array(n), rows),
-    input: i32(history.input),
-    output: i32(history.output),
-    node: i32(history.node),
-    error: i32(history.error),
-    origin: Int32Array.from(rows),
-  });
-}
-
-/** Copies the entries of a column at the given rows into another column. */
-export function gather<T extends { [row: number]: number }>(from: T, to: T, rows: ArrayLike<number>): T {
+/** The entries of a column at the given rows. */
+export function gather<T extends Column>(from: T, rows: ArrayLike<number>): T {
+  const to = new (from.constructor as new (length: number) => T)(rows.length);
   for (let i = 0; i < rows.length; i++) to[i] = from[rows[i]];
   return to;
 }

@@ -1,5 +1,6 @@
 import type { History, HistoryEvent, Mark, Operations, UntypedOperations } from '../history.ts';
 import { TableBuilder } from './builder.ts';
+import { OUTCOMES } from './table.ts';
 
 /** A history and the marks of its run. */
 export interface Tabulated<Ops extends Operations = Operations> {
@@ -37,16 +38,29 @@ export function add<Ops extends Operations>(
   event: HistoryEvent<Ops>,
 ): string | undefined {
   const { index, time, process, key, node, error } = event;
-  const f = event.f as keyof Ops & string;
+  const f = builder.names.indexOf(event.f as keyof Ops & string);
   const code = builder.encoder.encode(event.value);
-  switch (event.type) {
-    case 'invoke':
-      return builder.call(index, time, process, f, key, code, node);
-    case 'ok':
-      return builder.end(index, time, process, f, 0, code, error);
-    case 'fail':
-      return builder.end(index, time, process, f, 1, code, error);
-    case 'info':
-      return builder.end(index, time, process, f, 2, code, error);
+  if (event.type === 'invoke') {
+    const keyNumber = key === undefined ? -1 : builder.keys.indexOf(key);
+    return builder.callOf(
+      index,
+      time,
+      process,
+      f,
+      keyNumber,
+      code,
+      node === undefined ? -1 : builder.nodes.indexOf(node),
+    );
   }
+  const outcome = OUTCOMES.indexOf(event.type);
+  if (outcome < 0) return `its type is ${String(event.type)}, but must be invoke, ok, fail or info`;
+  return builder.endOf(
+    index,
+    time,
+    process,
+    f,
+    outcome,
+    code,
+    error === undefined ? -1 : builder.errors.indexOf(error),
+  );
 }

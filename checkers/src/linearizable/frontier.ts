@@ -1,5 +1,5 @@
-import { NEVER } from '../history/builder.ts';
 import type { Timeline } from './timeline.ts';
+import { NEVER } from '../history/table.ts';
 
 /**
  * The set of a timeline's operations that have taken effect, when they do so in an order that respects real

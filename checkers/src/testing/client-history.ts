@@ -3,6 +3,7 @@ import { TableBuilder } from '../history/builder.ts';
 import { NOTHING } from '../history/values.ts';
 import { seededRandom } from './seeded-random.ts';
 import { MinHeap } from '../tools/min-heap.ts';
+import { NamedBuilder } from './named-builder.ts';
 
 /** The load of a simulated run. */
 export interface ClientLoad {
@@ -40,7 +41,7 @@ export function clientHistory<Ops extends Operations>(
 ): History<Ops> {
   const random = seededRandom(seed);
   const exponential = (mean: number): number => -Math.log(1 - random()) * mean;
-  const builder = new TableBuilder<Ops>();
+  const builder = new NamedBuilder<Ops>();
   const schedule = new MinHeap<Step>();
   let index = 0;
   let retired = clients;
@@ -66,7 +67,7 @@ export function clientHistory<Ops extends Operations>(
       }
     } else if (step.stage === 'effect') step.pending.answer = step.pending.operation.effect();
     else {
-      builder.end(index++, now, process, step.pending.operation.f, 0, step.pending.answer, undefined);
+      builder.end(index++, now, process, step.pending.operation.f, step.pending.answer);
       schedule.push(time + 1e-9, { stage: 'call', process });
     }
   }

@@ -1,7 +1,7 @@
 import type { History } from '../history.ts';
-import { TableBuilder } from '../history/builder.ts';
 import { NOTHING } from '../history/values.ts';
 import { seededRandom } from './seeded-random.ts';
+import { NamedBuilder } from './named-builder.ts';
 
 export interface GrowingSetLoad {
   readonly adds: number;
@@ -29,14 +29,14 @@ export function growingSetHistory({
   lost,
 }: GrowingSetLoad): History {
   const random = seededRandom(seed);
-  const builder = new TableBuilder();
+  const builder = new NamedBuilder();
   const inserted = new Int32Array(adds);
   const insertedWithoutLost = new Int32Array(adds);
   let count = 0;
   let kept = 0;
   let index = 0;
   const end = (process: number, f: string, output: number): void => {
-    builder.end(index++, index * 1e3, process, f, 0, output, undefined);
+    builder.end(index++, index * 1e3, process, f, output);
   };
   const pending: { readonly process: number; readonly element: number }[] = [];
   const every = Math.max(1, Math.floor(adds / reads));

@@ -1,8 +1,8 @@
 import type { History, Key } from '../history.ts';
-import { TableBuilder } from '../history/builder.ts';
 import { NOTHING } from '../history/values.ts';
 import { MinHeap } from '../tools/min-heap.ts';
 import { seededRandom } from './seeded-random.ts';
+import { NamedBuilder } from './named-builder.ts';
 
 /** The load of a simulated run. */
 export interface ObjectLoad {
@@ -42,7 +42,7 @@ export function objectHistory(
 ): History {
   const random = seededRandom(seed);
   const exponential = (mean: number): number => -Math.log(1 - random()) * mean;
-  const builder = new TableBuilder();
+  const builder = new NamedBuilder();
   const schedule = new MinHeap<() => void>();
   let retired = clients;
   let turn = 0;
@@ -77,7 +77,7 @@ export function objectHistory(
       answer = object.answer(operation, process);
     });
     schedule.push(now + latency, () => {
-      builder.end(index++, Math.round(now * 1e6), process, operation.f, 0, encode(answer), undefined);
+      builder.end(index++, Math.round(now * 1e6), process, operation.f, encode(answer));
       schedule.push(now + exponential(0.1), () => call(process));
     });
   };

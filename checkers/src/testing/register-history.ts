@@ -1,9 +1,9 @@
 import type { History } from '../history.ts';
-import { TableBuilder } from '../history/builder.ts';
 import { FALSE, NOTHING, NULL, TRUE } from '../history/values.ts';
 import type { CasRegisterOps } from '../linearizable/models/register.ts';
 import { seededRandom } from './seeded-random.ts';
 import { MinHeap } from '../tools/min-heap.ts';
+import { NamedBuilder } from './named-builder.ts';
 
 /** The load of a simulated run. */
 export interface RegisterLoad {
@@ -59,7 +59,7 @@ export function registerHistory(load: RegisterLoad): SimulatedHistory {
   const random = seededRandom(load.seed);
   const exponential = (mean: number): number => -Math.log(1 - random()) * mean;
   const chooseKey = zipfian(keys, load.zipf ?? 0, random);
-  const builder = new TableBuilder<CasRegisterOps>();
+  const builder = new NamedBuilder<CasRegisterOps>();
   const schedule = new MinHeap<{
     readonly stage: 'call' | 'effect' | 'return';
     readonly process: number;
@@ -134,7 +134,7 @@ export function registerHistory(load: RegisterLoad): SimulatedHistory {
       }
     } else if (step.op) {
       const { op } = step;
-      builder.end(index++, Math.round(time * 1e6), step.process, op.f, 0, op.answer, undefined);
+      builder.end(index++, Math.round(time * 1e6), step.process, op.f, op.answer);
       if (stale > 0) ended.push(op);
       schedule.push(time + (think > 0 ? exponential(think) : 1e-9), { stage: 'call', process: step.process });
     }

@@ -1,7 +1,6 @@
 import { MalformedHistory } from '../history/format/malformed.ts';
-import { TransactionsBuilder } from './builder.ts';
-import { FAIL, OK } from './columns.ts';
 import type { Transactions } from './columns.ts';
+import { type PlainStep, fromPlainSteps, exactNumber } from './plain-text.ts';
 
 /**
  * Reads `history.bincode`, as written by dbcop and PolySI: little-endian numbers of eight bytes, and lists
@@ -19,39 +18,22 @@ export function readBincode(bytes: Uint8Array, file = 'history.bincode'): Transa
   const reader = new Reader(bytes, file);
   for (let i = 0; i < HEADER_NUMBERS; i++) reader.number('a planned size');
   for (const text of ['info', 'start', 'end']) reader.skip(reader.count(text), text);
-  const transactions: { readonly session: number; readonly steps: readonly Step[]; readonly ok: boolean }[] =
-    [];
-  const written = new Set<string>();
+  const transactions = [];
   const sessions = reader.count('sessions');
   for (let session = 0; session < sessions; session++) {
     const count = reader.count('transactions');
     for (let t = 0; t < count; t++) {
-      const steps: Step[] = [];
+      const steps: PlainStep[] = [];
       for (let remaining = reader.count('steps'); remaining > 0; remaining--) {
         const writes = reader.flag('whether a step writes');
         const key = reader.number('a register');
         const value = reader.number('a value');
-        if (!reader.flag('whether a step succeeded')) continue;
-        steps.push({ writes, key, value });
-        if (writes) written.add(`${key} ${value}`);
+        if (reader.flag('whether a step succeeded')) steps.push({ writes, key, value });
       }
       transactions.push({ session, steps, ok: reader.flag('whether a transaction succeeded') });
     }
   }
-  const builder = new TransactionsBuilder();
-  for (const [id, { session, steps, ok }] of transactions.entries()) {
-    builder.begin(id, session, ok ? OK : FAIL);
-    for (const { writes, key, value } of steps)
-      if (writes) builder.write(key, value);
-      else builder.read(key, value === 0 && !written.has(`${key} 0`) ? null : value);
-  }
-  return builder.finish();
-}
-
-interface Step {
-  readonly writes: boolean;
-  readonly key: number | string;
-  readonly value: number | string;
+  return fromPlainSteps(transactions);
 }
 
 const HEADER_NUMBERS = 5;
@@ -78,9 +60,7 @@ class Reader {
 
   /** A number, or its digits as text if it exceeds the precision of a number. */
   number(what: string): number | string {
-    const from = this.#take(8, what);
-    const value = this.#view.getBigUint64(from, true);
-    return value <= Number.MAX_SAFE_INTEGER ? Number(value) : String(value);
+    return exactNumber(this.#view.getBigUint64(this.#take(8, what), true));
   }
 
   /** The length of a list whose elements take at least one byte each. */

@@ -1,5 +1,5 @@
-import type { Torn } from '../history/format/jsonl.ts';
 import type { Key } from '../history.ts';
+import type { Torn } from '../history/format/lines.ts';
 
 /**
  * # Transactions as columns

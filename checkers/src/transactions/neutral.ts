@@ -1,13 +1,14 @@
+import { isPosition } from '../history/format/neutral.ts';
+import type { Position } from '../history/format/edn.ts';
+import type { Source } from '../history/format/source.ts';
 import { decodeText } from '../history/format/decode-text.ts';
-import type { Torn } from '../history/format/jsonl.ts';
-import { parseJson, printJson } from '../exact-json.ts';
-import { MalformedHistory, jsonErrorPosition } from '../history/format/malformed.ts';
-import { checkNesting } from '../history/format/nesting.ts';
-import { FAIL, INFO, OK, OPEN } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { printJson } from '../exact-json.ts';
+import { MalformedHistory } from '../history/format/malformed.ts';
+import { OPEN, type Transactions } from './columns.ts';
 import { TransactionsBuilder } from './builder.ts';
-import { addStep } from './from-history.ts';
-import type { Contents, MicroOperation } from './from-history.ts';
+import { addStep, type Contents, type MicroOperation } from './from-history.ts';
+import { parseJsonAt, eachLine } from '../history/format/lines.ts';
+import { OUTCOMES } from '../history/table.ts';
 
 /**
  * Reads transactions in a neutral format, one a line:
@@ -31,66 +32,39 @@ export function readNeutralTransactions(
   const builder = new TransactionsBuilder(initial);
   /** For each session, the call of its last transaction. */
   const calls = new Map<number, number | bigint>();
-  const torn = eachRow(text, file, (row, id, where) => {
-    if (isLarge(row.i) || isLarge(row.e) || (row.i ?? 0) < (calls.get(row.p) ?? 0)) return false;
+  let isInOrder = true;
+  let ids = 0;
+  const torn = eachLine(source, file, parseJsonAt, (value, content, line) => {
+    const row = rowOf(value, content, { file, line, column: 1 }, ids++);
+    isInOrder &&= !isLarge(row.i) && !isLarge(row.e) && (row.i ?? 0) >= (calls.get(row.p) ?? 0);
     if (row.i !== undefined) calls.set(row.p, row.i);
-    add(builder, row, id, contents, where);
-    return true;
+    if (isInOrder) add(builder, row, contents);
   });
-  if (torn === 'stopped') return readRanked(text, file, contents, initial);
-  return { ...builder.finish(), ...(torn && { torn }) };
+  return {
+    ...(isInOrder ? builder.finish() : readRanked(source, file, contents, initial)),
+    ...(torn && { torn }),
+  };
 }
 
 /**
  * Reads a file in which positions are times, and so larger than the builder takes, or whose lines are in another order than
- * the transactions of a session.
+ * the transactions of a session. This needs the memory for all rows.
  */
-function readRanked(text: string, file: string, contents: Contents, initial: unknown): Transactions {
-  const rows: { readonly row: Row; readonly id: number; readonly where: Place }[] = [];
-  const torn = eachRow(text, file, (row, id, where) => rows.push({ row, id, where }) > 0);
-  const rank = ranked(rows.flatMap(({ row: { i, e } }) => [i, e]));
+function readRanked(source: Source, file: string, contents: Contents, initial: unknown): Transactions {
+  const rows: Row[] = [];
+  eachLine(source, file, parseJsonAt, (value, content, line) =>
+    rows.push(rowOf(value, content, { file, line, column: 1 }, rows.length)),
+  );
+  const rank = ranked(rows.flatMap(({ i, e }) => [i, e]));
   const builder = new TransactionsBuilder(initial);
-  const isTimed = rows.every(({ row }) => row.i !== undefined);
-  const inOrder = isTimed ? rows.toSorted((a, b) => rank(a.row.i ?? 0) - rank(b.row.i ?? 0)) : rows;
-  for (const { row, id, where } of inOrder) {
-    const { i, e, ...rest } = row;
-    const positions = {
-      ...(i !== undefined && { i: rank(i) }),
-      ...(e !== undefined && { e: e === null ? null : rank(e) }),
-    };
-    add(builder, { ...rest, ...positions }, id, contents, where);
-  }
-  return { ...builder.finish(), ...(torn && torn !== 'stopped' && { torn }) };
-}
-
-interface Place {
-  readonly file: string;
-  readonly line: number;
-  readonly column: number;
-}
-
-/**
- * Parses each line until `visit` returns `false`. Returns the incomplete last line, if there is one, or
- * `stopped`.
- */
-function eachRow(
-  text: string,
-  file: string,
-  visit: (row: Row, id: number, where: Place) => boolean,
-): Torn | 'stopped' | undefined {
-  let id = 0;
-  for (let from = 0, line = 1; from < text.length; line++) {
-    const newline = text.indexOf('\n', from);
-    const end = newline < 0 ? text.length : newline;
-    const content = text.slice(from, end);
-    if (content.trim() !== '') {
-      const row = parse(content, file, line, newline < 0 && id > 0);
-      if (!row) return { line, bytes: new TextEncoder().encode(text.slice(0, from)).length };
-      if (!visit(row, id++, { file, line, column: 1 })) return 'stopped';
-    }
-    from = end + 1;
-  }
-  return undefined;
+  if (rows.every(({ i }) => i !== undefined)) rows.sort((a, b) => rank(a.i ?? 0) - rank(b.i ?? 0));
+  for (const { i, e, ...row } of rows)
+    add(
+      builder,
+      { ...row, i: i === undefined ? i : rank(i), e: e === undefined || e === null ? e : rank(e) },
+      contents,
+    );
+  return builder.finish();
 }
 
 function isLarge(position: number | bigint | null | undefined): boolean {
@@ -108,6 +82,8 @@ function ranked(
 }
 
 interface Row {
+  readonly id: number;
+  readonly where: Position & { readonly file: string };
   readonly p: number;
   readonly t: 'ok' | 'fail' | 'info';
   readonly i?: number | bigint;
@@ -115,58 +91,32 @@ interface Row {
   readonly ops: readonly MicroOperation[];
 }
 
-/** Parses a line. Returns `undefined` for an incomplete last line, left by a writer that was killed. */
-function parse(content: string, file: string, line: number, isLast: boolean): Row | undefined {
-  checkNesting(content, file, line);
-  let value: unknown;
-  try {
-    value = parseJson(content);
-  } catch (error) {
-    if (isLast) return undefined;
-    const column = jsonErrorPosition(error, content) + 1;
-    throw new MalformedHistory({ file, line, column }, 'JSON', content.slice(column - 1));
-  }
-  const row = value as Partial<Row> | null;
-  const where = { file, line, column: 1 };
-  if (typeof row !== 'object' || row === null || !Array.isArray(row.ops))
-    throw new MalformedHistory(where, 'a transaction, {"p":…,"t":…,"ops":[…]}', content);
-  if (!Number.isInteger(row.p)) throw new MalformedHistory(where, '"p" to be a whole number', content);
-  if (row.t !== 'ok' && row.t !== 'fail' && row.t !== 'info')
-    throw new MalformedHistory(where, '"t" to be ok, fail or info', content);
-  if (row.e !== undefined && row.e !== null && row.e <= (row.i ?? -1))
-    throw new MalformedHistory(where, 'a return ("e") after its call ("i")', content);
-  for (const position of [row.i, row.e])
-    if (
-      position !== undefined &&
-      position !== null &&
-      !((Number.isInteger(position) || typeof position === 'bigint') && position >= 0)
-    )
-      throw new MalformedHistory(where, '"i" and "e" to be positions in the order of events', content);
-  return row as Row;
+function rowOf(value: unknown, content: string, where: Row['where'], id: number): Row {
+  const { p, t, i, e, ops } = (value ?? {}) as Row;
+  const expect = (holds: boolean, what: string): void => {
+    if (!holds) throw new MalformedHistory(where, what, content);
+  };
+  expect(Array.isArray(ops), 'a transaction, {"p":…,"t":…,"ops":[…]}');
+  expect(Number.isInteger(p), '"p" to be a whole number');
+  expect(OUTCOMES.includes(t), '"t" to be ok, fail or info');
+  expect(e === undefined || e === null || !(e <= (i ?? -1)), 'a return ("e") after its call ("i")');
+  expect(isPosition(i ?? 0) && isPosition(e ?? 0), '"i" and "e" to be positions in the order of events');
+  return { id, where, p, t, i, e, ops };
 }
 
-function add(
-  builder: TransactionsBuilder,
-  row: Row,
-  id: number,
-  contents: Contents,
-  where: { file: string; line: number; column: number },
-): void {
-  const outcome = row.t === 'ok' ? OK : row.t === 'fail' ? FAIL : INFO;
-  builder.begin(id, row.p, outcome, row.i as number | undefined, (row.e as number | null) ?? undefined);
-  for (const step of row.ops) {
-    const [f, key] = Array.isArray(step) ? (step as readonly unknown[]) : [];
+function add(builder: TransactionsBuilder, { id, where, p, t, i, e, ops }: Row, contents: Contents): void {
+  builder.begin(id, p, OUTCOMES.indexOf(t), i as number | undefined, (e as number | null) ?? undefined);
+  for (const step of ops) {
+    const [f, key, value] = Array.isArray(step) ? (step as readonly unknown[]) : [];
     if (typeof f !== 'string' || key === undefined || key === null)
       throw new MalformedHistory(
         where,
         'every step to be ["r", key, value], ["w", key, value] or ["a", key, element]',
         printJson(step),
       );
-    // In a successful transaction, a read without a result found the initial value.
-    const known =
-      outcome === OK && step[0].startsWith('r') ? ([step[0], step[1], step[2] ?? null] as const) : step;
     try {
-      addStep(builder, known, outcome === OK, contents);
+      // In a successful transaction, a read without a result found the initial value.
+      addStep(builder, f.startsWith('r') ? [f, step[1], value ?? null] : step, t === 'ok', contents);
     } catch (error) {
       throw new MalformedHistory(where, (error as Error).message);
     }

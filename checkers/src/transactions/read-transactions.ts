@@ -25,8 +25,7 @@ export function readTransactions(
   initial?: unknown,
 ): Transactions {
   if (typeof source !== 'string' && looksLikeBincode(source)) return readBincode(source, file);
-  const text = decodeText(source, file);
-  return text.trimStart().startsWith('{')
-    ? readNeutralTransactions(text, file, initial)
-    : readPlainTransactions(text, file);
+  return decodeText(source.slice(0, 4096)).trimStart().startsWith('{')
+    ? readNeutralTransactions(source, file, initial)
+    : readPlainTransactions(source, file);
 }

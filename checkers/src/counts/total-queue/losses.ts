@@ -1,8 +1,8 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import type { History } from '../../history.ts';
 import type { Budget } from '../../tools/budget.ts';
-import { NEVER } from '../../history/builder.ts';
 import type { Element, QueueContents } from './queue-contents.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** Acknowledged elements that were never dequeued. */
 export interface Losses {

@@ -1,6 +1,6 @@
 import type { History } from '../../history.ts';
-import { NEVER } from '../builder.ts';
 import type { MalformedHistory } from './malformed.ts';
+import { NEVER } from '../table.ts';
 
 /** What a file tells about when an event happened. */
 export interface Moment {

@@ -8,13 +8,14 @@ import { readHistory, type Format } from './read-history.ts';
 
 const formats = Object.keys(FORMAT_SEMANTICS) as Format[];
 
-test('a file longer than the longest string is rejected with a clear error, except for jsonl', () => {
+test('a file longer than the longest string is rejected with a clear error, unless it is read line by line', () => {
   const large = new Uint8Array(2 ** 29).fill(32);
   for (const format of [undefined, ...formats.filter((name) => name !== 'jsonl')])
     expect(read(large, format)).toMatch(
       /^history:1:1: expected less than 512 MiB; only jsonl, the neutral format/,
     );
-  expect(() => readTransactions(large)).toThrow('expected less than 512 MiB');
+  expect(read(large, 'neutral')).toMatch('expected lines of less than 128 MiB');
+  expect(() => readTransactions(large)).toThrow('expected lines of less than 128 MiB');
 });
 
 /** Returns `read` or the message of a `MalformedHistory`. Any other error fails the test. */
@@ -66,10 +67,10 @@ test.each([
 });
 
 test.each([
-  [`[${EVENT},\n ${EVENT}, x]`, 'h:2:55: expected JSON, found "x]"'],
-  [`[${EVENT},\n x`, 'h:2:2: expected JSON, found "x"'],
-  ['[1, x, 2]', 'h:1:5: expected JSON'],
-  [`[${EVENT},, ${EVENT}]`, 'h:1:54: expected JSON'],
+  [`[${EVENT},\n ${EVENT}, x]`, 'h:2:55: expected a JSON object, found "x"'],
+  [`[${EVENT},\n x`, 'h:2:2: expected a JSON object, found "x"'],
+  ['[1, x, 2]', 'h:1:2: expected a JSON object'],
+  [`[${EVENT},, ${EVENT}]`, 'h:1:54: expected a JSON object'],
 ])('the error for an array that is not JSON names the position: %j', (text, message) => {
   expect(() => readHistory(text, { format: 'jepsen-json', file: 'h' })).toThrow(message);
 });
@@ -99,7 +100,7 @@ test('a file of random bytes or tokens is read, or rejected with a position', ()
 
 test.each([
   [`[${EVENT},\n  {"process":0,"type":"maybe","f":"write"}]`, 'h:2:3: expected a type of :invoke'],
-  [`[ ${EVENT}, 7]`, 'h:1:56: expected a map with :process'],
+  [`[ ${EVENT}, 7]`, 'h:1:56: expected a JSON object'],
   [
     `[{"process":0,"type":"info","f":"x","value":"]},{[\\"\\\\"},\n ["no map"]]`,
     'h:2:2: expected a map with :process',

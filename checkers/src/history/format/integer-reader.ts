@@ -40,3 +40,8 @@ export class IntegerReader {
 /** The high halves of four bytes, and those of four digits. */
 const HIGH = 0xf0f0f0f0 | 0;
 const DIGITS = 0x30303030;
+
+/** Four characters as the little-endian integer that a `DataView` reads. */
+export function wordOf(text: string, from = 0): number {
+  return [3, 2, 1, 0].reduce((word, i) => (word << 8) | (text.charCodeAt(from + i) || 0), 0);
+}

@@ -1,23 +1,16 @@
-import { parseJson, printJson } from '../../exact-json.ts';
+import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Mark, Operations } from '../../history.ts';
 import { blocksOf, lengthOf, type Source } from './source.ts';
 import { TableBuilder } from '../builder.ts';
 import { add, type Tabulated } from '../tabulate.ts';
 import { decodeText } from './decode-text.ts';
 import { LineScanner } from './line-scanner.ts';
-import { MalformedHistory, jsonErrorPosition } from './malformed.ts';
-import { checkNesting } from './nesting.ts';
+import { MalformedHistory } from './malformed.ts';
 import { Clients } from './clients.ts';
 import { inOrder, LineOrder, type Moment } from './event-order.ts';
 import { describeMark } from './jepsen.ts';
 import { RunClock } from './run-clock.ts';
-
-/** The incomplete last line of a file, left by a writer that was killed. */
-export interface Torn {
-  /** From 1. All earlier lines were read. */
-  readonly line: number;
-  readonly bytes: number;
-}
+import { parseJsonAt, type Torn } from './lines.ts';
 
 export interface ReadHistory<Ops extends Operations = Operations> extends Tabulated<Ops> {
   readonly torn?: Torn;
@@ -153,7 +146,7 @@ function readLines<Ops extends Operations>(
         }
       } catch (error) {
         // A proper prefix of a JSON object is not JSON, so a line that parses is complete.
-        if (newline >= 0 || !(error instanceof MalformedHistory) || error.expected !== ANY_JSON) throw error;
+        if (newline >= 0 || !(error instanceof MalformedHistory) || error.expected !== 'JSON') throw error;
         torn = { line, bytes: end - from };
       }
     }
@@ -186,7 +179,6 @@ export function printEvent(event: HistoryEvent | Mark): string {
   return printJson(event);
 }
 
-const ANY_JSON = 'JSON';
 const TYPES = new Set(['invoke', 'ok', 'fail', 'info', 'mark']);
 
 interface LineContext {
@@ -201,14 +193,7 @@ function parseEvent<Ops extends Operations>(
   where: { readonly file: string; readonly line: number },
   context: LineContext,
 ): HistoryEvent<Ops> | Mark {
-  checkNesting(content, where.file, where.line);
-  let value: unknown;
-  try {
-    value = parseJson(content);
-  } catch (error) {
-    const at = jsonErrorPosition(error, content);
-    throw new MalformedHistory({ ...where, column: at + 1 }, ANY_JSON, content.slice(at));
-  }
+  const value = parseJsonAt(content, where.file, where.line);
   const expect = (holds: boolean, field: string, what: string): void => {
     if (holds) return;
     const at = Math.max(0, content.indexOf(`"${field}"`));

@@ -3,7 +3,7 @@ import type { Operations } from '../../history.ts';
 import type { Dictionary, TableBuilder } from '../builder.ts';
 import { FALSE, NOTHING, NULL, TRUE, type ValueEncoder } from '../values.ts';
 import { decodeText } from './decode-text.ts';
-import { IntegerReader } from './integer-reader.ts';
+import { IntegerReader, wordOf } from './integer-reader.ts';
 import { MAX_NESTING } from './nesting.ts';
 import type { Block } from './source.ts';
 
@@ -215,7 +215,7 @@ export class LineScanner<Ops extends Operations> {
 }
 
 /** Numbers strings that are mostly repeated. */
-export class NameScanner<T extends string | number> {
+class NameScanner<T extends string | number> {
   readonly #dictionary: Dictionary<T>;
   /** The string that was read last, by its first letters, and its number. */
   readonly #recent: string[] = Array.from({ length: 256 }, () => '');
@@ -246,7 +246,7 @@ const IS_PLAIN: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
 );
 
 /** The position after the string of plain characters whose opening quote is at a position, or −1. */
-export function endOfPlainString(bytes: Uint8Array, quote: number): number {
+function endOfPlainString(bytes: Uint8Array, quote: number): number {
   let at = quote + 1;
   while (IS_PLAIN[bytes[at]] === 1) at++;
   return bytes[at] === 0x22 ? at + 1 : -1;
@@ -262,11 +262,6 @@ function plainString(bytes: Uint8Array, quote: number): string {
 const FIELDS: readonly string[] = ['index', 'time', 'process', 'type', 'f', 'key', 'node', 'error', 'value'];
 const [INDEX, TIME, PROCESS, TYPE, F, KEY, NODE, VALUE] = [0, 1, 2, 3, 4, 5, 6, 8] as const;
 const REQUIRED = 0b11111;
-
-/** Four characters as the little-endian integer that a `DataView` reads. */
-function wordOf(text: string, from: number): number {
-  return [3, 2, 1, 0].reduce((word, i) => (word << 8) | text.charCodeAt(from + i), 0);
-}
 
 /** Field names with their quotes and colon. They have at least four characters. */
 const NAMES: readonly string[] = FIELDS.map((name) => `"${name}":`);

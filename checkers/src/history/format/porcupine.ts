@@ -5,7 +5,7 @@ import { add } from '../tabulate.ts';
 import { keyOf } from '../values.ts';
 import { Clients } from './clients.ts';
 import { etcdSteps, isEtcdOperation, isEtcdRequest } from './etcd.ts';
-import { jsonValues } from './json-values.ts';
+import { jsonValues, type JsonValue } from './json-values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
 import type { PorcupineOperation, Step } from './porcupine-operation.ts';
@@ -82,8 +82,6 @@ export function readPorcupine<Ops extends Operations>(text: string, file: string
 
 const compare = (a: number | bigint, b: number | bigint): number => (a < b ? -1 : a > b ? 1 : 0);
 
-type JsonValue = { readonly value: unknown; readonly line: number };
-
 /** Makes operations of calls and returns, whose order is their time. Operations are returned unchanged. */
 function pairEvents(values: readonly JsonValue[]): readonly JsonValue[] {
   const events = values.map(({ value }) => (value ?? {}) as Fields);
@@ -93,7 +91,7 @@ function pairEvents(values: readonly JsonValue[]): readonly JsonValue[] {
     if (Kind === true) return [];
     const Return = returns.get(Id) ?? events.length;
     const Output = Return === events.length ? { Error: 'no return' } : events[Return]?.['Value'];
-    return { value: { ClientId, Input, Call, Output, Return }, line: values[Call]?.line ?? 1 };
+    return { value: { ClientId, Input, Call, Output, Return }, line: values[Call].line, column: 1 };
   });
 }
 

@@ -1,4 +1,4 @@
-import { parseJson, printJson } from '../../exact-json.ts';
+import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Mark, Operations } from '../../history.ts';
 import { TableBuilder } from '../builder.ts';
 import { add } from '../tabulate.ts';
@@ -8,18 +8,17 @@ import { Clients, isNemesis } from './clients.ts';
 import type { PlacedEvent } from './placed-event.ts';
 import { isKey, JepsenTranslator, type JepsenMap } from './jepsen.ts';
 import { jsonValues } from './json-values.ts';
-import { lineOfEvent, readJsonl, type ReadHistory, type Torn } from './jsonl.ts';
-import { MalformedHistory, jsonErrorPosition } from './malformed.ts';
-import { checkNesting } from './nesting.ts';
+import { lineOfEvent, readJsonl, type ReadHistory } from './jsonl.ts';
+import { MalformedHistory } from './malformed.ts';
 import { readTransactionEvents } from './transaction-events.ts';
 import { beginningOf, blocksOf, lengthOf, TEXT_BYTES_MAX, wholeOf, type Source } from './source.ts';
 import { FORMAT_SEMANTICS, type Semantics } from './semantics.ts';
 import { readPorcupine } from './porcupine.ts';
 import { readNeutral } from './neutral.ts';
-import { readNeutralLines } from './neutral-lines.ts';
 import { addMissingCalls } from './missing-calls.ts';
 import { inOrder } from './event-order.ts';
 import { RunClock } from './run-clock.ts';
+import type { Torn } from './lines.ts';
 
 export type Format = keyof typeof FORMAT_SEMANTICS;
 
@@ -66,34 +65,27 @@ export function readHistory<Ops extends Operations = Operations>(
     );
     if (read) return { ...read, format };
   }
-  if (format === 'neutral') {
-    const read = readNeutralLines<Ops>(source);
-    if (read) return { ...read, format };
-  }
+  if (format === 'neutral') return { ...readNeutral<Ops>(source, file), format };
   const text = decodeText(wholeOf(source, file), file);
-  switch (format) {
-    case 'neutral':
-      return { ...readNeutral<Ops>(text, file), format };
-    case 'porcupine-json':
-      return { ...readPorcupine<Ops>(text, file), format };
-    case 'edn':
-    case 'porcupine-kv':
-      return {
-        ...translate<Ops>(readEdnEvents(text, file), semantics, file),
-        format,
-      };
-    case 'jepsen-json':
-      return {
-        ...translate<Ops>(readJsonEvents(text, file), semantics, file),
-        format,
-      };
-    case 'jepsen-text':
-    case 'jepsen-log':
-      return {
-        ...translate<Ops>({ events: readLogEvents(text, file, format) }, semantics, file),
-        format,
-      };
-  }
+  if (format === 'porcupine-json') return { ...readPorcupine<Ops>(text, file), format };
+  return { ...translate<Ops>(readEvents(text, file, format), semantics, file), format };
+}
+
+/** The events of a file in any of Jepsen's notations. */
+function readEvents(
+  text: string,
+  file: string,
+  format: Format,
+): { readonly events: readonly PlacedEvent[]; readonly torn?: Torn } {
+  if (format === 'jepsen-text' || format === 'jepsen-log')
+    return { events: readLogEvents(text, file, format) };
+  if (format !== 'jepsen-json') return readEdnEvents(text, file);
+  const { values, torn } = jsonValues(text, file);
+  const events = values.map(({ value, ...at }) => ({
+    map: asMap(value, () => ({ file, ...at })),
+    position: () => at,
+  }));
+  return { events, ...(torn && { torn }) };
 }
 
 /** The result of a reader that reads line by line. `undefined` if it fails, and the whole file may show why. */
@@ -121,13 +113,7 @@ export function positionOfEvent(
   // Its events are sorted.
   if (format === 'porcupine-json') return { line: 1, column: 1 };
   const text = decodeText(wholeOf(source, file), file);
-  const recorded =
-    format === 'jepsen-json'
-      ? readJsonEvents(text, file).events
-      : format === 'jepsen-text' || format === 'jepsen-log'
-        ? readLogEvents(text, file, format)
-        : readEdnEvents(text, file).events;
-  const { events, indexes } = placeEvents(recorded, file);
+  const { events, indexes } = placeEvents(readEvents(text, file, format).events, file);
   return events[indexes?.indexOf(index) ?? index]?.position() ?? { line: 1, column: 1 };
 }
 
@@ -279,92 +265,6 @@ function readEdnEvents(
   );
   return { events, ...(torn && { torn: { line: torn.tear.line, bytes: text.length } }) };
 }
-
-/** The events of a JSON array, or one after another. The complete maps of an incomplete array are included. */
-function readJsonEvents(
-  text: string,
-  file: string,
-): { readonly events: readonly PlacedEvent[]; readonly torn?: Torn } {
-  if (!text.trimStart().startsWith('[')) {
-    const { values, torn } = jsonValues(text, file);
-    const events = values.map(({ value, line }) => {
-      const position = (): Position => ({ line, column: 1 });
-      return { map: asMap(value, () => ({ file, ...position() })), position };
-    });
-    return { events, ...(torn && { torn }) };
-  }
-  checkNesting(text, file);
-  try {
-    const elements = parseJson(text);
-    return { events: placeElements(elements as unknown[], text, file) };
-  } catch (error) {
-    if (error instanceof MalformedHistory) throw error;
-    const at = jsonErrorPosition(error, text);
-    const torn = readUntilTear(text, file, at);
-    if (torn) return torn;
-    throw new MalformedHistory(
-      { file, line: text.slice(0, at).split('\n').length, column: at - text.lastIndexOf('\n', at - 1) },
-      'JSON',
-      text.slice(at, at + 60).split('\n')[0],
-    );
-  }
-}
-
-/**
- * Reads an incomplete array up to its last complete map. `undefined` if the error is not at the end of the
- * text.
- */
-function readUntilTear(
-  text: string,
-  file: string,
-  at: number,
-): { readonly events: readonly PlacedEvent[]; readonly torn: Torn } | undefined {
-  if (!text.trimStart().startsWith('[') || text.slice(at).trimEnd().length > 0) return undefined;
-  for (let end = text.lastIndexOf('}'), tries = 0; end > 0 && tries < TEAR_TRIES; tries++) {
-    try {
-      const elements = parseJson(`${text.slice(0, end + 1)}]`) as unknown[];
-      return {
-        events: placeElements(elements, text, file),
-        torn: { line: text.split('\n').length, bytes: end + 1 },
-      };
-    } catch (error) {
-      if (error instanceof MalformedHistory) throw error;
-      end = text.lastIndexOf('}', end - 1);
-    }
-  }
-  return undefined;
-}
-
-/** The elements of an array with their positions in the text. */
-function placeElements(elements: readonly unknown[], text: string, file: string): PlacedEvent[] {
-  return elements.map((map, i) => {
-    const position = (): Position => elementPlace(text, i);
-    return { map: asMap(map, () => ({ file, ...position() })), position };
-  });
-}
-
-/**
- * The position of an element in the text of an array. The text is valid JSON, except that it may be
- * incomplete.
- */
-function elementPlace(text: string, index: number): Position {
-  let [depth, commas] = [0, 0];
-  for (const { 0: token, index: at } of text.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{},]|[^\s[\]{},"]+/g)) {
-    if (token === ',' && depth === 1) commas++;
-    else if (depth === 1 && commas === index) {
-      const before = text.slice(0, at);
-      return { line: before.split('\n').length, column: at - before.lastIndexOf('\n') };
-    } else if (token === '[' || token === '{') depth++;
-    else if (token === ']' || token === '}') depth--;
-  }
-  return { line: 1, column: 1 };
-}
-
-/**
- * The maximum number of closing brackets at which {@link readUntilTear} tries to end the array. An incomplete
- * map contains few others.
- */
-const TEAR_TRIES = 8;
 
 /** Whether a value is an event in Knossos' old notation: `[3 :invoke :write 4]`. */
 function isRow(

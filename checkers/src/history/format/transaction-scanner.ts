@@ -2,7 +2,7 @@ import type { Operations } from '../../history.ts';
 import type { TableBuilder } from '../builder.ts';
 import type { ListPacker } from '../packed-lists.ts';
 import { NOTHING, NULL, type ValueEncoder } from '../values.ts';
-import { IntegerReader } from './integer-reader.ts';
+import { IntegerReader, wordOf } from './integer-reader.ts';
 import type { Block } from './source.ts';
 
 /**
@@ -187,11 +187,6 @@ const DEPTH: Int8Array = Int8Array.from({ length: 256 }, (_, byte) => {
   const character = String.fromCharCode(byte);
   return character === '[' ? 1 : character === ']' ? -1 : /[\w: -]/.test(character) ? 0 : 2;
 });
-
-/** Four characters as the little-endian integer that a `DataView` reads. */
-function wordOf(text: string, from = 0): number {
-  return [3, 2, 1, 0].reduce((word, i) => (word << 8) | (text.charCodeAt(from + i) || 0), 0);
-}
 
 const NAMES: readonly string[] = [':index ', ':time ', ':process ', ':type ', ':f :txn', ':value '];
 const [INDEX, TIME, PROCESS, TYPE, VALUE] = [0, 1, 2, 3, 5] as const;

@@ -1,8 +1,8 @@
 import { firstWhere } from '../../tools/binary-search.ts';
-import { NEVER } from '../../history/builder.ts';
 import { NONE, type Elements } from './elements.ts';
 import type { Gaps } from './gaps.ts';
 import type { Group } from './unknown-takes.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * Calls `during` with the interval in which an element is certainly inside, if there is one: from the end of

@@ -1,10 +1,10 @@
 import type { History } from '../../history.ts';
 import type { Budget } from '../../tools/budget.ts';
 import type { ContainerOperations } from '../../model.ts';
-import { NEVER } from '../../history/builder.ts';
 import { decode, NOTHING, NULL, sameCodes } from '../../history/values.ts';
 import { ValueIds } from '../value-ids.ts';
 import { densePositions, type Positions } from '../register/positions.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** No operation is known to have taken the element out. */
 export const NONE: number = -1;

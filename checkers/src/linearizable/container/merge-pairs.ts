@@ -1,5 +1,5 @@
 import type { History } from '../../history.ts';
-import { NEVER } from '../../history/builder.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * Merges an order of puts and an order of takes of a queue into one legal order. The i-th take that found an

@@ -1,4 +1,3 @@
-import { NEVER } from '../../history/builder.ts';
 import { decode } from '../../history/values.ts';
 import type { Judgement } from '../judgement.ts';
 import { coverage, emptyMoments, emptyReason, whileInside } from './coverage.ts';
@@ -7,6 +6,7 @@ import { Gaps } from './gaps.ts';
 import { sortedIndexes } from './sorted-indexes.ts';
 import { judgeWithUnknownTakes, type Attempt, type Deadlines, type Group } from './unknown-takes.ts';
 import { EarliestEnd } from './index-trees.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * # Priority queues

@@ -1,9 +1,9 @@
-import { NEVER } from '../../history/builder.ts';
 import { illegal, type Judgement } from '../judgement.ts';
 import { countBefore, emptyMoments, whileInside } from './coverage.ts';
 import { NONE, rowsOf, withTakes, type Elements } from './elements.ts';
 import { Gaps } from './gaps.ts';
 import { smallestViolation, assignTakes, type Group } from './unknown-takes.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * # Queues

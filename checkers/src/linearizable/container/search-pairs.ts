@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import { NEVER } from '../../history/builder.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { Configurations } from '../configurations.ts';
 import { Frontier } from '../frontier.ts';
@@ -9,6 +8,7 @@ import { timeline, type Timeline } from '../timeline.ts';
 import { EMPTY, type NumberedOperations } from './element-numbers.ts';
 import { mergePairs } from './merge-pairs.ts';
 import { UnknownOutcomes } from './unknown-outcomes.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** No operation. */
 const NONE = -1;

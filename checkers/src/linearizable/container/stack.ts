@@ -1,5 +1,4 @@
 import { firstWhere } from '../../tools/binary-search.ts';
-import { NEVER } from '../../history/builder.ts';
 import type { Budget } from '../../tools/budget.ts';
 import type { Judgement } from '../judgement.ts';
 import { coverage, emptyMoments, emptyReason, whileInside } from './coverage.ts';
@@ -7,6 +6,7 @@ import { NONE, type Elements } from './elements.ts';
 import { Gaps } from './gaps.ts';
 import { judgeWithUnknownTakes, type Attempt, type Deadlines, type Group } from './unknown-takes.ts';
 import { EarliestEnd, MaxTree, CountTree, LEAST } from './index-trees.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * # Stacks

@@ -1,6 +1,6 @@
-import { NEVER } from '../../history/builder.ts';
 import { illegal, type Judgement } from '../judgement.ts';
 import { NONE, rowsOf, withTakes, type Elements } from './elements.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** The result of deciding elements with a given assignment of takes. */
 export interface Attempt {

@@ -1,11 +1,11 @@
 import type { History } from '../../history.ts';
 import type { Budget } from '../../tools/budget.ts';
 import type { GrowthOperations } from '../../model.ts';
-import { Table } from '../../history/table.ts';
 import { decode } from '../../history/values.ts';
 import { READ, CAS_OK, CAS_UNKNOWN, WRITE, type RegisterSteps } from '../register/steps.ts';
 import { partsOf } from './split-contents.ts';
 import { EMPTY, ContentsTree } from './contents-tree.ts';
+import { historyWith } from '../../history/table.ts';
 
 /** A history of growing contents as that of a register. */
 export type RegisterView =
@@ -116,7 +116,7 @@ export function asRegister(history: History, operations: GrowthOperations, budge
         value[row] = nextUnseen++;
       }
   }
-  const withoutKeys = new Table({ ...history, key: new Int32Array(length).fill(-1), keys: [] });
+  const withoutKeys = historyWith({ ...history, key: new Int32Array(length).fill(-1), keys: [] });
   const range = { least: EMPTY, greatest: nextUnseen };
   return {
     steps: { length, kind, value, from, initial: EMPTY, ...range, swaps, refused: 0, history: withoutKeys },

@@ -1,6 +1,6 @@
-import { NEVER } from '../../history/builder.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { READ, CAS_REFUSED, SKIP, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** Instead of a row: the value was there from the beginning. */
 export const INITIAL: number = -1;

@@ -1,11 +1,11 @@
 import type { Budget } from '../../tools/budget.ts';
 import type { SearchResult } from '../search.ts';
-import { gather } from '../../history/table.ts';
 import { doubled, WordStack } from '../../tools/word-stack.ts';
 import { timeline, type Timeline } from '../timeline.ts';
 import { LazyConfigurations, type PendingMasks } from './lazy-configurations.ts';
 import { BEFORE_LAST_WRITE, replay, type Effects } from './lazy-replay.ts';
 import { READ, CAS_REFUSED, CAS_OK, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
+import { gather } from '../../history/table.ts';
 
 /**
  * # Search for registers with repeated values
@@ -456,9 +456,9 @@ function prepare(steps: RegisterSteps, budget: Budget): Prepared {
     steps,
     line,
     called,
-    kind: gather(steps.kind, new Uint8Array(line.rows.length), line.rows),
-    value: gather(steps.value, new Int32Array(line.rows.length), line.rows),
-    from: gather(steps.from, new Int32Array(line.rows.length), line.rows),
+    kind: gather(steps.kind, line.rows),
+    value: gather(steps.value, line.rows),
+    from: gather(steps.from, line.rows),
     optional,
   };
 }

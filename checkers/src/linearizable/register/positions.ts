@@ -1,6 +1,6 @@
 import type { History } from '../../history.ts';
-import { NEVER } from '../../history/builder.ts';
 import type { Budget } from '../../tools/budget.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** Invocations and returns as dense positions in one order, so that arrays can be indexed by position. */
 export interface Positions {

@@ -1,5 +1,4 @@
 import { groupBy } from '../../tools/group-by.ts';
-import { NEVER } from '../../history/builder.ts';
 import type { Budget } from '../../tools/budget.ts';
 import {
   clusters,
@@ -12,6 +11,7 @@ import {
 import { densePositions, type Positions } from './positions.ts';
 import { placeRefusals } from './refused-cas.ts';
 import { READ, CAS_REFUSED, type RegisterSteps } from './steps.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * # Zones

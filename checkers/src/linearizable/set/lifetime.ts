@@ -1,5 +1,5 @@
-import { NEVER } from '../../history/builder.ts';
 import { ADD, FOUND, MISSED, REMOVE, type SetOperations } from './set-operations.ts';
+import { NEVER } from '../../history/table.ts';
 
 export interface Lifetime {
   readonly kind:

@@ -1,5 +1,4 @@
 import { groupBy } from '../../tools/group-by.ts';
-import { NEVER } from '../../history/builder.ts';
 import { decode } from '../../history/values.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { illegal, type Judgement } from '../judgement.ts';
@@ -13,6 +12,7 @@ import {
   REMOVE,
   type SetOperations,
 } from './set-operations.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * # Sets that only grow and are read as a whole

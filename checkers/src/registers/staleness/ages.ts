@@ -1,7 +1,7 @@
 import type { Budget } from '../../tools/budget.ts';
 import { READ } from '../../linearizable/register/steps.ts';
-import { NEVER } from '../../history/builder.ts';
 import type { Versions } from './versions.ts';
+import { NEVER } from '../../history/table.ts';
 
 /** How stale each read was, for any order of the writes, and the order in which versions became present. */
 export interface Ages {

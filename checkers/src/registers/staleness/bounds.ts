@@ -1,7 +1,6 @@
 import type { Budget } from '../../tools/budget.ts';
 import { READ } from '../../linearizable/register/steps.ts';
-import { NEVER } from '../../history/builder.ts';
-import { rowsByKey } from '../../history/table.ts';
+import { rowsByKey, NEVER } from '../../history/table.ts';
 import type { Ages } from './ages.ts';
 import { behindByZones } from './orders.ts';
 import type { Conflict } from './conflicts.ts';

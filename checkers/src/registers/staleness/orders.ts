@@ -1,7 +1,7 @@
 import type { Budget } from '../../tools/budget.ts';
-import { NEVER } from '../../history/builder.ts';
 import { readEvent, type Ages } from './ages.ts';
 import type { Versions } from './versions.ts';
+import { NEVER } from '../../history/table.ts';
 
 /**
  * For each exact key, at index key + 1: an upper bound of the number of versions by which any read is behind,

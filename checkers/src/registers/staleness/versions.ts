@@ -2,8 +2,7 @@ import type { Budget } from '../../tools/budget.ts';
 import { numberValues, type Numbering } from '../../linearizable/register/clusters.ts';
 import { densePositions, type Positions } from '../../linearizable/register/positions.ts';
 import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
-import { NEVER } from '../../history/builder.ts';
-import { rowsByKey } from '../../history/table.ts';
+import { rowsByKey, NEVER } from '../../history/table.ts';
 
 /**
  * # Versions

@@ -1,0 +1,26 @@
+import type { Key, Operations } from '../history.ts';
+import { TableBuilder } from '../history/builder.ts';
+
+/** A builder that takes names instead of their numbers. */
+export class NamedBuilder<Ops extends Operations = Operations> extends TableBuilder<Ops> {
+  call(
+    index: number,
+    time: number,
+    process: number,
+    f: keyof Ops & string,
+    key: Key | undefined,
+    input: number,
+    node: string | undefined,
+  ): void {
+    const [keyNumber, nodeNumber] = [
+      key === undefined ? -1 : this.keys.indexOf(key),
+      node === undefined ? -1 : this.nodes.indexOf(node),
+    ];
+    this.callOf(index, time, process, this.names.indexOf(f), keyNumber, input, nodeNumber);
+  }
+
+  /** Ends an operation with `ok`. */
+  end(index: number, time: number, process: number, f: keyof Ops & string, output: number): void {
+    this.endOf(index, time, process, this.names.indexOf(f), 0, output, -1);
+  }
+}
