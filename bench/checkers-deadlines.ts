@@ -28,8 +28,8 @@ const processorMs = (): number => {
 };
 
 let late = 0;
-for (const { name, checker, history: make, maxOperations = Infinity, limits } of checkerCases) {
-  if (!name.includes(selection) || limits === 'none') continue;
+for (const { name, checker, history: make, maxOperations = Infinity, searches } of checkerCases) {
+  if (!name.includes(selection) || !searches) continue;
   const history = make(Math.min(operations, maxOperations));
   const check = async (context: Pick<CheckContext, 'deadline' | 'now'>): Promise<Verdict> =>
     checker.check(history, { ...context, memoryBytes: 4e9 });

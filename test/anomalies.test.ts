@@ -50,25 +50,25 @@ const shownKinds = pictures.map(({ checker, caption: said }) => {
 });
 
 test('the page shows every kind of anomaly that the checkers report', () => {
-  const { kinds } = kindsInSources(join(root, 'checkers/src'));
+  const { kinds } = kindsInSources(root);
   expect(kinds.length).toBeGreaterThan(60);
   const missing = kinds.filter((kind) => !shownKinds.some((one) => matches(kind, one)));
   expect(missing).toEqual([]);
 });
 
 test('the functions that create anomalies are found, and the kinds that cannot be traced are known', () => {
-  const { makers, unresolved: elsewhere } = kindsInSources(join(root, 'checkers/src'));
+  const { makers, unresolved: elsewhere } = kindsInSources(root);
   expect(makers).toEqual(
     expect.arrayContaining(['anomaly 0', 'describeCycle 1', 'byAxioms 2', 'invalidBalance 0']),
   );
   expect(elsewhere).toEqual([
     // The violated axiom.
-    'causal/causal.ts: first.kind',
+    'checkers/src/transactions/causal/causal.ts: first.kind',
     // Copied from another finding.
-    'transactions/findings.ts: kind',
+    'checkers/src/transactions/findings.ts: kind',
     // The name of a circle.
-    'transactions/list-append.ts: anomaly.name',
-    'transactions/register-cycles.ts: cycle.name',
+    'checkers/src/transactions/list-append.ts: anomaly.name',
+    'checkers/src/transactions/register-cycles.ts: cycle.name',
   ]);
 });
 

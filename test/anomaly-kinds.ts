@@ -12,15 +12,27 @@ export interface AnomalyKinds {
   readonly unresolved: readonly string[];
 }
 
+/** The file with the function that most checkers create their anomalies with. */
+const MAKERS = 'checkers/src/verdict-from.ts';
+
+/** `bank` for `checkers/src/counts/bank/bank.ts`, and `transactions` or `linearizable` for the checkers that have no folder of their own. */
+function checkerOf(file: string): string {
+  const [, group = '', name = '', isFolder] = /^\w+\/(?:src\/)?(\w+)\/([\w-]+)(\/)?/.exec(file) ?? [];
+  return group === 'rules' || (isFolder && group !== 'linearizable') ? name : group;
+}
+
 /**
  * Parse the sources and find all kinds. A kind is the value of `kind` in an object that also has an
  * explanation, or an argument of a function that uses its parameter for that. Such functions are found by
  * iterating until there are no more, so no list of them has to be maintained.
  */
 export function kindsInSources(folder: string): AnomalyKinds {
-  const sources = globSync('**/*.ts', { cwd: folder })
-    .filter((file) => file.includes('/') && !/test|^(generate|format|cli|pool|models|table)\//.test(file))
-    .concat('anomaly.ts')
+  const sources = globSync(
+    '{checkers/src/{linearizable,transactions,registers,counts},workloads/rules}/**/*.ts',
+    { cwd: folder },
+  )
+    .filter((file) => !/test|\/models\//.test(file))
+    .concat(MAKERS)
     .toSorted()
     .map((file) => ({ file, text: readFileSync(join(folder, file), 'utf8') }))
     .map(({ file, text }): Source => {
@@ -35,7 +47,7 @@ export function kindsInSources(folder: string): AnomalyKinds {
     for (const expression of source.nodes.flatMap((node) => kindsGiven(node, source, functions, makers))) {
       const { file, text } = source;
       const texts = textsOf(expression, source, functions);
-      for (const kind of texts) kinds.add(`${file.split('/')[0]}: ${kind}`);
+      for (const kind of texts) kinds.add(`${checkerOf(file)}: ${kind}`);
       const isParameter = makers.some(
         ({ func, position }) => func.file === file && func.names[position] === nameOf(expression),
       );
@@ -110,7 +122,7 @@ function importsOf(file: string, nodes: readonly Tree[]): ReadonlyMap<string, st
       .filter(({ type }) => type === 'ImportDeclaration')
       .flatMap((node) => {
         const { value } = node['source'] as unknown as { value: string };
-        const from = join(dirname(file), value);
+        const from = value === 'knossos-js/authoring' ? MAKERS : join(dirname(file), value);
         return (node['specifiers'] as Tree[]).map((one) => [nameOf(one['local'] as Tree), from] as const);
       }),
   );

@@ -1,15 +1,7 @@
 import {
-  atomicCommit,
   causal,
-  committedOffsets,
   checkers,
-  consensus,
-  leases,
   levelNamed,
-  membership,
-  mutualExclusion,
-  orders,
-  placement,
   type Anomaly,
   type CausalLevel,
   type CheckContext,
@@ -23,6 +15,16 @@ import { models } from '../checkers/src/linearizable/models/named.ts';
 import { anomalySentence } from '../harness/judge/anomaly-sentence.ts';
 import { operationsOf } from '../harness/judge/counterexample.ts';
 import type { ShownOperation } from '../harness/record/result.ts';
+import {
+  atomicCommit,
+  committedOffsets,
+  consensus,
+  leases,
+  membership,
+  mutualExclusion,
+  orders,
+  placement,
+} from '../workloads/rules/index.ts';
 
 /**
  * A picture in `docs/reference/anomalies.md`: a code block that starts with ```history and the name of the

@@ -1,8 +1,9 @@
-import { atomicCommit, type History } from 'knossos-js';
+import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
 import { SettledQueries, type Progress } from './shared/settled-queries.ts';
+import { atomicCommit } from './rules/atomic-commit/atomic-commit.ts';
 
 /** A node's view of one transaction: its state, and the value that the node stores for it. */
 export type TransactionState = readonly [

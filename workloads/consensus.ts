@@ -1,7 +1,8 @@
-import { consensus, type History } from 'knossos-js';
+import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Workload } from '../harness/workload.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
+import { consensus } from './rules/consensus.ts';
 
 /** Each key is one instance, with a single final decision. */
 export type ConsensusOps = {

@@ -1,5 +1,4 @@
 import {
-  committedOffsets,
   convergence,
   log as appendOnlyLog,
   restrictTo,
@@ -13,6 +12,7 @@ import { finalReads } from './shared/final-reads.ts';
 import type { LogOps } from './log.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
+import { committedOffsets } from './rules/committed-offsets.ts';
 
 /** Each key is a log. */
 export type ConsumerOps = LogOps & {

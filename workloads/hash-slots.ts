@@ -1,4 +1,4 @@
-import { restrictTo, linearizable, placement, register, type History, type RegisterOps } from 'knossos-js';
+import { restrictTo, linearizable, register, type History, type RegisterOps } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type {
   Invocation,
@@ -10,6 +10,7 @@ import type {
 } from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
+import { placement } from './rules/placement/placement.ts';
 
 export type HashSlotsOps = {
   read: { in: void; out: number | null };

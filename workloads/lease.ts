@@ -1,8 +1,9 @@
-import { leases, type History } from 'knossos-js';
+import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
+import { leases } from './rules/leases.ts';
 
 /** Each key belongs to one lease, and is deleted when the lease ends. */
 export type LeaseOps = {

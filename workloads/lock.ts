@@ -1,8 +1,9 @@
-import { mutualExclusion, type History, type Operation } from 'knossos-js';
+import type { History, Operation } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
+import { mutualExclusion } from './rules/mutual-exclusion/mutual-exclusion.ts';
 
 /**
  * The fencing token for the protected resource, and the duration of the lease. Null if the service has none.

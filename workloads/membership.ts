@@ -1,6 +1,7 @@
-import { membership, type History } from 'knossos-js';
+import type { History } from 'knossos-js';
 import type { Invocation, OperationGenerator, Source, Turn, Workload } from '../harness/workload.ts';
 import { milliseconds } from './shared/options.ts';
+import { membership } from './rules/membership.ts';
 
 export type MembershipOps = {
   /** Returns the members that the node believes to be alive, including itself. */

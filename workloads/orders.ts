@@ -1,8 +1,9 @@
-import { orders, type History } from 'knossos-js';
+import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { numberFrom } from './shared/options.ts';
 import { SettledQueries, type Progress } from './shared/settled-queries.ts';
+import { orders } from './rules/orders.ts';
 
 /** What the services have recorded about an order. An order that they do not know is `['unknown', 0, 0, 0]`. */
 export type OrderStatus = readonly [

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import { checkers, sessions } from './index.ts';
+import { checkers, sessions, type Verdict } from './index.ts';
 import { checkerCases } from './testing/checker-cases.ts';
-import type { Verdict } from './index.ts';
 
 /**
  * A deadline is met within 100 ms if the clock is read often enough. So the clock in these tests stands still
@@ -22,7 +21,7 @@ test('every named checker has a case', () => {
   }
 });
 
-test.each(checkerCases.filter(({ limits }) => limits !== 'none'))(
+test.each(checkerCases.filter(({ searches }) => searches))(
   '$name: reads the clock regularly and stops at the deadline',
   async ({ checker, history: make, maxOperations = OPERATIONS }) => {
     const history = make(Math.min(maxOperations, OPERATIONS));
@@ -52,7 +51,7 @@ test.each(checkerCases.filter(({ limits }) => limits !== 'none'))(
   },
 );
 
-test.each(checkerCases.filter(({ limits }) => limits === undefined))(
+test.each(checkerCases.filter(({ ignoresMemory }) => !ignoresMemory))(
   '$name: reports that the memory is not sufficient',
   async ({ checker, history: make }) => {
     const context = { deadline: Infinity, now: () => 0, memoryBytes: 100 };

@@ -1,89 +1,41 @@
+import {
+  load,
+  NEW,
+  NEWER,
+  object,
+  OPERATIONS,
+  testViolations,
+  type AddedOperation,
+  type Row,
+} from './testing/mutations.ts';
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { atomicCommit } from './atomic-commit/atomic-commit.ts';
 import { bank } from './counts/bank/bank.ts';
 import { causal } from './transactions/causal/causal.ts';
-import type { Checker, Verdict } from './checker.ts';
-import { consensus } from './consensus/consensus.ts';
+import type { Checker } from './checker.ts';
 import { convergence } from './counts/convergence/convergence.ts';
 import { counterBounds } from './counts/counter-bounds/counter-bounds.ts';
 import { containerHistory } from './testing/container-history.ts';
 import { growingHistory } from './testing/growing-history.ts';
 import { growingSetHistory } from './testing/growing-set-history.ts';
 import { lockHistory } from './testing/lock-history.ts';
-import { objectHistory, type SimulatedObject } from './testing/object-history.ts';
 import * as objects from './testing/objects.ts';
 import { registerHistory } from './testing/register-history.ts';
 import { setHistory } from './testing/set-history.ts';
-import type { History, HistoryEvent, Key, Operations } from './history.ts';
+import type { History, Key, Operations } from './history.ts';
 import { linearizable } from './linearizable/linearizable.ts';
-import { unlimited, runs } from './linearizable/testing/reference-comparison.ts';
 import { longFork } from './transactions/long-fork/long-fork.ts';
 import type { Model } from './model.ts';
 import * as models from './linearizable/models/index.ts';
-import { mutualExclusion } from './mutual-exclusion/mutual-exclusion.ts';
-import { orders } from './orders/orders.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
 import { sequential } from './transactions/sequential/sequential.ts';
 import { sessions } from './transactions/sessions/sessions.ts';
 import { setFull } from './counts/set-full/set-full.ts';
 import { staleness } from './registers/staleness/staleness.ts';
-import { tabulate } from './history/tabulate.ts';
 import { totalQueue } from './counts/total-queue/total-queue.ts';
 import { listAppend } from './transactions/list-append.ts';
 import { rwRegister } from './transactions/rw-register.ts';
 import { uniqueIds } from './counts/unique-ids/unique-ids.ts';
 
-/** A completed operation of a new client, by default the first one. */
-interface AddedOperation {
-  readonly f: string;
-  readonly input?: unknown;
-  readonly output?: unknown;
-  readonly key?: Key | undefined;
-  readonly client?: number;
-  readonly node?: string;
-}
-
-/**
- * Operations to add before or after the valid history, one after the other. The wrong one is the first one
- * before it, or else the last one after it.
- */
-interface Injection {
-  readonly before?: readonly AddedOperation[];
-  readonly after?: readonly AddedOperation[];
-  /** Any of the operations may be the wrong one. */
-  readonly either?: true;
-}
-
-/** Data of the valid history from which a violation is built, chosen at random in each case. */
-interface Sample {
-  readonly key: Key | undefined;
-  /**
-   * The input of a completed operation with this name, or `undefined` if there is none. The generated
-   * histories use each input once.
-   */
-  input(f: string): unknown;
-  /** The output of a completed operation with this name. */
-  output(f: string): unknown;
-}
-
-interface Row {
-  readonly name: string;
-  readonly checker: Checker;
-  readonly history: (seed: number) => History;
-  /** Violations by description. They return `undefined` if the history lacks the data for them. */
-  readonly injections: Readonly<Record<string, (truth: Sample) => Injection | undefined>>;
-}
-
-/** Greater than every generated value. */
-const [NEW, NEWER] = [1_000_001, 1_000_002];
-const OPERATIONS = 60;
-
-const load = (seed: number) => ({ operations: OPERATIONS, clients: 4, seed });
-const object =
-  (make: (operations: number) => SimulatedObject, nodes = 0) =>
-  (seed: number): History =>
-    objectHistory({ ...load(seed), operations: 2 * OPERATIONS, nodes }, make(2 * OPERATIONS));
 const registers =
   (crashed: number) =>
   (seed: number): History =>
@@ -330,20 +282,6 @@ const rows: readonly Row[] = [
     },
   },
   {
-    name: 'mutual exclusion',
-    checker: mutualExclusion(),
-    history: (seed) => lockHistory({ ...load(seed), owned: true }),
-    injections: {
-      'a duplicate token': () => ({
-        after: [
-          { f: 'acquire', output: [NEW, 1000] },
-          { f: 'release', output: true },
-          { f: 'acquire', output: [NEW, 1000], client: 1 },
-        ],
-      }),
-    },
-  },
-  {
     name: 'transactions over lists',
     checker: listAppend(),
     history: object(objects.listsOfTwenty),
@@ -440,57 +378,6 @@ const rows: readonly Row[] = [
       }),
     },
   },
-  {
-    name: 'consensus',
-    checker: consensus(),
-    history: object(objects.consensusInstances, 3),
-    injections: {
-      'two decisions': () => ({
-        after: [
-          { f: 'propose', input: NEW, output: NEW, key: 'injected', node: 'n1' },
-          { f: 'propose', input: NEWER, output: NEWER, key: 'injected', node: 'n2' },
-        ],
-      }),
-      'value decided before it was proposed': () => ({
-        before: [
-          { f: 'learned', output: NEW, key: 'injected', node: 'n1' },
-          { f: 'propose', input: NEW, output: NEW, key: 'injected', node: 'n2' },
-        ],
-      }),
-    },
-  },
-  {
-    name: 'atomic commit',
-    checker: atomicCommit(),
-    history: object(objects.atomicCommits, 3),
-    injections: {
-      'effect of a commit lost': () => ({
-        after: [transact(), { f: 'outcome', output: ['commit', null], key: 'injected', node: 'n1' }],
-      }),
-      'aborted after it was reported as committed': () => ({
-        after: [transact(), { f: 'outcome', output: ['abort', null], key: 'injected', node: 'n1' }],
-      }),
-    },
-  },
-  {
-    name: 'orders',
-    checker: orders(),
-    history: object(objects.carriedOutOrders),
-    injections: {
-      'an order paid twice': () => ({
-        after: [
-          { f: 'order', input: [1, 1, 2], key: 'injected' },
-          { f: 'status', output: ['confirmed', 4, 2, 0], key: 'injected' },
-        ],
-      }),
-      'a cancelled order confirmed': () => ({
-        after: [
-          { f: 'status', output: ['cancelled', 0, 0, 0], key: 'injected' },
-          { f: 'status', output: ['confirmed', 2, 2, 0], key: 'injected' },
-        ],
-      }),
-    },
-  },
 ];
 
 function balances(first: number): Record<string, number> {
@@ -505,96 +392,4 @@ function pair(...seen: readonly (readonly [number, number | null])[]): AddedOper
   };
 }
 
-function transact(): AddedOperation {
-  return { f: 'transact', input: [NEW, null], output: 'commit', key: 'injected', node: 'n1' };
-}
-
-test.each(
-  rows.flatMap(({ injections, ...row }) =>
-    Object.entries(injections).map(([kind, injection]) => ({ ...row, kind, injection })),
-  ),
-)('$name: a violation is detected and shown: $kind', ({ checker, history: makeHistory, injection }) => {
-  let injected = 0;
-  fc.assert(
-    fc.property(fc.nat(), fc.nat(), (seed, pick) => {
-      const valid = makeHistory(seed);
-      // The history may be too short for a verdict, but it has no violation.
-      expect((checker.check(valid, unlimited()) as Verdict).valid).not.toBe(false);
-      const added = injection(sampleOf(valid, pick));
-      if (added === undefined) return;
-      injected++;
-      const { history, suspects } = inject(valid, added);
-      const verdict = checker.check(history, unlimited()) as Verdict;
-      expect(verdict.valid).toBe(false);
-      const shown = verdict.anomalies.flatMap(({ operations }) => operations);
-      expect(shown.filter((id) => suspects.includes(id))).not.toEqual([]);
-      expect(verdict.extents).not.toEqual([]);
-      // A lower bound may not exceed the one violation.
-      for (const { affected, total, atLeast } of verdict.extents ?? [])
-        expect(affected).toBeLessThanOrEqual(atLeast ? 1 : total);
-    }),
-    { numRuns: runs(10) },
-  );
-  expect(injected).toBeGreaterThan(0);
-});
-
-function sampleOf(history: History, pick: number): Sample {
-  const completed = (f: string): { input?: unknown; output?: unknown } | undefined => {
-    const all = [...history].filter(
-      (op) => op.f === f && op.outcome === 'ok' && (op.output ?? op.input ?? null) !== null,
-    );
-    return all[pick % all.length];
-  };
-  return {
-    key: history.keys[0],
-    input: (f) => completed(f)?.input,
-    output: (f) => completed(f)?.output,
-  };
-}
-
-type EventWithoutIndex = Omit<HistoryEvent, 'index'>;
-
-/** Adds the operations before or after the valid history. Returns the ids of those of which one is wrong. */
-function inject(
-  valid: History,
-  { before = [], after = [], either }: Injection,
-): { history: History; suspects: readonly number[] } {
-  const shift = 2e6 * (before.length + 1);
-  const validEvents = [...valid].flatMap((op) => {
-    const { process, f, key, node } = op;
-    const eventAt = (
-      at: number,
-      time: number,
-      type: HistoryEvent['type'],
-      value: unknown,
-    ): { at: number; event: EventWithoutIndex } => {
-      const about = { process, f, ...(key !== undefined && { key }), ...(node !== undefined && { node }) };
-      return { at, event: { ...about, time: time + shift, type, ...(value !== undefined && { value }) } };
-    };
-    const call = eventAt(op.call, op.callTime, 'invoke', op.input);
-    return Number.isFinite(op.return)
-      ? [call, eventAt(op.return, op.returnTime, op.outcome, op.output)]
-      : [call];
-  });
-  validEvents.sort((a, b) => a.at - b.at);
-  const end = Math.max(...validEvents.map(({ event }) => event.time));
-  const addedEvents = (operations: readonly AddedOperation[], from: number): EventWithoutIndex[] =>
-    operations.flatMap(({ f, input, output, key, node, client = 0 }, i) => {
-      const process = NEW + client;
-      const common = { process, f, ...(key !== undefined && { key }), ...(node !== undefined && { node }) };
-      const time = from + 2e6 * i;
-      return [
-        { ...common, time, type: 'invoke', ...(input !== undefined && { value: input }) },
-        { ...common, time: time + 1e6, type: 'ok', ...(output !== undefined && { value: output }) },
-      ];
-    });
-  const events = [
-    ...addedEvents(before, 0),
-    ...validEvents.map(({ event }) => event),
-    ...addedEvents(after, end + 1e6),
-  ].map((event, index) => ({ ...event, index }));
-  const { history } = tabulate(events);
-  if (before.length > 0) return { history, suspects: [0] };
-  const last = history.length - 1;
-  return { history, suspects: either ? after.map((_, i) => last - i) : [last] };
-}
+testViolations(rows);

@@ -15,8 +15,8 @@ const examples = [...readme.matchAll(/```js\n([\s\S]*?)```\n\n```\n([\s\S]*?)```
 const folder = mkdtempSync(join(import.meta.dirname, 'readme-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('the README contains three examples with their output', () => {
-  expect(examples).toHaveLength(3);
+test('the README contains two examples with their output', () => {
+  expect(examples).toHaveLength(2);
 });
 
 test.each(examples.map((example, i) => ({ ...example, i })))(

@@ -27,13 +27,13 @@ export function restrictTo<Ops extends Operations, Some extends Operations>(
 }
 
 /** A verdict on some rows of a history, with the ids of the whole history. */
-export function withOriginalIds(verdict: Verdict, rows: readonly number[]): Verdict {
+export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verdict {
   const id = (row: number): number => rows[row];
   return {
     ...verdict,
     anomalies: verdict.anomalies.map((found): Anomaly => ({
       ...found,
-      operations: found.operations.map(id),
+      operations: [...new Set(found.operations.map(id))],
       ...(found.cycle && {
         cycle: found.cycle.map((step) => ({ ...step, from: id(step.from), to: id(step.to) })),
       }),

@@ -1,11 +1,13 @@
 import { balancesOf } from './counts/bank/balances.ts';
-import type { Checker, Verdict } from './checker.ts';
+import type { Checker, Verdict, CheckContext } from './checker.ts';
 import type { History, Operation, Operations } from './history.ts';
-import { answersLogSteps, isLogTransaction, logSteps } from './log/log-steps.ts';
+import { answersLogSteps, isLogTransaction, logSteps } from './counts/log/log-steps.ts';
 import { print } from './linearizable/models/print.ts';
 import { withOriginalIds } from './restrict-to.ts';
 import { anyHistory, select, NEVER } from './history/table.ts';
 import { canonical, decode, NOTHING } from './history/values.ts';
+import { tooLarge, whyUnknown } from './tools/budget.ts';
+import { verdictFrom } from './verdict-from.ts';
 
 /**
  * # What each checker understands
@@ -129,14 +131,6 @@ const SIGNATURES: Readonly<Record<string, Signatures>> = {
   sequential: STEPS,
   'long-fork': SNAPSHOTS,
   convergence: { ...CAS_REGISTER, append: {}, add: {}, remove: {}, broadcast: {} },
-  leases: { grant: {}, renew: {}, list: {}, settled: {} },
-  'committed-offsets': { append: {}, read: {}, commit: {}, resume: {} },
-  'mutual-exclusion': { ...LOCK, use: {} },
-  placement: { ...REGISTER, resize: {}, owned: {} },
-  'atomic-commit': { transact: {}, outcome: {}, settled: {} },
-  consensus: { propose: {}, learned: {} },
-  membership: { members: {}, silence: {}, settled: {} },
-  orders: { order: {}, status: {}, settled: {} },
 };
 
 /** Operations that return nothing about the state, so that their success contradicts no other operation. */
@@ -147,41 +141,40 @@ export function couldShowViolation({ f, names, outcome }: History): boolean {
   return f.some((name, id) => outcome[id] === 0 && !UPDATES.has(names[name]));
 }
 
-/**
- * Lets a checker judge only what it understands. If operations that may have taken effect are not among those
- * of `checker`'s entry, or malformed, the verdict is `unknown` and names them, unless the rest proves a
- * violation that they cannot excuse: one on other keys, or one that was complete before they began.
- */
-export function understanding<Ops extends Operations>(name: string, checker: Checker<Ops>): Checker<Ops> {
-  return {
-    ...checker,
-    check: (history, context) =>
-      judgeUnderstood(history, name, checker.name, (part) => checker.check(part, context)),
-  };
+/** What {@link defineChecker} makes a checker of. */
+export interface CheckerDefinition extends Pick<Checker, 'name' | 'isSafety'> {
+  /** The names of the operations that it understands, or the name of a checker of this package that understands the same. Default: all. */
+  readonly operations: readonly string[] | string | undefined;
+  /** The memory that it needs. A longer history than fits is not checked. Default: the check itself observes the limit. */
+  readonly bytesPerOperation?: number;
+  readonly check: (history: History, context: CheckContext) => Verdict;
 }
 
-/** The verdict of `check` on the operations that the checker `name` understands: see {@link understanding}. */
-export function judgeUnderstood<Ops extends Operations, V extends Verdict | Promise<Verdict>>(
-  history: History<Ops>,
-  name: string | undefined,
-  property: string,
-  check: (part: History<Ops>) => V,
-): V | Verdict {
-  const problem = name === undefined ? undefined : findMisunderstood(anyHistory(history), name);
-  if (name === undefined || !problem) return check(history);
-  const unknown: Verdict = {
-    checker: property,
-    valid: 'unknown',
-    reason: problem.reason,
-    anomalies: [],
-    facts: { operations: history.length },
+/**
+ * A checker that judges only what it understands. If operations that may have taken effect are unknown to it, or malformed, the
+ * verdict is `unknown` and names them, unless the rest proves a violation that they cannot excuse: one on other keys, or one that was
+ * complete before they began.
+ */
+export function defineChecker<Ops extends Operations = Operations>(
+  definition: CheckerDefinition,
+): Checker<Ops> {
+  const { operations, bytesPerOperation = 0, check, ...checker } = definition;
+  const name = typeof operations === 'string' ? operations : checker.name;
+  const signatures =
+    typeof operations === 'object' ? Object.fromEntries(operations.map((f) => [f, {}])) : SIGNATURES[name];
+  const judge = (history: History, context: CheckContext): Verdict => {
+    const unknown = (reason: string): Verdict =>
+      verdictFrom(checker.name, { reason, facts: { operations: history.length } });
+    const limit = tooLarge(bytesPerOperation * history.length, context);
+    if (limit !== undefined)
+      return unknown(whyUnknown({ limit, after: `0 of ${history.length} operations` }));
+    const problem = operations === undefined ? undefined : findMisunderstood(history, name, signatures);
+    if (!problem) return check(history, context);
+    const { part, rows } = unaffected(history, problem.rows, name);
+    const verdict = part.length > 0 ? check(part, context) : undefined;
+    return verdict?.valid === false ? withOriginalIds(verdict, rows) : unknown(problem.reason);
   };
-  const { part, rows } = unaffected(history, problem.rows, name);
-  if (part.length === 0) return unknown;
-  const result = check(part);
-  const judge = (verdict: Verdict): Verdict =>
-    verdict.valid === false ? withOriginalIds(verdict, rows) : unknown;
-  return result instanceof Promise ? (result.then(judge) as V) : judge(result);
+  return { ...checker, check: (history, context) => judge(anyHistory(history), context) };
 }
 
 /** Checkers that judge each key by itself, but need the operations after a violation to confirm it. */
@@ -195,11 +188,11 @@ const CONNECTED = new Set(
  * The operations that the given rows cannot have affected: those on other keys, and those that were invoked
  * earlier. If they returned later, their result is unknown.
  */
-function unaffected<Ops extends Operations>(
-  history: History<Ops>,
+function unaffected(
+  history: History,
   by: readonly number[],
   name: string,
-): { readonly part: History<Ops>; readonly rows: readonly number[] } {
+): { readonly part: History; readonly rows: readonly number[] } {
   const { call, key, length } = history;
   /** For each key, when it was first affected. An operation without a key affects all, and is affected by all. */
   const affected = new Int32Array(history.keys.length + 1).fill(NEVER);
@@ -231,8 +224,9 @@ const NAMED_MAX = 5;
 function findMisunderstood(
   history: History,
   checker: string,
+  signatures: Signatures,
 ): { readonly rows: readonly number[]; readonly reason: string } | undefined {
-  const names = unsupportedOperations(history, checker);
+  const names = unsupportedOperations(history, checker, signatures);
   const rows: number[] = [];
   let malformed: MalformedOperation | undefined;
   for (const found of malformedOperations(history, checker)) {
@@ -243,7 +237,7 @@ function findMisunderstood(
     const unsupported = new Set(names.map((name) => history.names.indexOf(name)));
     for (let id = 0; id < history.length; id++)
       if (history.outcome[id] !== 1 && unsupported.has(history.f[id])) rows.push(id);
-    return { rows, reason: whyUnsupported(names, checker) };
+    return { rows, reason: whyUnsupported(names, checker, signatures) };
   }
   return (
     malformed && {
@@ -253,16 +247,19 @@ function findMisunderstood(
   );
 }
 
-function whyUnsupported(operations: readonly string[], checker: string): string {
+function whyUnsupported(operations: readonly string[], checker: string, signatures: Signatures): string {
   const names = [...new Set(operations)];
   const others = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} others` : '';
-  const known = Object.keys(SIGNATURES[checker]).join(', ');
+  const known = Object.keys(signatures).join(', ');
   return `the model ${checker} has no operation ${names.slice(0, NAMED_MAX).join(', ')}${others}, so the effect is unknown; it has ${known}. Select another model, or check a history without ${names.length === 1 ? 'it' : 'them'}`;
 }
 
 /** The names of operations that took effect, or may have, and that a checker does not know. */
-export function unsupportedOperations(history: History, checker: string): readonly string[] {
-  const signatures = SIGNATURES[checker];
+export function unsupportedOperations(
+  history: History,
+  checker: string,
+  signatures: Signatures | undefined = SIGNATURES[checker],
+): readonly string[] {
   if (!signatures) return [];
   const unknown = new Set([...history.names.keys()].filter((f) => !isKnown(signatures, history, f)));
   if (unknown.size === 0) return [];

@@ -24,16 +24,30 @@ export interface CheckOptions extends OptionValues {
 
 const verdicts = { valid: 'pass', violation: 'violation', undecided: 'undecided' } as const;
 
+/** The checkers of `labrys/rules`, by their names for `--model`. */
+const rules = new Map<string, keyof typeof import('../../workloads/rules/index.ts')>([
+  ['atomic-commit', 'atomicCommit'],
+  ['committed-offsets', 'committedOffsets'],
+  ['consensus', 'consensus'],
+  ['leases', 'leases'],
+  ['membership', 'membership'],
+  ['mutual-exclusion', 'mutualExclusion'],
+  ['orders', 'orders'],
+  ['placement', 'placement'],
+]);
+
 /** `labrys check` of a history file that another tool recorded. Returns the exit code. */
 export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
   const { checkBudget, json } = options;
   const print = (result: object): void =>
     writeOutput(`${printJson({ schema: 'labrys/check@1', ...result })}\n`);
   const seconds = checkBudget === undefined ? undefined : parseDuration(checkBudget, '--check-budget') / 1000;
+  const rule = rules.get(options.model ?? '');
   const began = Date.now();
   try {
     const result = await checkFile(path, {
-      ...parseOptions(options),
+      ...parseOptions(options, [...rules.keys()]),
+      checker: rule && (await import('../../workloads/rules/index.ts'))[rule](),
       seconds,
       ...(!options.quiet && {
         onProgress: (checked, limit) => void process.stderr.write(`${checkingLine(checked, limit)}\n`),

@@ -147,7 +147,10 @@ test('registers of any values are judged as by brute force, in every format', as
           ...(isKeyed ? ['--keyed'] : []),
           ...(begins ? ['--initial', printJson(initial)] : []),
         ];
-        const output = await check(text, ...format.options, ...(isOwn ? [] : options));
+        let output = await check(text, ...format.options, ...(isOwn ? [] : options));
+        // A wrong answer may have another type than all that was written. Then the model is not guessed.
+        if (String(answer(output)).includes('for the guessed model'))
+          output = await check(text, ...format.options, ...(isOwn ? [] : options), '--model', 'cas-register');
         expect([format.name, answer(output)], text).toEqual([format.name, expected]);
       }
     }),

@@ -1,7 +1,6 @@
 import type { CheckContext, Checker, Verdict } from '../checker.ts';
 import { availableMemory } from '../available-memory.ts';
 import { escapeControls } from '../escape-controls.ts';
-import { extraBudget } from '../extra-budget.ts';
 import type { ReadHistory } from '../history/format/jsonl.ts';
 import { printJson } from '../exact-json.ts';
 import { MalformedHistory } from '../history/format/malformed.ts';
@@ -35,10 +34,13 @@ import { UsageError } from './errors.ts';
 import { definesInitialValue, findInitialValue, hasInitialValue } from './initial-value.ts';
 import { findJepsenHistory } from './jepsen-store.ts';
 import type { Torn } from '../history/format/lines.ts';
+import { extraBudget } from '../tools/budget.ts';
 
 export interface CheckFileOptions {
   /** A name from `checkers`. Default: the model that the operation names suggest. */
   readonly model?: string | undefined;
+  /** The checker that `model` names, if it is not one of this package. */
+  readonly checker?: Checker | undefined;
   readonly read?: ReadOptions;
   /** With the model `staleness`: a read must return one of the last `k` versions. */
   readonly k?: number | undefined;
@@ -133,12 +135,14 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     const reason = `for the guessed model ${model} (name another with --model, or this one if the result is wrong)`;
     reject(unlike, reason, history, contents, place);
   }
-  const checker = await loadChecker(model, {
-    ...(options.proof && { proof: true }),
-    ...(options.k !== undefined && { k: options.k }),
-    ...(options.deltaMs !== undefined && { deltaMs: options.deltaMs }),
-    ...withLevel(model, options.level, history),
-  });
+  const checker =
+    options.checker ??
+    (await loadChecker(model, {
+      ...(options.proof && { proof: true }),
+      ...(options.k !== undefined && { k: options.k }),
+      ...(options.deltaMs !== undefined && { deltaMs: options.deltaMs }),
+      ...withLevel(model, options.level, history),
+    }));
   const checked = await checker.check(history, context);
   if (checked.valid === 'unknown' && unsupportedOperations(history, model).length === 0)
     rejectMalformed(history, model, contents, place);

@@ -64,8 +64,11 @@ export function parseArguments(
   return { file, json, options: parseOptions({ ...values, failedCas, nilRead, deltaMs }) };
 }
 
-/** Converts option values. Throws a `UsageError` that names the first unusable one and the choices. */
-export function parseOptions(values: OptionValues): CheckFileOptions {
+/**
+ * Converts option values. Throws a `UsageError` that names the first unusable one and the choices. `otherModels` are names for `--model`
+ * whose checkers the caller provides.
+ */
+export function parseOptions(values: OptionValues, otherModels: readonly string[] = []): CheckFileOptions {
   const failedCas = oneOf('--failed-cas', values.failedCas, {
     refused: 'refused',
     'did-not-happen': 'did not happen',
@@ -76,7 +79,7 @@ export function parseOptions(values: OptionValues): CheckFileOptions {
   } as const);
   const format = oneOf('--format', values.format, byName(Object.keys(FORMAT_SEMANTICS) as Format[]));
   return {
-    model: oneOf('--model', values.model, byName(CHECKER_NAMES)),
+    model: oneOf('--model', values.model, byName([...CHECKER_NAMES, ...otherModels])),
     read: {
       ...(format && { format }),
       ...(failedCas && { failedCas }),

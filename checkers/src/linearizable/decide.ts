@@ -1,10 +1,9 @@
-import type { CheckContext } from '../checker.ts';
 import type { History, Operations } from '../history.ts';
 import type { KnownModel, Model } from '../model.ts';
 import { behaviourOf, withoutOwnEquality } from './models/named.ts';
 import { anyHistory, rowsByKey, select } from '../history/table.ts';
 import { groupBy } from '../tools/group-by.ts';
-import { Budget, withinBudget } from '../tools/budget.ts';
+import { Budget, type Limits, tooLarge } from '../tools/budget.ts';
 import { judge } from './judge.ts';
 import type { Evidence } from './judgement.ts';
 import { registerSteps } from './register/steps.ts';
@@ -29,7 +28,6 @@ const BYTES_PER_OPERATION = 100;
 const WITNESS = 'the order reported by the system';
 
 type RegisterActions = NonNullable<KnownModel<Operations, unknown>['register']>;
-type Limits = Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;
 
 /**
  * Decides each key with the cheapest exact algorithm whose precondition it meets. Keys that the linear
@@ -43,9 +41,7 @@ export function* decide<Ops extends Operations, State>(
   witness?: readonly number[],
 ): Generator<KeyDecision> {
   const { register } = behaviourOf(model);
-  const undecided = register
-    ? yield* byRegisterAlgorithms(history, register, model.initial, context)
-    : undefined;
+  const undecided = register && (yield* byZones(history, register, model.initial, context));
   if (undecided?.size === 0) return;
   const objects = rowsByKey(history).filter(({ key }) => undecided?.has(key) ?? true);
   const reportedOrders = witness && groupBy(witness, (row) => history.key[row]);
@@ -87,73 +83,54 @@ function indexesIn(rows: Int32Array, some: readonly number[]): number[] {
   return some.map((row) => indexOf.get(row) as number);
 }
 
-/**
- * Yields the keys that the linear algorithms can decide and returns the others. If the memory does not suffice for all keys at
- * once, they are decided in several parts.
- */
-function* byRegisterAlgorithms<Ops extends Operations>(
+/** Yields the keys that zones can decide and returns the others. If the memory does not suffice for all keys, it takes some at a time. */
+function* byZones<Ops extends Operations>(
   history: History<Ops>,
   actions: RegisterActions,
   initial: unknown,
   context: Limits,
 ): Generator<KeyDecision, ReadonlySet<number>> {
-  const most = Math.floor(context.memoryBytes / BYTES_PER_OPERATION);
-  if (history.length <= most) return yield* byZones(history, actions, initial, new Budget(context));
+  const most = context.memoryBytes / BYTES_PER_OPERATION;
   const undecided = new Set<number>();
-  const left = new Map([...rowsPerKey(history).entries()].filter(([, length]) => length > 0));
-  for (const rows of partsOf(history, most / 2)) {
-    const own = new Budget(context);
-    if (own.isOver()) break;
-    const part = rows.length === history.length ? history : select(history, rows);
-    const decisions = byZones(part, actions, initial, own);
-    let next = decisions.next();
-    for (; next.done !== true; next = decisions.next()) {
-      left.delete(next.value.key + 1);
-      yield inWhole(next.value, rows);
-    }
-    for (const key of next.value) {
-      left.delete(key + 1);
-      undecided.add(key);
+  for (const rows of history.length <= most ? [undefined] : partsOf(history, most / 2)) {
+    const part = anyHistory(rows ? select(history, rows) : history);
+    const reason = tooLarge(BYTES_PER_OPERATION * part.length, context);
+    const found = reason === undefined ? zones(registerSteps(part, actions, initial)) : undefined;
+    let orders: ReadonlyMap<number, readonly number[]> | undefined;
+    for (const [k, length] of rowsPerKey(part).entries()) {
+      if (length === 0) continue;
+      const key = k - 1;
+      const common = { key, length, algorithm: ZONES, explored: 0 };
+      if (!found) yield { ...common, valid: 'unknown', reason: reason as string, reached: 0 };
+      else if (found.answers[k] === UNDECIDED) undecided.add(key);
+      else if (found.answers[k] === VIOLATED)
+        yield inWhole({ ...common, valid: false, evidence: () => found.evidence(key) }, rows);
+      else
+        yield inWhole(
+          { ...common, valid: true, order: () => (orders ??= found.order()).get(key) ?? [] },
+          rows,
+        );
     }
   }
-  const common = {
-    algorithm: ZONES,
-    explored: 0,
-    valid: 'unknown',
-    reason: 'out of time',
-    reached: 0,
-  } as const;
-  for (const [k, length] of left) yield { ...common, key: k - 1, length };
   return undecided;
 }
 
 /** The rows of several keys at a time, in order: at most `most`, or those of a single key. */
 function* partsOf(history: Pick<History, 'length' | 'key' | 'keys'>, most: number): Generator<Int32Array> {
-  let part: Int32Array[] = [];
-  let length = 0;
-  const join = (): Int32Array => {
-    const rows = new Int32Array(length);
-    let at = 0;
-    for (const some of part) {
-      rows.set(some, at);
-      at += some.length;
-    }
-    return rows.sort();
-  };
+  let part: number[] = [];
   for (const { rows } of rowsByKey(history)) {
-    if (length > 0 && length + rows.length > most) {
-      yield join();
+    if (part.length > 0 && part.length + rows.length > most) {
+      yield Int32Array.from(part).sort();
       part = [];
-      length = 0;
     }
-    part.push(rows);
-    length += rows.length;
+    for (const row of rows) part.push(row);
   }
-  if (length > 0) yield join();
+  yield Int32Array.from(part).sort();
 }
 
 /** A decision about a part of a history, with the rows of the whole. */
-function inWhole(decision: KeyDecision, rows: Int32Array): KeyDecision {
+function inWhole(decision: KeyDecision, rows: Int32Array | undefined): KeyDecision {
+  if (!rows) return decision;
   const toWhole = (row: number): number => rows[row];
   if (decision.valid === true) return { ...decision, order: () => decision.order().map(toWhole) };
   if (decision.valid === 'unknown') return decision;
@@ -162,36 +139,6 @@ function inWhole(decision: KeyDecision, rows: Int32Array): KeyDecision {
     return { rows: own.map(toWhole), closed };
   };
   return { ...decision, evidence };
-}
-
-/** Yields the keys that zones can decide and returns the others. */
-function* byZones<Ops extends Operations>(
-  history: History<Ops>,
-  actions: RegisterActions,
-  initial: unknown,
-  budget: Budget,
-): Generator<KeyDecision, ReadonlySet<number>> {
-  const result = withinBudget(budget, () => {
-    budget.reserve(BYTES_PER_OPERATION * history.length);
-    return zones(registerSteps(anyHistory(history), actions, initial, budget), budget);
-  });
-  let orders: ReadonlyMap<number, readonly number[]> | undefined;
-  const lengths = rowsPerKey(history);
-  const undecided = new Set<number>();
-  for (let k = 0; k < lengths.length; k++) {
-    const key = k - 1;
-    if (lengths[k] === 0) continue;
-    const common = { key, length: lengths[k], algorithm: ZONES, explored: 0 };
-    if (!result) {
-      yield { ...common, valid: 'unknown', reason: budget.reason as string, reached: 0 };
-      continue;
-    }
-    const { answers, evidence, order } = result;
-    if (answers[k] === UNDECIDED) undecided.add(key);
-    else if (answers[k] === VIOLATED) yield { ...common, valid: false, evidence: () => evidence(key) };
-    else yield { ...common, valid: true, order: () => (orders ??= order()).get(key) ?? [] };
-  }
-  return undecided;
 }
 
 /** The number of rows of each key, at index key + 1. */

@@ -2,7 +2,7 @@ import type { History, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
 import { behaviourOf } from './models/named.ts';
 import { anyHistory } from '../history/table.ts';
-import { withinBudget, type Budget } from '../tools/budget.ts';
+import type { Budget } from '../tools/budget.ts';
 import { judgeContainer, judgeRepeatedElements } from './container/container.ts';
 import { judgementOf, type Judgement } from './judgement.ts';
 import { judgeGrowing, judgePrefixes } from './growing/judge-growing.ts';
@@ -38,19 +38,14 @@ export function judge<Ops extends Operations, State>(
 ): Exclude<Judgement, { valid: 'inapplicable' }> & { readonly algorithm: string } {
   const reasons: string[] = [];
   for (const { name, bytes, judge } of algorithms(object, model, budget)) {
-    const judged =
-      withinBudget(budget, () => {
-        budget.reserve(bytes * object.length);
-        return judge();
-      }) ?? unknown(budget);
+    const isStopped = budget.isExceeded(bytes * object.length);
+    const judged: Judgement = isStopped
+      ? { valid: 'unknown', reason: budget.reason as string, reached: 0 }
+      : judge();
     if (judged.valid !== 'inapplicable') return { ...judged, algorithm: [name, ...reasons].join(': ') };
     reasons.push(judged.reason);
   }
   throw new Error('the search fits every model');
-}
-
-function unknown({ reason = '' }: Budget): Judgement {
-  return { valid: 'unknown', reason, reached: 0 };
 }
 
 /** The candidates for a model, cheapest first. */
@@ -64,7 +59,7 @@ function* algorithms<Ops extends Operations, State>(
     yield {
       name: CONTAINERS[container.order],
       bytes: 200,
-      judge: () => judgeContainer(anyHistory(object), container, budget),
+      judge: () => judgeContainer(anyHistory(object), container),
     };
     if (container.order === 'first in, first out')
       yield {
@@ -74,16 +69,12 @@ function* algorithms<Ops extends Operations, State>(
       };
   }
   if (set) {
-    const operations = withinBudget(budget, () => {
-      budget.reserve(100 * object.length);
-      return setOperationsOf(anyHistory(object), set, budget);
-    });
-    if (!operations) yield { name: 'elements of a set', bytes: 0, judge: () => unknown(budget) };
-    else if (operations.kinds[READ])
+    const operations = setOperationsOf(anyHistory(object), set);
+    if (operations.kinds[READ])
       yield {
         name: 'chain of reads (elements are added once and never removed)',
         bytes: 200,
-        judge: () => judgeReads(operations, budget),
+        judge: () => judgeReads(operations),
       };
     else
       yield {
@@ -109,10 +100,7 @@ function* algorithms<Ops extends Operations, State>(
       name: 'lazy search (a register whose values repeat)',
       bytes: 60,
       judge: () =>
-        judgementOf(
-          object,
-          lazySearch(registerSteps(anyHistory(object), register, model.initial, budget), budget),
-        ),
+        judgementOf(object, lazySearch(registerSteps(anyHistory(object), register, model.initial), budget)),
     };
   yield {
     name: 'search over configurations (any model)',

@@ -86,7 +86,7 @@ test('every algorithm agrees with brute force on every history of three operatio
 /** The answers of all algorithms for one register. Zones are included only if they apply. */
 function answersOf(history: Recorded): boolean[] {
   const steps = registerSteps(history as never, casRegister.register as never, null);
-  const byZones = zones(steps, new Budget(unlimited())).answers[history.keys.length];
+  const byZones = zones(steps).answers[history.keys.length];
   return [
     lazySearch(steps, new Budget(unlimited())).valid === true,
     lazySearch(steps, new Budget(unlimited()), 1).valid === true,

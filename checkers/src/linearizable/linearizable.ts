@@ -3,13 +3,13 @@ import type { Anomaly, CheckContext, Checker, Order, Verdict } from '../checker.
 import type { History, Key, Operation, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
 import { builtIn } from './models/named.ts';
-import { judgeUnderstood } from '../supported-operations.ts';
-import { whyUnknown } from '../why-unknown.ts';
 import { anyHistory, select } from '../history/table.ts';
 import { counterexample } from './counterexample.ts';
 import { decide, type KeyDecision } from './decide.ts';
 import { explain } from './explain.ts';
 import { withExtents } from './extents.ts';
+import { whyUnknown } from '../tools/budget.ts';
+import { defineChecker } from '../supported-operations.ts';
 
 export interface LinearizableOptions {
   /**
@@ -53,15 +53,13 @@ export function linearizable<Modelled extends Operations, State, Ops extends Mod
 ): Checker<Ops> {
   // A workload's operations may have narrower types than the model's, such as numbers only. The cast is safe
   // because only the model handles its states.
-  const ownModel = model as unknown as Model<Ops, unknown>;
-  return {
+  const ownModel = model as unknown as Model<Operations, unknown>;
+  return defineChecker({
     name: 'linearizable',
+    operations: builtIn(model)?.name,
     isSafety: true,
-    check: (history, context) =>
-      judgeUnderstood(history, builtIn(model)?.name, 'linearizable', (part) =>
-        check(part, ownModel, options, context),
-      ),
-  };
+    check: (history, context) => check(history, ownModel, options, context),
+  });
 }
 
 function check<Ops extends Operations>(

@@ -57,14 +57,12 @@ export function search<Ops extends Operations, State>(
     history,
     () => true,
     (row) => kinds.of(row),
-    budget,
   );
   const states = new States(model, history);
   const step = (state: number, row: number): number => states.step(state, row, kinds.of(row));
   const { rows, events, slot, pending, pendingFrom, classes } = line;
   const isReadOnly = new Uint8Array(rows.length);
   for (let j = 0; j < rows.length; j++) {
-    budget.tick(j);
     if (known.hasReadOnly && model.readOnly?.(history.operation(rows[j]))) isReadOnly[j] = 1;
   }
   const masks = (line.slots + 31) >>> 5;

@@ -1,7 +1,6 @@
 import { firstWhere } from '../tools/binary-search.ts';
 import { groupBy } from '../tools/group-by.ts';
 import type { History } from '../history.ts';
-import type { Budget } from '../tools/budget.ts';
 import { densePositions, type Positions } from './register/positions.ts';
 
 /**
@@ -50,19 +49,17 @@ export function timeline(
   history: Pick<History, 'length' | 'call' | 'return' | 'outcome'>,
   matters: (row: number) => boolean,
   kind: (row: number) => string | number | undefined,
-  budget: Budget,
 ): Timeline {
   const { length, outcome } = history;
   const rows = new Int32Array(length);
   const optional: { readonly row: number; readonly kind: string | number | undefined }[] = [];
   let n = 0;
   for (let row = 0; row < length; row++) {
-    budget.tick(row);
     if (outcome[row] === 1 || !matters(row)) continue;
     if (outcome[row] === 0) rows[n++] = row;
     else optional.push({ row, kind: kind(row) });
   }
-  const events = eventsOf(rows.subarray(0, n), densePositions(history, budget), budget);
+  const events = eventsOf(rows.subarray(0, n), densePositions(history));
 
   const slot = new Int32Array(n);
   const free: number[] = [];
@@ -70,7 +67,6 @@ export function timeline(
   let concurrency = 0;
   const size = new Int32Array(2 * n + 1);
   for (let t = 0, open = 0; t < 2 * n; t++) {
-    budget.tick(t);
     const j = events[t] >> 1;
     if (events[t] & 1) {
       size[t + 1] = open--;
@@ -84,7 +80,6 @@ export function timeline(
   const pending = new Int32Array(size[2 * n]);
   const live = new Int32Array(concurrency);
   for (let t = 0, to = 0, open = 0; t < 2 * n; t++) {
-    budget.tick(t);
     const j = events[t] >> 1;
     if (!(events[t] & 1)) {
       live[open++] = j;
@@ -111,11 +106,10 @@ export function timeline(
 }
 
 /** Sorts the events in linear time by writing each to its position, as positions are dense. */
-function eventsOf(rows: Int32Array, at: Positions, budget: Budget): Int32Array {
+function eventsOf(rows: Int32Array, at: Positions): Int32Array {
   const events = new Int32Array(2 * rows.length);
   const byPosition = new Int32Array(at.last + 1).fill(-1);
   for (let j = 0; j < rows.length; j++) {
-    budget.tick(j);
     byPosition[at.call[rows[j]]] = 2 * j;
     byPosition[at.return[rows[j]]] = 2 * j + 1;
   }

@@ -1,20 +1,14 @@
-import { atomicCommit } from '../atomic-commit/atomic-commit.ts';
 import { bank } from '../counts/bank/bank.ts';
 import { causal } from '../transactions/causal/causal.ts';
 import type { Checker } from '../checker.ts';
-import { consensus } from '../consensus/consensus.ts';
 import { convergence } from '../counts/convergence/convergence.ts';
 import { counterBounds } from '../counts/counter-bounds/counter-bounds.ts';
 import type { History, Operations } from '../history.ts';
 import { linearizable } from '../linearizable/linearizable.ts';
-import { log } from '../log/log.ts';
+import { log } from '../counts/log/log.ts';
 import { longFork } from '../transactions/long-fork/long-fork.ts';
-import { membership } from '../membership/membership.ts';
 import type { Model } from '../model.ts';
 import * as models from '../linearizable/models/index.ts';
-import { mutualExclusion } from '../mutual-exclusion/mutual-exclusion.ts';
-import { orders } from '../orders/orders.ts';
-import { placement } from '../placement/placement.ts';
 import { registerMap } from '../registers/map/register-map.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from '../registers/regular/regular.ts';
 import { sequential } from '../transactions/sequential/sequential.ts';
@@ -43,8 +37,10 @@ export interface CheckerCase {
   readonly history: (operations: number, seed?: number) => History;
   /** The maximum number of operations for which the check is feasible. */
   readonly maxOperations?: number;
-  /** The limits that it respects. Linear passes have none, because they soon end by themselves. Default: both. */
-  readonly limits?: 'none' | 'time';
+  /** Whether it searches, and therefore stops at the deadline. Linear passes soon end by themselves. */
+  readonly searches?: true;
+  /** Whether it begins whatever the memory limit is. */
+  readonly ignoresMemory?: true;
 }
 
 const CLIENTS = 10;
@@ -106,6 +102,7 @@ export const checkerCases: readonly CheckerCase[] = [
   },
   {
     name: 'registers with repeated values',
+    searches: true,
     ...linearizableCase(models.casRegister),
     history: registers({ clients: 5, crashed: 0, cas: true, values: 5 }),
   },
@@ -128,11 +125,13 @@ export const checkerCases: readonly CheckerCase[] = [
   },
   {
     name: 'locks',
+    searches: true,
     ...linearizableCase(models.lock),
     history: (operations, seed) => lockHistory({ ...load(operations, seed), owned: true }),
   },
   {
     name: 'mutexes',
+    searches: true,
     ...linearizableCase(models.mutex),
     history: (operations, seed) => lockHistory({ ...load(operations, seed), owned: false }),
   },
@@ -149,6 +148,7 @@ export const checkerCases: readonly CheckerCase[] = [
   },
   {
     name: 'ambiguous texts with appends',
+    searches: true,
     ...linearizableCase(models.kv),
     history: (operations, seed) =>
       growingHistory({ ...load(operations, seed), write: String }) as unknown as History,
@@ -156,17 +156,20 @@ export const checkerCases: readonly CheckerCase[] = [
   },
   {
     name: 'counters, by search',
+    searches: true,
     ...linearizableCase(models.counter),
     history: object(objects.counter, { clients: 4 }),
   },
   {
     name: 'transactions over several registers, by search',
+    searches: true,
     ...linearizableCase(models.multiRegister),
     history: object(objects.pairsOfRegisters, { clients: 4 }),
     maxOperations: 2e5,
   },
   {
     name: 'mutexes, by search',
+    searches: true,
     ...searchCase(models.mutex as never),
     history: (operations, seed) => lockHistory({ ...load(operations, seed), owned: false }),
   },
@@ -179,16 +182,33 @@ export const checkerCases: readonly CheckerCase[] = [
     checker: staleness(),
     history: registers({ keys: 1000, behind: 1, crashed: 0 }),
   },
-  { name: 'causal consistency', checker: causal(), history: registers(), limits: 'none' },
-  { name: 'sessions', checker: sessions(), history: registers(), limits: 'none' },
-  { name: 'sequential consistency', checker: sequential(), history: registers(), limits: 'time' },
-  { name: 'all consistency models of registers', checker: consistencyMap, history: registers() },
-  { name: 'transactions over registers', checker: rwRegister(), history: registers(), limits: 'time' },
+  { name: 'causal consistency', checker: causal(), history: registers(), ignoresMemory: true },
+  { name: 'sessions', checker: sessions(), history: registers(), ignoresMemory: true },
+  {
+    name: 'sequential consistency',
+    checker: sequential(),
+    history: registers(),
+    searches: true,
+    ignoresMemory: true,
+  },
+  {
+    name: 'all consistency models of registers',
+    searches: true,
+    checker: consistencyMap,
+    history: registers(),
+  },
+  {
+    name: 'transactions over registers',
+    checker: rwRegister(),
+    history: registers(),
+    searches: true,
+    ignoresMemory: true,
+  },
   {
     name: 'transactions over lists',
     checker: listAppend(),
     history: object(objects.listsOfTwenty),
-    limits: 'none',
+    ignoresMemory: true,
   },
   {
     name: 'append-only sets',
@@ -201,32 +221,10 @@ export const checkerCases: readonly CheckerCase[] = [
   { name: 'counter bounds', checker: counterBounds(), history: object(objects.counter) },
   { name: 'unique ids', checker: uniqueIds(), history: object(objects.idGenerator) },
   { name: 'banks', checker: bank(), history: object(objects.accounts) },
-  { name: 'long forks', checker: longFork(), history: object(objects.groupsOfKeys) },
+  { name: 'long forks', searches: true, checker: longFork(), history: object(objects.groupsOfKeys) },
   {
     name: 'convergence',
     checker: convergence(),
     history: object(objects.convergingRegisters, { nodes: NODES }),
-  },
-  { name: 'consensus', checker: consensus(), history: object(objects.consensusInstances, { nodes: NODES }) },
-  {
-    name: 'atomic commit',
-    checker: atomicCommit(),
-    history: object(objects.atomicCommits, { nodes: NODES }),
-  },
-  { name: 'orders', checker: orders(), history: object(objects.carriedOutOrders) },
-  {
-    name: 'membership',
-    checker: membership({ withinMs: 10 }),
-    history: object((operations) => objects.membership(NODES, operations), { nodes: NODES }),
-  },
-  {
-    name: 'placement',
-    checker: placement(),
-    history: object((operations) => objects.keyOwnership(NODES, operations), { nodes: NODES }),
-  },
-  {
-    name: 'mutual exclusion',
-    checker: mutualExclusion(),
-    history: (operations, seed) => lockHistory({ ...load(operations, seed), owned: true }),
   },
 ];

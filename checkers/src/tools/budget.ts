@@ -1,119 +1,141 @@
 import type { CheckContext } from '../checker.ts';
-import { whyUnknown } from '../why-unknown.ts';
 
 /** The target interval between two readings of the clock, however long a step takes. */
 const READING_INTERVAL_MS = 2;
 const MAX_STEPS_PER_READING = 4096;
+/** The number of steps of {@link Budget.step} between two readings. Each takes well under a microsecond. */
+const FAST_STEPS_PER_READING = 8192;
+/** The time for results beyond the requested one. An order that is not found within it is seldom found later. */
+const EXTRA_MS = 5000;
 
-/** A row of a linear pass costs a microsecond at most. */
-const ROWS_PER_READING = 4096;
+export type Limits = Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;
 
 /**
- * The time and memory left to a search. Reading the clock costs more than most steps, while one step of a
- * user's model may cost more than everything else. The number of steps between two readings therefore adapts
- * to their duration.
+ * The time and memory left to a search. Linear passes end soon enough without it. A search either asks
+ * {@link Budget.isExceeded} and returns, or calls {@link Budget.step}, which throws, within {@link withinBudget}.
  */
 export class Budget {
-  readonly #context: Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;
-  #steps = 0;
-  #stepsPerReading = 1;
+  #limits: Limits;
+  readonly #began: number;
   #lastReading: number;
-  #limitReached: string | undefined;
-  /** Steps and rows counted up to the last reading of the clock. */
-  #work = 0;
+  /** All steps, and their number at the next reading of the clock. */
+  #steps = 0;
+  #nextReading = 1;
+  #stepsPerReading = 1;
+  #reason: string | undefined;
 
-  constructor(context: Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>) {
-    this.#context = context;
-    this.#lastReading = context.now();
+  /** Default: no limits. */
+  constructor(limits: Limits = { deadline: Infinity, now: () => 0, memoryBytes: Infinity }) {
+    this.#limits = limits;
+    this.#began = this.#lastReading = limits.now();
   }
 
-  /** Counts a step. `true` if time is up, or if `bytes` exceeds the memory limit. */
-  isExceeded(bytes: number): boolean {
-    if (this.#limitReached !== undefined) return true;
-    if (bytes > this.#context.memoryBytes)
-      this.#limitReached = `out of memory: the search holds ${megabytes(bytes)}`;
-    else if (++this.#steps >= this.#stepsPerReading) this.#readClock();
-    return this.#limitReached !== undefined;
-  }
-
-  /** Reads the clock now, because something else has taken time. `true` if time is up. */
-  isOver(): boolean {
-    if (this.#limitReached === undefined) this.#readClock();
-    return this.#limitReached !== undefined;
-  }
-
-  /**
-   * Check an allocation of `bytes` in advance. Throws if it exceeds the memory limit; see {@link
-   * withinBudget}.
-   */
-  reserve(bytes: number): void {
-    const limit = this.#context.memoryBytes;
-    if (bytes > limit)
-      this.#limitReached ??= `out of memory: it needs ${megabytes(bytes)}, the limit is ${megabytes(limit)},`;
-    if (this.#limitReached !== undefined) throw new BudgetExceeded(this);
-  }
-
-  /**
-   * To be called for each row of a linear pass. Reads the clock every {@link ROWS_PER_READING} rows and
-   * throws if time is up. The caller of the pass catches that with {@link withinBudget}.
-   */
-  tick(row: number): void {
-    if ((row & (ROWS_PER_READING - 1)) !== 0) return;
-    if (row > 0) this.#work += ROWS_PER_READING;
-    // The duration of a row says nothing about that of a step.
-    this.#lastReading = this.#context.now();
-    if (this.#lastReading > this.#context.deadline) this.#limitReached ??= 'out of time';
-    if (this.#limitReached !== undefined) throw new BudgetExceeded(this);
-  }
-
-  /**
-   * The reason of an `unknown` verdict if the amount of work is the only measure of progress; see {@link
-   * whyUnknown}.
-   */
-  whyUnknown(operations: number, proven?: string): string {
-    const after = `${this.#work + this.#steps} steps of work on ${operations} operations`;
-    return whyUnknown({ limit: this.#limitReached as string, after, proven });
-  }
-
-  /** The limit that was reached, if any. */
+  /** The limit that was reached, if any: `out of time`, `out of memory: the search holds 12 MB`. */
   get reason(): string | undefined {
-    return this.#limitReached;
+    return this.#reason;
   }
 
-  #readClock(): void {
-    const now = this.#context.now();
-    if (now > this.#context.deadline) this.#limitReached ??= 'out of time';
-    const isFast = now - this.#lastReading < READING_INTERVAL_MS;
-    this.#work += this.#steps;
-    this.#stepsPerReading = Math.min(
-      MAX_STEPS_PER_READING,
-      Math.max(1, isFast ? this.#stepsPerReading * 2 : this.#stepsPerReading >> 1),
-    );
-    this.#steps = 0;
-    this.#lastReading = now;
+  /**
+   * Counts a step. `true` if time is up, or if `bytes` exceeds the memory limit. Reading the clock costs more than most steps,
+   * while one step of a user's model may cost more than everything else, so the number of steps between two readings adapts.
+   */
+  isExceeded(bytes = 0): boolean {
+    if (bytes > this.#limits.memoryBytes)
+      this.#reason ??= `out of memory: the search holds ${megabytes(bytes)}`;
+    else if (this.#reason === undefined && ++this.#steps >= this.#nextReading) {
+      const before = this.#lastReading;
+      this.isOver();
+      const steps = this.#stepsPerReading * (this.#lastReading - before < READING_INTERVAL_MS ? 2 : 0.5);
+      this.#stepsPerReading = Math.min(MAX_STEPS_PER_READING, Math.max(1, steps));
+      this.#nextReading = this.#steps + this.#stepsPerReading;
+    }
+    return this.#reason !== undefined;
+  }
+
+  /** Reads the clock. `true` if a limit has been reached. */
+  isOver(): boolean {
+    this.#lastReading = this.#limits.now();
+    if (this.#lastReading > this.#limits.deadline) this.#reason ??= 'out of time';
+    return this.#reason !== undefined;
+  }
+
+  /** Counts fast steps. Throws if time is up. */
+  step(count: number): void {
+    this.#steps += count;
+    if (this.#steps < this.#nextReading + FAST_STEPS_PER_READING) return;
+    this.#nextReading = this.#steps;
+    if (this.isOver()) throw new BudgetExceeded(this.reached());
+  }
+
+  /** Throws if an array of this size exceeds the memory. Smaller ones may still be tried. */
+  reserve(bytes: number): void {
+    const limit = tooLarge(bytes, this.#limits);
+    if (limit !== undefined) throw new BudgetExceeded({ ...this.reached(), limit });
+  }
+
+  /** Called when the requested result is decided: from then on the {@link extraBudget} applies. */
+  startExtraBudget(): void {
+    this.#limits = extraBudget(this.#limits, this.#began, EXTRA_MS);
+  }
+
+  /** The limit that was reached, and the work done until then. */
+  reached(): LimitReached {
+    return { limit: this.#reason ?? 'out of time', after: `${this.#steps} steps of work` };
   }
 }
 
 class BudgetExceeded extends Error {
-  override readonly name = 'BudgetExceeded';
-  readonly budget: Budget;
+  readonly reached: LimitReached;
 
-  constructor(budget: Budget) {
-    super(budget.reason);
-    this.budget = budget;
+  constructor(reached: LimitReached) {
+    super(whyUnknown(reached));
+    this.reached = reached;
   }
 }
 
-/** Run linear passes. Returns `undefined` if they exceed the budget. */
-export function withinBudget<T>(budget: Budget, passes: () => T): T | undefined {
+/** The result of a search, or of `otherwise` if its {@link Budget} throws. */
+export function withinBudget<T>(search: () => T, otherwise: (reached: LimitReached) => T): T {
   try {
-    return passes();
+    return search();
   } catch (error) {
-    if (error instanceof BudgetExceeded && error.budget === budget) return undefined;
+    if (error instanceof BudgetExceeded) return otherwise(error.reached);
     throw error;
   }
 }
 
+/**
+ * The limits for optional results, such as which weaker models hold, after the main check that began at `began` (in ms). They last
+ * as long as the main check took, and at least `atLeastMs` milliseconds, so that the verdict is not held back until the deadline.
+ */
+export function extraBudget<L extends Limits>(limits: L, began: number, atLeastMs: number): L {
+  const now = limits.now();
+  return { ...limits, deadline: Math.min(limits.deadline, now + Math.max(atLeastMs, now - began)) };
+}
+
+/** The limit of a {@link LimitReached} if so many bytes exceed the memory. */
+export function tooLarge(bytes: number, { memoryBytes }: Limits): string | undefined {
+  return bytes > memoryBytes
+    ? `out of memory: the check needs ${megabytes(bytes)}, but the limit is ${megabytes(memoryBytes)},`
+    : undefined;
+}
+
+/** The state of a check when it reached a limit. */
+export interface LimitReached {
+  /** The limit: `out of time`, `out of memory: the search holds 12 MB`. */
+  readonly limit: string;
+  /** How much had been checked: `8192 of 40000 operations`, `12 of 40 keys`. */
+  readonly after: string;
+  /** What has been proved regardless of the unchecked rest. Default: nothing. */
+  readonly proven?: string | undefined;
+  readonly advice?: string;
+}
+
+/** The reason of an `unknown` verdict after a limit was reached: how far the check got, what it proved, and what to try. */
+export function whyUnknown({ limit, after, proven = 'nothing', advice }: LimitReached): string {
+  advice ??= `more ${limit.startsWith('out of memory') ? 'memory' : 'time'}, or a shorter history`;
+  return `${limit} after ${after}. Proven meanwhile: ${proven}. Try ${advice}.`;
+}
+
 function megabytes(bytes: number): string {
-  return bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${Math.round(bytes / 1e6)} MB`;
+  return bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${Math.ceil(bytes / 1e6)} MB`;
 }

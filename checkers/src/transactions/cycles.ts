@@ -1,11 +1,7 @@
-import { components } from './components.ts';
-import type { Components } from './components.ts';
-import { addEdge, graphOf, emptyEdges, RT, RW, SO, JUNCTION, WR, WW } from './graph.ts';
-import type { Edges } from './graph.ts';
-import { FAMILIES } from './levels.ts';
-import type { AnomalyClass, Family, Requirement } from './levels.ts';
-import { createSearch, shortestCycle } from './shortest-cycle.ts';
-import type { Budget, Cycle } from './shortest-cycle.ts';
+import { components, type Components } from './components.ts';
+import { addEdge, graphOf, emptyEdges, RT, RW, SO, JUNCTION, WR, WW, type Edges } from './graph.ts';
+import { FAMILIES, type AnomalyClass, type Family, type Requirement } from './levels.ts';
+import { createSearch, shortestCycle, type EdgeBudget, type Cycle } from './shortest-cycle.ts';
 
 /**
  * # Cycles of dependencies
@@ -137,7 +133,7 @@ function findInFamily(
   cyclic: CyclicPart,
   family: Family,
   exists: Map<`${Family} ${AnomalyClass}`, boolean | undefined>,
-  budget: Budget,
+  budget: EdgeBudget,
 ): CycleAnomaly[] {
   const extra = FAMILY_LABELS[family];
   const weaker = FAMILIES.slice(0, FAMILIES.indexOf(family));
@@ -180,7 +176,7 @@ function searchComponents(
   nodes: number,
   labels: number,
   through: number,
-  budget: Budget,
+  budget: EdgeBudget,
   withoutExamples: boolean,
 ): { exists: boolean; cycles: Cycle[] } {
   const graph = graphOf(nodes, edges, labels | JUNCTION);
@@ -242,7 +238,7 @@ function hasSingleAntiDependency(
   exists: Map<`${Family} ${AnomalyClass}`, boolean | undefined>,
   anomalies: CycleAnomaly[],
   extra: number,
-  budget: Budget,
+  budget: EdgeBudget,
 ): boolean | undefined {
   if (exists.get(`${family} dirty read`)) return true;
   if (exists.get(`${family} fork`) === false) return false;
@@ -260,7 +256,7 @@ function findSingleAntiDependency(
   forward: ReturnType<typeof graphOf>,
   anti: ReturnType<typeof graphOf>,
   cyclic: CyclicPart,
-  budget: Budget,
+  budget: EdgeBudget,
 ): { cycle: Step[] | undefined; isComplete: boolean } {
   const visited = new Int32Array(cyclic.nodes).fill(-1);
   const predecessor = new Int32Array(cyclic.nodes);

@@ -1,8 +1,7 @@
-import { FAIL, INFO, isRequirement, OK, OPEN, READ, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { FAIL, INFO, isRequirement, OK, OPEN, READ, WRITE, type Transactions } from './columns.ts';
 import { estimatedPositions } from './estimated-order.ts';
-import type { Limits } from './limits.ts';
 import { sortByPosition } from './sort-by-position.ts';
+import { Budget } from '../tools/budget.ts';
 
 /** The number of executions per transaction after which the search gives up, and the minimum. */
 const EFFORT = 60;
@@ -20,9 +19,9 @@ const MIN_EFFORT = 50_000;
 export function executionOrder(
   txns: Transactions,
   snapshot: boolean,
-  limits: Limits,
+  budget: Budget,
 ): Int32Array | undefined {
-  return new Execution(txns, snapshot, limits).run();
+  return new Execution(txns, snapshot, budget).run();
 }
 
 /** Executions and their opposite, so that they can be undone. */
@@ -42,7 +41,7 @@ interface Choice {
 class Execution {
   readonly #txns: Transactions;
   readonly #snapshot: boolean;
-  readonly #limits: Limits;
+  readonly #budget: Budget;
   readonly #call: Int32Array;
   readonly #return: Int32Array;
   /** The successful transactions, and those of unknown outcome, in order of call. */
@@ -65,10 +64,10 @@ class Execution {
   #done = 0;
   #contents = 0;
 
-  constructor(txns: Transactions, snapshot: boolean, limits: Limits) {
+  constructor(txns: Transactions, snapshot: boolean, budget: Budget) {
     this.#txns = txns;
     this.#snapshot = snapshot;
-    this.#limits = limits;
+    this.#budget = budget;
     [this.#call, this.#return] = txns.timed ? [txns.call, txns.return] : estimatedIntervals(txns);
     this.#certain = sortByPosition(
       this.#call,
@@ -255,7 +254,7 @@ class Execution {
     const replaced: [number, number, number][] = [];
     const position = this.#changes.length;
     for (let m = start[t]; m < start[t + 1]; m++) {
-      this.#limits.step(1);
+      this.#budget.step(1);
       if (kind[m] !== WRITE) continue;
       const k = key[m];
       replaced.push([k, this.#store[k], this.#writtenAt[k]]);

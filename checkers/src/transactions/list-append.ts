@@ -1,33 +1,34 @@
 import type { Anomaly, CheckContext, Checker } from '../checker.ts';
-import type { History } from '../history.ts';
-import { INITIAL, LIST, OK, READ } from './columns.ts';
-import type { Transactions } from './columns.ts';
-import { findCycles } from './cycles.ts';
-import type { CycleReport, Dependencies, Step } from './cycles.ts';
+import { INITIAL, LIST, OK, READ, type Transactions } from './columns.ts';
+import { findCycles, type CycleReport, type Dependencies, type Step } from './cycles.ts';
 import { extentsOfTransactions, withExtentsOfSteps } from './extents.ts';
 import { graphOf, RT, SO } from './graph.ts';
 import { components } from './components.ts';
 import { earliestOrder } from './earliest-order.ts';
 import { explainCycle, listReason, precedences, witnessesOf } from './explain.ts';
 import { partialViews } from './atomic-reads.ts';
-import { understanding } from '../supported-operations.ts';
 import { transactionsOf } from './from-history.ts';
 import { internalAnomalies } from './internal.ts';
-import { consistencyMap, FAMILIES, requirementOf, weakestForbidding } from './levels.ts';
-import type { Consistency, Requirement, Level } from './levels.ts';
+import {
+  consistencyMap,
+  FAMILIES,
+  requirementOf,
+  weakestForbidding,
+  type Consistency,
+  type Requirement,
+  type Level,
+} from './levels.ts';
 import { requirementsOf, Findings, findingsAsAnomalies } from './findings.ts';
-import { Limits, untilLimit } from './limits.ts';
 import { listAnomalies } from './list-anomalies.ts';
 import { listEdges } from './list-edges.ts';
-import { listOrderOf } from './list-order.ts';
-import type { ListOrder } from './list-order.ts';
+import { listOrderOf, type ListOrder } from './list-order.ts';
 import { ordersOfUnreadAppends } from './order-unread-appends.ts';
 import { addRealTimeEdges, addSessionEdges } from './order-edges.ts';
 import { replay, respects } from './replay.ts';
-import { NO_READS, verdictOf } from './verdict.ts';
-import type { TransactionVerdict } from './verdict.ts';
-import { writersOf } from './writers.ts';
-import type { Writers } from './writers.ts';
+import { NO_READS, verdictOf, type TransactionVerdict } from './verdict.ts';
+import { writersOf, type Writers } from './writers.ts';
+import { defineChecker } from '../supported-operations.ts';
+import { Budget, withinBudget } from '../tools/budget.ts';
 
 export interface TransactionOptions {
   /**
@@ -47,10 +48,11 @@ export interface TransactionOptions {
  */
 export function listAppend(options: TransactionOptions = {}): Checker {
   const level = options.level ?? 'strict serializable';
-  return understanding('list-append', {
+  return defineChecker({
     name: `list-append ${level}`,
+    operations: 'list-append',
     isSafety: true,
-    check: (history: History, context) =>
+    check: (history, context) =>
       withExtentsOfSteps(
         checkListAppend(transactionsOf(history, 'lists'), { level }, context),
         history,
@@ -68,7 +70,7 @@ export function checkListAppend(
 ): TransactionVerdict {
   const txns = readNilAsEmpty(transactions);
   const level = options.level ?? 'strict serializable';
-  if (readsAnything(txns)) return judge(txns, level, new Limits(context));
+  if (readsAnything(txns)) return judge(txns, level, new Budget(context));
   return verdictOf(`list-append ${level}`, txns, level, {
     levels: consistencyMap([], []),
     anomalies: [],
@@ -78,7 +80,7 @@ export function checkListAppend(
   });
 }
 
-function judge(txns: Transactions, level: Level, limits: Limits): TransactionVerdict {
+function judge(txns: Transactions, level: Level, budget: Budget): TransactionVerdict {
   const findings = new Findings();
   const writers = writersOf(txns);
   const order = listOrderOf(txns, writers);
@@ -117,7 +119,7 @@ function judge(txns: Transactions, level: Level, limits: Limits): TransactionVer
   };
   const proven = provenLevels(report, known);
   if (known.partial && report.count > 0 && !known.ambiguous && !known.incompatible)
-    proven.push(...provenByOrders(txns, writers, order, dependencies, { violated, proven, level }, limits));
+    proven.push(...provenByOrders(txns, writers, order, dependencies, { violated, proven, level }, budget));
   const levels = consistencyMap(violated, proven);
   return verdictOf(`list-append ${level}`, txns, level, {
     levels,
@@ -167,19 +169,19 @@ function provenByOrders(
   order: ListOrder,
   dependencies: ListDependencies,
   { violated, proven, level }: { violated: Requirement[]; proven: readonly Level[]; level: Level },
-  limits: Limits,
+  budget: Budget,
 ): Level[] {
   const found: Level[] = [];
   const isDone = (): boolean => {
     const levels = consistencyMap(violated, [...proven, ...found]);
     if (levels[level] === 'unknown') return false;
-    limits.startExtraBudget();
+    budget.startExtraBudget();
     return txns.length > MAX_FOR_WHOLE_MAP || !Object.values(levels).includes('unknown');
   };
   if (isDone()) return found;
-  return untilLimit(
+  return withinBudget(
     () => {
-      for (const complete of ordersOfUnreadAppends(txns, writers, order, dependencies, limits)) {
+      for (const complete of ordersOfUnreadAppends(txns, writers, order, dependencies, budget)) {
         const report = findCycles(dependenciesOf(complete.txns, writers, complete.order));
         found.push(...levelsWithoutCycles(report, txns.timed));
         if (isDone()) break;

@@ -1,12 +1,10 @@
 import { Findings } from './findings.ts';
 import type { Family } from './levels.ts';
-import { unlimited } from './limits.ts';
-import type { Limits } from './limits.ts';
 import { closedSubHistoryOf } from './sub-history.ts';
-import { analyseRegisters } from './register-analysis.ts';
-import type { RegisterAnalysis } from './register-analysis.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts';
 import { schedule } from './schedule/schedule.ts';
 import { withChainWriters } from './schedule/chain-writers.ts';
+import { Budget } from '../tools/budget.ts';
 
 /**
  * The requirement on an order of register transactions: the order that it must respect, and whether
@@ -31,7 +29,7 @@ export function minimalCore(
   analysis: RegisterAnalysis,
   requirement: OrderRequirement,
   core: readonly number[],
-  limits: Limits,
+  budget: Budget,
 ): readonly number[] {
   const findCore = (candidates: readonly number[]): readonly number[] =>
     findUnorderable(analysis, requirement, candidates);
@@ -39,7 +37,7 @@ export function minimalCore(
   return minimise(
     members.length > 0 ? members : findCore(withChainWriters(analysis, core)),
     findCore,
-    limits,
+    budget,
   );
 }
 
@@ -51,14 +49,14 @@ export function minimalCore(
 export function minimise(
   core: readonly number[],
   findCore: (candidates: readonly number[]) => readonly number[],
-  limits: Limits,
+  budget: Budget,
 ): readonly number[] {
   let members = core;
   for (let parts = 2, attempts = MAX_ATTEMPTS; members.length > 1;) {
     const size = Math.ceil(members.length / parts);
     let smaller: readonly number[] = [];
     for (let at = 0; at < members.length && smaller.length === 0; at += size) {
-      if (attempts-- <= 0 || limits.timeIsUp()) return members;
+      if (attempts-- <= 0 || budget.isOver()) return members;
       smaller = findCore([...members.slice(0, at), ...members.slice(at + size)]);
     }
     if (smaller.length > 0) {
@@ -81,7 +79,7 @@ function findUnorderable(
   let unorderable: readonly number[] = [];
   for (let members = candidates.toSorted((a, b) => a - b); ;) {
     const subAnalysis = analyseRegisters(closedSubHistoryOf(txns, members, writers), new Findings());
-    const { explains, core } = schedule({ ...subAnalysis, ...requirement }, unlimited(), MAX_CONFLICTS);
+    const { explains, core } = schedule({ ...subAnalysis, ...requirement }, new Budget(), MAX_CONFLICTS);
     if (explains !== false) return unorderable;
     unorderable = members;
     if (core.length >= members.length) return unorderable;

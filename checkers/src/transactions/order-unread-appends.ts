@@ -1,17 +1,14 @@
 import { components } from './components.ts';
-import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE, type Transactions } from './columns.ts';
 import { Findings } from './findings.ts';
-import { graphOf, JUNCTION, RT, SO, WR, WW } from './graph.ts';
-import type { Edges } from './graph.ts';
-import { FAMILIES } from './levels.ts';
-import type { Family } from './levels.ts';
-import type { Limits } from './limits.ts';
+import { graphOf, JUNCTION, RT, SO, WR, WW, type Edges } from './graph.ts';
+import { FAMILIES, type Family } from './levels.ts';
 import { sizeWithoutOwn } from './list-edges.ts';
 import type { ListOrder } from './list-order.ts';
 import { analyseRegisters } from './register-analysis.ts';
 import { schedule } from './schedule/schedule.ts';
 import type { Writers } from './writers.ts';
+import { Budget } from '../tools/budget.ts';
 
 /**
  * # Appends that no transaction read
@@ -43,7 +40,7 @@ export function* ordersOfUnreadAppends(
   writers: Writers,
   order: ListOrder,
   dependencies: { readonly nodes: number; readonly edges: Edges },
-  limits: Limits,
+  budget: Budget,
 ): Generator<CompleteLists> {
   const families = FAMILIES.slice(0, txns.timed ? 3 : 2).toReversed();
   const registers = asRegisters(txns, writers, order);
@@ -52,7 +49,7 @@ export function* ordersOfUnreadAppends(
   for (const family of findings.classes.size === 0 ? families : []) {
     const { explains, order: moves } = schedule(
       { ...analysis, family, snapshot: true },
-      limits,
+      budget,
       MAX_CONFLICTS,
     );
     if (explains !== true) continue;

@@ -1,18 +1,15 @@
 import type { Anomaly } from '../checker.ts';
-import { findCycles } from './cycles.ts';
-import type { Step } from './cycles.ts';
+import { findCycles, type Step } from './cycles.ts';
 import { explainCycle, precedences, registerReason } from './explain.ts';
 import { Findings } from './findings.ts';
 import { inferOrders, describeOrder } from './infer-orders.ts';
 import type { Level } from './levels.ts';
-import type { Limits } from './limits.ts';
-import { minimalCore } from './minimal-core.ts';
-import type { OrderRequirement } from './minimal-core.ts';
+import { minimalCore, type OrderRequirement } from './minimal-core.ts';
 import { closedSubHistoryOf } from './sub-history.ts';
 import { certainDependencies } from './register-cycles.ts';
-import { analyseRegisters } from './register-analysis.ts';
-import type { RegisterAnalysis } from './register-analysis.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts';
 import { describeAll, nameOf } from './anomaly-phrases.ts';
+import { Budget } from '../tools/budget.ts';
 
 /** The number of transactions above which no cycle is searched for, as that takes cubic time. */
 const MAX_FOR_CYCLE = 40;
@@ -26,9 +23,9 @@ export function refute(
   requirement: OrderRequirement,
   core: readonly number[],
   level: Level,
-  limits: Limits,
+  budget: Budget,
 ): Anomaly {
-  const minimal = minimalCore(analysis, requirement, core, limits);
+  const minimal = minimalCore(analysis, requirement, core, budget);
   const members = (minimal.length > 0 ? minimal : core).toSorted((a, b) => a - b);
   const { txns } = analysis;
   return {

@@ -1,34 +1,42 @@
 import type { Anomaly, CheckContext, Checker } from '../checker.ts';
-import type { History } from '../history.ts';
-import { isRequirement } from './columns.ts';
-import type { Transactions } from './columns.ts';
-import { findCycles, nameCycle } from './cycles.ts';
-import type { CycleAnomaly, CycleReport } from './cycles.ts';
+import { isRequirement, type Transactions } from './columns.ts';
+import { findCycles, nameCycle, type CycleAnomaly, type CycleReport } from './cycles.ts';
 import { extentsOfTransactions, withExtentsOfSteps } from './extents.ts';
 import { requirementsOf, Findings, findingsAsAnomalies } from './findings.ts';
 import { transactionsOf } from './from-history.ts';
 import { RW, WW } from './graph.ts';
 import { internalAnomalies } from './internal.ts';
 import { checkWithin } from './causal/causal.ts';
-import { understanding } from '../supported-operations.ts';
-import { consistencyMap, FAMILIES, implies, requirementOf } from './levels.ts';
-import type { Consistency, Family, Requirement, Level } from './levels.ts';
+import {
+  consistencyMap,
+  FAMILIES,
+  implies,
+  requirementOf,
+  type Consistency,
+  type Family,
+  type Requirement,
+  type Level,
+} from './levels.ts';
 import { judgeRegisters } from './initial-writes.ts';
-import { Limits, untilLimit } from './limits.ts';
-import { cycleRequirements } from './list-append.ts';
-import type { TransactionOptions } from './list-append.ts';
+import { cycleRequirements, type TransactionOptions } from './list-append.ts';
 import { executionOrder } from './execution.ts';
 import { explainByMembers, refute } from './refute.ts';
 import { certainDependencies, circularReads, cycleAsAnomaly } from './register-cycles.ts';
-import { analyseRegisters } from './register-analysis.ts';
-import type { RegisterAnalysis } from './register-analysis.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts';
 import { replay } from './replay.ts';
 import { replaySnapshots } from './replay-snapshots.ts';
 import { minimalCoreOfSources, searchSources } from './search-sources.ts';
-import { schedule } from './schedule/schedule.ts';
-import type { Schedule } from './schedule/schedule.ts';
-import { describeKnown, HAS_LISTS, hasLists, NO_READS, verdictOf } from './verdict.ts';
-import type { TransactionVerdict } from './verdict.ts';
+import { schedule, type Schedule } from './schedule/schedule.ts';
+import {
+  describeKnown,
+  HAS_LISTS,
+  hasLists,
+  NO_READS,
+  verdictOf,
+  type TransactionVerdict,
+} from './verdict.ts';
+import { withinBudget, Budget, whyUnknown } from '../tools/budget.ts';
+import { defineChecker } from '../supported-operations.ts';
 
 /**
  * Checks transactions that read and write registers.
@@ -42,10 +50,11 @@ import type { TransactionVerdict } from './verdict.ts';
  */
 export function rwRegister(options: TransactionOptions = {}): Checker {
   const level = options.level ?? 'serializable';
-  return understanding('rw-register', {
+  return defineChecker({
     name: `rw-register ${level}`,
+    operations: 'rw-register',
     isSafety: true,
-    check: (history: History, context) =>
+    check: (history, context) =>
       withExtentsOfSteps(
         checkRwRegister(transactionsOf(history, 'registers'), { level }, context),
         history,
@@ -83,9 +92,9 @@ function checkLevel(
   const results: Results = { refuted: [], proven: [], anomalies: [], facts: {}, cycles: {} };
   const levels = (): Consistency =>
     consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
-  const reason = untilLimit(
-    () => judge(txns, level, repeatedValues, findings, results, new Limits(context)),
-    (limit) => limit(describeKnown(levels())),
+  const reason = withinBudget(
+    () => judge(txns, level, repeatedValues, findings, results, new Budget(context)),
+    (reached) => whyUnknown({ ...reached, proven: describeKnown(levels()) }),
   );
   const requirement = requirementOf(level);
   const cycles =
@@ -118,7 +127,7 @@ function judge(
   repeatedValues: boolean,
   findings: Findings,
   results: Results,
-  limits: Limits,
+  budget: Budget,
 ): string | undefined {
   if (hasLists(txns)) return HAS_LISTS;
   internalAnomalies(txns, findings);
@@ -128,11 +137,11 @@ function judge(
   if (analysis.writers.ambiguities > 0) {
     findCertainCycles(analysis, results);
     return repeatedValues
-      ? judgeRepeatedValues(analysis, level, findings, results, limits)
+      ? judgeRepeatedValues(analysis, level, findings, results, budget)
       : 'written values repeat';
   }
   const strongest = familiesOf(txns).at(-1) as Family;
-  const first = schedule({ ...analysis, family: strongest, snapshot: false }, limits);
+  const first = schedule({ ...analysis, family: strongest, snapshot: false }, budget);
   if (first.explains === true && findings.classes.size === 0) {
     // An order that respects everything proves all levels. No graph is needed.
     proveSerializable(analysis, strongest, first, results);
@@ -143,10 +152,10 @@ function judge(
   if (!findings.classes.has('dirty write')) results.proven.push(LEVEL_NAMES[strongest].uncommitted);
   judgeReadCommitted(analysis, findings, results);
   const isBetween = ['non-monotonic', 'fractured'].includes(requirementOf(level).class);
-  if (isBetween) judgeAtomicReads(txns, level, findings, results, limits);
+  if (isBetween) judgeAtomicReads(txns, level, findings, results, budget);
   findCertainCycles(analysis, results);
-  const reason = judgeStrongerLevels(analysis, level, findings, results, first, limits);
-  if (!isBetween) judgeAtomicReads(txns, level, findings, results, limits);
+  const reason = judgeStrongerLevels(analysis, level, findings, results, first, budget);
+  if (!isBetween) judgeAtomicReads(txns, level, findings, results, budget);
   return reason;
 }
 
@@ -158,7 +167,7 @@ function judgeRepeatedValues(
   level: Level,
   findings: Findings,
   results: Results,
-  limits: Limits,
+  budget: Budget,
 ): string {
   const { txns, writers, reads } = analysis;
   const reason = `${writers.ambiguities} values were written to the same key by more than one transaction, and neither an order of the transactions nor a proof that there is none was found; make values unique`;
@@ -168,23 +177,23 @@ function judgeRepeatedValues(
   const snapshot = forbidden !== 'any';
   const strongest = familiesOf(txns).at(-1) as Family;
   // Most databases are at least as strict as they claim to be.
-  const serial = executionOrder(txns, false, limits);
+  const serial = executionOrder(txns, false, budget);
   if (serial) {
     proveSerializable(analysis, strongest, { order: serial }, results);
     return reason;
   }
-  const moves = snapshot ? executionOrder(txns, true, limits) : undefined;
+  const moves = snapshot ? executionOrder(txns, true, budget) : undefined;
   if (moves) {
     proveSnapshots(analysis, strongest, { order: moves }, results);
     return reason;
   }
-  const found = searchSources(txns, writers, { family, snapshot }, limits);
+  const found = searchSources(txns, writers, { family, snapshot }, budget);
   results.facts['choices of sources'] = found.attempts;
   if (found.explains === true && snapshot) proveSnapshots(analysis, family, found, results);
   else if (found.explains === true) proveSerializable(analysis, family, found, results);
   else if (found.explains === false && (forbidden === 'any' || forbidden === 'fork')) {
     results.refuted.push({ family, class: forbidden });
-    const core = minimalCoreOfSources(txns, { family, snapshot }, found.core, limits);
+    const core = minimalCoreOfSources(txns, { family, snapshot }, found.core, budget);
     const members = core.length > 0 ? core : found.core;
     results.anomalies.push({
       operations: members.map((t) => txns.operation[t]),
@@ -250,7 +259,7 @@ function judgeAtomicReads(
   level: Level,
   findings: Findings,
   results: Results,
-  limits: Limits,
+  budget: Budget,
 ): void {
   const mapped = (): Consistency =>
     consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
@@ -264,7 +273,7 @@ function judgeAtomicReads(
     ['monotonic atomic view', 'read committed'],
     ['read atomic', 'read atomic'],
   ] as const) {
-    const { valid, anomalies } = checkWithin(ownSessions, { level: axioms }, limits);
+    const { valid, anomalies } = checkWithin(ownSessions, { level: axioms }, budget);
     if (valid === true) results.proven.push(name);
     if (valid !== false) continue;
     const before = mapped()[level];
@@ -318,7 +327,7 @@ function judgeStrongerLevels(
   findings: Findings,
   results: Results,
   first: Schedule,
-  limits: Limits,
+  budget: Budget,
 ): string | undefined {
   const { txns } = analysis;
   const families = familiesOf(txns).toReversed();
@@ -330,16 +339,16 @@ function judgeStrongerLevels(
       if (map[name] !== 'unknown') continue;
       const isRequested = map[level] === 'unknown' && (implies(name, level) || implies(level, name));
       if (txns.length > MAX_FOR_WHOLE_MAP && !isRequested) continue;
-      if (map[level] !== 'unknown') limits.startExtraBudget();
+      if (map[level] !== 'unknown') budget.startExtraBudget();
       const result =
         !snapshot && family === families[0]
           ? first
-          : schedule({ ...analysis, family, snapshot }, limits, isRequested ? undefined : EXTRA_CONFLICTS);
+          : schedule({ ...analysis, family, snapshot }, budget, isRequested ? undefined : EXTRA_CONFLICTS);
       if (result.explains === true && snapshot) proveSnapshots(analysis, family, result, results);
       else if (result.explains === true) proveSerializable(analysis, family, result, results);
       else if (result.explains === false) {
         results.refuted.push({ family, class: snapshot ? 'fork' : 'any' });
-        results.anomalies.push(refute(analysis, { family, snapshot }, result.core, name, limits));
+        results.anomalies.push(refute(analysis, { family, snapshot }, result.core, name, budget));
       } else
         undecided ??= `neither an order nor a proof that there is none was found in ${result.conflicts} attempts; allow more time, or read each key before writing it, which reveals the order of versions`;
     }

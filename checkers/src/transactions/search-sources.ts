@@ -1,7 +1,5 @@
-import { FAIL, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { FAIL, WRITE, type Transactions } from './columns.ts';
 import { Findings } from './findings.ts';
-import { untilLimit, type Limits } from './limits.ts';
 import { minimalCore, minimise, type OrderRequirement } from './minimal-core.ts';
 import { readSources, withSources, type AmbiguousRead } from './read-sources.ts';
 import { possibleSources } from './possible-sources.ts';
@@ -11,6 +9,7 @@ import { schedule } from './schedule/schedule.ts';
 import { SourceChoices } from './source-choices.ts';
 import { subHistoryOf } from './sub-history.ts';
 import { writersOf, type Writers } from './writers.ts';
+import { withinBudget, Budget } from '../tools/budget.ts';
 
 export interface SourceSearchResult {
   /** `false` if no order explains the reads, whatever their sources. `undefined` if the search gave up. */
@@ -38,7 +37,7 @@ export function searchSources(
   txns: Transactions,
   writers: Writers,
   requirement: OrderRequirement,
-  limits: Limits,
+  budget: Budget,
   maxAttempts: number = Infinity,
 ): SourceSearchResult {
   const isWhole = maxAttempts === Infinity;
@@ -52,14 +51,14 @@ export function searchSources(
   for (let attempts = 1; ; attempts++) {
     if (attempts > maxAttempts) return { explains: undefined, order: NO_ORDER, core: [], attempts };
     const analysis = analyseRegisters(withSources(sources, choices.chosen), new Findings());
-    const found = schedule({ ...analysis, ...requirement }, limits, MAX_CONFLICTS);
-    const core = found.explains === false ? minimalCore(analysis, requirement, found.core, limits) : [];
+    const found = schedule({ ...analysis, ...requirement }, budget, MAX_CONFLICTS);
+    const core = found.explains === false ? minimalCore(analysis, requirement, found.core, budget) : [];
     if (core.length === 0)
       return { ...found, core, explains: found.explains === true ? true : undefined, attempts };
     if (isWhole) {
       // The conflict may exist with all sources. That is cheaper to find out without the other transactions.
       const members = withAllWriters(txns, sources.reads, core);
-      const whole = members.length * 2 < txns.length ? findCore(txns, requirement, members, limits) : [];
+      const whole = members.length * 2 < txns.length ? findCore(txns, requirement, members, budget) : [];
       if (whole.length > 0) return { explains: false, order: NO_ORDER, core: whole, attempts };
     }
     const refuted = choices.exclude(core);
@@ -100,16 +99,16 @@ export function minimalCoreOfSources(
   txns: Transactions,
   requirement: OrderRequirement,
   core: readonly number[],
-  limits: Limits,
+  budget: Budget,
 ): readonly number[] {
   const smaller = (candidates: readonly number[]): readonly number[] =>
-    untilLimit(
-      () => findCore(txns, requirement, candidates, limits),
+    withinBudget(
+      () => findCore(txns, requirement, candidates, budget),
       () => [],
     );
   const members = smaller(core);
   const all = Array.from({ length: txns.length }, (_, t) => t);
-  return minimise(members.length > 0 ? members : smaller(all), smaller, limits);
+  return minimise(members.length > 0 ? members : smaller(all), smaller, budget);
 }
 
 /** A subset of these transactions without any valid order. Empty if they have one, or if the search gave up. */
@@ -117,7 +116,7 @@ function findCore(
   txns: Transactions,
   requirement: OrderRequirement,
   candidates: readonly number[],
-  limits: Limits,
+  budget: Budget,
 ): readonly number[] {
   const writers = writersOfVersions(txns);
   let unorderable: readonly number[] = [];
@@ -125,7 +124,7 @@ function findCore(
     const included = new Set(members);
     const isExplained = (v: number): boolean => writers.get(v)?.every((t) => included.has(t)) ?? false;
     const part = subHistoryOf(txns, members, isExplained);
-    const found = searchSources(part, writersOf(part), requirement, limits, MAX_ATTEMPTS);
+    const found = searchSources(part, writersOf(part), requirement, budget, MAX_ATTEMPTS);
     if (found.explains !== false) return unorderable;
     unorderable = members;
     if (found.core.length >= members.length) return unorderable;

@@ -1,5 +1,4 @@
-import { JUNCTION } from './graph.ts';
-import type { Graph } from './graph.ts';
+import { JUNCTION, type Graph } from './graph.ts';
 
 /**
  * A cycle. `label[i]` is the edge from `nodes[i]` to `nodes[i + 1]`; the last edge leads to the first node.
@@ -12,7 +11,7 @@ export interface Cycle {
 }
 
 /** The number of edges that a search may still visit. */
-export interface Budget {
+export interface EdgeBudget {
   edges: number;
 }
 
@@ -29,7 +28,7 @@ export function shortestCycle(
   component: Int32Array,
   nodes: ArrayLike<number>,
   through: number,
-  budget: Budget,
+  budget: EdgeBudget,
   search: Search = createSearch(graph.nodes),
 ): { readonly cycle: Cycle | undefined; readonly isComplete: boolean } {
   let best: Cycle | undefined;
@@ -79,7 +78,7 @@ function shortestPath(
   from: number,
   to: number,
   limit: number,
-  budget: Budget,
+  budget: EdgeBudget,
   search: Search,
 ): Cycle | undefined {
   const { visited: seen, distance } = search;

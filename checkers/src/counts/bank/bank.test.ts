@@ -4,7 +4,7 @@ import { checkWithCounterexamples } from '../../testing/check-counterexamples.ts
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { objectHistory } from '../../testing/object-history.ts';
 import type { History, Operation } from '../../history.ts';
-import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { eventsOf } from '../../testing/events.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { balancesOf } from './balances.ts';
@@ -362,10 +362,4 @@ test('with `latest`, a bank is correct exactly if some order of the transfers ex
     { numRuns: runs(500) },
   );
   expect(Math.min(found.true, found.false, found.counted)).toBeGreaterThan(10);
-});
-
-test('the verdict is unknown if a limit is exceeded', () => {
-  const history = historyFromPicture('A |─ transfer 1 ─| |─ read → {"a":1} ─| |─ read → {"a":1} ─|');
-  for (const limit of [{ deadline: -1 }, { memoryBytes: 1 }])
-    expect(bank().check(history, { ...unlimited(), ...limit })).toMatchObject({ valid: 'unknown' });
 });

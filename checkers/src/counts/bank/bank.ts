@@ -1,19 +1,18 @@
-import { anomaly } from '../../anomaly.ts';
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
 import { decimalSum } from '../../decimal-sum.ts';
-import { extraBudget } from '../../extra-budget.ts';
 import { atLeast, extent } from '../../extent.ts';
 import type { History, Operation, Operations } from '../../history.ts';
-import { Budget } from '../../tools/budget.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { anyHistory, rowsByKey } from '../../history/table.ts';
+import { rowsByKey } from '../../history/table.ts';
 import { atTime, count, joinNames, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
-import { understanding } from '../../supported-operations.ts';
 import { impossibleReads } from './impossible-reads.ts';
 import { balancesOf } from './balances.ts';
 import { findAccounts, findIncomplete, requestedAccounts, type Snapshot } from './missing-accounts.ts';
 import { accounts, transferOf } from './order-of-transfers.ts';
+import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
+import { extraBudget } from '../../tools/budget.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 export interface BankOptions {
   /** Expected sum of all balances. Default: the most frequent sum among reads of all accounts. */
@@ -50,29 +49,27 @@ export interface BankOptions {
  * first transfer to it, and remove it when it is empty.
  */
 export function bank<Ops extends Operations = Operations>(options: BankOptions = {}): Checker<Ops> {
-  return understanding('bank', {
+  return defineChecker({
     name: 'bank',
+    operations: 'bank',
+    bytesPerOperation: 200,
     isSafety: true,
     check: (history, context) => {
-      const verdict = check(anyHistory(history), options, context);
+      const verdict = check(history, options);
       // Without transfers, too little could go wrong, but balances that change are still wrong.
       return options.latest && (verdict.valid === true || verdict.facts['transfers'] === 0)
-        ? checkOrder(anyHistory(history), verdict, options.latest, context)
+        ? checkOrder(history, verdict, options.latest, context)
         : verdict;
     },
   });
 }
 
-/** The number of anomalies explained per kind. All are counted. */
-const EXPLAINED_PER_KIND = 8;
-const BYTES_PER_BALANCE = 64;
 /** The time for {@link BankOptions.latest} with `if decidable`. */
 const EXTRA_MS = 10_000;
 
 type Kind = 'wrong total' | 'negative balance' | 'missing balance' | 'unexpected account';
 
-function check(history: History, options: BankOptions, context: CheckContext): Verdict {
-  const budget = new Budget(context);
+function check(history: History, options: BankOptions): Verdict {
   const counts = {
     reads: 0,
     'reads of some accounts only': 0,
@@ -83,25 +80,21 @@ function check(history: History, options: BankOptions, context: CheckContext): V
     'unexpected account': 0,
   };
   const totals: number[] = [];
-  let checkedReads = 0;
+
   const anomalies: Anomaly[] = [];
   let reason: string | undefined;
   let largeBalances = 0;
   let unanswered = 0;
   for (const { rows } of rowsByKey(history)) {
-    const snapshots = snapshotsOf(history, rows, budget);
-    if (!snapshots) {
-      break;
-    }
+    const snapshots = snapshotsOf(history, rows);
+
     counts.reads += snapshots.length;
     counts.transfers += countTransfers(history, rows);
     /** For each account that was not listed, an operation that shows it. */
     const evidence = options.accounts ? undefined : findAccounts(history, rows, snapshots);
     const accounts = options.accounts?.map(String) ?? [...(evidence?.keys() ?? [])];
-    const complete = snapshots.filter(
-      ({ balances }) => !budget.isExceeded(0) && accounts.every((account) => balances.has(account)),
-    );
-    if (budget.reason) break;
+    const complete = snapshots.filter(({ balances }) => accounts.every((account) => balances.has(account)));
+
     const total = options.total ?? mostFrequentTotal(complete);
     if (total !== undefined) totals.push(total);
     const report = (kind: Kind, explain: () => Anomaly): void => {
@@ -109,7 +102,6 @@ function check(history: History, options: BankOptions, context: CheckContext): V
     };
     const knownAccounts = new Set(accounts);
     for (const snapshot of snapshots) {
-      if (budget.isExceeded(0)) break;
       const read = history.operation(snapshot.row);
       for (const [account, balance] of snapshot.balances) {
         if (!knownAccounts.has(account))
@@ -141,50 +133,30 @@ function check(history: History, options: BankOptions, context: CheckContext): V
         report('wrong total', () =>
           wrongTotal(history, complete, snapshot, total, options.total === undefined ? reference : undefined),
         );
-    if (!budget.reason) checkedReads += snapshots.length;
   }
-  if (budget.reason)
-    reason = budget.whyUnknown(
-      history.length,
-      checkedReads === 0 ? undefined : `no violation in the first ${count(checkedReads, 'read')}`,
-    );
   if (largeBalances > 0)
-    reason ??= `${largeBalances} balances are beyond 2⁵³, where sums are not exact; use smaller ones`;
+    reason = `${largeBalances} balances are beyond 2⁵³, where sums are not exact; use smaller ones`;
   if (unanswered > 0)
     reason ??= `${count(unanswered, 'read')} lacked an account that it had asked for, which was lost unless it was empty`;
   reason ??= missingEvidence(counts);
-  const valid = anomalies.length > 0 ? false : reason === undefined ? true : 'unknown';
-  return {
-    checker: 'bank',
-    valid,
-    ...(valid === 'unknown' && reason !== undefined && { reason }),
-    ...(valid === false && { disproves: ['serializable', 'snapshot isolation'] }),
+  const effects = {
+    'wrong total': 'showed a wrong total',
+    'negative balance': 'showed a negative balance',
+    'missing balance': 'lacked a balance',
+    'unexpected account': 'showed an unknown account',
+  };
+  return verdictFrom('bank', {
     anomalies,
-    ...(valid === false && {
-      extents: [
-        ...extent(counts['wrong total'], counts.reads, 'reads', 'showed a wrong total', 'wrong total'),
-        ...extent(
-          counts['negative balance'],
-          counts.reads,
-          'reads',
-          'showed a negative balance',
-          'negative balance',
-        ),
-        ...extent(counts['missing balance'], counts.reads, 'reads', 'lacked a balance', 'missing balance'),
-        ...extent(
-          counts['unexpected account'],
-          counts.reads,
-          'reads',
-          'showed an unknown account',
-          'unexpected account',
-        ),
-      ],
-    }),
+    reason,
+    disproves: ['serializable', 'snapshot isolation'],
+    extents: Object.entries(effects).flatMap(([kind, effect]) =>
+      extent(counts[kind as Kind], counts.reads, 'reads', effect, kind),
+    ),
     facts: {
       ...counts,
       ...(totals.length > 0 && { total: totals.length === 1 ? totals[0] : totals.join(', ') }),
     },
-  };
+  });
 }
 
 /** Checks that one order of the transfers, which respects real time, explains all reads. */
@@ -222,11 +194,10 @@ function checkOrder(
   };
 }
 
-function snapshotsOf(history: History, rows: Int32Array, budget: Budget): Snapshot[] | undefined {
+function snapshotsOf(history: History, rows: Int32Array): Snapshot[] {
   const snapshots: Snapshot[] = [];
-  let balanceCount = 0;
+
   for (const row of rows) {
-    if (budget.isExceeded(balanceCount * BYTES_PER_BALANCE)) return undefined;
     if (history.outcome[row] !== 0) continue;
     const operation = history.operation(row);
     const { f, output } = operation;
@@ -237,7 +208,6 @@ function snapshotsOf(history: History, rows: Int32Array, budget: Budget): Snapsh
       sum = sum !== undefined && typeof balance === 'number' ? sum + balance : undefined;
     const requested = requestedAccounts(operation);
     snapshots.push({ row, balances, requested, sum: sum === undefined ? undefined : decimalSum(sum) });
-    balanceCount += balances.size;
   }
   return snapshots;
 }

@@ -1,4 +1,3 @@
-import { anomaly } from '../../anomaly.ts';
 import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
 import { counterBounds } from '../counter-bounds/counter-bounds.ts';
 import type { History } from '../../history.ts';
@@ -9,6 +8,7 @@ import { canonical } from '../../history/values.ts';
 import { atTime, joinNames, keyPhrase, subject } from '../../phrases.ts';
 import { elementsOf, isRemoval, updateValue } from './contents.ts';
 import { replicaOf, type Replicas } from './replicas.ts';
+import { anomaly } from '../../verdict-from.ts';
 
 /** Final reads that contradict acknowledged updates, by the rules of the object kind, and what they may lack unseen. */
 export function judgeFinalReads(

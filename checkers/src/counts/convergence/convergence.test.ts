@@ -247,20 +247,6 @@ test('converged replicas pass; a replica that lacks an element is found', () => 
   expect(found).toBeGreaterThan(0);
 });
 
-test('the verdict is unknown if a limit is exceeded', () => {
-  const history = historyFromPicture('n1 |─ add 1 ─| |─ read → [1] ─|\nn2 |─ add 2 ─| |─ read → [1] ─|');
-  expect(convergence().check(history, { ...unlimited(), deadline: -1 })).toMatchObject({ valid: 'unknown' });
+test('a negative time to converge is rejected', () => {
   expect(() => convergence({ withinMs: -1 })).toThrow('a non-negative number of milliseconds, not -1');
-});
-
-test('a stale value on all nodes never passes, whenever the time runs out', () => {
-  const history = historyFromPicture(`
-    n1  |─ write 1 ─||─ write 2 ─| |─ read → 1 ─|
-    n2                             |─ read → 1 ─|`);
-  const verdicts = Array.from({ length: 40 }, (_, limit) => {
-    let readings = 0;
-    const now = (): number => (++readings > limit ? 2 : 0);
-    return convergence().check(history, { ...unlimited(), now, deadline: 1 }) as Verdict;
-  });
-  expect(new Set(verdicts.map(({ valid }) => valid))).toEqual(new Set(['unknown', false]));
 });

@@ -1,20 +1,18 @@
-import { anomaly } from '../../anomaly.ts';
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import { groupBy } from '../../tools/group-by.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History, Operations } from '../../history.ts';
-import { Budget } from '../../tools/budget.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { anyHistory, rowsByKey } from '../../history/table.ts';
+import { rowsByKey } from '../../history/table.ts';
 import { canonical } from '../../history/values.ts';
 import { duration, keyPhrase } from '../../phrases.ts';
-import { whyUnknown } from '../../why-unknown.ts';
-import { understanding } from '../../supported-operations.ts';
 import { judgeFinalReads, countElements } from './acknowledged.ts';
 import { Comparison, elementsOf, updateValue } from './contents.ts';
 import { deliveryTimes } from './delivery.ts';
 import { replicaOf, replicasOf, type Replicas } from './replicas.ts';
+import { verdictFrom, anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 export interface ConvergenceOptions {
   /**
@@ -47,21 +45,17 @@ export function convergence<Ops extends Operations = Operations>({
 }: ConvergenceOptions = {}): Checker<Ops> {
   if (!(withinMs >= 0))
     throw new RangeError(`withinMs must be a non-negative number of milliseconds, not ${withinMs}`);
-  return understanding('convergence', {
+  return defineChecker({
     name: 'convergence',
-    check: (history, context) => check(anyHistory(history), withinMs, context),
+    operations: 'convergence',
+    bytesPerOperation: 100,
+    check: (history, context) => check(history, withinMs, context),
   });
 }
 
-/** The number of anomalies explained per kind. All are counted. */
-const EXPLAINED_PER_KIND = 8;
-const BYTES_PER_OPERATION = 100;
-
 function check(history: History, withinMs: number, context: CheckContext): Verdict {
-  const budget = new Budget(context);
   const nodes = new Set<string>();
-  for (let row = 0; row < history.length && !budget.isExceeded(BYTES_PER_OPERATION * history.length); row++)
-    nodes.add(replicaOf(history, row));
+  for (let row = 0; row < history.length; row++) nodes.add(replicaOf(history, row));
   const counts = { nodes: nodes.size, keys: 0, 'keys diverged': 0, 'reads after the last update': 0 };
   const time = { least: 0, most: 0 };
   const totals = { acknowledged: 0, missing: 0, found: 0, reads: 0, differing: 0 };
@@ -76,8 +70,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
   const unseen: Extent[] = [];
   const delivery: number[] = [];
   for (const { key, rows } of rowsByKey(history)) {
-    if (budget.isExceeded(0)) break;
-    const replicas = replicasOf(history, rows, withinMs, budget);
+    const replicas = replicasOf(history, rows, withinMs);
     if (!replicas) continue;
     counts.keys++;
     counts['reads after the last update'] += replicas.reads.length;
@@ -99,52 +92,36 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     const finalReads = judgeFinalReads(history, replicas, context);
     for (const found of finalReads.anomalies) report(found);
     if (finalReads.unseen) unseen.push(finalReads.unseen);
-    // That check has a budget of its own. If it ran out of time, the key is not verified.
-    if (pairs.length === 0 && budget.isOver()) {
-      counts.keys--;
-      break;
-    }
+
     if (pairs.length > 0) continue;
     const { least, most } = timeToConverge(history, replicas, comparison);
     time.least = Math.max(time.least, least);
     time.most = Math.max(time.most, most);
   }
-  const reason = budget.reason
-    ? whyUnknown({
-        limit: budget.reason,
-        after: `${counts.keys} of ${Math.max(1, history.keys.length)} keys`,
-        proven: counts.keys > 0 ? 'those converged' : undefined,
-      })
-    : missingEvidence(counts, unread, context.nodes?.length === 1);
-  const valid = anomalies.length > 0 ? false : reason === undefined ? true : 'unknown';
   const ms = (nanoseconds: number): number => Math.round(nanoseconds / 1e5) / 10;
-  return {
-    checker: 'convergence',
-    valid,
-    ...(valid === 'unknown' && reason !== undefined && { reason }),
-    ...(valid === false && { disproves: ['linearizable', 'convergence'] }),
+  return verdictFrom('convergence', {
     anomalies,
-    ...(unseen.length > 0 && valid !== false && { unseen: sumOf(unseen) }),
-    ...(valid === false && {
-      extents: [
-        ...extent(
-          totals.missing,
-          totals.acknowledged,
-          'acknowledged writes',
-          'did not reach every node',
-          'lost',
-          'diverged',
-        ),
-        ...extent(totals.differing, totals.reads, 'final reads', 'differed from other nodes', 'diverged'),
-        ...extent(
-          kinds.get('unexpected') ?? 0,
-          totals.found,
-          'elements in final reads',
-          'had never been added',
-          'unexpected',
-        ),
-      ],
-    }),
+    reason: missingEvidence(counts, unread, context.nodes?.length === 1),
+    disproves: ['linearizable', 'convergence'],
+    unseen: unseen.length > 0 ? sumOf(unseen) : undefined,
+    extents: [
+      ...extent(
+        totals.missing,
+        totals.acknowledged,
+        'acknowledged writes',
+        'did not reach every node',
+        'lost',
+        'diverged',
+      ),
+      ...extent(totals.differing, totals.reads, 'final reads', 'differed from other nodes', 'diverged'),
+      ...extent(
+        kinds.get('unexpected') ?? 0,
+        totals.found,
+        'elements in final reads',
+        'had never been added',
+        'unexpected',
+      ),
+    ],
     facts: {
       ...counts,
       ...Object.fromEntries(kinds),
@@ -159,7 +136,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     ...(delivery.length > 0 && {
       histograms: [histogram('messages by time until every read returned them', 'ms', delivery)],
     }),
-  };
+  });
 }
 
 /** The extents have the same meaning. */

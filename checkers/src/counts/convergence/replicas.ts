@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { decode } from '../../history/values.ts';
 
 /** The kind of object that a key holds, derived from its operations. */
@@ -35,19 +34,17 @@ const UPDATES: Readonly<Record<string, Kind>> = {
   broadcast: 'set',
 };
 
-/** `undefined` if the key has no supported updates, and if the budget is exceeded. */
+/** `undefined` if the key has no supported updates. */
 export function replicasOf(
   history: History,
   rows: ArrayLike<number>,
   withinMs: number,
-  budget: Budget,
 ): Replicas | undefined {
   const updates: number[] = [];
   const reads: number[] = [];
   let kind: Kind | undefined;
   let returnsNumbers = false;
   for (let i = 0; i < rows.length; i++) {
-    if (budget.isExceeded(0)) return undefined;
     const row = rows[i];
     const name = history.names[history.f[row]];
     if (history.outcome[row] === 1) continue;

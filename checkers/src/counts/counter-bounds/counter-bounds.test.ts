@@ -113,12 +113,6 @@ test('the verdict is unknown if an amount is not a number', () => {
   });
 });
 
-test('the verdict is unknown if a limit is exceeded', () => {
-  const history = historyFromPicture('A  |─ add 1 ─| |─ read → 1 ─|');
-  for (const limit of [{ deadline: -1 }, { memoryBytes: 1 }])
-    expect(counterBounds().check(history, { ...unlimited(), ...limit })).toMatchObject({ valid: 'unknown' });
-});
-
 test('the latest read of each counter tells how much can have been lost unseen', () => {
   const unseen = (picture: string) => {
     const verdict = counterBounds().check(historyFromPicture(picture), unlimited()) as Verdict;

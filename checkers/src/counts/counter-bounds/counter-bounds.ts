@@ -1,15 +1,13 @@
-import { anomaly } from '../../anomaly.ts';
-import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
+import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { decimalSum } from '../../decimal-sum.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation, Operations } from '../../history.ts';
-import { Budget } from '../../tools/budget.ts';
 import { densePositions, rowsAt } from '../../linearizable/register/positions.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { anyHistory } from '../../history/table.ts';
 import { decode } from '../../history/values.ts';
-import { atTime, count, keyPhrase, subject } from '../../phrases.ts';
-import { understanding } from '../../supported-operations.ts';
+import { atTime, keyPhrase, subject } from '../../phrases.ts';
+import { anomaly, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 /**
  * Every read of a counter returns at least the sum that had certainly been added when it began, and at most
@@ -27,16 +25,14 @@ import { understanding } from '../../supported-operations.ts';
  * whether one order explains all reads. Amounts may be negative and default to 1. One pass over the events.
  */
 export function counterBounds<Ops extends Operations = Operations>(): Checker<Ops> {
-  return understanding('counter-bounds', {
+  return defineChecker({
     name: 'counter bounds',
+    operations: 'counter-bounds',
+    bytesPerOperation: 40,
     isSafety: true,
-    check: (history, context) => check(anyHistory(history), context),
+    check,
   });
 }
-
-/** The number of anomalies explained per kind. All are counted. */
-const EXPLAINED_PER_KIND = 8;
-const BYTES_PER_OPERATION = 40;
 
 /** A read, and the lowest and highest value that it may return. */
 interface BoundedRead {
@@ -45,38 +41,15 @@ interface BoundedRead {
   readonly high: number;
 }
 
-function check(history: History, context: CheckContext): Verdict {
-  const budget = new Budget(context);
+function check(history: History): Verdict {
   const counts = { adds: 0, reads: 0, 'reads that could only be one value': 0, 'too low': 0, 'too high': 0 };
-  const verdict = (valid: Verdict['valid'], anomalies: readonly Anomaly[], reason?: string): Verdict => ({
-    checker: 'counter bounds',
-    valid,
-    ...(reason !== undefined && { reason }),
-    ...(valid === false && { disproves: ['linearizable', 'counter bounds'] }),
-    anomalies,
-    ...(valid === false && {
-      extents: [
-        ...extent(counts['too low'], counts.reads, 'reads', 'missed acknowledged additions', 'lost update'),
-        ...extent(
-          counts['too high'],
-          counts.reads,
-          'reads',
-          'counted additions twice, or ones never made',
-          'surplus update',
-        ),
-      ],
-    }),
-    facts: counts,
-  });
-  if (budget.isExceeded(BYTES_PER_OPERATION * history.length))
-    return verdict('unknown', [], budget.whyUnknown(history.length));
   const amounts = amountsOf(history);
   counts.adds = amounts.adds;
   const low: BoundedRead[] = [];
   const high: BoundedRead[] = [];
   /** How far the latest read of each counter is from its bounds. */
   const margins = new Map<number, readonly [below: number, above: number]>();
-  const done = boundReads(history, amounts.of, budget, (read, value) => {
+  boundReads(history, amounts.of, (read, value) => {
     counts.reads++;
     margins.set(history.key[read.row], [value - read.low, read.high - value]);
     if (read.low === read.high) counts['reads that could only be one value']++;
@@ -87,23 +60,26 @@ function check(history: History, context: CheckContext): Verdict {
     ...low.map((read) => tooLow(history, amounts.of, read)),
     ...high.map((read) => tooHigh(history, amounts.of, read)),
   ];
-  if (anomalies.length > 0) return verdict(false, anomalies);
-  if (!done)
-    return verdict(
-      'unknown',
-      [],
-      budget.whyUnknown(
-        history.length,
-        `${count(counts.reads, 'read')} up to there were within their bounds`,
+  return verdictFrom('counter bounds', {
+    anomalies,
+    reason:
+      counts.reads === 0
+        ? 'no read succeeded, so no violation could be observed; read during additions'
+        : undefined,
+    disproves: ['linearizable', 'counter bounds'],
+    extents: [
+      ...extent(counts['too low'], counts.reads, 'reads', 'missed acknowledged additions', 'lost update'),
+      ...extent(
+        counts['too high'],
+        counts.reads,
+        'reads',
+        'counted additions twice, or ones never made',
+        'surplus update',
       ),
-    );
-  if (counts.reads === 0)
-    return verdict(
-      'unknown',
-      [],
-      'no read succeeded, so no violation could be observed; read during additions',
-    );
-  return { ...verdict(true, []), ...unseenLoss(history, amounts.of, margins) };
+    ],
+    ...unseenLoss(history, amounts.of, margins),
+    facts: counts,
+  });
 }
 
 /**
@@ -148,15 +124,13 @@ function amountsOf(history: History): { readonly of: Float64Array; readonly adds
   return { of, adds };
 }
 
-/**
- * Calls `visit` with the bounds of every read, in order of return. Returns `false` if the budget is exceeded.
- */
+/** Calls `visit` with the bounds of every read, in order of return. */
 function boundReads(
   history: History,
   amounts: Float64Array,
-  budget: Budget,
+
   visit: (read: BoundedRead, value: number) => void,
-): boolean {
+): void {
   const { length, f, outcome, key } = history;
   const add = history.names.indexOf('add');
   const read = history.names.indexOf('read');
@@ -173,7 +147,6 @@ function boundReads(
   const raisedBefore = new Float64Array(length);
   const loweredBefore = new Float64Array(length);
   for (let p = 0; p <= at.last; p++) {
-    if (budget.isExceeded(0)) return false;
     const row = events[p];
     if (row < 0) continue;
     const k = key[row] + 1;
@@ -194,7 +167,6 @@ function boundReads(
       visit({ row, low: decimalSum(low), high: decimalSum(high) }, decimalSum(value));
     }
   }
-  return true;
 }
 
 /**

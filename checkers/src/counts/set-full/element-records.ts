@@ -1,6 +1,5 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { decode } from '../../history/values.ts';
 import { ElementNumbers, type Elements } from './element-numbers.ts';
 
@@ -43,30 +42,21 @@ export interface ElementRecords {
  * Between appearance and disappearance, a run of reads returned the element. The reads between two runs
  * missed it, if they were called after it was known. The time is linear in the size of all results: one or
  * two ns per element if the system returns elements in a stable order, otherwise about 30 ns. The memory is
- * linear in the number of elements and reads, not in the size of the results. Returns `undefined` if the
- * budget is exceeded.
+ * linear in the number of elements and reads, not in the size of the results.
  */
-export function trackElements(
-  history: History,
-  rows: ArrayLike<number>,
-  budget: Budget,
-): ElementRecords | undefined {
-  const { adds, reads } = addsAndReads(history, rows, budget);
+export function trackElements(history: History, rows: ArrayLike<number>): ElementRecords {
+  const { adds, reads } = addsAndReads(history, rows);
   const numbers = new ElementNumbers(history, adds);
   const runs = new Runs(history, reads, adds.length);
-  for (const row of adds) {
-    if (budget.isExceeded(0)) return undefined;
-    runs.added(numbers.numberOf(decode(history.input[row], history.values)), row);
-  }
+  for (const row of adds) runs.added(numbers.numberOf(decode(history.input[row], history.values)), row);
   let previous: Elements = [];
   for (let turn = 0; turn < reads.length; turn++) {
     const output = decode(history.output[reads[turn]], history.values);
     const current = isElements(output) ? output : [];
-    if (!compareReads(previous, current, turn, numbers, runs, budget)) return undefined;
+    compareReads(previous, current, turn, numbers, runs);
     previous = current;
   }
-  const found = runs.finish(budget);
-  return found && { ...found, count: numbers.values.length, values: numbers.values, reads: reads.length };
+  return { ...runs.finish(), count: numbers.values.length, values: numbers.values, reads: reads.length };
 }
 
 /**
@@ -85,9 +75,7 @@ function compareReads(
   turn: number,
   numbers: ElementNumbers,
   runs: Runs,
-  budget: Budget,
-): boolean {
-  if (budget.isExceeded(BYTES_PER_ELEMENT * numbers.values.length)) return false;
+): void {
   const doubtful: number[] = [];
   let i = 0;
   let j = 0;
@@ -112,26 +100,21 @@ function compareReads(
   // The remaining elements have moved, disappeared, or are duplicates.
   for (; j < previous.length; j++) doubtful.push(numbers.numberOf(previous[j]));
   for (const element of doubtful) runs.markPrevious(element, turn);
-  for (; i < current.length; i++) {
-    if (budget.isExceeded(0)) return false;
-    runs.markPresent(numbers.numberOf(current[i]), turn);
-  }
+  for (; i < current.length; i++) runs.markPresent(numbers.numberOf(current[i]), turn);
   for (const element of doubtful)
     if (runs.isMissing(element, turn) && !(runs.isRepeated(element) && has(current, element, numbers)))
       runs.disappear(element, turn);
-  return true;
 }
 
 function addsAndReads(
   { names, f, outcome }: History,
   rows: ArrayLike<number>,
-  budget: Budget,
 ): { readonly adds: readonly number[]; readonly reads: readonly number[] } {
   const add = names.indexOf(names.includes('add') ? 'add' : 'append');
   const read = names.indexOf('read');
   const adds: number[] = [];
   const reads: number[] = [];
-  for (let i = 0; i < rows.length && !budget.isExceeded(0); i++) {
+  for (let i = 0; i < rows.length; i++) {
     const row = rows[i];
     if (f[row] === add) adds.push(row);
     else if (f[row] === read && outcome[row] === 0) reads.push(row);
@@ -147,8 +130,6 @@ function has(elements: Elements, element: number, numbers: ElementNumbers): bool
   for (let i = 0; i < elements.length; i++) if (numbers.numberOf(elements[i]) === element) return true;
   return false;
 }
-
-const BYTES_PER_ELEMENT = 11 * 4 * 2 + 16;
 
 /** Turns appearances and disappearances into {@link ElementRecords}. A turn is the index of a read. */
 class Runs {
@@ -221,11 +202,9 @@ class Runs {
       this.#setKnown(element, reads[t]);
   }
 
-  /** Returns `undefined` if the budget is exceeded. */
-  finish(budget: Budget): Omit<ElementRecords, 'count' | 'values' | 'reads'> | undefined {
+  finish(): Omit<ElementRecords, 'count' | 'values' | 'reads'> {
     const turns = this.#reads.length;
     for (let element = 0; element < this.#count; element++) {
-      if (budget.isExceeded(0)) return undefined;
       if (this.#since[element] !== NONE) this.disappear(element, turns);
       else this.#recordMisses(element, turns);
     }

@@ -1,9 +1,9 @@
-import { anomaly } from '../../anomaly.ts';
 import type { Anomaly } from '../../checker.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { NONE, type ElementRecords } from './element-records.ts';
+import { anomaly } from '../../verdict-from.ts';
 
 export type Kind = 'lost' | 'stale' | 'duplicated' | 'unexpected';
 

@@ -193,8 +193,3 @@ test('missing elements are no violation if elements were also removed', () => {
     reason: expect.stringContaining('use the model set instead') as string,
   });
 });
-
-test('the verdict is unknown if a limit is exceeded', () => {
-  for (const limit of [{ deadline: -1 }, { memoryBytes: 1 }])
-    expect(setFull().check(sets('+1 {1}'), { ...unlimited(), ...limit })).toMatchObject({ valid: 'unknown' });
-});

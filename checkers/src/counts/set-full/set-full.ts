@@ -1,13 +1,12 @@
-import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
+import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History, Operations } from '../../history.ts';
-import { Budget, withinBudget } from '../../tools/budget.ts';
-import { understanding } from '../../supported-operations.ts';
-import { anyHistory, rowsByKey } from '../../history/table.ts';
-import { count } from '../../phrases.ts';
+import { rowsByKey } from '../../history/table.ts';
 import { explain, type Kind } from './explain.ts';
 import { NONE, trackElements, type ElementRecords } from './element-records.ts';
+import { verdictFrom } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 export interface SetFullOptions {
   /**
@@ -38,22 +37,18 @@ const EXPLAINED_PER_KIND = 16;
 export function setFull<Ops extends Operations = Operations>({
   mayBeStale = false,
 }: SetFullOptions = {}): Checker<Ops> {
-  return understanding('set-full', {
+  return defineChecker({
     name: 'set-full',
-    check: (history, context) => check(anyHistory(history), mayBeStale, context),
+    operations: 'set-full',
+    bytesPerOperation: 100,
+    check: (history) => check(history, mayBeStale),
   });
 }
 
-function check(history: History, mayBeStale: boolean, context: CheckContext): Verdict {
-  const budget = new Budget(context);
+function check(history: History, mayBeStale: boolean): Verdict {
   const tally = new Tally(history, mayBeStale);
-  for (const { rows } of rowsByKey(history)) {
-    const records = trackElements(history, rows, budget);
-    if (!records || !withinBudget(budget, () => tally.add(records, budget))) break;
-  }
-  return tally.verdict(
-    budget.reason === undefined ? undefined : budget.whyUnknown(history.length, tally.soFar),
-  );
+  for (const { rows } of rowsByKey(history)) tally.add(trackElements(history, rows));
+  return tally.verdict();
 }
 
 interface ReportedElement {
@@ -84,7 +79,6 @@ class Tally {
   readonly #untilStable: number[] = [];
   readonly #untilLost: number[] = [];
   readonly #reported = new Map<Kind, ReportedElement[]>();
-  #checked = 0;
 
   constructor(history: History, mayBeStale: boolean) {
     this.#history = history;
@@ -93,15 +87,14 @@ class Tally {
     this.#removes = remove >= 0 && history.f.some((f, row) => f === remove && history.outcome[row] !== 1);
   }
 
-  /** Adds the elements of one set. Throws if the budget is exceeded, otherwise returns `true`. */
-  add(records: ElementRecords, budget: Budget): true {
+  /** Adds the elements of one set.  */
+  add(records: ElementRecords): void {
     const { add, known, lastFound, lastMissed, duplicatedIn } = records;
     const { outcome, call, return: returned } = this.#history;
     const counts = this.#counts;
     counts.reads += records.reads;
     counts.elements += records.count;
     for (let element = 0; element < records.count; element++) {
-      budget.tick(element);
       const addId = add[element];
       const isFound = lastFound[element] !== NONE;
       const isKnown = known[element] !== NONE;
@@ -126,29 +119,18 @@ class Tally {
       const isEarly = isFound && addId !== NONE && returned[known[element]] < call[addId];
       if (isFound && (addId === NONE || outcome[addId] === 1 || isEarly))
         this.#report('unexpected', element, records, 0);
-      this.#checked++;
     }
-    return true;
   }
 
-  /** The result proven so far, for a check that stops early. */
-  get soFar(): string | undefined {
-    if (this.#checked === 0) return undefined;
-    return `no violation in the first ${count(this.#checked, 'element')}`;
-  }
-
-  verdict(limitReason: string | undefined): Verdict {
+  verdict(): Verdict {
     const anomalies: Anomaly[] = [...this.#reported.values()].flatMap((all) =>
       all.map(({ kind, element, records }) => explain(this.#history, records, element, kind)),
     );
-    const reason = this.#whyUnknown(limitReason);
-    const valid = anomalies.length > 0 ? false : reason === undefined ? true : 'unknown';
-    return {
-      checker: 'set-full',
-      valid,
-      ...(valid === 'unknown' && reason !== undefined && { reason }),
+    return verdictFrom('set-full', {
       anomalies,
-      ...(valid === false && { extents: this.#extents }),
+      reason: this.#whyUnknown(),
+      disproves: [],
+      extents: this.#extents,
       facts: {
         ...this.#counts,
         ...quantiles('ms until stable', Float64Array.from(this.#untilStable)),
@@ -157,7 +139,7 @@ class Tally {
       ...(this.#untilStable.length > 0 && {
         histograms: [histogram('elements by time until every read returned them', 'ms', this.#untilStable)],
       }),
-    };
+    });
   }
 
   get #extents(): Extent[] {
@@ -194,9 +176,9 @@ class Tally {
     return Math.max(0, (end - returnTime[known[element]]) / 1e6);
   }
 
-  #whyUnknown(limitReason: string | undefined): string | undefined {
+  #whyUnknown(): string | undefined {
     const { elements, found, 'never read': neverRead } = this.#counts;
-    if (limitReason) return limitReason;
+
     if (this.#removes)
       return 'elements were also removed, so missing ones need not be lost; use the model set instead';
     if (found === 0 || elements === neverRead)

@@ -1,6 +1,5 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import type { Element, QueueContents } from './queue-contents.ts';
 import { NEVER } from '../../history/table.ts';
 
@@ -48,20 +47,18 @@ export interface Missing {
  *
  * So each missing element has a due position. Of all elements due by some position, those are lost that
  * exceed the number of operations of unknown outcome called before it. If a value was enqueued repeatedly,
- * the occurrences due first are assumed to be the ones that were dequeued. Throws if the budget is exceeded.
+ * the occurrences due first are assumed to be the ones that were dequeued.
  */
 export function losses(
   history: History,
   { elements, foundEmpty: foundEmptyRows, mayTakeOne, mayTakeAll }: QueueContents,
-  budget: Budget,
 ): Losses {
   const foundEmptyAfter = firstFoundEmptyAfter(history, foundEmptyRows);
   const allTaken = mayTakeAll.reduce((first, row) => Math.min(first, history.call[row]), NEVER);
   const takers = mayTakeOne.toSorted((a, b) => history.call[a] - history.call[b]);
   const all: Missing[] = [];
-  let visited = 0;
+
   for (const element of elements.values()) {
-    budget.tick(visited++);
     // Most elements were dequeued as often as enqueued.
     if (element.out.length >= element.in.length) continue;
     const due = element.in

@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { decode, mapKey, NOTHING, NULL } from '../../history/values.ts';
 
 /** The enqueued and dequeued elements of one queue. Operations are rows of the history. */
@@ -25,13 +24,9 @@ export interface Element {
 
 /**
  * Groups the operations of one queue by element: `enqueue`, `dequeue` (returns `null` if the queue was empty)
- * and `drain`, which returns all elements. Returns `undefined` if the budget is exceeded.
+ * and `drain`, which returns all elements.
  */
-export function queueContents(
-  history: History,
-  rows: ArrayLike<number>,
-  budget: Budget,
-): QueueContents | undefined {
+export function queueContents(history: History, rows: ArrayLike<number>): QueueContents {
   const elements = new Map<unknown, MutableElement>();
   const element = (value: unknown): MutableElement => {
     const name = mapKey(value);
@@ -44,7 +39,6 @@ export function queueContents(
   const mayTakeAll: number[] = [];
   const taken: number[] = [];
   for (let i = 0; i < rows.length; i++) {
-    if (budget.isExceeded(0)) return undefined;
     const row = rows[i];
     const name = history.names[history.f[row]];
     const outcome = history.outcome[row];
@@ -56,7 +50,6 @@ export function queueContents(
   }
   taken.sort((a, b) => history.return[a] - history.return[b]);
   for (const row of taken) {
-    if (budget.isExceeded(0)) return undefined;
     const code = history.output[row];
     const output = decode(code, history.values);
     if (history.names[history.f[row]] === 'drain') {

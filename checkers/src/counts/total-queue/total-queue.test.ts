@@ -278,9 +278,3 @@ test('correct queues pass; a planted loss or duplicate is always found', () => {
     { numRuns: runs(15) },
   );
 });
-
-test('the verdict is unknown if a limit is exceeded', () => {
-  const history = historyFromPicture('A  |─ enqueue 1 ─| |─ dequeue → 1 ─|');
-  for (const limit of [{ deadline: -1 }, { memoryBytes: 1 }])
-    expect(totalQueue().check(history, { ...unlimited(), ...limit })).toMatchObject({ valid: 'unknown' });
-});

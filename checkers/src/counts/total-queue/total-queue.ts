@@ -1,14 +1,13 @@
-import { anomaly } from '../../anomaly.ts';
-import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
+import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation, Operations } from '../../history.ts';
-import { Budget, withinBudget } from '../../tools/budget.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { anyHistory, rowsByKey } from '../../history/table.ts';
+import { rowsByKey } from '../../history/table.ts';
 import { timeApart, atTime, count, keyPhrase, clientName, subject } from '../../phrases.ts';
-import { understanding } from '../../supported-operations.ts';
 import { queueContents, type Element } from './queue-contents.ts';
 import { losses, type Losses, type Missing } from './losses.ts';
+import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 export interface TotalQueueOptions {
   /**
@@ -36,17 +35,15 @@ export interface TotalQueueOptions {
 export function totalQueue<Ops extends Operations = Operations>({
   mayDuplicate = false,
 }: TotalQueueOptions = {}): Checker<Ops> {
-  return understanding('total-queue', {
+  return defineChecker({
     name: 'total queue',
-    check: (history, context) => check(anyHistory(history), mayDuplicate, context),
+    operations: 'total-queue',
+    bytesPerOperation: 200,
+    check: (history) => check(history, mayDuplicate),
   });
 }
 
-/** The number of anomalies explained per kind. All are counted. */
-const EXPLAINED_PER_KIND = 8;
-const BYTES_PER_OPERATION = 200;
-
-function check(history: History, mayDuplicate: boolean, context: CheckContext): Verdict {
+function check(history: History, mayDuplicate: boolean): Verdict {
   const counts = {
     enqueued: 0,
     acknowledged: 0,
@@ -59,16 +56,13 @@ function check(history: History, mayDuplicate: boolean, context: CheckContext): 
   };
   let neverSearched = 0;
   const anomalies: Anomaly[] = [];
-  const budget = new Budget(context);
   const report = (kind: 'lost' | 'duplicated' | 'unexpected', explain: () => Anomaly): void => {
     if (anomalies.filter((each) => each.kind === kind).length < EXPLAINED_PER_KIND) anomalies.push(explain());
   };
-  const isTooLarge = budget.isExceeded(BYTES_PER_OPERATION * history.length);
-  for (const { rows } of isTooLarge ? [] : rowsByKey(history)) {
-    const queue = queueContents(history, rows, budget);
-    if (!queue) break;
+  for (const { rows } of rowsByKey(history)) {
+    const queue = queueContents(history, rows);
+
     for (const element of queue.elements.values()) {
-      if (budget.isExceeded(0)) break;
       let acknowledged = 0;
       for (const row of element.in) if (history.outcome[row] === 0) acknowledged++;
       counts.enqueued += element.in.length + element.rejected.length;
@@ -83,19 +77,14 @@ function check(history: History, mayDuplicate: boolean, context: CheckContext): 
       if (surplus > 0 && !mayDuplicate)
         report('duplicated', () => explainDuplicate(history, element, early, first));
     }
-    const queueLosses = withinBudget(budget, () => losses(history, queue, budget));
-    if (!queueLosses) break;
-    counts.lost += queueLosses.lost;
-    counts['unaccounted for'] += queueLosses.unaccounted;
-    neverSearched += queueLosses.neverSearched;
-    for (const missing of queueLosses.certain) report('lost', () => explainLost(history, missing));
-    if (queueLosses.collective)
-      report('lost', () => explainLostTogether(history, queueLosses.collective as CollectiveLoss));
+    const { lost, unaccounted, certain, collective, ...others } = losses(history, queue);
+    counts.lost += lost;
+    counts['unaccounted for'] += unaccounted;
+    neverSearched += others.neverSearched;
+    for (const missing of certain) report('lost', () => explainLost(history, missing));
+    if (collective) report('lost', () => explainLostTogether(history, collective));
   }
-  const reason = budget.reason
-    ? budget.whyUnknown(history.length, provenSoFar(counts.dequeued))
-    : missingEvidence(counts.dequeued, neverSearched);
-  const valid = anomalies.length > 0 ? false : reason === undefined ? true : 'unknown';
+
   // Dequeues of unknown outcome can have removed them.
   const [unseen] = extent(
     counts['unaccounted for'] - neverSearched,
@@ -103,43 +92,31 @@ function check(history: History, mayDuplicate: boolean, context: CheckContext): 
     'acknowledged elements',
     'can have been lost',
   );
-  return {
-    checker: 'total queue',
-    valid,
-    ...(valid === 'unknown' && reason !== undefined && { reason }),
-    ...(valid === false && { disproves: ['linearizable', 'total queue'] }),
+  const duplicated = mayDuplicate ? 0 : counts.duplicated;
+  return verdictFrom('total queue', {
     anomalies,
-    ...(valid === false && {
-      extents: [
-        ...extent(counts.lost, counts.acknowledged, 'acknowledged elements', 'were lost', 'lost'),
-        ...extent(
-          counts.unexpected,
-          counts.dequeued,
-          'dequeued elements',
-          'had never been enqueued',
-          'unexpected',
-        ),
-        ...(mayDuplicate
-          ? []
-          : extent(
-              counts.duplicated,
-              counts.dequeued,
-              'deliveries',
-              'repeated an element already delivered',
-              'duplicated',
-            )),
-      ],
-    }),
-    ...(unseen && valid !== false && { unseen }),
+    reason: missingEvidence(counts.dequeued, neverSearched),
+    disproves: ['linearizable', 'total queue'],
+    extents: [
+      ...extent(counts.lost, counts.acknowledged, 'acknowledged elements', 'were lost', 'lost'),
+      ...extent(
+        counts.unexpected,
+        counts.dequeued,
+        'dequeued elements',
+        'had never been enqueued',
+        'unexpected',
+      ),
+      ...extent(
+        duplicated,
+        counts.dequeued,
+        'deliveries',
+        'repeated an element already delivered',
+        'duplicated',
+      ),
+    ],
+    unseen,
     facts: counts,
-  };
-}
-
-type CollectiveLoss = NonNullable<Losses['collective']>;
-
-/** The result proven so far, for a check that stops early without a violation. */
-function provenSoFar(dequeued: number): string | undefined {
-  return dequeued === 0 ? undefined : `no duplicates among ${count(dequeued, 'dequeued element')}`;
+  });
 }
 
 function missingEvidence(dequeued: number, neverSearched: number): string | undefined {
@@ -219,7 +196,10 @@ function explainLost(history: History, missing: Missing): Anomaly {
   );
 }
 
-function explainLostTogether(history: History, { missing, takers }: CollectiveLoss): Anomaly {
+function explainLostTogether(
+  history: History,
+  { missing, takers }: NonNullable<Losses['collective']>,
+): Anomaly {
   const empty = history.operation(missing.at(-1)?.foundEmpty as number);
   return anomaly(
     'lost',

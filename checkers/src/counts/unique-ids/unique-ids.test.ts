@@ -69,12 +69,6 @@ test('any JSON value can be an id; equal JSON is a violation', () => {
   );
 });
 
-test('the verdict is unknown if a limit is exceeded', () => {
-  const history = historyFromPicture('A  |─ generate → 7 ─| |─ generate → 8 ─|');
-  expect(uniqueIds().check(history, { ...unlimited(), deadline: -1 })).toMatchObject({ valid: 'unknown' });
-  expect(uniqueIds().check(history, { ...unlimited(), memoryBytes: -1 })).toMatchObject({ valid: 'unknown' });
-});
-
 test('ids in batches are judged as if each had been a result of its own', () => {
   const batches = fc.array(fc.array(fc.integer({ min: 0, max: 99 }), { maxLength: 4 }), { minLength: 2 });
   fc.assert(

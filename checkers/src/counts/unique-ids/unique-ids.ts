@@ -1,15 +1,13 @@
-import { anomaly } from '../../anomaly.ts';
-import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
+import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operations } from '../../history.ts';
-import { Budget } from '../../tools/budget.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { anyHistory } from '../../history/table.ts';
 import { NOTHING, sameCodes } from '../../history/values.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { inBatches } from './batches.ts';
-import { whyUnknown } from '../../why-unknown.ts';
-import { understanding } from '../../supported-operations.ts';
+import { anomaly, verdictFrom } from '../../verdict-from.ts';
+import { withOriginalIds } from '../../restrict-to.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 /**
  * No two operations return the same id.
@@ -23,22 +21,23 @@ import { understanding } from '../../supported-operations.ts';
  * of ids. Linear.
  */
 export function uniqueIds<Ops extends Operations = Operations>(): Checker<Ops> {
-  return understanding('unique-ids', {
+  return defineChecker({
     name: 'unique ids',
+    operations: 'unique-ids',
+    bytesPerOperation: 40,
     isSafety: true,
-    check: (history, context) => checkWithBatches(anyHistory(history), context),
+    check: checkWithBatches,
   });
 }
 
 const EXPLAINED = 16;
-const BYTES_PER_ID = 40;
 
-function checkWithBatches(history: History, context: CheckContext): Verdict {
+function checkWithBatches(history: History): Verdict {
   const batches = inBatches(history);
-  if (!batches) return check(history, context);
-  const split = check(batches.history, context);
-  if (batches.isCertain) return { ...split, anomalies: split.anomalies.map(inOriginal(batches.history)) };
-  const verdict = check(history, context);
+  if (!batches) return check(history);
+  const split = check(batches.history);
+  if (batches.isCertain) return withOriginalIds(split, batches.history.origin as Int32Array);
+  const verdict = check(history);
   if (verdict.valid !== true || split.valid !== false) return verdict;
   return {
     ...verdict,
@@ -47,15 +46,7 @@ function checkWithBatches(history: History, context: CheckContext): Verdict {
   };
 }
 
-function inOriginal({ origin }: History): (found: Anomaly) => Anomaly {
-  return (found) => ({
-    ...found,
-    operations: [...new Set(found.operations.map((id) => origin?.[id] as number))],
-  });
-}
-
-function check(history: History, context: CheckContext): Verdict {
-  const budget = new Budget(context);
+function check(history: History): Verdict {
   const canonicalCode = sameCodes(history.values) ?? ((code: number) => code);
   const f = history.names.indexOf('generate');
   /** For each key and id, the first operation that returned it. */
@@ -65,8 +56,7 @@ function check(history: History, context: CheckContext): Verdict {
   let attempted = 0;
   let given = 0;
   let copies = 0;
-  let row = 0;
-  for (; row < history.length && !budget.isExceeded(BYTES_PER_ID * given); row++) {
+  for (let row = 0; row < history.length; row++) {
     if (history.f[row] !== f) continue;
     attempted++;
     if (history.outcome[row] !== 0 || history.output[row] === NOTHING) continue;
@@ -84,25 +74,15 @@ function check(history: History, context: CheckContext): Verdict {
     duplicateIds.add(`${key} ${id}`);
     if (anomalies.length < EXPLAINED) anomalies.push(duplicate(history, firstRow, row));
   }
-  const reason = budget.reason
-    ? whyUnknown({
-        limit: budget.reason,
-        after: `${row} of ${history.length} operations`,
-        proven: 'all ids up to there were unique',
-      })
-    : given < 2
-      ? `${given === 0 ? 'no' : 'only one'} id was generated, so no violation could be observed; run the test longer`
-      : undefined;
-  const valid = copies > 0 ? false : reason === undefined ? true : 'unknown';
-  return {
-    checker: 'unique ids',
-    valid,
-    ...(valid === 'unknown' && reason !== undefined && { reason }),
-    ...(copies > 0 && { disproves: ['unique ids'] }),
+  return verdictFrom('unique ids', {
     anomalies,
-    ...(copies > 0 && { extents: extent(copies, given, 'ids', 'had been given out before') }),
+    reason:
+      given < 2
+        ? `${given === 0 ? 'no' : 'only one'} id was generated, so no violation could be observed; run the test longer`
+        : undefined,
+    extents: extent(copies, given, 'ids', 'had been given out before'),
     facts: { attempted, given, 'ids given more than once': duplicateIds.size, copies },
-  };
+  });
 }
 
 function duplicate(history: History, firstRow: number, row: number): Anomaly {

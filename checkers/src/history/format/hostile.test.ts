@@ -10,7 +10,7 @@ const formats = Object.keys(FORMAT_SEMANTICS) as Format[];
 
 test('a file longer than the longest string is rejected with a clear error, unless it is read line by line', () => {
   const large = new Uint8Array(2 ** 29).fill(32);
-  for (const format of [undefined, ...formats.filter((name) => name !== 'jsonl')])
+  for (const format of [undefined, ...formats.filter((name) => name !== 'jsonl' && name !== 'neutral')])
     expect(read(large, format)).toMatch(
       /^history:1:1: expected less than 512 MiB; only jsonl, the neutral format/,
     );

@@ -43,7 +43,7 @@ test.each(named)(
       fc.assert(
         fc.property(histories(model, choices, { operations: 9, clients: 5, correctShare }), (history) => {
           compareWithReference(history, model);
-          found[String(judgeContainer(history, model.container!, new Budget(unlimited())).valid) as 'true']++;
+          found[String(judgeContainer(history, model.container!).valid) as 'true']++;
         }),
         { numRuns: runs(2500) },
       );
@@ -87,7 +87,7 @@ test.each(named)('histories of a correct %s are valid, with a correct proof', (k
   fc.assert(
     fc.property(loads, fc.constantFrom(0, 0.05, 0.2), (load, crashed) => {
       const history: Recorded = containerHistory({ kind, ...load, crashed });
-      fc.pre(judgeContainer(history, model.container!, new Budget(unlimited())).valid !== 'inapplicable');
+      fc.pre(judgeContainer(history, model.container!).valid !== 'inapplicable');
       const verdict = judge(history, model);
       expect(verdict.valid).toBe(true);
       expect(verify(verdict, history, model)).toBeUndefined();

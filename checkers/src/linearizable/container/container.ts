@@ -16,8 +16,8 @@ const JUDGES = {
 } as const;
 
 /** Decides the history of one container into which no element was put twice. */
-export function judgeContainer(history: History, operations: ContainerOperations, budget: Budget): Judgement {
-  const result = elementsOf(history, operations, budget);
+export function judgeContainer(history: History, operations: ContainerOperations): Judgement {
+  const result = elementsOf(history, operations);
   if ('inapplicable' in result) return { valid: 'inapplicable', reason: result.inapplicable };
   if ('violation' in result) return illegal(() => result.violation);
   return JUDGES[operations.order](result.elements);
@@ -29,7 +29,7 @@ export function judgeRepeatedElements(
   operations: ContainerOperations,
   budget: Budget,
 ): Judgement {
-  const numbered = numberElements(history, operations, budget);
+  const numbered = numberElements(history, operations);
   if ('inapplicable' in numbered) return { valid: 'inapplicable', reason: numbered.inapplicable };
   if ('violation' in numbered) return illegal(() => numbered.violation);
   return judgementOf(history, searchPairs(history, numbered, budget));

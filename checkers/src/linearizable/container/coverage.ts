@@ -59,11 +59,10 @@ export interface EmptyMoments {
 
 /** `gaps` must have all intervals covered in which an element is certainly inside. */
 export function emptyMoments(elements: Elements, gaps: Gaps): EmptyMoments {
-  const { at, emptyTakes, budget } = elements;
+  const { at, emptyTakes } = elements;
   const moments = new Int32Array(emptyTakes.length);
   const violations: (() => Group)[] = [];
   for (const [i, row] of emptyTakes.entries()) {
-    budget.tick(i);
     const from = at.call[row];
     const to = at.return[row];
     const gap = gaps.free(from);

@@ -1,7 +1,6 @@
 import type { History } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { NOTHING, NULL, sameCodes } from '../../history/values.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { ValueIds } from '../value-ids.ts';
 import { putsOf } from './elements.ts';
 
@@ -28,14 +27,10 @@ export type NumberingResult =
   | { readonly inapplicable: string };
 
 /** Numbers the elements in order of their first put. */
-export function numberElements(
-  history: History,
-  operations: ContainerOperations,
-  budget: Budget,
-): NumberingResult {
+export function numberElements(history: History, operations: ContainerOperations): NumberingResult {
   const { length, f, outcome, input, output } = history;
   const same = sameCodes(history.values) ?? ((code: number) => code);
-  const puts = putsOf(history, operations, same, budget);
+  const puts = putsOf(history, operations, same);
   if ('inapplicable' in puts) return puts;
   const rows = puts.putRow.subarray(0, puts.count);
   const numbers = new ValueIds(rows.map((row) => same(input[row])));
@@ -50,7 +45,6 @@ export function numberElements(
   const remaining = new Int32Array(count);
   for (const row of rows) remaining[element[row]]++;
   for (let row = 0; row < length; row++) {
-    budget.tick(row);
     if (!puts.isTake[f[row]] || outcome[row] === 1) continue;
     isTake[row] = 1;
     const value = output[row];

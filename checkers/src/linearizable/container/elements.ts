@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { decode, NOTHING, NULL, sameCodes } from '../../history/values.ts';
 import { ValueIds } from '../value-ids.ts';
@@ -30,8 +29,6 @@ export const NONE: number = -1;
  */
 export interface Elements {
   readonly history: History;
-  /** The remaining budget. */
-  readonly budget: Budget;
   readonly at: Positions;
   readonly count: number;
   /** The row that put it in, and the row that took it out or {@link NONE}. */
@@ -55,21 +52,16 @@ export type ElementsResult =
   /** The algorithms for elements do not apply, for this reason. */
   | { readonly inapplicable: string };
 
-export function elementsOf(
-  history: History,
-  operations: ContainerOperations,
-  budget: Budget,
-): ElementsResult {
+export function elementsOf(history: History, operations: ContainerOperations): ElementsResult {
   const { length, f, outcome, input, output } = history;
-  const at = densePositions(history, budget);
+  const at = densePositions(history);
   const same = sameCodes(history.values) ?? ((code: number) => code);
-  const puts = putsOf(history, operations, same, budget);
+  const puts = putsOf(history, operations, same);
   if ('inapplicable' in puts) return puts;
   const { putRow, count, isTake } = puts;
   const inputs = putRow.subarray(0, count).map((row) => same(input[row]));
   const numbers = new ValueIds(inputs);
   for (let e = 0; e < count; e++) {
-    budget.tick(e);
     if (numbers.idOf(inputs[e], e) !== e) return { inapplicable: 'an element was put in more than once' };
   }
 
@@ -77,7 +69,6 @@ export function elementsOf(
   const emptyTakes: number[] = [];
   const unknown: number[] = [];
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     if (!isTake[f[i]] || outcome[i] === 1) continue;
     const value = output[i];
     if (outcome[i] === 2) unknown.push(i);
@@ -93,11 +84,10 @@ export function elementsOf(
   return {
     elements: {
       history,
-      budget,
       at,
       emptyTakes: Int32Array.from(emptyTakes),
       unknownTakes: Int32Array.from(unknown),
-      ...intervals(putRow.subarray(0, count), take, outcome, at, budget),
+      ...intervals(putRow.subarray(0, count), take, outcome, at),
     },
   };
 }
@@ -107,7 +97,6 @@ export function putsOf(
   { length, f, outcome, input, names, values }: History,
   operations: ContainerOperations,
   same: (code: number) => number,
-  budget: Budget,
 ):
   | { readonly putRow: Int32Array; readonly count: number; readonly isTake: Uint8Array }
   | { readonly inapplicable: string } {
@@ -116,7 +105,6 @@ export function putsOf(
   const putRow = new Int32Array(length);
   let count = 0;
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const which = f[i];
     if (outcome[i] === 1) continue;
     if (!isPut[which] && !isTake[which]) return { inapplicable: `unsupported operation ${names[which]}` };
@@ -135,7 +123,6 @@ function intervals(
   takeRow: Int32Array,
   outcome: Uint8Array,
   at: Positions,
-  budget: Budget,
 ): Pick<Elements, 'count' | 'put' | 'take' | 'putFrom' | 'putUntil' | 'takeFrom' | 'takeUntil'> {
   const isKnown = (e: number): boolean => takeRow[e] !== NONE || outcome[putRow[e]] === 0;
   let count = 0;
@@ -148,7 +135,6 @@ function intervals(
   const takeFrom = column();
   const takeUntil = column();
   for (let e = 0, to = 0; e < putRow.length; e++) {
-    budget.tick(e);
     if (!isKnown(e)) continue;
     const p = putRow[e];
     const t = takeRow[e];

@@ -3,7 +3,6 @@ import type { Judgement } from '../judgement.ts';
 import { coverage, emptyMoments, emptyReason, whileInside } from './coverage.ts';
 import { NONE, type Elements } from './elements.ts';
 import { Gaps } from './gaps.ts';
-import { sortedIndexes } from './sorted-indexes.ts';
 import { judgeWithUnknownTakes, type Attempt, type Deadlines, type Group } from './unknown-takes.ts';
 import { EarliestEnd } from './index-trees.ts';
 import { NEVER } from '../../history/table.ts';
@@ -33,12 +32,11 @@ export function judgePriorityQueue(elements: Elements): Judgement {
   const { history, put, count } = elements;
   const size = new Float64Array(count);
   for (let e = 0; e < count; e++) {
-    elements.budget.tick(e);
     const value = decode(history.input[put[e]], history.values);
     if (typeof value !== 'number') return { valid: 'inapplicable', reason: 'not all elements are numbers' };
     size[e] = value;
   }
-  const bySize = sortedIndexes(size, elements.budget);
+  const bySize = Uint32Array.from(size.keys()).sort((a, b) => size[a] - size[b]);
   return judgeWithUnknownTakes(elements, (elements) => attempt(elements, bySize));
 }
 
@@ -48,7 +46,6 @@ function attempt(elements: Elements, bySize: Uint32Array): Attempt {
   const moments = new Int32Array(count).fill(NONE);
   const violations: (() => Group)[] = [];
   for (let rank = 0; rank < count; rank++) {
-    elements.budget.tick(rank);
     const e = bySize[rank];
     if (take[e] !== NONE) {
       const from = takeFrom[e];
@@ -86,7 +83,6 @@ function deadlines(
   const larger = new EarliestEnd(last);
   for (const [i, row] of emptyTakes.entries()) larger.add(last - empty[i], 2 * at.return[row], -1 - i);
   for (let rank = count - 1; rank >= 0; rank--) {
-    elements.budget.tick(rank);
     const e = bySize[rank];
     const { end, element } = larger.before(last - putUntil[e] + 1);
     deadline[e] = end;

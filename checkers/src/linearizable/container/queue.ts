@@ -32,7 +32,6 @@ export function judgeQueue(elements: Elements): Judgement {
   const after = new EarliestEnds(elements);
   const deadline = new Float64Array(count).fill(Infinity);
   for (let a = 0; a < count; a++) {
-    elements.budget.tick(a);
     const b = after.first(putUntil[a]);
     if (b < 0) continue;
     if (take[a] === NONE) deadline[a] = 2 * takeUntil[b];
@@ -45,7 +44,6 @@ export function judgeQueue(elements: Elements): Judgement {
       elements.unknownTakes.length === 0 ? violations : [() => notEmpty(elements, moments)],
     );
   for (let e = 0; e < count; e++) {
-    elements.budget.tick(e);
     const moment = moments[countBefore(moments, putUntil[e])];
     if (moment !== undefined) deadline[e] = Math.min(deadline[e], 2 * moment + 1);
   }
@@ -64,15 +62,13 @@ export function judgeQueue(elements: Elements): Judgement {
 class EarliestEnds {
   readonly #first: Int32Array;
 
-  constructor({ at, count, putFrom, takeUntil, budget }: Elements) {
+  constructor({ at, count, putFrom, takeUntil }: Elements) {
     const first = new Int32Array(at.last + 2).fill(NONE);
     for (let e = 0; e < count; e++) {
-      budget.tick(e);
       if (takeUntil[e] !== NEVER) first[putFrom[e]] = e;
     }
     let best = NONE;
     for (let p = at.last + 1; p >= 0; p--) {
-      budget.tick(p);
       const e = first[p];
       if (e !== NONE && (best === NONE || takeUntil[e] < takeUntil[best])) best = e;
       first[p] = best;
@@ -91,18 +87,16 @@ class EarliestEnds {
  * unknown outcome were invoked to take the others.
  */
 function emptyGaps(elements: Elements): Gaps {
-  const { at, unknownTakes, count, take, putUntil, budget } = elements;
+  const { at, unknownTakes, count, take, putUntil } = elements;
   const gaps = new Gaps(at.last);
   const surplus = new Int32Array(at.last + 1);
   const cover = (from: number, to: number): void => gaps.cover(from, to);
   for (let e = 0; e < count; e++) {
-    budget.tick(e);
     if (take[e] === NONE) surplus[putUntil[e]]++;
     else whileInside(elements, e, cover);
   }
   for (const row of unknownTakes) surplus[at.call[row]]--;
   for (let p = 0, total = 0; p <= at.last; p++) {
-    budget.tick(p);
     total += surplus[p];
     if (total > 0) gaps.cover(p, p + 1);
   }

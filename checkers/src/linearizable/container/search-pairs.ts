@@ -79,13 +79,11 @@ class PairSearch {
       history,
       (row) => element[row] >= 0 && isTake[row] === 0,
       (row) => element[row],
-      budget,
     );
     this.#takes = timeline(
       history,
       (row) => isTake[row] === 1,
       () => 0,
-      budget,
     );
     for (const { rows } of this.#puts.classes) this.#unknownPuts.set(element[rows[0]], rows);
     this.#unknownTakes = this.#takes.classes[0]?.rows ?? [];

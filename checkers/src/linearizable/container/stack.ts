@@ -1,5 +1,4 @@
 import { firstWhere } from '../../tools/binary-search.ts';
-import type { Budget } from '../../tools/budget.ts';
 import type { Judgement } from '../judgement.ts';
 import { coverage, emptyMoments, emptyReason, whileInside } from './coverage.ts';
 import { NONE, type Elements } from './elements.ts';
@@ -40,7 +39,6 @@ export function judgeStack(elements: Elements): Judgement {
 function attempt(elements: Elements, open?: Uint8Array): Attempt {
   const gaps = new Gaps(elements.at.last);
   for (let e = 0; e < elements.count; e++) {
-    elements.budget.tick(e);
     whileInside(elements, e, (from, to) => gaps.cover(from, to));
   }
   const { moments, violations } = emptyMoments(elements, gaps);
@@ -58,17 +56,16 @@ function attempt(elements: Elements, open?: Uint8Array): Attempt {
  * nothing while it was inside.
  */
 function deadlines(elements: Elements, moments: Int32Array): Deadlines {
-  const { at, count, emptyTakes, putFrom, putUntil, takeFrom, takeUntil, budget } = elements;
+  const { at, count, emptyTakes, putFrom, putUntil, takeFrom, takeUntil } = elements;
   const by = new Float64Array(count).fill(Infinity);
   const reason = new Int32Array(count);
   const below = new EarliestEnd(at.last);
-  const byPop = elementsAt(takeFrom, at, (e) => takeUntil[e] !== NEVER, budget);
-  const byPush = elementsAt(putUntil, at, () => true, budget);
+  const byPop = elementsAt(takeFrom, at, (e) => takeUntil[e] !== NEVER);
+  const byPush = elementsAt(putUntil, at, () => true);
   let i = emptyTakes.length - 1;
   let firstEnd = Infinity;
   let first = 0;
   for (let p = at.last; p >= 0; p--) {
-    elements.budget.tick(p);
     const popped = byPop[p];
     if (popped !== NONE) below.add(putUntil[popped], 2 * takeUntil[popped], popped);
     for (; i >= 0 && moments[i] >= p; i--) {
@@ -99,11 +96,9 @@ function elementsAt(
   column: Int32Array,
   { last }: Elements['at'],
   isSelected: (e: number) => boolean,
-  budget?: Budget,
 ): Int32Array {
   const place = new Int32Array(last + 1).fill(NONE);
   for (let e = 0; e < column.length; e++) {
-    budget?.tick(e);
     const position = column[e];
     if (position <= last && isSelected(e)) place[position] = e;
   }
@@ -127,13 +122,12 @@ const UNKNOWN_POP = NEVER - 1;
 
 /** Removes elements by rules 2 and 3. */
 function nestingOf(elements: Elements, moments: Int32Array, open?: Uint8Array): Nesting {
-  const { at, put, take, putFrom, putUntil, emptyTakes, budget } = elements;
+  const { at, put, take, putFrom, putUntil, emptyTakes } = elements;
   const ranked = ranks(elements);
   const { length } = ranked;
   const column = (of: (e: number) => number): Int32Array => {
     const values = new Int32Array(length);
     for (let rank = 0; rank < length; rank++) {
-      budget.tick(rank);
       values[rank] = of(ranked[rank]);
     }
     return values;
@@ -142,12 +136,9 @@ function nestingOf(elements: Elements, moments: Int32Array, open?: Uint8Array): 
   const popUntil = column((e) => (take[e] === NONE ? NEVER : Math.min(elements.takeUntil[e], UNKNOWN_POP)));
   const pushFrom = column((e) => putFrom[e]);
   const pushUntil = column((e) => putUntil[e]);
-  const inside = new CountTree(insideBefore(pushUntil, popFrom, budget));
-  budget.tick(0);
+  const inside = new CountTree(insideBefore(pushUntil, popFrom));
   const lastPop = new MaxTree(popFrom);
-  budget.tick(0);
   const pendingPushes = new MaxTree(pushFrom.map((from) => -from));
-  budget.tick(0);
   const bottomCandidates = new MaxTree(new Int32Array(length).fill(LEAST));
   const removed = new Gaps(length);
 
@@ -166,7 +157,6 @@ function nestingOf(elements: Elements, moments: Int32Array, open?: Uint8Array): 
   // A stack of tasks: a range of ranks to decide, or the pop of an element below a finished range.
   const tasks = length > 0 ? [0, length - 1] : [];
   for (let turn = 0; tasks.length > 0; turn++) {
-    budget.tick(turn);
     const high = tasks.pop() as number;
     const low = tasks.pop() as number;
     if (high === POP) {
@@ -232,18 +222,17 @@ const POP = -1;
 
 /** The elements that are certainly inside at some time, sorted by the end of their push. */
 function ranks(elements: Elements): Int32Array {
-  const { at, putUntil, takeFrom, budget } = elements;
-  const byPush = elementsAt(putUntil, at, (e) => putUntil[e] < takeFrom[e], budget);
+  const { at, putUntil, takeFrom } = elements;
+  const byPush = elementsAt(putUntil, at, (e) => putUntil[e] < takeFrom[e]);
   return byPush.filter((e) => e !== NONE);
 }
 
 /**
  * For each element, the number of others that are certainly inside just before its push has certainly ended.
  */
-function insideBefore(pushUntil: Int32Array, popFrom: Int32Array, budget: Budget): Int32Array {
+function insideBefore(pushUntil: Int32Array, popFrom: Int32Array): Int32Array {
   const inside = new Int32Array(pushUntil.length + 1);
   for (let rank = 0; rank < pushUntil.length; rank++) {
-    budget.tick(rank);
     inside[rank + 1]++;
     inside[firstAtOrAfter(pushUntil, popFrom[rank])]--;
   }

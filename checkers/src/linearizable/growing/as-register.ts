@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import type { GrowthOperations } from '../../model.ts';
 import { decode } from '../../history/values.ts';
 import { READ, CAS_OK, CAS_UNKNOWN, WRITE, type RegisterSteps } from '../register/steps.ts';
@@ -31,7 +30,7 @@ export type RegisterView =
  * was appended several times, or that may have been appended to nothing rather than put. An append of unknown outcome took
  * effect if a read shows it.
  */
-export function asRegister(history: History, operations: GrowthOperations, budget: Budget): RegisterView {
+export function asRegister(history: History, operations: GrowthOperations): RegisterView {
   const { length, f, outcome, input, output, values, call, return: returned } = history;
   const isNamed = (name: string | undefined): Uint8Array =>
     Uint8Array.from(history.names, (other) => (other === name ? 1 : 0));
@@ -44,7 +43,6 @@ export function asRegister(history: History, operations: GrowthOperations, budge
   /** The position from which on the contents are certainly not empty. */
   let nonEmptyFrom = Infinity;
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const which = f[i];
     if (outcome[i] === 1 || isRead[which]) continue;
     if (!isAppend[which] && !isPut[which])
@@ -53,7 +51,7 @@ export function asRegister(history: History, operations: GrowthOperations, budge
     if (outcome[i] === 0 && returned[i] < nonEmptyFrom) nonEmptyFrom = returned[i];
   }
   const inputOf = (row: number): unknown => decode(input[row], values);
-  const parts = partsOf(writers.map(inputOf), operations.contents, budget);
+  const parts = partsOf(writers.map(inputOf), operations.contents);
   if ('inapplicable' in parts) return parts;
 
   const kind = new Uint8Array(length);
@@ -63,26 +61,22 @@ export function asRegister(history: History, operations: GrowthOperations, budge
   const appends: { readonly rows: number[]; readonly contents: number[] }[] = [];
   const puts: number[][] = [];
   for (let part = 0; part < parts.count; part++) {
-    budget.tick(part);
     appends.push({ rows: [], contents: [] });
     puts.push([]);
   }
   for (const [i, row] of writers.entries()) {
-    budget.tick(i);
     const part = parts.number(inputOf(row));
     if (isPut[f[row]]) puts[part]?.push(row);
     else appends[part]?.rows.push(row);
   }
   const tree = new ContentsTree(puts.map(({ length: times }) => times > 0));
   for (const [part, rows] of puts.entries()) {
-    budget.tick(part);
     for (const row of rows) {
       kind[row] = WRITE;
       value[row] = tree.child(EMPTY, part);
     }
   }
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     if (outcome[i] !== 0 || !isRead[f[i]]) continue;
     const splitParts = parts.split(decode(output[i], values));
     if (!splitParts) return { violation: [i] };
@@ -91,13 +85,11 @@ export function asRegister(history: History, operations: GrowthOperations, budge
   }
 
   for (let contents = EMPTY + 1; contents < tree.count; contents++) {
-    budget.tick(contents);
     if (!tree.isPut(contents)) appends[tree.lastPartOf(contents)]?.contents.push(contents);
   }
   let swaps = 0;
   let nextUnseen = tree.count;
   for (const [part, { rows, contents }] of appends.entries()) {
-    budget.tick(part);
     // The part was appended less often than there are contents that end in it.
     if (contents.length > rows.length) return { violation: contents.map((one) => tree.reader(one)) };
     if (contents.length > 0 && rows.length > 1)

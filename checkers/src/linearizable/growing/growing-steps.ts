@@ -1,7 +1,6 @@
 import type { History } from '../../history.ts';
 import type { GrowthOperations } from '../../model.ts';
 import { canonical, decode } from '../../history/values.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { ANYTHING, APPEND, READ, PUT, type GrowingSteps } from './prefix-search.ts';
 import { Prefixes } from './prefixes.ts';
 
@@ -15,7 +14,6 @@ const IMPOSSIBLE = -3;
 export function growingSteps(
   history: History,
   operations: GrowthOperations,
-  budget: Budget,
 ): GrowingSteps | { readonly inapplicable: string } {
   const { length, f, outcome, input, output, values, names } = history;
   const encoding = operations.contents === 'text' ? textEncoding() : listEncoding();
@@ -26,7 +24,6 @@ export function growingSteps(
   const numbers = new Map<string, number>();
   const texts = new Map<number, string>();
   for (let row = 0; row < length; row++) {
-    budget.tick(row);
     if (outcome[row] === 1) continue;
     const name = names[f[row]];
     if (name === operations.read) {
@@ -47,7 +44,6 @@ export function growingSteps(
   }
   const prefixes = new Prefixes(texts.values(), [...numbers.keys()]);
   for (const [row, text] of texts) {
-    budget.tick(row);
     const read = prefixes.find(text);
     readContents[row] = read.contents;
     textIndex[row] = read.index;

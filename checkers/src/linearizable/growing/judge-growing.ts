@@ -10,10 +10,10 @@ import { prefixSearch } from './prefix-search.ts';
 
 /** Decides a growing text or list as a register, if it can be converted into one: see {@link asRegister}. */
 export function judgeGrowing(history: History, operations: GrowthOperations, budget: Budget): Judgement {
-  const converted = asRegister(history, operations, budget);
+  const converted = asRegister(history, operations);
   if ('inapplicable' in converted) return { valid: 'inapplicable', reason: converted.inapplicable };
   if ('violation' in converted) return violationNear(converted.violation, 0);
-  const { answers, evidence, order } = zones(converted.steps, budget);
+  const { answers, evidence, order } = zones(converted.steps);
   if (answers[0] === LINEARIZABLE) return { valid: true, order: () => order().get(-1) ?? [] };
   if (answers[0] !== UNDECIDED) return violationNear(evidence(-1).rows, 0);
   const found = lazySearch(converted.steps, budget);
@@ -22,7 +22,7 @@ export function judgeGrowing(history: History, operations: GrowthOperations, bud
 
 /** Decides a growing text or list whose contents can be split in several ways: see {@link prefixSearch}. */
 export function judgePrefixes(history: History, operations: GrowthOperations, budget: Budget): Judgement {
-  const steps = growingSteps(history, operations, budget);
+  const steps = growingSteps(history, operations);
   if ('inapplicable' in steps) return { valid: 'inapplicable', reason: steps.inapplicable };
   const found = prefixSearch(steps, budget);
   if (found.valid !== false) return found;

@@ -63,11 +63,9 @@ export function prefixSearch(
     history,
     () => true,
     (row) => {
-      budget.tick(0);
       // An unobserved operation of unknown outcome can be omitted.
       return kind[row] !== READ && prefixes.occurs(part[row]) ? `${kind[row]} ${part[row]}` : undefined;
     },
-    budget,
   );
   const { rows, events, slot, pending, pendingFrom, classes } = line;
   const returned = history.return;
@@ -297,7 +295,6 @@ export function prefixSearch(
   function lastPuts(): Int32Array {
     const last = new Int32Array(rows.length).fill(-1);
     for (let t = 0; t < events.length; t++) {
-      budget.tick(t);
       const event = events[t];
       const row = rows[event >> 1];
       if (event & 1 || kind[row] !== PUT) continue;
@@ -318,7 +315,6 @@ export function prefixSearch(
   function nextRead(): Int32Array {
     const textIndexes = new Int32Array(events.length);
     for (let t = events.length - 1, found = -1; t >= 0; t--) {
-      budget.tick(t);
       const row = rows[events[t] >> 1];
       if (events[t] & 1 && kind[row] === READ && readContents[row] !== ANYTHING) found = textIndex[row];
       textIndexes[t] = found;

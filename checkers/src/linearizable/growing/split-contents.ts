@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import type { GrowthOperations } from '../../model.ts';
 import { canonical } from '../../history/values.ts';
 
@@ -23,15 +22,14 @@ export interface Parts {
 export function partsOf(
   written: readonly unknown[],
   contents: GrowthOperations['contents'],
-  budget: Budget,
 ): Parts | { readonly inapplicable: string } {
-  return contents === 'list' ? listParts(written, budget) : textParts(written, budget);
+  return contents === 'list' ? listParts(written) : textParts(written);
 }
 
-function listParts(written: readonly unknown[], budget: Budget): Parts {
+function listParts(written: readonly unknown[]): Parts {
   const name = (element: unknown): string | number =>
     typeof element === 'number' ? element : canonical(element ?? null);
-  const numbers = numbered(written.map(name), budget);
+  const numbers = numbered(written.map(name));
   return {
     count: numbers.size,
     number: (part) => numbers.get(name(part)) as number,
@@ -44,14 +42,13 @@ function listParts(written: readonly unknown[], budget: Budget): Parts {
   };
 }
 
-function textParts(written: readonly unknown[], budget: Budget): Parts | { readonly inapplicable: string } {
+function textParts(written: readonly unknown[]): Parts | { readonly inapplicable: string } {
   const unsupported = written.findIndex((part) => typeof part !== 'string' || part === '');
   if (unsupported >= 0)
     return { inapplicable: `unsupported input ${canonical(written[unsupported] ?? null)}` };
-  const numbers = numbered(written as readonly string[], budget);
+  const numbers = numbered(written as readonly string[]);
   const lengths = [...new Set([...numbers.keys()].map(({ length }) => length))].toSorted((a, b) => a - b);
   for (const [text, number] of numbers) {
-    budget.tick(number);
     const length = lengths.find((size) => size < text.length && numbers.has(text.slice(0, size)));
     if (length !== undefined)
       return {
@@ -82,10 +79,9 @@ function textParts(written: readonly unknown[], budget: Budget): Parts | { reado
   };
 }
 
-function numbered<Name>(names: readonly Name[], budget: Budget): Map<Name, number> {
+function numbered<Name>(names: readonly Name[]): Map<Name, number> {
   const numbers = new Map<Name, number>();
   for (const [i, name] of names.entries()) {
-    budget.tick(i);
     if (!numbers.has(name)) numbers.set(name, numbers.size);
   }
   return numbers;

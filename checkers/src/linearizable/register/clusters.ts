@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import { READ, CAS_REFUSED, SKIP, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
 import { NEVER } from '../../history/table.ts';
 
@@ -56,16 +55,11 @@ export interface ClusterViolation {
   evidence(): readonly number[];
 }
 
-export function clusters(
-  steps: RegisterSteps,
-  call: Int32Array,
-  returned: Int32Array,
-  budget: Budget,
-): Clusters {
+export function clusters(steps: RegisterSteps, call: Int32Array, returned: Int32Array): Clusters {
   const { length, kind, value, from, history } = steps;
   const { key } = history;
   const keys = history.keys.length + 1;
-  const { of, table, count, writer, distinct } = numberValues(steps, budget);
+  const { of, table, count, writer, distinct } = numberValues(steps);
   const faults = new Map<number, ClusterViolation>();
   const keyOf = new Int32Array(count);
   for (let c = 0; c < count; c++) keyOf[c] = c < keys ? c - 1 : key[writer[c]];
@@ -76,7 +70,6 @@ export function clusters(
   const isRead = new Uint8Array(count);
   const unknownOutcomes: number[] = [];
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const kindHere = kind[i];
     if (kindHere === SKIP || kindHere === WRITE) continue;
     const k = key[i];
@@ -132,7 +125,6 @@ export function clusters(
   }
   const expected = new Map(Array.from(found, ([c, row]) => [c, table.find(key[row], from[row])]));
   for (let c = keys; c < count; c++) {
-    budget.tick(c);
     const row = writer[c];
     const isUnsure = kind[row] === CAS_UNKNOWN;
     if (!isRead[c] && (isUnsure || (kind[row] === WRITE && returned[row] === NEVER))) idle[c] = 1;
@@ -201,21 +193,17 @@ export interface Numbering {
 }
 
 /** Numbers all written values. The initial values of the keys come first. */
-export function numberValues(steps: RegisterSteps, budget: Budget): Numbering {
+export function numberValues(steps: RegisterSteps): Numbering {
   const size = steps.greatest - steps.least + 1;
   const areDense = size > 0 && size < 4 * steps.length + 1024;
   return (
-    (areDense ? numberBy(steps, new DenseValues(steps.least, size, steps.initial), budget) : undefined) ??
-    (numberBy(steps, new SparseValues(steps), budget) as Numbering)
+    (areDense ? numberBy(steps, new DenseValues(steps.least, size, steps.initial)) : undefined) ??
+    (numberBy(steps, new SparseValues(steps)) as Numbering)
   );
 }
 
 /** Returns `undefined` if the table cannot hold the values. */
-function numberBy(
-  { length, kind, value, history }: RegisterSteps,
-  table: ValueTable,
-  budget: Budget,
-): Numbering | undefined {
+function numberBy({ length, kind, value, history }: RegisterSteps, table: ValueTable): Numbering | undefined {
   const { key } = history;
   const keys = history.keys.length + 1;
   const of = new Int32Array(length).fill(-1);
@@ -223,7 +211,6 @@ function numberBy(
   const distinct = new Uint8Array(keys).fill(1);
   let count = keys;
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const kindHere = kind[i];
     if (kindHere === SKIP || kindHere === READ || kindHere === CAS_REFUSED) continue;
     const place = table.idOf(key[i], value[i], count);

@@ -39,7 +39,7 @@ export function lazySearch(
   /** The number of configurations that the first attempts may explore without progress. */
   stallLimit: number = 20_000,
 ): SearchResult {
-  const prepared = prepare(steps, budget);
+  const prepared = prepare(steps);
   if (prepared.optional.length === 0) return attempt(prepared, budget, 1, Infinity) as SearchResult;
   let explored = 0;
   let reached = 0;
@@ -90,7 +90,7 @@ function attempt(
   /** The operation in each slot, valid up to event `masksAt`. */
   const holder = new Int32Array(line.slots);
   let masksAt = 0;
-  const expected = nextExpected(line, kind, value, from, budget);
+  const expected = nextExpected(line, kind, value, from);
   const exhausted = new ExhaustedClasses(optional.length);
   const current = new Int32Array(width + 2);
   const next = new Int32Array(width + 2);
@@ -421,12 +421,11 @@ interface Prepared {
   readonly called: Int32Array;
 }
 
-function prepare(steps: RegisterSteps, budget: Budget): Prepared {
+function prepare(steps: RegisterSteps): Prepared {
   // An unobserved write of unknown outcome is omitted, unless it may explain a refused compare-and-set.
   const observed = new Set<number>();
   const crashes = steps.history.outcome.some((outcome) => outcome === 2);
   for (let row = 0; crashes && row < steps.length; row++) {
-    budget.tick(row);
     if (steps.kind[row] === READ) observed.add(steps.value[row]);
     else if (steps.kind[row] > WRITE) observed.add(steps.from[row]);
   }
@@ -438,7 +437,6 @@ function prepare(steps: RegisterSteps, budget: Budget): Prepared {
       if (steps.refused === 0 && !observed.has(v)) return undefined;
       return steps.kind[row] === WRITE ? `write ${v}` : `cas ${steps.from[row]} ${v}`;
     },
-    budget,
   );
   const optional = line.classes.map(({ rows, from: since }) => {
     const first = rows[0];
@@ -472,12 +470,10 @@ function nextExpected(
   kind: Uint8Array,
   value: Int32Array,
   from: Int32Array,
-  budget: Budget,
 ): Int32Array {
   const expected = new Int32Array(events.length);
   let expectedNext = NO_VALUE;
   for (let t = events.length - 1; t >= 0; t--) {
-    budget.tick(t);
     const event = events[t];
     if (!(event & 1)) {
       const j = event >> 1;

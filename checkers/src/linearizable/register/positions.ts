@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { NEVER } from '../../history/table.ts';
 
 /** Invocations and returns as dense positions in one order, so that arrays can be indexed by position. */
@@ -14,14 +13,10 @@ export interface Positions {
  * Returns the history's own event indexes if they are dense, as in complete histories. Otherwise renumbers
  * them.
  */
-export function densePositions(
-  history: Pick<History, 'length' | 'call' | 'return'>,
-  budget?: Budget,
-): Positions {
+export function densePositions(history: Pick<History, 'length' | 'call' | 'return'>): Positions {
   const { length, call, return: returned } = history;
   let last = -1;
   for (let i = 0; i < length; i++) {
-    budget?.tick(i);
     const c = call[i];
     const r = returned[i];
     if (c > last) last = c;

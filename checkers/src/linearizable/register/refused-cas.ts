@@ -1,6 +1,5 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import { groupBy } from '../../tools/group-by.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { INITIAL, type Clusters } from './clusters.ts';
 import type { Positions } from './positions.ts';
 import { CAS_REFUSED, SKIP, WRITE, type RegisterSteps } from './steps.ts';
@@ -30,16 +29,10 @@ export interface PlacedRefusals {
  * from before the invocation until after the return, the refusal is a violation. Otherwise, {@link ValueOrder} looks for an
  * order in which another value was there.
  */
-export function placeRefusals(
-  steps: RegisterSteps,
-  groups: Clusters,
-  at: Positions,
-  budget: Budget,
-): PlacedRefusals {
+export function placeRefusals(steps: RegisterSteps, groups: Clusters, at: Positions): PlacedRefusals {
   const { kind, length, history } = steps;
   const { key } = history;
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const c = groups.of[i];
     if (kind[i] !== CAS_REFUSED || c < 0 || !groups.distinct[key[i] + 1] || groups.violations.has(key[i]))
       continue;
@@ -51,7 +44,7 @@ export function placeRefusals(
       });
   }
 
-  const { values, replaced, optional } = recordsOf(steps, groups, at, budget);
+  const { values, replaced, optional } = recordsOf(steps, groups, at);
   const refusals = new Int32Array(REFUSAL_FIELDS * steps.refused);
   const events = new Int32Array(at.last + 1);
   const keys = new Set<number>();
@@ -66,12 +59,12 @@ export function placeRefusals(
     refusals[refusal++] = at.return[i];
     refusals[refusal++] = k + 2;
   }
-  addFirstReturns(events, values, budget);
-  const order = new ValueOrder(values, replaced, groups.expected, refusals, budget);
+  addFirstReturns(events, values);
+  const order = new ValueOrder(values, replaced, groups.expected, refusals);
   const optionalByKey = groupBy(optional, (c) => groups.key[c] + 1);
   const unplaced = new Set<number>();
   const orders = new Map<number, Int32Array>();
-  for (const [k, ofKey] of groupEvents(events, values, refusals, groups.distinct.length, budget)) {
+  for (const [k, ofKey] of groupEvents(events, values, refusals, groups.distinct.length)) {
     if (!keys.has(k - 1)) continue;
     const found = order.arrange({ initial: k, events: ofKey, optional: optionalByKey.get(k) ?? [] });
     if (found) orders.set(k - 1, found);
@@ -85,7 +78,6 @@ function recordsOf(
   { kind }: RegisterSteps,
   { count, key, writer, firstReturn, lastCall, next, expected, idle }: Clusters,
   at: Positions,
-  budget: Budget,
 ): {
   readonly values: ValueRecords;
   readonly replaced: readonly number[];
@@ -95,7 +87,6 @@ function recordsOf(
   const replaced: number[] = [];
   const optional: number[] = [];
   for (let c = 0; c < count; c++) {
-    budget.tick(c);
     const i = VALUE_FIELDS * c;
     const w = writer[c];
     values[i + KEY] = key[c] + 2;

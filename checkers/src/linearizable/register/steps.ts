@@ -1,6 +1,5 @@
 import type { History } from '../../history.ts';
 import type { RegisterAction } from '../../model.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { isScalar, canonical, decode, FALSE, NOTHING, NULL, sameCodes, TRUE } from '../../history/values.ts';
 
 /** The effect of an operation on a register. Skipped are failed operations and reads without an answer. */
@@ -37,7 +36,6 @@ export function registerSteps(
   history: History,
   actions: { readonly [f: string]: RegisterAction },
   initial: unknown,
-  budget?: Budget,
 ): RegisterSteps {
   const n = history.length;
   const codes = codesOf(history.values);
@@ -55,7 +53,6 @@ export function registerSteps(
   let swaps = 0;
   let refused = 0;
   for (let i = 0; i < n; i++) {
-    budget?.tick(i);
     const ended = outcome[i];
     const action = actionOfName[f[i]];
     if (ended === 1 || action.kind === SKIP) continue;

@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import {
   FIRST_RETURN,
   KEY,
@@ -10,9 +9,8 @@ import {
 } from './value-order.ts';
 
 /** Adds each value at the first return among its operations. */
-export function addFirstReturns(events: Int32Array, values: ValueRecords, budget: Budget): void {
+export function addFirstReturns(events: Int32Array, values: ValueRecords): void {
   for (let at = 0; at < values.length; at += VALUE_FIELDS) {
-    budget.tick(at);
     const rank = values[at + FIRST_RETURN];
     if (rank === 0) continue;
     const position = LATEST - rank;
@@ -29,14 +27,12 @@ export function* groupEvents(
   values: ValueRecords,
   refusals: Int32Array,
   keys: number,
-  budget: Budget,
 ): Generator<[key: number, events: Int32Array]> {
   const keyOf = (event: number): number =>
     (event > 0 ? values[VALUE_FIELDS * (event - 1) + KEY] : refusals[REFUSAL_FIELDS * (-1 - event) + 3]) - 1;
   const ends = new Int32Array(keys + 1);
   const forEach = (use: (event: number, key: number) => void): void => {
     for (let e = 0; e < events.length; e++) {
-      budget.tick(e);
       const event = events[e];
       const key = event === 0 ? -1 : keyOf(event);
       if (key >= 0) use(event, key);

@@ -1,5 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
-
 /**
  * The values of registers, each written once, as records of {@link VALUE_FIELDS} integers. The initial values come first.
  * All fields are 0 for a value that was neither written nor read.
@@ -78,7 +76,6 @@ const DECISION_FIELDS = 4;
 export class ValueOrder {
   readonly #values: ValueRecords;
   readonly #refusals: Int32Array;
-  readonly #budget: Budget;
   /** The values written so far, in order. */
   readonly #order: Int32Array;
   #length = 0;
@@ -99,12 +96,10 @@ export class ValueOrder {
     replaced: readonly number[],
     expected: ReadonlyMap<number, number>,
     refusals: Int32Array,
-    budget: Budget,
   ) {
     this.#values = values;
     this.#expected = expected;
     this.#refusals = refusals;
-    this.#budget = budget;
     this.#order = new Int32Array(values.length / VALUE_FIELDS);
     this.#findChains(replaced);
   }
@@ -122,7 +117,6 @@ export class ValueOrder {
     order[this.#length++] = initial;
     let revisions = 0;
     for (let e = 0; e < events.length; e++) {
-      this.#budget.tick(e);
       const event = events[e];
       if (event === 0) continue;
       let position: number;

@@ -1,5 +1,4 @@
 import { groupBy } from '../../tools/group-by.ts';
-import type { Budget } from '../../tools/budget.ts';
 import {
   clusters,
   INITIAL,
@@ -55,16 +54,14 @@ export const UNDECIDED = 0;
 export const LINEARIZABLE = 1;
 export const VIOLATED = 2;
 
-export function zones(steps: RegisterSteps, budget: Budget): Zones {
+export function zones(steps: RegisterSteps): Zones {
   const { history } = steps;
-  const at = densePositions(history, budget);
-  const groups = clusters(steps, at.call, at.return, budget);
-  const blocks = blocksOf(groups, steps, at.call, at.return, budget);
-  const sequence = arrangeBlocks(groups, blocks, at, budget);
+  const at = densePositions(history);
+  const groups = clusters(steps, at.call, at.return);
+  const blocks = blocksOf(groups, steps, at.call, at.return);
+  const sequence = arrangeBlocks(groups, blocks, at);
   const refused =
-    steps.refused > 0 && areDistinct(groups.distinct, steps)
-      ? placeRefusals(steps, groups, at, budget)
-      : undefined;
+    steps.refused > 0 && areDistinct(groups.distinct, steps) ? placeRefusals(steps, groups, at) : undefined;
 
   const { distinct, violations } = groups;
   const answers = new Uint8Array(distinct.length);
@@ -107,13 +104,7 @@ interface Blocks {
  * Follows every chain of compare-and-sets from its first cluster, detects violations of real time inside, and
  * computes the zone of the whole block.
  */
-function blocksOf(
-  groups: Clusters,
-  steps: RegisterSteps,
-  call: Int32Array,
-  returned: Int32Array,
-  budget: Budget,
-): Blocks {
+function blocksOf(groups: Clusters, steps: RegisterSteps, call: Int32Array, returned: Int32Array): Blocks {
   const { count, writer, next, idle, distinct, violations } = groups;
   const firstReturn = new Int32Array(count).fill(NEVER);
   const lastCall = new Int32Array(count).fill(-1);
@@ -121,7 +112,6 @@ function blocksOf(
   const hasPredecessor = new Uint8Array(count);
   for (const c of next) if (c >= 0) hasPredecessor[c] = 1;
   for (let begin = 0; begin < count; begin++) {
-    budget.tick(begin);
     if (idle[begin] || hasPredecessor[begin]) continue;
     let first = NEVER;
     let last = -1;
@@ -199,12 +189,7 @@ function violationInside(
 }
 
 /** Arranges the blocks of every key in a legal order, or records the violation. */
-function arrangeBlocks(
-  groups: Clusters,
-  { head, firstReturn, lastCall }: Blocks,
-  at: Positions,
-  budget: Budget,
-): Int32Array {
+function arrangeBlocks(groups: Clusters, { head, firstReturn, lastCall }: Blocks, at: Positions): Int32Array {
   const { count, key, idle, distinct, violations } = groups;
   const keys = distinct.length;
   const beginsAt = new Int32Array(at.last + 1).fill(-1);
@@ -215,7 +200,6 @@ function arrangeBlocks(
   const current = new Int32Array(keys).fill(-1);
   const waiting: number[][] = [];
   for (let c = 0; c < count; c++) {
-    budget.tick(c);
     if (idle[c] || head[c] !== c) continue;
     const begin = Math.min(firstReturn[c], lastCall[c]);
     // The initial value comes first; its zone began before the first event.
@@ -241,7 +225,6 @@ function arrangeBlocks(
     waitingHere.length = 0;
   };
   for (let p = 0; p <= at.last; p++) {
-    budget.tick(p);
     const c = beginsAt[p];
     if (c < 0) continue;
     const k = key[c] + 1;

@@ -28,7 +28,6 @@ export function judgeElements(operations: SetOperations, budget: Budget): Judgem
   if (kinds[UNSUPPORTED]) return { valid: 'inapplicable', reason: UNSUPPORTED_REASON };
   const searched = new Map<number, readonly number[]>();
   for (let e = 0; e < count; e++) {
-    budget.tick(e);
     const { kind: lifetime } = lifetimeOf(operations, e);
     const elementRows = rows.subarray(from[e], from[e + 1]);
     if (lifetime === 'impossible') return illegal(() => elementRows);

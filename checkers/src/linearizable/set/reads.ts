@@ -1,6 +1,5 @@
 import { groupBy } from '../../tools/group-by.ts';
 import { decode } from '../../history/values.ts';
-import type { Budget } from '../../tools/budget.ts';
 import { illegal, type Judgement } from '../judgement.ts';
 import {
   ADD,
@@ -30,14 +29,14 @@ import { NEVER } from '../../history/table.ts';
  * invocation and the preceding operations allow. The history is legal exactly if none of them is after its
  * return. Linear in the number of elements read.
  */
-export function judgeReads(operations: SetOperations, budget: Budget): Judgement {
+export function judgeReads(operations: SetOperations): Judgement {
   if (operations.kinds[UNSUPPORTED]) return { valid: 'inapplicable', reason: UNSUPPORTED_REASON };
   if (operations.kinds[REMOVE])
     return { valid: 'inapplicable', reason: 'elements are removed, and the whole set is read' };
-  const chain = chainOf(operations, budget);
+  const chain = chainOf(operations);
   if ('violation' in chain) return illegal(() => withAdds(operations, chain.violation));
   if ('inapplicable' in chain) return { valid: 'inapplicable', reason: chain.inapplicable };
-  const positions = positionsIn(operations, chain, budget);
+  const positions = positionsIn(operations, chain);
   if (positions.late >= 0)
     return illegal(() => withAdds(operations, pathTo(positions.late, positions.determinedBy)));
   return { valid: true, order: () => inOrder(positions) };
@@ -56,12 +55,10 @@ interface Chain {
 
 function chainOf(
   operations: SetOperations,
-  budget: Budget,
 ): Chain | { readonly violation: readonly number[] } | { readonly inapplicable: string } {
   const { history, kind, element, count, find } = operations;
   const add = new Int32Array(count).fill(-1);
   for (let row = 0; row < history.length; row++) {
-    budget.tick(row);
     if (kind[row] !== ADD) continue;
     if (add[element[row]] !== -1)
       return { inapplicable: 'an element is added more than once, and the whole set is read' };
@@ -86,7 +83,6 @@ function chainOf(
     size = result.length;
     let added = 0;
     for (const value of result) {
-      budget.tick(ticks++);
       const e = find(value);
       if (e < 0 || add[e] === -1 || seenBy[e] === row) return { violation: [row] };
       seenBy[e] = row;
@@ -116,7 +112,7 @@ interface Positions {
   readonly late: number;
 }
 
-function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain, budget: Budget): Positions {
+function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain): Positions {
   const { call } = history;
   const { reads, levelOf, since, levels, add } = chain;
   const time = new Int32Array(history.length);
@@ -140,7 +136,7 @@ function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain,
     for (let i = from[e]; i < from[e + 1]; i++) if (kind[rows[i]] === result) found.push(rows[i]);
     return found;
   };
-  const byLevel = elementsByLevel(since, levels, budget);
+  const byLevel = elementsByLevel(since, levels);
   const readsAt = groupBy(reads, (row) => levelOf.get(row) as number);
   /** The latest row so far that all following ones must come after. */
   let last = -1;
@@ -148,7 +144,6 @@ function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain,
   for (let level = 0; level <= levels; level++) {
     let added = last;
     for (const e of byLevel.in(level)) {
-      budget.tick(ticks++);
       const adding = add[e];
       const [finds, misses] = [rowsAbout(e, FOUND), rowsAbout(e, MISSED)];
       // An add of unknown outcome whose element was never found may not have taken effect.
@@ -180,21 +175,15 @@ function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain,
 }
 
 /** The elements that first appear at each level; the last group appears at none. */
-function elementsByLevel(
-  since: Int32Array,
-  levels: number,
-  budget: Budget,
-): { in(level: number): Int32Array } {
+function elementsByLevel(since: Int32Array, levels: number): { in(level: number): Int32Array } {
   const from = new Int32Array(levels + 2);
   for (let e = 0; e < since.length; e++) {
-    budget.tick(e);
     from[since[e] + 1]++;
   }
   for (let level = 0; level <= levels; level++) from[level + 1] += from[level];
   const next = from.slice();
   const elements = new Int32Array(since.length);
   for (let e = 0; e < since.length; e++) {
-    budget.tick(e);
     elements[next[since[e]]++] = e;
   }
   return { in: (level) => elements.subarray(from[level], from[level + 1]) };

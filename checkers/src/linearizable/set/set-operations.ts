@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import type { Budget } from '../../tools/budget.ts';
 import type { SetAction } from '../../model.ts';
 import { print } from '../models/print.ts';
 import { decode, FALSE, TRUE } from '../../history/values.ts';
@@ -37,7 +36,6 @@ export interface SetOperations {
 export function setOperationsOf(
   history: History,
   actions: { readonly [f: string]: SetAction },
-  budget: Budget,
 ): SetOperations {
   const { length, f, outcome, input, output, names, values } = history;
   const kind = new Uint8Array(length);
@@ -46,7 +44,6 @@ export function setOperationsOf(
   const numbers = new Map<unknown, number>();
   const actionOfName = names.map((key) => actions[key]);
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const kindHere = kindOf(actionOfName[f[i]], outcome[i], output[i]);
     kind[i] = kindHere;
     kinds[kindHere]++;
@@ -59,14 +56,12 @@ export function setOperationsOf(
   const count = numbers.size;
   const from = new Int32Array(count + 1);
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     if (element[i] >= 0) from[element[i] + 1]++;
   }
   for (let e = 0; e < count; e++) from[e + 1] += from[e];
   const rows = new Int32Array(from[count]);
   const next = from.slice();
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     if (element[i] >= 0) rows[next[element[i]]++] = i;
   }
   const find = (value: unknown): number => numbers.get(keyOfValue(value)) ?? -1;

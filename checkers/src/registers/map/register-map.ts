@@ -10,8 +10,8 @@ import { sequential } from '../../transactions/sequential/sequential.ts';
 import { GUARANTEES, sessions } from '../../transactions/sessions/sessions.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { unsupportedOperations } from '../../supported-operations.ts';
-import { whyUnknown } from '../../why-unknown.ts';
 import { Conclusions, type MapLine, type RegisterPromise } from './inferred.ts';
+import { whyUnknown } from '../../tools/budget.ts';
 
 /**
  * The checkers and the models that each decides, in the order in which they run: first those that are fast

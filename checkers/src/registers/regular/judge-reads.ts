@@ -1,10 +1,6 @@
-import type { Budget } from '../../tools/budget.ts';
-import { numberValues } from '../../linearizable/register/clusters.ts';
-import type { Numbering } from '../../linearizable/register/clusters.ts';
-import { densePositions, rowsAt } from '../../linearizable/register/positions.ts';
-import type { Positions } from '../../linearizable/register/positions.ts';
-import { READ, CAS_REFUSED, SKIP } from '../../linearizable/register/steps.ts';
-import type { RegisterSteps } from '../../linearizable/register/steps.ts';
+import { numberValues, type Numbering } from '../../linearizable/register/clusters.ts';
+import { densePositions, rowsAt, type Positions } from '../../linearizable/register/positions.ts';
+import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
 
 /** The result of checking each read by itself. */
 export interface JudgedReads {
@@ -29,8 +25,6 @@ export interface JudgedReads {
   readonly writesOverlapping: number;
   /** For each key, at index key + 1: whether some of its writes overlapped. */
   readonly overlapping: Uint8Array;
-  /** The position up to which events were checked; `positions.last + 1` if all were. */
-  readonly reached: number;
 }
 
 const NO_WRITE = -2;
@@ -52,11 +46,11 @@ const BEFORE_ALL = -1;
  * So two numbers suffice: the latest call among the writes that returned before the read, and the latest
  * return among the writes of its value called so far. If values repeat, one suitable write is enough.
  */
-export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean, budget: Budget): JudgedReads {
+export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean): JudgedReads {
   const { length, kind, value, history } = steps;
   const { key } = history;
-  const values = numberValues(steps, budget);
-  const positions = densePositions(history, budget);
+  const values = numberValues(steps);
+  const positions = densePositions(history);
   const events = rowsAt(positions, length, (row) => kind[row] !== SKIP && kind[row] !== CAS_REFUSED);
 
   const keys = history.keys.length + 1;
@@ -75,8 +69,7 @@ export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean, budg
   let judged = 0;
   let readsOverlapping = 0;
   let writesOverlapping = 0;
-  let p = 0;
-  for (; p <= positions.last && !budget.isExceeded(0); p++) {
+  for (let p = 0; p <= positions.last; p++) {
     const i = events[p];
     if (i < 0) continue;
     const keyIndex = key[i] + 1;
@@ -122,11 +115,5 @@ export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean, budg
     readsOverlapping,
     writesOverlapping,
     overlapping,
-    reached: p,
   };
-}
-
-/** Memory used by {@link judgeReads}, in bytes. */
-export function bytesNeeded(length: number): number {
-  return 48 * length;
 }

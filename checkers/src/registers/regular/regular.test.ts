@@ -229,17 +229,3 @@ test('a planted stale read is always found', () => {
     { numRuns: runs(30) },
   );
 });
-
-test('the verdict is unknown if a limit is exceeded', () => {
-  const { history } = registerHistory({ operations: 5000, clients: 5, seed: 1 });
-  const late = regularRegister().check(anyHistory(history), { ...unlimited(), deadline: -1 }) as Verdict;
-  expect(late).toMatchObject({ valid: 'unknown', reason: expect.stringMatching(/^out of time/) as string });
-  const narrow = regularRegister().check(anyHistory(history), {
-    ...unlimited(),
-    memoryBytes: 1000,
-  }) as Verdict;
-  expect(narrow).toMatchObject({
-    valid: 'unknown',
-    reason: expect.stringMatching(/^out of memory/) as string,
-  });
-});

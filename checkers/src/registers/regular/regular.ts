@@ -1,14 +1,12 @@
-import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
+import type { Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operations } from '../../history.ts';
-import { Budget, withinBudget } from '../../tools/budget.ts';
-import { whyUnknown } from '../../why-unknown.ts';
 import { registerSteps } from '../../linearizable/register/steps.ts';
-import { understanding } from '../../supported-operations.ts';
-import { anyHistory } from '../../history/table.ts';
-import { bytesNeeded, judgeReads, type JudgedReads } from './judge-reads.ts';
+import { judgeReads, type JudgedReads } from './judge-reads.ts';
 import { explainConflict, explainRead } from './explain.ts';
-import { writeOrderConflicts, type WriteOrderConflict } from './write-order.ts';
+import { writeOrderConflicts } from './write-order.ts';
+import { defineChecker } from '../../supported-operations.ts';
+import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
 
 /**
  * # Registers weaker than linearizable ones
@@ -74,60 +72,45 @@ export function safeRegister<Ops extends Operations = Operations>(
 type Condition = 'safe' | 'regular' | 'strongly regular';
 
 function checkerOf<Ops extends Operations>(name: Condition, options: RegularOptions): Checker<Ops> {
-  return understanding('regular-register', {
+  return defineChecker({
     name,
+    operations: 'regular-register',
+    bytesPerOperation: 48,
     isSafety: true,
-    check: (history, context) => check(name, anyHistory(history), options, context),
+    check: (history) => check(name, history, options),
   });
 }
 
-/** The number of anomalies explained per kind. All are counted. */
-const EXPLAINED_PER_KIND = 8;
 const MOVES = { read: 'read', write: 'write', cas: 'cas' } as const;
 
-function check(
-  name: Condition,
-  history: History,
-  { initial = null }: RegularOptions,
-  context: CheckContext,
-): Verdict {
-  const budget = new Budget(context);
-  const unknown = (reason: string): Verdict => ({
-    checker: name,
-    valid: 'unknown',
-    reason,
-    anomalies: [],
-    facts: {},
-  });
-  if (budget.isExceeded(bytesNeeded(history.length))) return unknown(budget.whyUnknown(history.length));
-  const checked = withinBudget(budget, () =>
-    judgeReads(registerSteps(history, MOVES, initial, budget), name !== 'safe', budget),
-  );
-  if (!checked) return unknown(budget.whyUnknown(history.length));
-  const checksWriteOrder = name === 'strongly regular' && !budget.isExceeded(0);
+function check(name: Condition, history: History, { initial = null }: RegularOptions): Verdict {
+  const checked = judgeReads(registerSteps(history, MOVES, initial), name !== 'safe');
+  const checksWriteOrder = name === 'strongly regular';
   const wrongKeys = new Set(checked.wrong.map((row) => history.key[row]));
   const conflicts = checksWriteOrder
     ? writeOrderConflicts(checked).filter(({ key }) => !wrongKeys.has(key))
     : [];
-  const reason = missingEvidence(name, checked, budget);
-  const isViolated = checked.wrong.length + conflicts.length > 0;
-  return {
-    checker: name,
-    valid: isViolated ? false : reason === undefined ? true : 'unknown',
-    ...(!isViolated && reason !== undefined && { reason }),
-    ...(isViolated && { disproves: disprovedConditions(name, conflicts, checked) }),
-    anomalies: anomalies(checked, conflicts, budget.isExceeded(0) ? 1 : EXPLAINED_PER_KIND),
-    ...(isViolated && {
-      extents: [
-        ...extentsOfReads(checked),
-        ...extent(
-          conflicts.length,
-          history.keys.length,
-          'keys',
-          'were read as if written in contradictory orders',
-        ),
-      ],
-    }),
+  return verdictFrom(name, {
+    anomalies: [
+      ...checked.wrong.slice(0, EXPLAINED_PER_KIND).map((row) => explainRead(checked, row)),
+      ...conflicts.slice(0, EXPLAINED_PER_KIND).map((conflict) => explainConflict(checked, conflict)),
+    ],
+    reason: missingEvidence(name, checked),
+    disproves: [
+      'linearizable',
+      'strongly regular',
+      ...(checked.wrong.length > 0 ? ['regular'] : []),
+      ...(name === 'safe' ? [name] : []),
+    ],
+    extents: [
+      ...extentsOfReads(checked),
+      ...extent(
+        conflicts.length,
+        history.keys.length,
+        'keys',
+        'were read as if written in contradictory orders',
+      ),
+    ],
     facts: {
       operations: history.length,
       reads: checked.reads,
@@ -140,7 +123,7 @@ function check(
         ? 'each read against the writes before it; zones of writes'
         : 'each read against the writes before it',
     },
-  };
+  });
 }
 
 /** The more frequent one first. */
@@ -159,41 +142,12 @@ function extentsOfReads({ wrong, outdated, judged }: JudgedReads): Extent[] {
   ].toSorted((a, b) => b.affected - a.affected);
 }
 
-/** Each explanation takes a pass over the history, so only one is produced if the budget is exceeded. */
-function anomalies(
-  checked: JudgedReads,
-  conflicts: readonly WriteOrderConflict[],
-  explained: number,
-): Anomaly[] {
-  return [
-    ...checked.wrong.slice(0, explained).map((row) => explainRead(checked, row)),
-    ...conflicts.slice(0, explained).map((conflict) => explainConflict(checked, conflict)),
-  ];
-}
-
-function missingEvidence(name: Condition, checked: JudgedReads, budget: Budget): string | undefined {
-  const { positions, reached, reads, values, overlapping } = checked;
-  if (reached <= positions.last || budget.reason)
-    return whyUnknown({
-      limit: budget.reason ?? 'out of time',
-      after: `${reached} of ${positions.last + 1} events`,
-      proven: 'all reads up to there were valid',
-    });
+function missingEvidence(name: Condition, checked: JudgedReads): string | undefined {
+  const { reads, values, overlapping } = checked;
   if (reads === 0) return 'no read succeeded, so no violation could be observed; read during writes';
   if (checked.judged === 0)
     return 'every read overlapped a write, in which case a safe register may return any value; also read while no write is in progress';
   if (name === 'strongly regular' && overlapping.some((overlaps, key) => overlaps && !values.distinct[key]))
     return 'a value was written twice to a key whose writes overlapped: some order of the writes explains each read, but it is undecided whether one order explains all; make written values unique';
   return undefined;
-}
-
-/** All conditions that the history violates, including stronger ones. */
-function disprovedConditions(
-  name: Condition,
-  conflicts: readonly WriteOrderConflict[],
-  { wrong }: JudgedReads,
-): string[] {
-  if (name === 'safe') return ['linearizable', 'strongly regular', 'regular', 'safe'];
-  if (wrong.length > 0) return ['linearizable', 'strongly regular', 'regular'];
-  return conflicts.length > 0 ? ['linearizable', 'strongly regular'] : [];
 }

@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import { READ } from '../../linearizable/register/steps.ts';
 import type { Versions } from './versions.ts';
 import { NEVER } from '../../history/table.ts';
@@ -55,10 +54,10 @@ const MAX_SCANNED = 64;
  * One pass over the events. Small ranges of newer versions are scanned. Large ones are counted in a second
  * pass with a Fenwick tree, in n log n.
  */
-export function agesOf(versions: Versions, budget: Budget): Ages {
+export function agesOf(versions: Versions): Ages {
   const { steps, positions, begin, count, exact, call, first, presentSince, versionRead } = versions;
   const { length, history } = steps;
-  const { events, keyOf, time } = eventsAndTimes(versions, budget);
+  const { events, keyOf, time } = eventsAndTimes(versions);
   const behind = new Int32Array(length);
   const nanoseconds = new Float64Array(length);
   const order = new Int32Array(count);
@@ -77,7 +76,6 @@ export function agesOf(versions: Versions, budget: Budget): Ages {
   let earliest: Int32Array | undefined;
   const toCount: number[] = [];
   for (let p = 0, latest = -Infinity; p <= positions.last; p++) {
-    budget.tick(p);
     if (time[p] < latest) time[p] = latest;
     else latest = time[p];
     const event = events[p];
@@ -107,7 +105,7 @@ export function agesOf(versions: Versions, budget: Budget): Ages {
     else for (let newer = from; newer < to; newer++) if (first[newer] < p) behind[i]++;
   }
   const ages = { behind, nanoseconds, order, end, behindInOrder, events, keyOf, time };
-  if (toCount.length > 0) countBehind(versions, ages, toCount, budget);
+  if (toCount.length > 0) countBehind(versions, ages, toCount);
   return ages;
 }
 
@@ -116,13 +114,11 @@ function countBehind(
   { steps: { history }, positions, begin, count, call, presentSince }: Versions,
   { behind, events }: Ages,
   reads: readonly number[],
-  budget: Budget,
 ): void {
   const tree = new FenwickTree(count);
   let p = 0;
   for (const i of reads) {
     for (; p < positions.call[i]; p++) {
-      budget.tick(p);
       if (events[p] >= 0) tree.add(events[p]);
     }
     const key = history.key[i] + 1;
@@ -131,22 +127,24 @@ function countBehind(
   }
 }
 
-function eventsAndTimes(
-  { steps, positions, begin, count, first, exact }: Versions,
-  budget: Budget,
-): Pick<Ages, 'events' | 'keyOf' | 'time'> {
+function eventsAndTimes({
+  steps,
+  positions,
+  begin,
+  count,
+  first,
+  exact,
+}: Versions): Pick<Ages, 'events' | 'keyOf' | 'time'> {
   const { length, kind, history } = steps;
   const keyOf = new Int32Array(count);
   for (let key = 0; key < exact.length; key++) keyOf.fill(key, begin[key], begin[key + 1]);
   const events = new Int32Array(positions.last + 1).fill(-1);
   const time = new Float64Array(positions.last + 1);
   for (let v = 0; v < count; v++) {
-    budget.tick(v);
     const p = first[v];
     if (p >= 0 && p !== NEVER) events[p] = v;
   }
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     const called = positions.call[i];
     const returned = positions.return[i];
     if (kind[i] === READ) events[called] = readEvent(i);

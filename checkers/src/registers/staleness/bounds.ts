@@ -52,7 +52,7 @@ export function bounds(
   for (const key of inConflict) high[key] = ages.behindInOrder[key] + 1;
   const loose = [...inConflict].filter((key) => high[key] > low[key]);
   if (loose.length > 0) {
-    const behindByZone = behindByZones(versions, ages, budget);
+    const behindByZone = behindByZones(versions, ages);
     for (const key of loose) high[key] = Math.min(high[key], behindByZone[key] + 1);
   }
   const refuted = new Map<number, readonly number[]>();

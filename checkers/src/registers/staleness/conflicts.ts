@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import type { Ages } from './ages.ts';
 import type { Versions } from './versions.ts';
 
@@ -29,7 +28,7 @@ export interface Conflict {
  * none, so Δ is the largest distance over all conflicts. With versions sorted by `first`, the distance for a
  * version follows from the largest `last` among its predecessors, found by binary search: n log n.
  */
-export function worstConflicts(versions: Versions, ages: Ages, budget: Budget): Conflict[] {
+export function worstConflicts(versions: Versions, ages: Ages): Conflict[] {
   const { begin, exact, call, first, last } = versions;
   const { order, end, time } = ages;
   const found: Conflict[] = [];
@@ -45,7 +44,6 @@ export function worstConflicts(versions: Versions, ages: Ages, budget: Budget): 
       worst = { key: key - 1, versions: [latestLast[j], order[i]], nanoseconds };
     };
     for (let i = from; i < to; i++) {
-      budget.tick(i);
       const b = order[i];
       const before = i > from ? latestLast[i - 1] : b;
       latestLast[i] = last[b] > last[before] ? b : before;

@@ -7,7 +7,7 @@ import { worstConflicts, type Conflict } from './conflicts.ts';
 import { versionsOf, type Versions } from './versions.ts';
 
 /** The limits to check, and the initial value. */
-export interface Limits {
+export interface StalenessLimits {
   readonly k: number;
   readonly deltaMs: number;
   readonly initial: unknown;
@@ -36,12 +36,12 @@ const MOVES = { read: 'read', write: 'write', cas: 'cas' } as const;
 /** Returns `undefined` if the budget is exceeded. */
 export function measure(
   history: History,
-  { k, deltaMs, initial }: Limits,
+  { k, deltaMs, initial }: StalenessLimits,
   budget: Budget,
 ): Measurements | undefined {
-  const versions = versionsOf(registerSteps(history, MOVES, initial, budget), budget);
-  const ages = agesOf(versions, budget);
-  const conflicts = worstConflicts(versions, ages, budget);
+  const versions = versionsOf(registerSteps(history, MOVES, initial));
+  const ages = agesOf(versions);
+  const conflicts = worstConflicts(versions, ages);
   const keyBounds = bounds(versions, ages, conflicts, k === Infinity || k === 2, budget);
   if (!keyBounds) return undefined;
   const delta = deltas(versions, ages, conflicts);

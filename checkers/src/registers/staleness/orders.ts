@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import { readEvent, type Ages } from './ages.ts';
 import type { Versions } from './versions.ts';
 import { NEVER } from '../../history/table.ts';
@@ -13,14 +12,13 @@ import { NEVER } from '../../history/table.ts';
  * the latest version in this order that is present when the read is called. One pass over the events.
  * `behindInOrder` does the same for the order in which versions became certainly present (see {@link Ages}).
  */
-export function behindByZones(versions: Versions, ages: Ages, budget: Budget): Int32Array {
+export function behindByZones(versions: Versions, ages: Ages): Int32Array {
   const { steps, positions, exact, versionRead } = versions;
   const { events, keyOf } = ages;
   const ranks = ranksByZone(versions, keyOf);
   const last = new Int32Array(exact.length);
   const behindMost = new Int32Array(exact.length);
   for (let p = 0; p <= positions.last; p++) {
-    budget.tick(p);
     const v = events[p];
     if (v >= 0) {
       const key = keyOf[v];

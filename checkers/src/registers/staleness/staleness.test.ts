@@ -273,18 +273,6 @@ test('histograms count every read once', () => {
     expect(bars.reduce((sum, { count }) => sum + count, 0)).toBe(facts['reads']);
 });
 
-test('the verdict is unknown if a limit is exceeded', () => {
-  const { history } = registerHistory({ operations: 5000, clients: 5, seed: 1 });
-  for (const [limit, reason] of [
-    [{ deadline: -1 }, /^out of time/],
-    [{ memoryBytes: 1000 }, /^out of memory/],
-  ] as const)
-    expect(staleness().check(anyHistory(history), { ...unlimited(), ...limit })).toMatchObject({
-      valid: 'unknown',
-      reason: expect.stringMatching(reason) as string,
-    });
-});
-
 test('invalid limits are rejected', () => {
   expect(() => staleness({ k: 0 })).toThrow('k must be a positive integer, not 0');
   expect(() => staleness({ deltaMs: -1 })).toThrow('a non-negative number of milliseconds, not -1');

@@ -1,13 +1,14 @@
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operations } from '../../history.ts';
-import { Budget, withinBudget } from '../../tools/budget.ts';
+import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { unexplainedRead } from '../regular/unexplained-read.ts';
-import { understanding } from '../../supported-operations.ts';
-import { anyHistory, select } from '../../history/table.ts';
+import { select } from '../../history/table.ts';
 import { Evidence } from './evidence.ts';
 import { figures } from './figures.ts';
-import { isViolated, measure, type Measurements, type Limits } from './measure.ts';
+import { isViolated, measure, type Measurements, type StalenessLimits } from './measure.ts';
+import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 /**
  * # Staleness
@@ -52,27 +53,24 @@ export function staleness<Ops extends Operations = Operations>(options: Stalenes
   if (!(deltaMs >= 0))
     throw new RangeError(`deltaMs must be a non-negative number of milliseconds, not ${deltaMs}`);
   const limits = { k, deltaMs, initial };
-  return understanding('staleness', {
+  return defineChecker({
     name: nameOf(limits),
+    operations: 'staleness',
+    bytesPerOperation: 150,
     isSafety: true,
-    check: (history, context) => check(anyHistory(history), limits, context),
+    check: (history, context) => check(history, limits, context),
   });
 }
 
-/** The number of anomalies explained per kind. All are counted. */
-const EXPLAINED_PER_KIND = 8;
-const BYTES_PER_OPERATION = 150;
-
-function check(history: History, limits: Limits, context: CheckContext): Verdict {
+function check(history: History, limits: StalenessLimits, context: CheckContext): Verdict {
   const budget = new Budget(context);
-  const measurements = budget.isExceeded(BYTES_PER_OPERATION * history.length)
-    ? undefined
-    : withinBudget(budget, () => measure(history, limits, budget));
+  const measurements = measure(history, limits, budget);
   const checker = nameOf(limits);
-  if (!measurements) {
-    const reason = budget.whyUnknown(history.length);
-    return { checker, valid: 'unknown', reason, anomalies: [], facts: { operations: history.length } };
-  }
+  if (!measurements)
+    return verdictFrom(checker, {
+      reason: whyUnknown(budget.reached()),
+      facts: { operations: history.length },
+    });
   const violated = isViolated(measurements);
   const reason = violated ? undefined : missingEvidence(measurements, limits);
   return {
@@ -91,7 +89,7 @@ function check(history: History, limits: Limits, context: CheckContext): Verdict
 /** The reads that are too old, judged one by one. */
 function extentsOf(
   { versions, ages, tooManyVersions, tooLong }: Measurements,
-  { k, deltaMs }: Limits,
+  { k, deltaMs }: StalenessLimits,
 ): Extent[] {
   const { reads, unexplained } = versions;
   const isTooOld = (row: number): boolean => ages.behind[row] >= k || ages.nanoseconds[row] > deltaMs * 1e6;
@@ -111,14 +109,13 @@ function extentsOf(
 function anomalies(
   history: History,
   measurements: Measurements,
-  limits: Limits,
+  limits: StalenessLimits,
   context: CheckContext,
 ): Anomaly[] {
   const { versions, tooManyVersions, tooLong } = measurements;
   const evidence = new Evidence(measurements, {
     isBroken: (rows) => {
-      const partBudget = new Budget(context);
-      const part = withinBudget(partBudget, () => measure(select(history, rows), limits, partBudget));
+      const part = measure(select(history, rows), limits, new Budget(context));
       return part !== undefined && isViolated(part);
     },
     outOfTime: () => context.now() > context.deadline,
@@ -134,7 +131,7 @@ function anomalies(
 
 function missingEvidence(
   { versions, bounds, delta, undecided }: Measurements,
-  { k }: Limits,
+  { k }: StalenessLimits,
 ): string | undefined {
   if (versions.reads === 0) return 'no read succeeded, so no violation could be observed; read during writes';
   const [key] = undecided;
@@ -146,7 +143,7 @@ function missingEvidence(
   return `k = ${k} is undecided for ${undecided.length} keys: the first of them needs at least ${bounds.low[key]} and at most ${bounds.high[key]}; try a larger k, or deltaMs`;
 }
 
-function nameOf({ k, deltaMs }: Limits): string {
+function nameOf({ k, deltaMs }: StalenessLimits): string {
   const promises = [
     ...(k < Infinity ? [`${k}-atomic`] : []),
     ...(deltaMs < Infinity ? [`${deltaMs} ms-atomic`] : []),

@@ -43,7 +43,7 @@ export function twoAtomic(versions: KeyVersions, budget: Budget): true | readonl
     for (let limit = 16; !placed && candidates.length > 0; limit *= 2) {
       const undecided: number[] = [];
       for (const candidate of candidates) {
-        if (budget.isExceeded(0)) return undefined;
+        if (budget.isExceeded()) return undefined;
         const end = remaining.placeLast(candidate, limit);
         if (end === 'placed') {
           placed = true;

@@ -1,4 +1,3 @@
-import type { Budget } from '../../tools/budget.ts';
 import { numberValues, type Numbering } from '../../linearizable/register/clusters.ts';
 import { densePositions, type Positions } from '../../linearizable/register/positions.ts';
 import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
@@ -49,16 +48,14 @@ export interface Versions {
 
 export const INITIAL = -1;
 
-/** Throws if the budget is exceeded. */
-export function versionsOf(steps: RegisterSteps, budget: Budget): Versions {
+export function versionsOf(steps: RegisterSteps): Versions {
   const { length, kind, value, history } = steps;
   const { key } = history;
-  const values = numberValues(steps, budget);
-  const positions = densePositions(history, budget);
+  const values = numberValues(steps);
+  const positions = densePositions(history);
   const keys = history.keys.length + 1;
   const begin = new Int32Array(keys + 1);
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     if (isWrite(kind[i])) begin[key[i] + 2]++;
   }
   for (let k = 0; k < keys; k++) begin[k + 1] += begin[k] + 1;
@@ -72,7 +69,6 @@ export function versionsOf(steps: RegisterSteps, budget: Budget): Versions {
   const next = begin.slice();
   for (let k = 0; k < keys; k++) versionOf[k] = next[k]++;
   for (let i = 0; i < length; i++) {
-    budget.tick(i);
     if (!isWrite(kind[i])) continue;
     const v = next[key[i] + 1]++;
     writer[v] = i;
@@ -86,7 +82,6 @@ export function versionsOf(steps: RegisterSteps, budget: Budget): Versions {
   let reads = 0;
   for (let i = 0; i < length; i++) {
     if (kind[i] !== READ) continue;
-    budget.tick(i);
     reads++;
     const k = key[i] + 1;
     if (!values.distinct[k]) continue;
@@ -118,7 +113,7 @@ export function versionsOf(steps: RegisterSteps, budget: Budget): Versions {
     unexplained,
     reads,
   };
-  if (versions.exact.includes(0)) fillRepeated(versions, values, budget);
+  if (versions.exact.includes(0)) fillRepeated(versions, values);
   return versions;
 }
 
@@ -135,7 +130,6 @@ function fillRepeated(
     unexplained,
   }: Versions & { unexplained: number[] },
   { table, count }: Numbering,
-  budget: Budget,
 ): void {
   const lastReturn = new Int32Array(count).fill(NEVER_CALLED);
   lastReturn.fill(-1, 0, exact.length);
@@ -149,7 +143,6 @@ function fillRepeated(
     const writes = rows.filter((row) => isWrite(kind[row]));
     let w = 0;
     for (const row of reads) {
-      budget.tick(visited++);
       for (; w < writes.length && positions.call[writes[w]] < positions.return[row]; w++) {
         const c = table.find(key, value[writes[w]]);
         lastReturn[c] = Math.max(lastReturn[c], positions.return[writes[w]]);

@@ -1,36 +1,30 @@
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { atLeast, extent, extentOfExamples } from '../../extent.ts';
-import type { History } from '../../history.ts';
 import { extentsOfSessions } from '../sessions/sessions.ts';
-import { READ, WRITE } from '../columns.ts';
-import type { Transactions } from '../columns.ts';
+import { READ, WRITE, type Transactions } from '../columns.ts';
 import { extentsOfTransactions } from '../extents.ts';
 import { Findings } from '../findings.ts';
 import { transactionsOf } from '../from-history.ts';
 import { SO, WR, WW } from '../graph.ts';
 import { internalAnomalies } from '../internal.ts';
 import { judgeRegisters } from '../initial-writes.ts';
-import { Limits, untilLimit } from '../limits.ts';
 import { HAS_LISTS, hasLists, NO_READS } from '../verdict.ts';
-import { registerReads, sourceOf } from '../register-reads.ts';
-import type { RegisterReads } from '../register-reads.ts';
-import { writersOf } from '../writers.ts';
-import type { Writers } from '../writers.ts';
-import { understanding } from '../../supported-operations.ts';
-import { readAtomicAxioms, readCommittedAxioms } from './axiomatic.ts';
-import type { Axioms } from './axiomatic.ts';
+import { registerReads, sourceOf, type RegisterReads } from '../register-reads.ts';
+import { writersOf, type Writers } from '../writers.ts';
+import { readAtomicAxioms, readCommittedAxioms, type Axioms } from './axiomatic.ts';
 import { arbitrate } from './arbitration/arbitration.ts';
 import { arbitrateByClocks } from './arbitration/by-clocks.ts';
 import { IncrementalOrder } from './arbitration/incremental-order.ts';
-import { causalBase, topologicalOrder } from './base.ts';
-import type { CausalBase } from './base.ts';
+import { causalBase, topologicalOrder, type CausalBase } from './base.ts';
 import { clocksOf } from './clocks.ts';
-import { orderCycle } from './commit-order.ts';
-import type { CausalStep } from './commit-order.ts';
+import { orderCycle, type CausalStep } from './commit-order.ts';
 import { describeCycle, describeStale, describeWeak } from './explain.ts';
 import { causalMemory } from './memory.ts';
 import { weakViolations } from './weak.ts';
 import { writesBySession } from './writes-by-session.ts';
+import { Budget, withinBudget, whyUnknown } from '../../tools/budget.ts';
+import { verdictFrom } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 /**
  * Causal consistency models, and two weaker levels with the same kind of decision procedure:
@@ -59,10 +53,11 @@ export interface CausalOptions {
  * times.
  */
 export function causal(options: CausalOptions = {}): Checker {
-  return understanding('causal', {
+  return defineChecker({
     name: `causal ${options.level ?? 'CCv'}`,
+    operations: 'causal',
     isSafety: true,
-    check: (history: History, context) => checkCausal(transactionsOf(history), options, context),
+    check: (history, context) => checkCausal(transactionsOf(history), options, context),
   });
 }
 
@@ -83,21 +78,19 @@ function checkRegisters(
   options: CausalOptions,
   context: CheckContext | undefined,
 ): Verdict {
-  const limits = new Limits(context);
-  return untilLimit(
-    () => checkWithin(txns, options, limits),
-    (reason) => ({
-      checker: `causal ${options.level ?? 'CCv'}`,
-      valid: 'unknown',
-      reason: reason(),
-      anomalies: [],
-      facts: { transactions: txns.length, sessions: txns.processes.length },
-    }),
+  const budget = new Budget(context);
+  return withinBudget(
+    () => checkWithin(txns, options, budget),
+    (reached) =>
+      verdictFrom(`causal ${options.level ?? 'CCv'}`, {
+        reason: whyUnknown(reached),
+        facts: { transactions: txns.length, sessions: txns.processes.length },
+      }),
   );
 }
 
 /** {@link checkCausal} as a part of another check, for registers whose initial values are not written again. */
-export function checkWithin(txns: Transactions, options: CausalOptions, limits: Limits): Verdict {
+export function checkWithin(txns: Transactions, options: CausalOptions, budget: Budget): Verdict {
   const level = options.level ?? 'CCv';
   const findings = new Findings();
   const writers = writersOf(txns);
@@ -136,7 +129,7 @@ export function checkWithin(txns: Transactions, options: CausalOptions, limits: 
       extentsOfTransactions(txns, findings, level === 'read committed' ? level : 'serializable'),
     );
   const base = causalBase(txns, reads);
-  const found = judge(base, reads.reads, level, options.clockBytes ?? 256e6, limits);
+  const found = judge(base, reads.reads, level, options.clockBytes ?? 256e6, budget);
   if (found) return verdict(false, [found.anomaly], undefined, found.extents);
   if (reads.ambiguous > 0)
     return verdict(
@@ -177,7 +170,7 @@ function judge(
   reads: number,
   level: CausalLevel,
   clockBytes: number,
-  limits: Limits,
+  budget: Budget,
 ): Violation | undefined {
   const ordering = new IncrementalOrder(base);
   if (ordering.order.length < base.members.length)
@@ -190,14 +183,14 @@ function judge(
   const order = ordering.order.slice();
   // CCv implies CC, and most histories satisfy CCv, so check it first.
   if (level !== 'CM') {
-    const converging = convergence(base, ordering, order, clockBytes, limits);
+    const converging = convergence(base, ordering, order, clockBytes, budget);
     if (converging === undefined || level === 'CCv' || converging.anomaly.kind === 'WriteCOInitRead')
       return converging;
-    return weak(base, order, limits);
+    return weak(base, order, budget);
   }
-  const stale = convergence(base, ordering, order, clockBytes, limits);
+  const stale = convergence(base, ordering, order, clockBytes, budget);
   if (stale?.anomaly.kind === 'WriteCOInitRead') return stale;
-  const memory = causalMemory(base, writesBySession(base), limits);
+  const memory = causalMemory(base, writesBySession(base), budget);
   if (memory.holds) return undefined;
   const { first, clients, isComplete } = memory;
   const violated = extent(
@@ -219,9 +212,9 @@ function judge(
   };
 }
 
-function weak(base: CausalBase, order: Int32Array, limits: Limits): Violation | undefined {
-  const clocks = clocksOf(base, order, { first: 0, width: base.sessions }, limits);
-  const found = weakViolations(base, writesBySession(base), clocks, limits);
+function weak(base: CausalBase, order: Int32Array, budget: Budget): Violation | undefined {
+  const clocks = clocksOf(base, order, { first: 0, width: base.sessions }, budget);
+  const found = weakViolations(base, writesBySession(base), clocks, budget);
   if (!found) return undefined;
   const affected = extent(
     found.readers,
@@ -253,11 +246,11 @@ function convergence(
   ordering: IncrementalOrder,
   order: Int32Array,
   clockBytes: number,
-  limits: Limits,
+  budget: Budget,
 ): Violation | undefined {
   const arbitration = arbitrate(base, ordering);
   const found =
-    arbitration.holds === 'unknown' ? arbitrateByClocks(base, order, clockBytes, limits) : arbitration;
+    arbitration.holds === 'unknown' ? arbitrateByClocks(base, order, clockBytes, budget) : arbitration;
   if (found.holds === true) return undefined;
   if ('stale' in found) return { anomaly: describeStale(base, 'WriteCOInitRead', found.stale) };
   const cycle = orderCycle(base, found.constraints, WW);

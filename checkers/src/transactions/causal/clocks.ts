@@ -1,7 +1,6 @@
 import type { Edges } from '../graph.ts';
-import type { Limits } from '../limits.ts';
-import { predecessor } from './base.ts';
-import type { CausalBase } from './base.ts';
+import { predecessor, type CausalBase } from './base.ts';
+import { Budget } from '../../tools/budget.ts';
 
 /**
  * Vector clocks: `row[t · width + (s − first)]` is the number of transactions of session `s` that happen
@@ -31,20 +30,20 @@ export function clocksOf(
   base: CausalBase,
   order: Int32Array,
   block: { first: number; width: number },
-  limits: Limits,
+  budget: Budget,
   buffer?: Int32Array,
   extra?: Edges,
 ): Clocks {
   const { txns, source, position } = base;
   const { first, width } = block;
   const { start, process, length: n } = txns;
-  limits.reserve(4 * n * width);
+  budget.reserve(4 * n * width);
   const row = buffer && buffer.length >= n * width ? buffer.fill(0) : new Int32Array(n * width);
   const incomingTo = extra ? incomingEdges(extra, n) : undefined;
   for (let i = 0; i < order.length; i++) {
     const t = order[i];
     const at = t * width;
-    limits.step(width);
+    budget.step(width);
     const before = predecessor(base, t);
     if (before >= 0) {
       row.copyWithin(at, before * width, before * width + width);

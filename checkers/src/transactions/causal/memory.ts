@@ -1,13 +1,16 @@
-import { addEdge, emptyEdges, WW } from '../graph.ts';
-import type { Edges } from '../graph.ts';
-import { topologicalOrder } from './base.ts';
-import type { CausalBase } from './base.ts';
+import { addEdge, emptyEdges, WW, type Edges } from '../graph.ts';
+import { topologicalOrder, type CausalBase } from './base.ts';
 import { clocksOf } from './clocks.ts';
-import { noConstraints, orderCycle, addConstraint } from './commit-order.ts';
-import type { CausalStep, OrderConstraints } from './commit-order.ts';
-import { untilLimit, type Limits } from '../limits.ts';
+import {
+  noConstraints,
+  orderCycle,
+  addConstraint,
+  type CausalStep,
+  type OrderConstraints,
+} from './commit-order.ts';
 import { forEachVisibleWrite } from './visible-writes.ts';
 import type { WritesBySession } from './writes-by-session.ts';
+import { withinBudget, Budget } from '../../tools/budget.ts';
 
 /**
  * Causal memory (CM): for each session, one order of its causal past explains all of its reads (Ahamad et al.
@@ -37,19 +40,19 @@ export type MemoryResult =
       readonly isComplete: boolean;
     };
 
-export function causalMemory(base: CausalBase, writes: WritesBySession, limits: Limits): MemoryResult {
+export function causalMemory(base: CausalBase, writes: WritesBySession, budget: Budget): MemoryResult {
   let first: MemoryViolation | undefined;
   const clients = new Set<number>();
   const judge = (session: number): void => {
-    const found = sessionViolation(base, writes, session, limits);
+    const found = sessionViolation(base, writes, session, budget);
     if (found) clients.add(base.txns.processes[session]);
     first ??= found;
   };
   let session = 0;
   while (session < base.sessions && !first) judge(session++);
   if (!first) return { holds: true };
-  limits.startExtraBudget();
-  const isComplete = untilLimit(
+  budget.startExtraBudget();
+  const isComplete = withinBudget(
     () => {
       while (session < base.sessions) judge(session++);
       return true;
@@ -64,12 +67,12 @@ export function sessionViolation(
   base: CausalBase,
   writes: WritesBySession,
   session: number,
-  limits: Limits,
+  budget: Budget,
 ): MemoryViolation | undefined {
   const constraints = noConstraints();
   const knownPairs = new Set<number>();
   for (;;) {
-    const { found, stale } = addKnownConstraints(base, writes, session, constraints, knownPairs, limits);
+    const { found, stale } = addKnownConstraints(base, writes, session, constraints, knownPairs, budget);
     if (stale) return { session, kind: 'WriteHBInitRead', ...stale, constraints };
     if (!found) return undefined;
     const steps = orderCycle(base, constraints, WW);
@@ -84,7 +87,7 @@ function addKnownConstraints(
   session: number,
   constraints: OrderConstraints,
   knownPairs: Set<number>,
-  limits: Limits,
+  budget: Budget,
 ): { found: boolean; stale?: { micro: number; skipped: number } } {
   const added: Edges = emptyEdges(16);
   const order = topologicalOrder(base, constraints.edges);
@@ -92,7 +95,7 @@ function addKnownConstraints(
     base,
     order,
     { first: 0, width: base.sessions },
-    limits,
+    budget,
     undefined,
     constraints.edges,
   );
@@ -102,7 +105,7 @@ function addKnownConstraints(
   };
   const micros: number[] = [];
   let stale: { micro: number; skipped: number } | undefined;
-  forEachVisibleWrite(own, writes, clocks, limits, (_, micro, from, skipped) => {
+  forEachVisibleWrite(own, writes, clocks, budget, (_, micro, from, skipped) => {
     if (from < 0) {
       stale ??= { micro, skipped };
       return;

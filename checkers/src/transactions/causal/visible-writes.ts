@@ -1,8 +1,8 @@
 import { NOT_EXTERNAL } from '../register-reads.ts';
 import type { CausalBase } from './base.ts';
 import type { Clocks } from './clocks.ts';
-import type { Limits } from '../limits.ts';
 import type { WritesBySession } from './writes-by-session.ts';
+import { Budget } from '../../tools/budget.ts';
 
 /**
  * Calls `visit` for every read and session, with the last transaction of that session that wrote the key and
@@ -16,7 +16,7 @@ export function forEachVisibleWrite(
   base: CausalBase,
   writes: WritesBySession,
   clocks: Clocks,
-  limits: Limits,
+  budget: Budget,
   visit: (reader: number, micro: number, source: number, skipped: number) => void,
 ): void {
   const { txns, source, position, members } = base;
@@ -29,7 +29,7 @@ export function forEachVisibleWrite(
   for (let i = 0; i < members.length; i++) {
     const t = members[i];
     const reading = process[t];
-    limits.step(width);
+    budget.step(width);
     for (let m = start[t]; m < start[t + 1]; m++) {
       const from = source[m];
       if (from === NOT_EXTERNAL) continue;

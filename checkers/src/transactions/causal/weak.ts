@@ -1,8 +1,8 @@
 import { NOT_EXTERNAL } from '../register-reads.ts';
-import { untilLimit, type Limits } from '../limits.ts';
 import type { CausalBase } from './base.ts';
 import type { Clocks } from './clocks.ts';
 import type { WritesBySession } from './writes-by-session.ts';
+import { withinBudget, Budget } from '../../tools/budget.ts';
 
 /**
  * Causal consistency (CC): for each transaction, some order of its causal past explains its reads. Different
@@ -34,13 +34,13 @@ export function weakViolations(
   base: CausalBase,
   writes: WritesBySession,
   clocks: Clocks,
-  limits: Limits,
+  budget: Budget,
 ): WeakViolations | undefined {
   const { txns, source, members } = base;
   let first: WeakViolation | undefined;
   let readers = 0;
   const judge = (t: number): void => {
-    limits.step(clocks.width);
+    budget.step(clocks.width);
     const reads: number[] = [];
     for (let m = txns.start[t]; m < txns.start[t + 1]; m++) if (source[m] !== NOT_EXTERNAL) reads.push(m);
     if (reads.length === 0) return;
@@ -53,8 +53,8 @@ export function weakViolations(
   let next = 0;
   while (next < members.length && !first) judge(members[next++]);
   if (!first) return undefined;
-  limits.startExtraBudget();
-  const isComplete = untilLimit(
+  budget.startExtraBudget();
+  const isComplete = withinBudget(
     () => {
       while (next < members.length) judge(members[next++]);
       return true;

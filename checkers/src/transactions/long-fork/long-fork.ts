@@ -1,11 +1,11 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operations } from '../../history.ts';
-import { Budget } from '../../tools/budget.ts';
-import { anyHistory } from '../../history/table.ts';
+import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { atTime, count, clientName, subject } from '../../phrases.ts';
-import { understanding } from '../../supported-operations.ts';
 import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
+import { verdictFrom, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 /**
  * All snapshots must agree on the order of writes: if one read returned x but not y, no read may return y but
@@ -25,41 +25,20 @@ import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
  * in the number of reads.
  */
 export function longFork<Ops extends Operations = Operations>(): Checker<Ops> {
-  return understanding('long-fork', {
+  return defineChecker({
     name: 'long fork',
+    operations: 'long-fork',
     isSafety: true,
-    check: (history, context) => check(anyHistory(history), context),
+    bytesPerOperation: 200,
+    check,
   });
 }
 
-const MAX_EXPLAINED = 8;
 const BYTES_PER_PAIR = 48;
 
 function check(history: History, context: CheckContext): Verdict {
   const budget = new Budget(context);
-  const verdict = (
-    valid: Verdict['valid'],
-    facts: Verdict['facts'],
-    anomalies: readonly Anomaly[],
-    reason?: string,
-  ): Verdict => ({
-    checker: 'long fork',
-    valid,
-    ...(reason !== undefined && { reason }),
-    ...(valid === false && { disproves: ['serializable', 'snapshot isolation'] }),
-    anomalies,
-    ...(valid === false && {
-      extents: extent(
-        forks.length,
-        firstSeen.size - forks.length,
-        'pairs of keys',
-        'were seen in both orders',
-      ),
-    }),
-    facts,
-  });
-  const snapshots = snapshotsOf(history, (bytes) => budget.isExceeded(bytes));
-  if (!snapshots) return verdict('unknown', {}, [], budget.whyUnknown(history.length));
+  const snapshots = snapshotsOf(history);
   const { keys, distinct, writeCounts, reads, beforeAllWrites, afterAllWrites, partial } = snapshots;
   const writtenTwice = new Set(Array.from(keys.keys()).filter((key) => writeCounts[key] > 1));
   const forks: [Snapshot, Snapshot, number, number][] = [];
@@ -84,20 +63,21 @@ function check(history: History, context: CheckContext): Verdict {
     'keys written more than once': writtenTwice.size,
     'pairs of keys seen in both orders': forks.length,
   };
-  if (forks.length > 0)
-    return verdict(
-      false,
-      facts,
-      forks.slice(0, MAX_EXPLAINED).map((fork) => explain(history, snapshots, fork)),
-    );
+
   const reason = budget.reason
-    ? budget.whyUnknown(history.length, `no fork between ${count(firstSeen.size, 'pair')} of keys`)
+    ? whyUnknown({ ...budget.reached(), proven: `no fork between ${count(firstSeen.size, 'pair')} of keys` })
     : partial === 0
       ? 'no read returned some keys written and others not, so no violation could be observed; read several keys while they are written'
       : writtenTwice.size > 0
         ? `${count(writtenTwice.size, 'key')} written more than once, so reads do not show the order of writes; write each key once`
         : undefined;
-  return verdict(reason === undefined ? true : 'unknown', facts, [], reason);
+  return verdictFrom('long fork', {
+    anomalies: forks.slice(0, EXPLAINED_PER_KIND).map((fork) => explain(history, snapshots, fork)),
+    reason,
+    disproves: ['serializable', 'snapshot isolation'],
+    extents: extent(forks.length, firstSeen.size - forks.length, 'pairs of keys', 'were seen in both orders'),
+    facts,
+  });
 }
 
 function explain(

@@ -26,8 +26,7 @@ export interface Snapshots {
   readonly partial: number;
 }
 
-/** Returns `undefined` if `isExceeded` does for the memory used so far. */
-export function snapshotsOf(history: History, isExceeded: (bytes: number) => boolean): Snapshots | undefined {
+export function snapshotsOf(history: History): Snapshots {
   const keys: Key[] = [];
   const numbers = new Map<Key, number>();
   const firstWriter: number[] = [];
@@ -44,7 +43,6 @@ export function snapshotsOf(history: History, isExceeded: (bytes: number) => boo
   const distinct = new Map<string, Snapshot>();
   const counts = { reads: 0, beforeAllWrites: 0, afterAllWrites: 0, partial: 0 };
   for (let row = 0; row < history.length; row++) {
-    if (isExceeded(200 * (distinct.size + keys.length))) return undefined;
     if (history.outcome[row] === 1) continue;
     const steps = stepsOf(history, row);
     if (!steps) continue;

@@ -1,7 +1,5 @@
-import { INITIAL, OK, OPEN } from '../columns.ts';
-import type { Transactions } from '../columns.ts';
+import { INITIAL, OK, OPEN, type Transactions } from '../columns.ts';
 import type { Family } from '../levels.ts';
-import type { Limits } from '../limits.ts';
 import { sortByPosition } from '../sort-by-position.ts';
 import { previousInSession } from '../order-edges.ts';
 import { estimatedPositions } from '../estimated-order.ts';
@@ -10,10 +8,16 @@ import type { RegisterVersions } from '../register-versions.ts';
 import type { Writers } from '../writers.ts';
 import { RealTimeChainOrder } from './chain-order.ts';
 import { RealTimeWindow } from './real-time-window.ts';
-import { distinctReasons, LearnedConstraints, levelOf } from './learned-constraints.ts';
-import type { Cycle, Reason } from './learned-constraints.ts';
+import {
+  distinctReasons,
+  LearnedConstraints,
+  levelOf,
+  type Cycle,
+  type Reason,
+} from './learned-constraints.ts';
 import { Queue } from './queue.ts';
 import { Registers } from './registers.ts';
+import { Budget } from '../../tools/budget.ts';
 
 /** The result of the search for an order of register transactions. */
 export interface Schedule {
@@ -53,10 +57,10 @@ function startOf(t: number): number {
  */
 export function schedule(
   problem: ScheduleProblem,
-  limits: Limits,
+  budget: Budget,
   conflicts: number = MAX_CONFLICTS,
 ): Schedule {
-  return new Scheduler(problem, limits, conflicts).run();
+  return new Scheduler(problem, budget, conflicts).run();
 }
 
 /** The default conflict limit, so that a search without a deadline ends. */
@@ -73,7 +77,7 @@ const WAITING = 2;
 class Scheduler {
   readonly #writers: Writers;
   readonly #outcome: Uint8Array;
-  readonly #limits: Limits;
+  readonly #budget: Budget;
   readonly #maxConflicts: number;
   /** Whether a transaction consists of two moves. */
   readonly #split: boolean;
@@ -101,13 +105,13 @@ class Scheduler {
   readonly #nextWaiting: Int32Array;
   #conflicts = 0;
 
-  constructor(problem: ScheduleProblem, limits: Limits, maxConflicts: number) {
+  constructor(problem: ScheduleProblem, budget: Budget, maxConflicts: number) {
     const { txns, writers, reads, versions, family, snapshot } = problem;
     const n = txns.length;
     const moves = snapshot ? 2 * n : n;
     this.#writers = writers;
     this.#outcome = txns.outcome;
-    this.#limits = limits;
+    this.#budget = budget;
     this.#maxConflicts = maxConflicts;
     this.#split = snapshot;
     this.#position = new Int32Array(moves).fill(-1);
@@ -182,7 +186,7 @@ class Scheduler {
   #makeMoves(): void {
     while (this.#ready.size > 0) {
       const move = this.#ready.pop();
-      this.#limits.step(4);
+      this.#budget.step(4);
       if (this.#state[move] !== QUEUED || this.#isMade(move)) continue;
       this.#state[move] = BLOCKED;
       // A move that is no longer ready will be queued again when it is.
@@ -279,7 +283,7 @@ class Scheduler {
     while (this.#moveCount > position) {
       const move = this.#trail[--this.#moveCount];
       const t = this.#transactionOf(move);
-      this.#limits.step(4);
+      this.#budget.step(4);
       this.#position[move] = -1;
       this.#constraints.undo(this.#moveCount);
       if (this.#writes(move)) {

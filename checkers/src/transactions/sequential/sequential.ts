@@ -1,6 +1,5 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
 import { extentOfExamples } from '../../extent.ts';
-import type { History } from '../../history.ts';
 import { extentsOfSessions } from '../sessions/sessions.ts';
 import type { Transactions } from '../columns.ts';
 import { transactionsOf } from '../from-history.ts';
@@ -10,10 +9,10 @@ import { checkRwRegister } from '../rw-register.ts';
 import { hasLists, outOfTime } from '../verdict.ts';
 import { describeAll } from '../anomaly-phrases.ts';
 import { joinNames } from '../../phrases.ts';
-import { whyUnknown } from '../../why-unknown.ts';
-import { understanding } from '../../supported-operations.ts';
 import { searchFrontiers } from './frontiers.ts';
 import { shrink } from './shrink.ts';
+import { defineChecker } from '../../supported-operations.ts';
+import { whyUnknown } from '../../tools/budget.ts';
 
 export interface SequentialOptions {
   /** The maximum number of frontiers to store. */
@@ -31,10 +30,11 @@ export interface SequentialOptions {
  * reached the verdict is `unknown`, with the progress made.
  */
 export function sequential(options: SequentialOptions = {}): Checker {
-  return understanding('sequential', {
+  return defineChecker({
     name: 'sequential',
+    operations: 'sequential',
     isSafety: true,
-    check: (history: History, context) => checkSequential(transactionsOf(history), options, context),
+    check: (history, context) => checkSequential(transactionsOf(history), options, context),
   });
 }
 

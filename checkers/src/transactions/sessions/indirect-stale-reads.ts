@@ -1,17 +1,16 @@
-import type { CausalBase } from '../causal/base.ts';
+import { type CausalBase, topologicalOrder } from '../causal/base.ts';
 import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
 import { CausalPast } from '../causal/arbitration/causal-past.ts';
 import { SkippedWrites } from '../causal/arbitration/skipped-writes.ts';
-import { topologicalOrder } from '../causal/base.ts';
 import { clocksOf } from '../causal/clocks.ts';
 import { forEachVisibleWrite } from '../causal/visible-writes.ts';
 import { writesBySession } from '../causal/writes-by-session.ts';
-import type { Limits } from '../limits.ts';
 import { IndirectPaths } from './indirect-paths.ts';
 import type { Clients } from './clients.ts';
 import type { NewerWrites } from './newer-writes.ts';
 import { StaleReads } from './stale-read.ts';
 import { StaleReadClassifier } from './classify-stale-reads.ts';
+import { Budget } from '../../tools/budget.ts';
 
 /**
  * Reads that skipped a newer write in their causal past. If the write is certainly newer and the client knew
@@ -26,7 +25,7 @@ export function indirectStaleReads(
   base: CausalBase,
   clients: Clients,
   newer: NewerWrites,
-  limits: Limits,
+  budget: Budget,
 ): IndirectStaleReads {
   const ordering = new IncrementalOrder(base);
   // Without such an order, the cycle itself is reported.
@@ -39,7 +38,7 @@ export function indirectStaleReads(
   const paths = new IndirectPaths(base, ordering.rank);
   return (
     searchBackwards(base, clients, newer, ordering, paths) ??
-    indirectStaleReadsByClocks(base, clients, newer, paths, limits)
+    indirectStaleReadsByClocks(base, clients, newer, paths, budget)
   );
 }
 
@@ -97,10 +96,10 @@ export function indirectStaleReadsByClocks(
   clients: Clients,
   newer: NewerWrites,
   paths: IndirectPaths,
-  limits: Limits,
+  budget: Budget,
 ): IndirectStaleReads {
   const order = topologicalOrder(base);
-  const clocks = clocksOf(base, order, { first: 0, width: base.sessions }, limits);
+  const clocks = clocksOf(base, order, { first: 0, width: base.sessions }, budget);
   const classifier = new StaleReadClassifier(
     base,
     clients,
@@ -108,7 +107,7 @@ export function indirectStaleReadsByClocks(
     paths,
     (a, b) => clocks.row[b * clocks.width + base.txns.process[a]] > base.position[a],
   );
-  forEachVisibleWrite(base, writesBySession(base), clocks, limits, (reader, micro, _, skipped) =>
+  forEachVisibleWrite(base, writesBySession(base), clocks, budget, (reader, micro, _, skipped) =>
     classifier.classify(reader, micro, skipped),
   );
   return resultOf(classifier, paths);

@@ -5,7 +5,6 @@ import { checkCausal } from '../causal/index.ts';
 import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
 import { causalBase } from '../causal/base.ts';
 import { Findings } from '../findings.ts';
-import { unlimited } from '../limits.ts';
 import { registerReads } from '../register-reads.ts';
 import { writersOf } from '../writers.ts';
 import { plainHistory } from '../../linearizable/verify/plain-history.ts';
@@ -13,13 +12,20 @@ import { findSessionError } from '../../testing/evidence/sessions.ts';
 import { IndirectPaths } from './indirect-paths.ts';
 import { Clients } from './clients.ts';
 import { newerWrites } from './newer-writes.ts';
-import { indirectStaleReads, indirectStaleReadsByClocks } from './indirect-stale-reads.ts';
-import type { IndirectStaleReads } from './indirect-stale-reads.ts';
+import {
+  indirectStaleReads,
+  indirectStaleReadsByClocks,
+  type IndirectStaleReads,
+} from './indirect-stale-reads.ts';
 import { readPlainTransactions } from '../plain-text.ts';
-import { fromSimulation, simulate, simulatedTransactions } from '../../testing/transaction-history.ts';
-import type { SimulatedTransaction } from '../../testing/transaction-history.ts';
-import { checkSessions, GUARANTEES } from './sessions.ts';
-import type { Guarantee } from './sessions.ts';
+import {
+  fromSimulation,
+  simulate,
+  simulatedTransactions,
+  type SimulatedTransaction,
+} from '../../testing/transaction-history.ts';
+import { checkSessions, GUARANTEES, type Guarantee } from './sessions.ts';
+import { Budget } from '../../tools/budget.ts';
 
 const verdicts = (text: string): Record<Guarantee, unknown> => {
   const { parts } = checkSessions(readPlainTransactions(text), { guarantees: GUARANTEES });
@@ -130,7 +136,7 @@ test('backward walks and vector clocks find the same stale reads', () => {
           crashed: 0.05,
         });
         const txns = { ...simulated, timed };
-        const limits = unlimited();
+        const limits = new Budget();
         const reads = registerReads(txns, writersOf(txns), new Findings());
         const base = causalBase(txns, reads);
         const arrangement = new IncrementalOrder(base);

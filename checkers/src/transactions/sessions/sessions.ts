@@ -1,9 +1,6 @@
-import { combine } from '../../checker.ts';
+import { combine, type Anomaly, type CheckContext, type Checker, type Verdict } from '../../checker.ts';
 import { extent, extentOfExamples } from '../../extent.ts';
-import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
-import type { History } from '../../history.ts';
-import { causalBase } from '../causal/base.ts';
-import type { CausalBase } from '../causal/base.ts';
+import { causalBase, type CausalBase } from '../causal/base.ts';
 import { orderCycle } from '../causal/commit-order.ts';
 import { describeCycle } from '../causal/explain.ts';
 import { pramViolation } from '../causal/pram.ts';
@@ -12,19 +9,18 @@ import { Findings, findingsAsAnomalies } from '../findings.ts';
 import { WR } from '../graph.ts';
 import { transactionsOf } from '../from-history.ts';
 import { judgeRegisters } from '../initial-writes.ts';
-import { Limits, untilLimit } from '../limits.ts';
 import { HAS_LISTS, hasLists, NO_READS } from '../verdict.ts';
-import { registerReads } from '../register-reads.ts';
-import type { RegisterReads } from '../register-reads.ts';
+import { registerReads, type RegisterReads } from '../register-reads.ts';
 import { writersOf } from '../writers.ts';
-import { understanding } from '../../supported-operations.ts';
 import { Clients } from './clients.ts';
 import { flipFlops } from './flip-flops.ts';
 import { newerWrites } from './newer-writes.ts';
 import { directStaleReads } from './direct-stale-reads.ts';
-import { StaleReads } from './stale-read.ts';
-import type { SessionGuarantee, StaleRead } from './stale-read.ts';
+import { StaleReads, type SessionGuarantee, type StaleRead } from './stale-read.ts';
 import { indirectStaleReads } from './indirect-stale-reads.ts';
+import { whyUnknown, withinBudget, Budget } from '../../tools/budget.ts';
+import { verdictFrom } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
 
 /**
  * # Session guarantees
@@ -62,10 +58,11 @@ const SESSION_GUARANTEES: readonly Guarantee[] = GUARANTEES.slice(0, 4);
 /** Checks the session guarantees of reads and writes with unique values, single or in transactions. */
 export function sessions(options: SessionOptions = {}): Checker {
   const name = (options.guarantees ?? ['session guarantees']).join(', ');
-  return understanding('sessions', {
+  return defineChecker({
     name,
+    operations: 'sessions',
     isSafety: true,
-    check: (history: History, context) => checkSessions(transactionsOf(history), options, context),
+    check: (history, context) => checkSessions(transactionsOf(history), options, context),
   });
 }
 
@@ -95,29 +92,23 @@ function checkRegisters(
   context: CheckContext | undefined,
 ): Verdict {
   const name = (options.guarantees ?? ['session guarantees']).join(', ');
-  const unknown = (reason: string): Verdict => ({
-    checker: name,
-    valid: 'unknown',
-    reason,
-    anomalies: [],
-    facts: {},
-  });
-  const limits = new Limits(context);
-  return untilLimit(
+  const unknown = (reason: string): Verdict => verdictFrom(name, { reason });
+  const budget = new Budget(context);
+  return withinBudget(
     () => {
       const findings = new Findings();
       const reads = registerReads(txns, writersOf(txns), findings);
       if (hasLists(txns)) return unknown(HAS_LISTS);
       if (reads.reads === 0) return unknown(NO_READS);
       const base = causalBase(txns, reads);
-      const parts = judge(base, reads, options.guarantees ?? SESSION_GUARANTEES, limits);
+      const parts = judge(base, reads, options.guarantees ?? SESSION_GUARANTEES, budget);
       const unwritten = readsOfNothingWritten(txns, findings, reads.reads);
       return {
         ...combine(name, unwritten ? [unwritten, ...parts] : parts),
         facts: { operations: txns.length, processes: txns.processes.length, reads: reads.reads },
       };
     },
-    (reason) => unknown(reason()),
+    (reached) => unknown(whyUnknown(reached)),
   );
 }
 
@@ -125,16 +116,16 @@ function judge(
   base: CausalBase,
   reads: RegisterReads,
   guarantees: readonly Guarantee[],
-  limits: Limits,
+  budget: Budget,
 ): readonly Verdict[] {
   const clients = new Clients(base);
   const newerWritesOf = newerWrites(base, clients);
   const direct = new StaleReads();
   directStaleReads(base, clients, newerWritesOf, direct);
   flipFlops(base, clients, direct);
-  const indirect = indirectStaleReads(base, clients, newerWritesOf, limits);
+  const indirect = indirectStaleReads(base, clients, newerWritesOf, budget);
   return guarantees.map((guarantee): Verdict => {
-    if (guarantee === 'PRAM') return pram(base, direct, reads, limits);
+    if (guarantee === 'PRAM') return pram(base, direct, reads, budget);
     const isWritesFollowReads = guarantee === 'writes follow reads';
     const cycle = isWritesFollowReads && indirect.hasCycle ? readCycle(base) : undefined;
     return guaranteeVerdict(guarantee, base, {
@@ -243,7 +234,7 @@ function pram(
   base: CausalBase,
   direct: StaleReads,
   { ambiguous, reads }: RegisterReads,
-  limits: Limits,
+  budget: Budget,
 ): Verdict {
   const necessary = SESSION_GUARANTEES.slice(0, 3) as readonly SessionGuarantee[];
   const certain = necessary.reduce((sum, each) => sum + direct.count(each, true), 0);
@@ -251,28 +242,19 @@ function pram(
   const shown = necessary.flatMap((each) => direct.of(each, true));
   if (certain > 0)
     return guaranteeVerdict('PRAM', base, { reads, certain, inferred: 0, shown, unknownReason });
-  return untilLimit(
+  return withinBudget(
     (): Verdict => {
-      const found = pramViolation(base, limits);
-      const valid = found ? false : unknownReason === undefined || 'unknown';
-      return {
-        checker: 'PRAM',
-        valid,
-        ...(valid === 'unknown' && unknownReason !== undefined && { reason: unknownReason }),
-        ...(found && {
-          disproves: ['PRAM'],
-          extents: extentOfExamples([found], base.txns.length, 'operations'),
-        }),
-        anomalies: found ? [found] : [],
-        facts: {},
-      };
+      const found = pramViolation(base, budget);
+      const anomalies = found ? [found] : [];
+      return verdictFrom('PRAM', {
+        anomalies,
+        reason: unknownReason,
+        extents: extentOfExamples(anomalies, base.txns.length, 'operations'),
+      });
     },
-    (reason) => ({
-      checker: 'PRAM',
-      valid: 'unknown',
-      reason: reason('no violation of the first three guarantees'),
-      anomalies: [],
-      facts: {},
-    }),
+    (reached) =>
+      verdictFrom('PRAM', {
+        reason: whyUnknown({ ...reached, proven: 'no violation of the first three guarantees' }),
+      }),
   );
 }

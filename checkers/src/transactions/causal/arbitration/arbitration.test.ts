@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { runs } from '../../../linearizable/testing/reference-comparison.ts';
 import { fromSimulation, simulatedTransactions } from '../../../testing/transaction-history.ts';
 import { Findings } from '../../findings.ts';
-import { unlimited } from '../../limits.ts';
 import { WW } from '../../graph.ts';
 import { registerReads } from '../../register-reads.ts';
 import { writersOf } from '../../writers.ts';
@@ -12,6 +11,7 @@ import { orderCycle } from '../commit-order.ts';
 import { arbitrate } from './arbitration.ts';
 import { IncrementalOrder } from './incremental-order.ts';
 import { arbitrateByClocks } from './by-clocks.ts';
+import { Budget } from '../../../tools/budget.ts';
 
 test('incremental ordering and vector clocks agree, with and without times, for any order of sessions', () => {
   fc.assert(
@@ -34,7 +34,7 @@ test('incremental ordering and vector clocks agree, with and without times, for 
         if (listed === 'session by session') rows.sort((a, b) => a.p - b.p);
         const simulated = fromSimulation(rows);
         const txns = listed === 'as it came' ? simulated : { ...simulated, timed: false };
-        const limits = unlimited();
+        const limits = new Budget();
         const reads = registerReads(txns, writersOf(txns), new Findings());
         const base = causalBase(txns, reads);
         const ordering = new IncrementalOrder(base);

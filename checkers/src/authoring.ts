@@ -1,0 +1,11 @@
+/** `knossos-js/authoring`: what the checkers of this package are built from, for writing others. */
+export { extent, extentsByKind } from './extent.ts';
+export { histogram, quantiles } from './histogram.ts';
+export { rowsByKey } from './history/table.ts';
+export { canonical, decode } from './history/values.ts';
+export { print } from './linearizable/models/print.ts';
+export * from './phrases.ts';
+export { defineChecker, type CheckerDefinition } from './supported-operations.ts';
+export { firstWhere } from './tools/binary-search.ts';
+export { groupBy } from './tools/group-by.ts';
+export { anomaly, examplesOf, EXPLAINED_PER_KIND, verdictFrom } from './verdict-from.ts';

@@ -1,0 +1,296 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { HistoryEvent } from '../../history.ts';
+import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { tabulate } from '../../history/tabulate.ts';
+import { readHistory } from '../../history/format/read-history.ts';
+import { describeExtent } from '../../extent.ts';
+import { suggestChecker } from '../../suggest-checker.ts';
+import { malformedOperations } from '../../supported-operations.ts';
+import { log } from './log.ts';
+
+/** An operation of one client: it sends its own number, or polls. */
+interface Call {
+  readonly process: number;
+  readonly from: number;
+  to: number;
+  readonly outcome: 'ok' | 'fail' | 'info';
+  /** The offset of a send, and whether the client learned it. */
+  offset?: number;
+  readonly hasOffset: boolean;
+  polled?: (readonly [offset: number, value: number])[];
+}
+
+/** With `isWhole`, every poll returns the log from its beginning, as a read does. */
+interface Load {
+  readonly isWhole: boolean;
+  readonly calls: readonly Call[];
+}
+
+const loads: fc.Arbitrary<Load> = fc
+  .record({
+    isWhole: fc.constantFrom(false, false, true),
+    turns: fc.array(
+      fc.record({
+        isPoll: fc.constantFrom(true, true, false),
+        outcome: fc.constantFrom('ok', 'ok', 'ok', 'ok', 'fail', 'info' as const),
+        isLost: fc.constantFrom(false, false, false, false, false, false, false, true),
+        hasOffset: fc.constantFrom(true, true, false),
+        start: fc.nat(2),
+        moves: fc.constantFrom(0, 0, 0, 0, 0, 1, -1),
+        length: fc.integer({ min: 1, max: 4 }),
+      }),
+      { minLength: 4, maxLength: 7 },
+    ),
+    order: fc.array(fc.nat(), { minLength: 21, maxLength: 21 }),
+    changes: fc.array(fc.record({ call: fc.nat(), to: fc.nat(4) }), { maxLength: 2 }),
+  })
+  .map(({ isWhole, turns, order, changes }) => {
+    const calls: Call[] = [];
+    const entries: (readonly [number, number])[] = [];
+    const waiting = turns.map((turn) => ({ turn, stage: 0, id: -1 }));
+    const idle = [0, 1, 2];
+    /** How many entries each client has polled, or skipped. */
+    const positions = new Map<number, number>();
+    for (let now = 0; waiting.length > 0; now++) {
+      const one = waiting[order[now] % Math.min(3, waiting.length)];
+      const { isPoll, outcome, isLost, hasOffset, start, moves, length } = one.turn;
+      if (one.stage === 0) {
+        one.id = calls.length;
+        const process = idle.pop() as number;
+        calls.push({
+          process,
+          from: now,
+          to: Infinity,
+          outcome,
+          hasOffset: hasOffset && !isWhole,
+          ...(isPoll && { polled: [] }),
+        });
+      }
+      const call = calls[one.id];
+      if (one.stage === 1 && isPoll) {
+        const from = isWhole ? 0 : Math.max(0, (positions.get(call.process) ?? start) + moves);
+        call.polled = entries.slice(from, from + length);
+        if (outcome !== 'ok') positions.delete(call.process);
+        else if (call.polled.length > 0) positions.set(call.process, from + call.polled.length);
+      }
+      if (one.stage === 1 && !isPoll && outcome !== 'fail') {
+        // Offsets have gaps.
+        call.offset = isWhole ? entries.length : 2 * entries.length;
+        if (!isLost) entries.push([call.offset, one.id]);
+      }
+      if (one.stage === 2) {
+        call.to = now;
+        idle.push(outcome === 'info' ? call.process + 3 : call.process);
+      }
+      if (one.stage++ === 2) waiting.splice(waiting.indexOf(one), 1);
+    }
+    for (const change of changes) {
+      const call = calls[change.call % calls.length];
+      if (call.polled)
+        call.polled = call.polled.map(([offset, value], i) => [offset, i === 0 ? change.to : value]);
+      else if (call.offset !== undefined) call.offset = change.to;
+    }
+    return { isWhole, calls };
+  });
+
+function eventsOf({ isWhole, calls }: Load): HistoryEvent[] {
+  const events = calls.flatMap(({ process, from, to, outcome, offset, hasOffset, polled }, id) => {
+    const common = { time: 0, process };
+    const [f, input, result] = isWhole
+      ? polled
+        ? (['read', undefined, polled.map(([, value]) => value)] as const)
+        : (['append', id, undefined] as const)
+      : polled
+        ? (['poll', [['poll']], [['poll', polled.length > 0 ? { x: polled } : {}]]] as const)
+        : (['send', [['send', 'x', id]], [['send', 'x', hasOffset ? [offset, id] : id]]] as const);
+    const key = isWhole && { key: 'x' };
+    return [
+      { at: from, event: { ...common, ...key, f, type: 'invoke' as const, value: input } },
+      ...(to === Infinity
+        ? []
+        : [{ at: to, event: { ...common, f, type: outcome, ...(outcome === 'ok' && { value: result }) } }]),
+    ];
+  });
+  return events.toSorted((a, b) => a.at - b.at).map(({ event }, index) => ({ ...event, index }));
+}
+
+/** What each client polled, one list for polls that continue each other. */
+function chainsOf({ isWhole, calls }: Load): (readonly (readonly [offset: number, value: number])[])[] {
+  const chains: (readonly (readonly [number, number])[])[] = [];
+  for (const process of new Set(calls.map((call) => call.process))) {
+    let chain: (readonly [number, number])[] = [];
+    for (const { polled, outcome } of calls.filter((call) => call.process === process && call.polled)) {
+      if (isWhole || outcome !== 'ok') {
+        chains.push(chain);
+        chain = [];
+      }
+      if (outcome === 'ok') chain.push(...(polled ?? []));
+    }
+    chains.push(chain);
+  }
+  return chains.filter((chain) => chain.length > 0);
+}
+
+/** Whether some order of the sends explains every result. Tries all of them. */
+function isLog(load: Load): boolean {
+  const { isWhole, calls } = load;
+  const chains = chainsOf(load);
+  const polls = calls.flatMap(({ polled = [], outcome, to }) =>
+    outcome === 'ok' && polled.length > 0 ? { polled, to } : [],
+  );
+  const isPollMissing = !isWhole && calls.some(({ polled, outcome }) => polled && outcome === 'info');
+  const ids = [...calls.keys()].filter((id) => !calls[id]?.polled && calls[id]?.outcome !== 'fail');
+  const explains = (order: readonly number[]): boolean => {
+    let now = -1;
+    for (const id of order) {
+      const { from, to, outcome } = calls[id];
+      const seen = polls
+        .filter(({ polled }) => polled.some(([, value]) => value === id))
+        .map((poll) => poll.to);
+      now = Math.max(now, from);
+      if (now > Math.min(outcome === 'ok' ? to : Infinity, ...seen)) return false;
+    }
+    // Every known offset belongs to one entry, in the same order.
+    const offsets = new Map<number, number>();
+    const known = [
+      ...order.flatMap((id) =>
+        calls[id]?.outcome === 'ok' && calls[id].hasOffset ? [[calls[id].offset as number, id] as const] : [],
+      ),
+      ...polls.flatMap(({ polled }) => polled),
+    ];
+    for (const [offset, id] of known) {
+      if (!order.includes(id) || (offsets.get(id) ?? offset) !== offset) return false;
+      offsets.set(id, offset);
+    }
+    const placed = order.filter((id) => offsets.has(id));
+    const lasting = order.filter((id) => offsets.has(id) || calls[id]?.outcome === 'ok');
+    if (
+      placed.some((id, i) => i > 0 && (offsets.get(id) as number) <= (offsets.get(placed[i - 1]) as number))
+    )
+      return false;
+    const all = new Set(polls.flatMap(({ polled }) => polled.map(([, value]) => value)));
+    const lastSeen = lasting.findLastIndex((id) => all.has(id));
+    return (
+      (isPollMissing || lasting.slice(0, Math.max(0, lastSeen)).every((id) => all.has(id))) &&
+      chains.every((chain) => {
+        const first = placed.indexOf(chain[0]?.[1]);
+        return chain.every(([, value], i) => placed[first + i] === value);
+      })
+    );
+  };
+  const orders = (rest: readonly number[], order: readonly number[]): boolean =>
+    (rest.every((id) => calls[id]?.outcome === 'info') && explains(order)) ||
+    rest.some((id) =>
+      orders(
+        rest.filter((other) => other !== id),
+        [...order, id],
+      ),
+    );
+  return orders(ids, []);
+}
+
+test('logs are judged as by trying all orders', async () => {
+  const answers = new Set<unknown>();
+  await fc.assert(
+    fc.asyncProperty(loads, async (load) => {
+      const { valid, anomalies } = await log().check(tabulate(eventsOf(load)).history, unlimited());
+      answers.add(valid);
+      expect(valid).toBe(isLog(load));
+      expect(anomalies.length > 0).toBe(!valid);
+    }),
+    { numRuns: runs(200) },
+  );
+  expect([...answers].toSorted()).toEqual([false, true]);
+});
+
+/** Client 0 sends 5, 6 and 7. Offset 2 is empty. Then client 1 polls. */
+const edn = (polled: string, sent = '[1 6]'): string => `
+{:process 0 :type :invoke :f :send :value [[:send 1 5]]}
+{:process 0 :type :ok :f :send :value [[:send 1 [0 5]]]}
+{:process 0 :type :invoke :f :txn :value [[:send 1 6] [:poll]]}
+{:process 0 :type :ok :f :txn :value [[:send 1 ${sent}] [:poll {}]]}
+{:process 0 :type :invoke :f :send :value [[:send 1 7]]}
+{:process 0 :type :ok :f :send :value [[:send 1 [3 7]]]}
+{:process 1 :type :invoke :f :poll :value [[:poll]]}
+{:process 1 :type :ok :f :poll :value [[:poll {1 [${polled}]}]]}`;
+
+test.each([
+  ['[0 5] [1 6] [3 7]', undefined, undefined],
+  ['[0 5]', undefined, undefined],
+  ['[0 5] [3 7]', undefined, 'Client 1 polled offsets 0 and 3 of log 1, but not 6 at offset 1 between them.'],
+  [
+    '[0 5] [3 7]',
+    '6',
+    'Client 1 polled a later entry of log 1, but no client polled 6, which client 0 had sent.',
+  ],
+  ['[0 5] [1 7] [3 6]', '6', 'Offset 3 of log 1 held 6 for client 1, and 7 for client 0.'],
+  ['[0 5] [1 6] [2 5]', undefined, '5 is at offsets 0 and 2 of log 1, but was not sent that often.'],
+  ['[0 5] [1 6] [2 9]', undefined, 'Client 1 polled 9 from log 1, which was never sent successfully.'],
+  ['[1 6] [0 5]', undefined, 'Client 1 polled offset 0 of log 1 after offset 1.'],
+])('Jepsen’s transactions on logs are checked: a poll of %s', async (polled, sent, explanation) => {
+  const { history } = readHistory(edn(polled, sent));
+  expect(suggestChecker(history)).toBe('log');
+  const { anomalies } = await log().check(history, unlimited());
+  expect(anomalies[0]?.explanation).toBe(explanation);
+});
+
+/** Client 0 sends 5, 6 and 7. Then client 1 polls twice. */
+const polledTwice = (between: string, second: string): string => `
+${[5, 6, 7].map((value, offset) => `[0 :invoke :send [[:send 1 ${value}]]] [0 :ok :send [[:send 1 [${offset} ${value}]]]]`).join('\n')}
+[1 :invoke :poll [[:poll]]] [1 :ok :poll [[:poll {1 [[0 5]]}]]]
+${between}
+[1 :invoke :poll [[:poll]]] [1 :ok :poll [[:poll {1 [${second}]}]]]
+[2 :invoke :poll [[:poll]]] [2 :ok :poll [[:poll {1 [[0 5] [1 6] [2 7]]}]]]`;
+
+test.each([
+  ['', '[1 6]', undefined],
+  ['', '[0 5] [1 6]', 'Client 1 polled offset 0 of log 1, although it had polled up to offset 0.'],
+  ['', '[2 7]', 'Client 1 continued at offset 2 of log 1 after offset 0, without 6 at offset 1.'],
+  ['[1 :invoke :assign [1]] [1 :ok :assign [1]]', '[0 5]', undefined],
+  ['[1 :invoke :poll [[:poll]]] [1 :fail :poll [[:poll]]]', '[2 7]', undefined],
+])('a client polls a log in order, until it may have moved: %s %s', async (between, second, explanation) => {
+  const { history } = readHistory(polledTwice(between, second));
+  const { anomalies } = await log().check(history, unlimited());
+  expect(anomalies[0]?.explanation).toBe(explanation);
+});
+
+test('offsets may be times in nanoseconds, which exceed 2⁵³', async () => {
+  const text = polledTwice('', '[2 7]').replaceAll(/\[(\d \d)\]/g, '[179000000000000000$1]');
+  const { anomalies } = await log().check(readHistory(text).history, unlimited());
+  expect(anomalies[0]?.explanation).toBe(
+    'Client 1 continued at offset 1790000000000000002 of log 1 after offset 1790000000000000000, without 6 at offset 1790000000000000001.',
+  );
+});
+
+test('the extents count every lost, repeated and reordered entry once', async () => {
+  const sends = Array.from(
+    { length: 10 },
+    (_, i) => `[0 :invoke :send [[:send 1 ${i}]]] [0 :ok :send [[:send 1 [${i} ${i}]]]]`,
+  );
+  const poll = (client: number, entries: string): string =>
+    `[${client} :invoke :poll [[:poll]]] [${client} :ok :poll [[:poll {1 [${entries}]}]]]`;
+  const polls = [
+    poll(1, '[0 0] [1 1]'),
+    poll(1, '[0 0] [1 1]'),
+    poll(2, '[1 1] [5 5] [9 9]'),
+    poll(3, '[9 9] [10 1]'),
+  ];
+  const { history } = readHistory([...sends, ...polls].join('\n'));
+  const { extents = [] } = await log().check(history, unlimited());
+  expect(extents.map(describeExtent)).toEqual([
+    '6 of 10 acknowledged entries were lost',
+    '1 of 11 log entries repeated an earlier one',
+    '1 of 4 polls left out entries',
+    '1 of 4 polls returned entries that the client had already polled',
+  ]);
+});
+
+test('a result for another log, or of another form, is malformed', () => {
+  for (const text of [
+    edn('[0 5]', '[1 8]'),
+    edn('[0 5] 6'),
+    edn('[0 5]').replace(':send 1 [0', ':send 2 [0'),
+  ])
+    expect([...malformedOperations(readHistory(text).history, 'log')]).toMatchObject([{ at: 'return' }]);
+});

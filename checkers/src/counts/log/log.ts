@@ -1,0 +1,388 @@
+import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
+import { atLeast, extent } from '../../extent.ts';
+import { groupBy } from '../../tools/group-by.ts';
+import type { History, Operation, Operations } from '../../history.ts';
+import { print } from '../../linearizable/models/print.ts';
+import { clientName, subject } from '../../phrases.ts';
+import { canonical } from '../../history/values.ts';
+import { logOf, stepsOfLog, type Entry, type Offset } from './log-steps.ts';
+import { verdictFrom, anomaly } from '../../verdict-from.ts';
+import { defineChecker } from '../../supported-operations.ts';
+
+/**
+ * Checks logs, such as Kafka's: whether each is a linearizable append-only list. Clients send entries to logs, and poll
+ * the next entries of some:
+ *
+ * ```
+ * [:send x 5]  →  [:send x [0 5]]        5 is the entry of x at offset 0
+ * [:poll]      →  [:poll {x [[0 5] [1 6]]}]
+ * ```
+ *
+ * Or they `append` to a log and `read` it from its beginning, as the workload `log` does.
+ *
+ * A poll may return old entries, so it proves only that they were in the log when it returned. The entries of a poll are
+ * adjacent, and so are those of two polls of one client, unless another operation may have moved its position: `assign`,
+ * `subscribe` (after which other clients take over logs at any time), or a poll without a result. An acknowledged entry
+ * that no poll returned is lost if one returned a later entry of that log. Each step of a transaction is checked by
+ * itself. Linear, apart from sorting the offsets.
+ */
+export function log<Ops extends Operations = Operations>(): Checker<Ops> {
+  return defineChecker({
+    name: 'log',
+    operations: 'log',
+    bytesPerOperation: 400,
+    check,
+  });
+}
+
+function check(history: History): Verdict {
+  const affected = new Affected();
+  const polls: Batch[] = [];
+  const sends: Send[] = [];
+  const consumers = new Consumers(affected);
+  let isPollMissing = false;
+  for (const op of history) {
+    polls.push(...consumers.batchesOf(op));
+    sends.push(...sendsOf(op));
+    isPollMissing ||= op.outcome === 'info' && hasPoll(op);
+  }
+  const sendsByKey = groupBy(sends, ({ key }) => key);
+  const pollsByKey = groupBy(polls, ({ key }) => key);
+  const keys = new Set([...sendsByKey.keys(), ...pollsByKey.keys()]);
+  const anomalies = [...keys].flatMap((key) =>
+    judgeLog(key, sendsByKey.get(key) ?? [], pollsByKey.get(key) ?? [], isPollMissing, affected),
+  );
+  return verdictFrom('log', {
+    anomalies: anomalies.slice(0, EXPLAINED_MAX),
+    disproves: ['linearizable'],
+    extents: affected.extents(),
+    facts: { operations: history.length, logs: keys.size, sent: sends.length, polled: polls.length },
+  });
+}
+
+/** The number of anomalies that a verdict contains. */
+const EXPLAINED_MAX = 8;
+
+/** What each kind of anomaly affects, the worst first. */
+const EFFECTS = [
+  ['lost entry', 'acknowledged entries', 'were lost'],
+  ['dirty read', 'log entries', 'had never been sent successfully'],
+  ['inconsistent offset', 'offsets', 'held different entries'],
+  ['duplicate entry', 'log entries', 'repeated an earlier one'],
+  ['reordered entries', 'log entries', 'were reordered'],
+  ['read from the future', 'log entries', 'were polled before they were sent'],
+  ['lost entry', 'polls', 'left out entries'],
+  ['reordered entries', 'polls', 'returned entries in the wrong order'],
+  ['nonmonotonic poll', 'polls', 'returned entries that the client had already polled'],
+  ['skipped entry', 'polls', 'skipped entries'],
+] as const;
+
+type Kind = (typeof EFFECTS)[number][0];
+type Unit = (typeof EFFECTS)[number][1];
+
+/** Counts the sends, entries and polls that anomalies affect, each once for each kind. */
+class Affected {
+  readonly totals: Record<Unit, number> = {
+    'acknowledged entries': 0,
+    'log entries': 0,
+    offsets: 0,
+    polls: 0,
+  };
+  /** Whether some polls were not compared with the others. */
+  isPartial = false;
+  readonly #found = new Map<string, Set<Send | Place | Batch>>();
+
+  add(kind: Kind, of: Unit, each: Send | Place | Batch): void {
+    const known = this.#found.get(`${kind} ${of}`);
+    if (known) known.add(each);
+    else this.#found.set(`${kind} ${of}`, new Set([each]));
+  }
+
+  extents(): readonly Extent[] {
+    const found = EFFECTS.flatMap(([kind, of, effect]) =>
+      extent(this.#found.get(`${kind} ${of}`)?.size ?? 0, this.totals[of], of, effect, kind),
+    );
+    // Of several entries at one offset, only the first is judged.
+    const isComplete = !this.isPartial && !this.#found.has('inconsistent offset offsets');
+    return isComplete ? found : atLeast(found);
+  }
+}
+
+interface Send {
+  readonly op: Operation;
+  readonly key: string;
+  readonly entry: Entry;
+}
+
+/** The entries that one poll returned from one log. */
+interface Batch {
+  readonly op: Operation;
+  readonly key: string;
+  readonly entries: readonly Entry[];
+  /** The last entry that the same client had polled, if this poll should continue after it. */
+  readonly previous?: Position | undefined;
+}
+
+interface Position {
+  readonly op: Operation;
+  readonly offset: Offset;
+}
+
+function sendsOf(op: Operation): Send[] {
+  return stepsOfLog(op).flatMap((step) =>
+    step.f === 'send' ? { op, key: step.key, entry: step.entry } : [],
+  );
+}
+
+function hasPoll(op: Operation): boolean {
+  return stepsOfLog(op).some(({ f }) => f === 'poll');
+}
+
+/** The position of each client in each log. */
+class Consumers {
+  readonly #affected: Affected;
+  readonly #positions = new Map<number, Map<string, Position>>();
+  /** Clients whose logs may be assigned to other clients at any time. */
+  readonly #subscribed = new Set<number>();
+  readonly #whole = new Map<string, WholeLog>();
+
+  constructor(affected: Affected) {
+    this.#affected = affected;
+  }
+
+  /** The entries that an operation polled. Operations must be given in order. */
+  batchesOf(op: Operation): Batch[] {
+    const { f, process, outcome } = op;
+    if (f === 'subscribe') this.#subscribed.add(process);
+    if (f === 'assign') this.#subscribed.delete(process);
+    if (MOVES.has(f) || (outcome !== 'ok' && hasPoll(op))) this.#positions.delete(process);
+    if (outcome !== 'ok') return [];
+    if (f === 'read') return this.#readWhole(op);
+    const batches: Batch[] = [];
+    for (const step of stepsOfLog(op)) {
+      if (step.f !== 'poll') continue;
+      for (const [key, entries] of step.entries) {
+        const last = entries.at(-1);
+        if (!last) continue;
+        this.#affected.totals.polls++;
+        const positions = this.#positions.get(process) ?? new Map<string, Position>();
+        batches.push({ op, key, entries, previous: positions.get(key) });
+        if (this.#subscribed.has(process)) continue;
+        this.#positions.set(process, positions.set(key, { op, offset: last.offset as Offset }));
+      }
+    }
+    return batches;
+  }
+
+  /**
+   * The new entries of a whole log, and the last known one. That it was there when the read returned implies the same of
+   * all entries before it. All entries of all reads together may take more than the memory.
+   */
+  #readWhole(op: Operation): Batch[] {
+    const key = logOf(op);
+    const read = Array.isArray(op.output) ? (op.output as readonly unknown[]) : [];
+    const log = this.#whole.get(key) ?? { longest: [], contradictions: 0 };
+    this.#whole.set(key, log);
+    if (read.length > 0) this.#affected.totals.polls++;
+    const shared = Math.min(read.length, log.longest.length);
+    let same = 0;
+    while (same < shared && isSame(read[same], log.longest[same])) same++;
+    if (same < shared && ++log.contradictions > CONTRADICTIONS_MAX) {
+      this.#affected.isPartial = true;
+      return [];
+    }
+    if (same === log.longest.length) log.longest = read;
+    const from = same < shared ? 0 : Math.max(0, same - 1);
+    const entries = read.slice(from).map((value, i) => ({ offset: from + i, value }));
+    return entries.length > 0 ? [{ op: { ...op, output: undefined }, key, entries }] : [];
+  }
+}
+
+function isSame(a: unknown, b: unknown): boolean {
+  return a === b || (typeof a === 'object' && canonical(a) === canonical(b));
+}
+
+/** What reads of a whole log have returned. */
+interface WholeLog {
+  longest: readonly unknown[];
+  /** The number of reads that contradict it. */
+  contradictions: number;
+}
+
+/** More reads of a log that contradict others prove nothing new. */
+const CONTRADICTIONS_MAX = 8;
+
+/** Operations after which a client may continue at another position. */
+const MOVES: ReadonlySet<string> = new Set(['assign', 'subscribe', 'crash']);
+
+/** An entry of a log, with every operation that shows it at its offset. */
+interface Place {
+  readonly offset: Offset;
+  readonly value: unknown;
+  readonly shownBy: Operation;
+  /** The send. `undefined` if several operations may have sent this value. */
+  send?: Operation | undefined;
+  /** The first poll to return that contains it. */
+  seenBy?: Operation;
+}
+
+/** The first contradiction of each kind in one log. Linear, apart from sorting the offsets. */
+function judgeLog(
+  key: string,
+  sends: readonly Send[],
+  polls: readonly Batch[],
+  isPollMissing: boolean,
+  affected: Affected,
+): Anomaly[] {
+  const found = new Map<string, Anomaly>();
+  const report = (
+    kind: Kind,
+    [of, ...all]: readonly [of: Unit, ...all: (Send | Place | Batch)[]],
+    operations: readonly Operation[],
+    explanation: string,
+  ): void => {
+    for (const each of all) affected.add(kind, of, each);
+    if (!found.has(kind)) found.set(kind, { ...anomaly(kind, operations, explanation), key });
+  };
+  const places = new Map<Offset, Place>();
+  const place = (op: Operation, { offset, value }: Entry): Place => {
+    const known = places.get(offset as Offset);
+    if (known && canonical(known.value) !== canonical(value))
+      report(
+        'inconsistent offset',
+        ['offsets', known],
+        [known.shownBy, op],
+        `Offset ${offset} of log ${key} held ${print(known.value)} for ${clientName(known.shownBy)}, and ${print(value)} for ${clientName(op)}.`,
+      );
+    const entry = known ?? { offset: offset as Offset, value, shownBy: op };
+    places.set(entry.offset, entry);
+    return entry;
+  };
+  for (const [row, { op, entries }] of polls.entries()) {
+    for (const entry of entries) {
+      const at = place(op, entry);
+      if (!at.seenBy || op.return < at.seenBy.return) at.seenBy = op;
+    }
+  }
+  for (const { op, entry } of sends)
+    if (op.outcome === 'ok' && entry.offset !== undefined) place(op, entry).send = op;
+
+  const { totals } = affected;
+  totals['acknowledged entries'] += sends.filter(({ op }) => op.outcome === 'ok').length;
+  totals['log entries'] += places.size;
+  totals.offsets += places.size;
+  const order = [...places.values()].toSorted((a, b) => (a.offset < b.offset ? -1 : 1));
+  const ranks = new Map(order.map(({ offset }, rank) => [offset, rank]));
+  for (const [row, poll] of polls.entries()) {
+    const { op, entries, previous } = poll;
+    for (const [i, { offset }] of entries.entries()) {
+      const earlier = i === 0 ? previous : undefined;
+      const before = earlier ? earlier.offset : entries[i - 1]?.offset;
+      if (before === undefined) continue;
+      const [from, to] = [ranks.get(before) as number, ranks.get(offset as Offset) as number];
+      const skipped = order[from + 1];
+      if (earlier && to <= from)
+        report(
+          'nonmonotonic poll',
+          ['polls', poll],
+          [earlier.op, op],
+          `${subject(op)} polled offset ${offset} of log ${key}, although it had polled up to offset ${before}.`,
+        );
+      else if (earlier && to > from + 1)
+        report(
+          'skipped entry',
+          ['polls', poll],
+          [skipped.shownBy, earlier.op, op],
+          `${subject(op)} continued at offset ${offset} of log ${key} after offset ${before}, without ${print(skipped.value)} at offset ${skipped.offset}.`,
+        );
+      else if (to <= from)
+        report(
+          'reordered entries',
+          ['polls', poll],
+          [op],
+          `${subject(op)} polled offset ${offset} of log ${key} after offset ${before}.`,
+        );
+      else if (to > from + 1)
+        report(
+          'lost entry',
+          ['polls', poll],
+          [skipped.shownBy, op],
+          `${subject(op)} polled offsets ${before} and ${offset} of log ${key}, but not ${print(skipped.value)} at offset ${skipped.offset} between them.`,
+        );
+    }
+  }
+  const sendsOfValue = groupBy(sends, ({ entry }) => canonical(entry.value));
+  for (const [name, all] of groupBy(order, ({ value }) => canonical(value))) {
+    const candidates = (sendsOfValue.get(name) ?? []).filter(({ op }) => op.outcome !== 'fail');
+    const [first] = all as [Place];
+    const [last] = all.slice(-1) as [Place];
+    if (candidates.length === 0)
+      report(
+        'dirty read',
+        ['log entries', ...all],
+        [...(sendsOfValue.get(name) ?? []).map(({ op }) => op), first.shownBy],
+        `${subject(first.shownBy)} polled ${print(first.value)} from log ${key}, which was never sent successfully.`,
+      );
+    else if (all.length > candidates.length)
+      report(
+        'duplicate entry',
+        ['log entries', ...all.slice(candidates.length)],
+        [...candidates.map(({ op }) => op), first.shownBy, last.shownBy],
+        `${print(first.value)} is at offsets ${first.offset} and ${last.offset} of log ${key}, but was not sent that often.`,
+      );
+    if (all.length === 1 && candidates.length === 1) first.send = candidates[0]?.op;
+  }
+
+  // The latest call among the sends of earlier entries: no later entry may have been complete before it.
+  let latest: Place | undefined;
+  const checkOrder = (entry: Place): void => {
+    const { send, seenBy, value } = entry;
+    const end = seenBy && (!send || seenBy.return < send.return) ? seenBy : send;
+    if (seenBy && send && seenBy.return < send.call)
+      report(
+        'read from the future',
+        ['log entries', entry],
+        [send, seenBy],
+        `${subject(seenBy)} polled ${print(value)} from log ${key} before ${clientName(send)} sent it.`,
+      );
+    else if (latest?.send && end && end.return < latest.send.call)
+      report(
+        'reordered entries',
+        ['log entries', entry],
+        [latest.send, latest.shownBy, end, ...(seenBy ? [seenBy] : [])],
+        `${print(value)} was in log ${key} before ${clientName(latest.send)} sent ${print(latest.value)}, but comes after it.`,
+      );
+  };
+  const lastSeen = order.findLastIndex(({ seenBy }) => seenBy !== undefined);
+  for (const [rank, entry] of order.entries()) {
+    checkOrder(entry);
+    if (entry.send && entry.send.call > (latest?.send?.call ?? -1)) latest = entry;
+    const next = order[lastSeen];
+    if (next?.seenBy && rank < lastSeen && !entry.seenBy && !isPollMissing)
+      report(
+        'lost entry',
+        ['acknowledged entries', entry],
+        [entry.shownBy, next.seenBy],
+        `${subject(next.seenBy)} polled offset ${next.offset} of log ${key}, but no client polled ${print(entry.value)} at offset ${entry.offset}, which ${clientName(entry.shownBy)} had sent.`,
+      );
+  }
+  const lastSent = order
+    .flatMap(({ send, seenBy }) => (send && seenBy ? { send, seenBy } : []))
+    .reduce<{ send: Operation; seenBy: Operation } | undefined>(
+      (a, b) => (a && a.send.call > b.send.call ? a : b),
+      undefined,
+    );
+  const values = new Set(order.map(({ value }) => canonical(value)));
+  for (const send of isPollMissing ? [] : sends) {
+    const { op, entry } = send;
+    if (op.outcome === 'ok' && entry.offset === undefined && !values.has(canonical(entry.value)))
+      if (lastSent && op.return < lastSent.send.call)
+        report(
+          'lost entry',
+          ['acknowledged entries', send],
+          [op, lastSent.send, lastSent.seenBy],
+          `${subject(lastSent.seenBy)} polled a later entry of log ${key}, but no client polled ${print(entry.value)}, which ${clientName(op)} had sent.`,
+        );
+  }
+  return [...found.values()];
+}

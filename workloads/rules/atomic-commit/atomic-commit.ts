@@ -1,0 +1,147 @@
+import { combine, type Anomaly, type Checker, type Verdict, type History, type Operations } from 'knossos-js';
+import { extentsByKind, defineChecker } from 'knossos-js/authoring';
+import { agreement, effects, stability, termination, validity } from './rules.ts';
+import { inDoubtPeriods, type InDoubtPeriod } from './in-doubt.ts';
+import { transactionRecords, type TransactionRecord } from './transaction-records.ts';
+import { verdictOn } from '../verdict-on.ts';
+
+const RULES: readonly (readonly [
+  promise: string,
+  rule: (transaction: TransactionRecord) => Anomaly | undefined,
+])[] = [
+  ['agreement (AC1)', agreement],
+  ['stability (AC2)', stability],
+  ['validity (AC3)', validity],
+  ['all or nothing', effects],
+  ['termination (AC5)', termination],
+];
+
+/**
+ * Atomic commitment as defined by Bernstein, Hadzilacos and Goodman (1987, chapter 7), checked on the results
+ * that clients received.
+ *
+ * Each key is a transaction. `transact [value, no]` requests it: either every node stores `value`, or none
+ * does. Node number `no`, counted in the order of names and wrapping around, votes no; with null, all vote
+ * yes. `outcome` queries one node and returns `[state, value]`, where the state is `unknown`, `prepared`
+ * (voted yes and waiting), `commit` or `abort`. `settled` is the same query after all faults are healed,
+ * repeated until the state is final.
+ *
+ * ```
+ *   AC1  all decisions are the same            n1 reports commit, n2 reports abort
+ *   AC2  decisions are final                   n1 reports commit, and later abort
+ *   AC3  a commit needs every vote             n2 votes no, and n1 reports commit
+ *        all or nothing                        n1 reports commit without the value, or abort with it
+ *   AC4  without failures, all yes is commit   after healing, at least one such transaction commits
+ *   AC5  every node decides eventually         ten seconds after healing, n3 is still prepared
+ * ```
+ *
+ * One pass, in time and memory linear in the history. AC4 concerns executions without failures, which no
+ * history can prove. If all transactions without a no vote aborted even after healing, the verdict is
+ * `unknown`.
+ */
+export function atomicCommit<Ops extends Operations = Operations>(): Checker<Ops> {
+  return defineChecker({
+    name: 'atomic commitment',
+    operations: ['transact', 'outcome', 'settled'],
+    bytesPerOperation: 250,
+    isSafety: true,
+    check,
+  });
+}
+
+function check(history: History): Verdict {
+  const found = RULES.map((): Anomaly[] => []);
+  const tally = new Tally();
+
+  for (const transaction of transactionRecords(history)) {
+    for (const [i, [, rule]] of RULES.entries()) {
+      const anomaly = rule(transaction);
+      if (anomaly) found[i]?.push(anomaly);
+    }
+    tally.add(transaction);
+  }
+  const parts = RULES.map(([promise], i) => ({
+    ...verdictOn(promise, found[i], extentsByKind(found[i], tally.transactions, 'transactions', EFFECTS)),
+    ...(found[i].length > 0 && { disproves: ['atomic commitment'] }),
+  }));
+  return {
+    ...combine('atomic commitment', [...parts, ...progress(tally)]),
+    facts: tally.facts,
+  };
+}
+
+/** What each kind of anomaly means for a transaction. */
+const EFFECTS = {
+  'split decision': 'were committed on one node and aborted on another',
+  'reversed decision': 'were decided, and later decided differently',
+  'lost effect': 'were committed, but lost their data',
+  'wrong effect': 'were committed with other data than requested',
+  'effect of an aborted transaction': 'were aborted, but changed data',
+  'commit against a no vote': 'were committed against a node’s vote',
+  'commit of a failed request': 'were committed after their request had failed',
+  'decision without a request': 'had never been requested',
+  'in doubt after healing': 'were still undecided long after all faults had ended',
+};
+
+/** AC4, if transactions were requested after all faults were healed. */
+function progress({ afterHealing, committedAfterHealing }: Tally): Verdict[] {
+  if (afterHealing === 0) return [];
+  return [
+    {
+      checker: 'progress (AC4)',
+      valid: committedAfterHealing > 0 || 'unknown',
+      ...(committedAfterHealing === 0 && {
+        reason: `after all faults were healed, 0 of ${afterHealing} transactions without a no vote were committed; allow more time after healing`,
+      }),
+      anomalies: [],
+      facts: { asked: afterHealing, committed: committedAfterHealing },
+    },
+  ];
+}
+
+/** Statistics over all transactions. */
+class Tally {
+  transactions = 0;
+  afterHealing = 0;
+  committedAfterHealing = 0;
+  #committed = 0;
+  #aborted = 0;
+  #abortedWithoutNoVote = 0;
+  readonly #inDoubt: InDoubtPeriod[] = [];
+
+  add(transaction: TransactionRecord): void {
+    const { noVoter, afterHealing, clientReport, decisions } = transaction;
+    this.transactions++;
+    if (afterHealing && noVoter === null) {
+      this.afterHealing++;
+      if (clientReport?.state === 'commit') this.committedAfterHealing++;
+    }
+    if (decisions.some(({ state }) => state === 'commit')) this.#committed++;
+    if (decisions.some(({ state }) => state === 'abort')) {
+      this.#aborted++;
+      if (noVoter === null) this.#abortedWithoutNoVote++;
+    }
+    this.#inDoubt.push(...inDoubtPeriods(transaction));
+  }
+
+  get facts(): Record<string, number> {
+    const longest = (matches: (period: InDoubtPeriod) => boolean): number =>
+      Math.round(
+        this.#inDoubt.reduce(
+          (longestMs, period) => (matches(period) ? Math.max(longestMs, period.ms) : longestMs),
+          0,
+        ),
+      );
+    return {
+      transactions: this.transactions,
+      committed: this.#committed,
+      aborted: this.#aborted,
+      'aborted without a no vote': this.#abortedWithoutNoVote,
+      'in doubt': this.#inDoubt.length,
+      'in doubt, longest ms': longest(() => true),
+      'in doubt, longest ms, until a commit': longest(({ decision }) => decision === 'commit'),
+      'in doubt, longest ms, until an abort': longest(({ decision }) => decision === 'abort'),
+      'in doubt, longest ms, while another node knew': longest(({ unknownElsewhere }) => !unknownElsewhere),
+    };
+  }
+}

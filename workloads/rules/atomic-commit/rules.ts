@@ -1,0 +1,197 @@
+import type { Anomaly } from 'knossos-js';
+import type { TransactionRecord, StateReport } from './transaction-records.ts';
+
+/**
+ * How long a node may stay in doubt after all faults are healed. Longer than the retry interval of every
+ * protocol here.
+ */
+const DECISION_TIMEOUT_MS = 8_000;
+
+/** AC1: all nodes that decide reach the same decision. */
+export function agreement(transaction: TransactionRecord): Anomaly | undefined {
+  const commit = earliest(transaction, 'commit');
+  const abort = earliest(transaction, 'abort');
+  if (!commit || !abort) return undefined;
+  const [one, other] = commit.return < abort.return ? [commit, abort] : [abort, commit];
+  return anomaly(
+    'split decision',
+    transaction,
+    [one, other],
+    `${transaction.key} was decided both ways: ${describeReport(one)}, and ${describeReport(other)}.`,
+  );
+}
+
+/**
+ * AC2: a node cannot reverse its decision. Every violation also violates AC1, but this explanation is
+ * simpler.
+ */
+export function stability(transaction: TransactionRecord): Anomaly | undefined {
+  const last = new Map<string, StateReport>();
+  for (const report of transaction.decisions) {
+    if (report.node === undefined) continue;
+    const before = last.get(report.node);
+    if (before && before.state !== report.state && before.return < report.call)
+      return anomaly(
+        'reversed decision',
+        transaction,
+        [before, report],
+        `${report.node} reversed its decision on ${transaction.key}: ${before.state} at ${at(before)}, ${report.state} ${elapsed(before, report)} later.`,
+      );
+    if (!before || before.return < report.call) last.set(report.node, report);
+  }
+  return undefined;
+}
+
+/**
+ * AC3: a commit needs a yes vote from every node. Nodes do not vote on transactions that no client requested.
+ */
+export function validity(transaction: TransactionRecord): Anomaly | undefined {
+  const { key, noVoter, requestId, rejectedId } = transaction;
+  const commit = transaction.reports.find(
+    ({ state, value }) => state === 'commit' || (state !== 'abort' && hasValue(value)),
+  );
+  if (!commit) return undefined;
+  if (requestId < 0 && rejectedId < 0)
+    return anomaly(
+      'decision without a request',
+      transaction,
+      [commit],
+      `${describeReport(commit)} for ${key}, which no client had requested.`,
+    );
+  if (requestId < 0)
+    return anomaly(
+      'commit of a failed request',
+      transaction,
+      [commit],
+      `${describeReport(commit)} for ${key}, although its request had failed.`,
+      rejectedId,
+    );
+  if (noVoter === null) return undefined;
+  return anomaly(
+    'commit against a no vote',
+    transaction,
+    [commit],
+    `${describeReport(commit)} for ${key}, although the ${ordinal(noVoter)} node votes no.`,
+    requestId,
+  );
+}
+
+/** All or nothing: a node stores the value if and only if it reports a commit. */
+export function effects(transaction: TransactionRecord): Anomaly | undefined {
+  const { key, reports, value } = transaction;
+  const lost = reports.find((report) => report.state === 'commit' && report.value === null);
+  if (lost)
+    return anomaly(
+      'lost effect',
+      transaction,
+      [lost],
+      `${describeReport(lost)} for ${key}, but does not have the value that ${key} writes.`,
+    );
+  const wrong = reports.find(
+    (report) => hasValue(report.value) && value !== undefined && report.value !== value,
+  );
+  if (wrong)
+    return anomaly(
+      'wrong effect',
+      transaction,
+      [wrong],
+      `${wrong.node} reported the value ${wrong.value} for ${key} to client ${wrong.process}${when(wrong)}, but ${key} writes ${value}.`,
+      transaction.requestId,
+    );
+  const withValue = reports.find((report) => hasValue(report.value));
+  const abort = earliest(transaction, 'abort');
+  if (!withValue || !abort) return undefined;
+  const kept = reports.find((report) => report.state === 'abort' && hasValue(report.value));
+  if (kept)
+    return anomaly(
+      'effect of an aborted transaction',
+      transaction,
+      [kept],
+      `${describeReport(kept)} for ${key}, but still has its value ${kept.value}.`,
+    );
+  return withValue.state === 'commit'
+    ? undefined
+    : anomaly(
+        'effect of an aborted transaction',
+        transaction,
+        [withValue, abort],
+        `${withValue.node} has the value ${withValue.value} of ${key}, but ${describeReport(abort)}.`,
+      );
+}
+
+/** AC5: after all failures are repaired, every participant eventually decides. */
+export function termination(transaction: TransactionRecord): Anomaly | undefined {
+  const commit = earliest(transaction, 'commit');
+  const open = new Map<string, StateReport>();
+  for (const report of transaction.reports) {
+    if (!report.settled || report.node === undefined) continue;
+    const undecided = report.state === 'prepared' || (report.state === 'unknown' && commit !== undefined);
+    const begin = open.get(report.node);
+    if (!undecided) open.delete(report.node);
+    else if (!begin) open.set(report.node, report);
+    else if (report.returnTime - begin.callTime >= DECISION_TIMEOUT_MS * 1e6) {
+      const since = `${at(report)}, ${elapsed(begin, report)} after all faults were healed`;
+      return commit && report.state === 'unknown'
+        ? anomaly(
+            'in doubt after healing',
+            transaction,
+            [commit, begin, report],
+            `${report.node} still had no record of ${transaction.key} at ${since}, although ${describeReport(commit)}.`,
+          )
+        : anomaly(
+            'in doubt after healing',
+            transaction,
+            [begin, report],
+            `${report.node} was still in doubt about ${transaction.key} at ${since}.`,
+          );
+    }
+  }
+  return undefined;
+}
+
+const hasValue = (value: StateReport['value']): value is number => value !== null && value !== undefined;
+
+function earliest({ decisions }: TransactionRecord, state: StateReport['state']): StateReport | undefined {
+  return decisions.filter((report) => report.state === state).toSorted((a, b) => a.return - b.return)[0];
+}
+
+function anomaly(
+  kind: string,
+  { key }: TransactionRecord,
+  reports: readonly StateReport[],
+  explanation: string,
+  requestId?: number,
+): Anomaly {
+  const ids = [
+    ...(requestId === undefined || requestId < 0 ? [] : [requestId]),
+    ...reports.map(({ id }) => id),
+  ];
+  return {
+    kind,
+    key,
+    operations: [...new Set(ids)].toSorted((a, b) => a - b),
+    explanation: explanation.replace(/^client/, 'Client'),
+  };
+}
+
+/** `n2 reported abort to client 7 at 1.500 s`, or `client 3 received commit at 1.203 s`. */
+function describeReport(report: StateReport): string {
+  if (report.state !== 'commit' && report.state !== 'abort')
+    return `${report.node} reported the value ${report.value} to client ${report.process}${when(report)}`;
+  return report.node === undefined
+    ? `client ${report.process} received ${report.state}${when(report)}`
+    : `${report.node} reported ${report.state} to client ${report.process}${when(report)}`;
+}
+
+const when = (reports: StateReport): string =>
+  Number.isFinite(reports.returnTime) ? ` at ${at(reports)}` : '';
+const at = ({ returnTime }: StateReport): string => `${(returnTime / 1e9).toFixed(3)} s`;
+
+function elapsed(before: StateReport, after: StateReport): string {
+  const ms = (after.returnTime - before.returnTime) / 1e6;
+  return ms < 1000 ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / 1000).toFixed(1)} s`;
+}
+
+function ordinal(n: number): string {
+  return `${n}${['th', 'st', 'nd', 'rd'][n % 100 > 10 && n % 100 < 14 ? 0 : n % 10] ?? 'th'}`;
+}

@@ -1,0 +1,122 @@
+import {
+  anomaly,
+  extent,
+  print,
+  atTime,
+  keyPhrase,
+  subject,
+  verdictFrom,
+  defineChecker,
+} from 'knossos-js/authoring';
+import type { Anomaly, Checker, Verdict, History, Operation, Operations } from 'knossos-js';
+
+/**
+ * A consumer that resumes a log skips no entry that has not been processed. Clients `commit` the last entry that they have
+ * processed, and `resume` returns the first entries that a new consumer receives. `read` returns the log from its beginning,
+ * which shows the order of its entries.
+ *
+ * ```
+ * commit 2   |────|
+ * resume              |─ 2, 3 ─|      entries may be repeated, so an older commit is allowed
+ * resume              |─ 4, 5 ─|      skipped entry: 3
+ * ```
+ *
+ * Processing is at least once, as in Kafka. A commit of unknown outcome counts. O(n log n).
+ */
+export function committedOffsets<Ops extends Operations = Operations>(): Checker<Ops> {
+  return defineChecker({
+    name: 'committed offsets',
+    operations: ['append', 'read', 'commit', 'resume'],
+    bytesPerOperation: 200,
+    isSafety: true,
+    check,
+  });
+}
+
+const MAX_EXPLAINED = 8;
+
+/** The entries of a log, from the longest read. */
+interface Log {
+  readonly read: Operation;
+  readonly entries: readonly unknown[];
+  readonly positions: ReadonlyMap<unknown, number>;
+}
+
+function check(history: History): Verdict {
+  const anomalies: Anomaly[] = [];
+  const facts = { commits: 0, resumed: 0, 'resumed before the latest commit': 0, 'skipped entries': 0 };
+
+  const logs = logsOf(history);
+  /** For each log, the committed entry furthest towards its end. */
+  const latest = new Map<unknown, { readonly commit: Operation; readonly position: number }>();
+  for (const operation of inOrder(history)) {
+    const { key, f, input, output } = operation;
+    const log = logs.get(key);
+    const committed = latest.get(key);
+    if (f === 'commit') {
+      facts.commits++;
+      // Nothing is known about the position of an entry that no read returned.
+      const position = log?.positions.get(input) ?? Infinity;
+      if (position > (committed?.position ?? -1)) latest.set(key, { commit: operation, position });
+      continue;
+    }
+    const [first] = Array.isArray(output) ? (output as readonly unknown[]) : [];
+    const position = log?.positions.get(first);
+    if (!log || position === undefined) continue;
+    facts.resumed++;
+    const next = (committed?.position ?? -1) + 1;
+    if (position < next - 1) facts['resumed before the latest commit']++;
+    if (position <= next) continue;
+    if (++facts['skipped entries'] <= MAX_EXPLAINED)
+      anomalies.push(skipped(operation, log, [next, position], committed?.commit));
+  }
+  return verdictFrom('committed offsets', {
+    anomalies,
+    reason:
+      facts.resumed === 0
+        ? 'no consumer resumed a log with entries, so no violation could be observed'
+        : undefined,
+    extents: extent(facts['skipped entries'], facts.resumed, 'resumed consumers', 'skipped entries'),
+    facts,
+  });
+}
+
+/** Commits by their call, and successful resumptions by their return: all commits before one may have taken effect. */
+function inOrder(history: History): readonly Operation[] {
+  return [...history]
+    .filter(({ f, outcome }) => (f === 'commit' ? outcome !== 'fail' : f === 'resume' && outcome === 'ok'))
+    .map((operation) => ({ operation, at: operation.f === 'commit' ? operation.call : operation.return }))
+    .toSorted((a, b) => a.at - b.at)
+    .map(({ operation }) => operation);
+}
+
+function logsOf(history: History): ReadonlyMap<unknown, Log> {
+  const longest = new Map<unknown, Operation & { readonly output: readonly unknown[] }>();
+  for (const operation of history) {
+    const { f, key, outcome, output } = operation;
+    if (f !== 'read' || outcome !== 'ok' || !Array.isArray(output)) continue;
+    if (output.length > (longest.get(key)?.output.length ?? 0)) longest.set(key, { ...operation, output });
+  }
+  const logs = new Map<unknown, Log>();
+  for (const [key, read] of longest) {
+    const positions = new Map(read.output.map((entry, position) => [entry, position]));
+    logs.set(key, { read, entries: read.output, positions });
+  }
+  return logs;
+}
+
+function skipped(
+  resume: Operation,
+  { read, entries }: Log,
+  [from, to]: readonly [number, number],
+  commit: Operation | undefined,
+): Anomaly {
+  const known = commit
+    ? `no entry after ${print(commit.input)} had been committed`
+    : 'no entry had been committed';
+  return anomaly(
+    'skipped entry',
+    [...(commit ? [commit] : []), resume, read],
+    `${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${print(entries[to])} first, not ${print(entries[from])}, although ${known}.`,
+  );
+}

@@ -1,0 +1,192 @@
+import {
+  combine,
+  type Anomaly,
+  type Checker,
+  type Verdict,
+  type History,
+  type Key,
+  type Operations,
+} from 'knossos-js';
+import { extentsByKind, print, rowsByKey, decode, defineChecker } from 'knossos-js/authoring';
+import { verdictOn } from './verdict-on.ts';
+
+/**
+ * Consensus, one instance per key. `propose v` returns the decided value. `learned` returns the decision that
+ * one node has learned, or null.
+ *
+ * ```
+ *   agreement   all decisions are equal            propose 1 → 1, propose 2 → 2
+ *   validity    the decided value was proposed     propose 1 → 7
+ *   integrity   a node decides at most once        n1 learned 1, and later 2
+ * ```
+ *
+ * No algorithm can guarantee termination (Fischer, Lynch & Paterson 1985). The facts give the number of
+ * unanswered proposals and the latency of the others. One pass, linear in the history. Each value should be
+ * proposed only once, otherwise the validity check is weaker.
+ */
+export function consensus<Ops extends Operations = Operations>(): Checker<Ops> {
+  return defineChecker({
+    name: 'consensus',
+    operations: ['propose', 'learned'],
+    bytesPerOperation: 100,
+    isSafety: true,
+    check,
+  });
+}
+
+/** A decision that a client received. */
+interface Decision {
+  readonly id: number;
+  readonly value: unknown;
+  /** The node that had learned it; undefined for the result of a proposal. */
+  readonly node: string | undefined;
+  readonly call: number;
+  readonly return: number;
+}
+
+interface Instance {
+  readonly key: Key;
+  /** Operation ids of proposals that may have taken effect, by value. */
+  readonly proposed: ReadonlyMap<string, number>;
+  /** Operation ids of failed proposals, by value. */
+  readonly rejected: ReadonlyMap<string, number>;
+  /** In order of call. */
+  readonly decisions: readonly Decision[];
+}
+
+function check(history: History): Verdict {
+  const rules = Object.entries({ agreement, validity, integrity });
+  const found = rules.map((): Anomaly[] => []);
+  let instances = 0;
+  let decided = 0;
+
+  for (const instance of instancesOf(history)) {
+    for (const [i, [, rule]] of rules.entries()) {
+      const anomaly = rule(instance, history);
+      if (anomaly) found[i]?.push(anomaly);
+    }
+    if (instance.decisions.length > 0) decided++;
+    instances++;
+  }
+  const parts = rules.map(([promise], i) => ({
+    ...verdictOn(promise, found[i], extentsByKind(found[i], decided, 'decisions', EFFECTS)),
+    ...(found[i].length > 0 && { disproves: ['consensus'] }),
+  }));
+  return { ...combine('consensus', parts), facts: { instances, decided, ...proposalFacts(history) } };
+}
+
+/** What each kind of anomaly means for a decision. */
+const EFFECTS = {
+  disagreement: 'differed between clients or nodes',
+  'decided twice': 'were changed later',
+  'decision without a proposal': 'had never been proposed',
+};
+
+function agreement({ key, decisions }: Instance, history: History): Anomaly | undefined {
+  const first = decisions.toSorted((a, b) => a.return - b.return)[0];
+  const other = decisions.find(({ value }) => first && print(value) !== print(first.value));
+  if (!first || !other) return undefined;
+  return {
+    kind: 'disagreement',
+    key,
+    operations: [first.id, other.id].toSorted((a, b) => a - b),
+    explanation: `Two values were decided for ${key}: ${describeDecision(first, history)}, and ${describeDecision(other, history)}.`,
+  };
+}
+
+function validity({ key, proposed, rejected, decisions }: Instance, history: History): Anomaly | undefined {
+  for (const decision of decisions) {
+    const name = print(decision.value);
+    const proposal = proposed.get(name);
+    if (proposal !== undefined && history.call[proposal] < decision.return) continue;
+    const rejectedId = rejected.get(name);
+    const reason =
+      proposal !== undefined
+        ? 'which was proposed only later'
+        : rejectedId === undefined
+          ? 'which no client had proposed'
+          : 'although that proposal had failed';
+    const proposalId = proposal ?? rejectedId;
+    return {
+      kind: 'decision without a proposal',
+      key,
+      operations: [...(proposalId === undefined ? [] : [proposalId]), decision.id].toSorted((a, b) => a - b),
+      explanation: `For ${key}, ${describeDecision(decision, history)}, ${reason}.`,
+    };
+  }
+  return undefined;
+}
+
+/** Every violation also violates agreement, but this explanation is simpler. */
+function integrity({ key, decisions }: Instance, history: History): Anomaly | undefined {
+  const before = new Map<string, Decision>();
+  for (const decision of decisions) {
+    if (decision.node === undefined) continue;
+    const earlier = before.get(decision.node);
+    if (!earlier) before.set(decision.node, decision);
+    else if (print(earlier.value) !== print(decision.value))
+      return {
+        kind: 'decided twice',
+        key,
+        operations: [earlier.id, decision.id],
+        explanation: `${decision.node} decided twice for ${key}: ${describeDecision(earlier, history)}, and ${describeDecision(decision, history)}.`,
+      };
+  }
+  return undefined;
+}
+
+function describeDecision({ id, value, node }: Decision, history: History): string {
+  const time = history.returnTime[id];
+  const when = Number.isFinite(time) ? ` at ${(time / 1e9).toFixed(3)} s` : '';
+  const client = `client ${history.process[id]}`;
+  return node === undefined
+    ? `${client} received ${print(value)}${when}`
+    : `${node} returned ${print(value)} to ${client}${when}`;
+}
+
+function* instancesOf(history: History): Generator<Instance> {
+  const propose = history.names.indexOf('propose');
+  let visited = 0;
+  for (const { key, rows } of rowsByKey(history)) {
+    if (key < 0) continue;
+    const proposed = new Map<string, number>();
+    const rejected = new Map<string, number>();
+    const decisions: Decision[] = [];
+    for (const id of rows) {
+      const isProposal = history.f[id] === propose;
+      const input = print(decode(history.input[id], history.values));
+      if (isProposal) (history.outcome[id] === 1 ? rejected : proposed).set(input, id);
+      const value = history.outcome[id] === 0 ? decode(history.output[id], history.values) : null;
+      if (value === null || value === undefined) continue;
+      decisions.push({
+        id,
+        value,
+        node: isProposal ? undefined : history.nodes[history.node[id]],
+        call: history.call[id],
+        return: history.return[id],
+      });
+    }
+    yield { key: history.keys[key], proposed, rejected, decisions };
+  }
+}
+
+/** The number of answered proposals and their latency. */
+function proposalFacts(history: History): Record<string, number> {
+  const propose = history.names.indexOf('propose');
+  const latenciesMs: number[] = [];
+  let unanswered = 0;
+  for (let id = 0; id < history.length; id++) {
+    if (history.f[id] !== propose) continue;
+    if (history.outcome[id] === 0) latenciesMs.push((history.returnTime[id] - history.callTime[id]) / 1e6);
+    else if (history.outcome[id] === 2) unanswered++;
+  }
+  const sorted = Float64Array.from(latenciesMs).sort();
+  const at = (q: number): number =>
+    Math.round(sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? 0);
+  return {
+    'proposals answered': latenciesMs.length,
+    'proposals without an answer': unanswered,
+    'ms to an answer, median': at(0.5),
+    'ms to an answer, 99 %': at(0.99),
+  };
+}

@@ -1,0 +1,9 @@
+/** `labrys/rules`: the checkers that only one workload uses. `labrys check --model` knows them by the names of their files. */
+export { atomicCommit } from './atomic-commit/atomic-commit.ts';
+export { committedOffsets } from './committed-offsets.ts';
+export { consensus } from './consensus.ts';
+export { leases, type LeasesOptions } from './leases.ts';
+export { membership, type MembershipOptions } from './membership.ts';
+export { mutualExclusion, type MutualExclusionOptions } from './mutual-exclusion/mutual-exclusion.ts';
+export { orders } from './orders.ts';
+export { placement, type PlacementOptions } from './placement/placement.ts';

@@ -1,0 +1,196 @@
+import {
+  anomaly,
+  extent,
+  atTime,
+  clientName,
+  duration,
+  keyPhrase,
+  subject,
+  verdictFrom,
+  defineChecker,
+} from 'knossos-js/authoring';
+import type { Anomaly, Checker, Verdict, History, Key, Operation, Operations } from 'knossos-js';
+
+export interface LeasesOptions {
+  /**
+   * Time within which an abandoned lease must have ended once all faults are healed, in ms. At least twice its duration,
+   * since a service may begin it again after a failover. Default 8000.
+   */
+  readonly withinMs?: number;
+}
+
+/**
+ * Leases live as long as their clients renew them, and end when they are abandoned (Gray & Cheriton 1989). Each key belongs
+ * to one lease. `grant` and `renew` return the duration of the lease in ms, or false if it has ended. `list` returns the keys
+ * of all leases, and `settled` does the same after all faults are healed.
+ *
+ * ```
+ * grant x → 2000  |──|
+ * renew x → 2000            |──|·············· 2 s ··············┤      x must be listed until here
+ * renew x → false                     |──|                              renewal denied
+ * list → []                                 |──|                        ended early
+ * ```
+ *
+ * A lease is measured from the call that began or renewed it, so a correct service is never accused: its own clock starts
+ * later. This needs clocks that run at the same rate. O(n log n + listed keys).
+ */
+export function leases<Ops extends Operations = Operations>({
+  withinMs = 8000,
+}: LeasesOptions = {}): Checker<Ops> {
+  return defineChecker({
+    name: 'leases',
+    operations: ['grant', 'renew', 'list', 'settled'],
+    bytesPerOperation: 300,
+    isSafety: true,
+    check: (history) => check(history, withinMs),
+  });
+}
+
+const MAX_EXPLAINED = 8;
+/** Clocks of different machines differ by less than this share. */
+const CLOCK_DRIFT = 0.001;
+
+interface Lease {
+  readonly grant: Operation;
+  /** The operation that guarantees the lease for longest, and the end of that guarantee in ns. */
+  renewal: Operation;
+  until: number;
+  /** The kinds of anomaly that were found. */
+  readonly found: Set<Kind>;
+}
+
+type Kind = 'lease ended early' | 'renewal denied';
+
+function check(history: History, withinMs: number): Verdict {
+  const { leases: granted, lastAttempts } = leasesOf(history);
+  const anomalies: Anomaly[] = [];
+  const facts = {
+    leases: granted.length,
+    lists: 0,
+    'ended early': 0,
+    'renewals denied': 0,
+    'outlived their clients': 0,
+  };
+  const broken = (lease: Lease, kind: Kind, operation: Operation, how: string): void => {
+    const { grant, renewal, found } = lease;
+    if (found.has(kind)) return;
+    found.add(kind);
+    if (++facts[kind === 'renewal denied' ? 'renewals denied' : 'ended early'] > MAX_EXPLAINED) return;
+    anomalies.push(
+      anomaly(
+        kind,
+        [...new Set([grant, renewal, operation])],
+        `${subject(renewal)} ${renewal === grant ? 'received' : 'renewed'} the lease of${keyPhrase(grant)} for ${duration(1e6 * (renewal.output as number))}${atTime(renewal.callTime)}, but ${how}${atTime(operation.returnTime)}.`,
+      ),
+    );
+  };
+
+  const byKey = new Map(granted.map((lease) => [lease.grant.key, lease]));
+  const outlived = new Set<Key>();
+  /** Leases that were granted before the current operation, without those that have ended. */
+  let current: Lease[] = [];
+  let next = 0;
+  for (const operation of history) {
+    const { f, key, outcome, output, call, callTime, returnTime } = operation;
+    if (outcome !== 'ok') continue;
+    if (f === 'renew' && output === false) {
+      const lease = byKey.get(key);
+      if (lease && lease.grant.return < call && returnTime < lease.until)
+        broken(lease, 'renewal denied', operation, 'was told that it had ended');
+    }
+    if ((f !== 'list' && f !== 'settled') || !Array.isArray(output)) continue;
+    facts.lists++;
+    while ((granted[next]?.grant.return ?? Infinity) < call) current.push(granted[next++]);
+    current = current.filter(({ until }) => until > callTime);
+    const listed = new Set(output as readonly Key[]);
+    for (const lease of current)
+      if (returnTime < lease.until && !listed.has(lease.grant.key as Key))
+        broken(lease, 'lease ended early', operation, `${clientName(operation)} no longer found it`);
+    if (f === 'settled')
+      for (const each of listed) {
+        const last = lastAttempts.get(each);
+        const leaseMs = Number(byKey.get(each)?.renewal.output ?? 0);
+        const requiredMs = Math.max(withinMs, 2 * leaseMs);
+        if (last === undefined || callTime - endOf(last) < requiredMs * 1e6 || outlived.has(each)) continue;
+        outlived.add(each);
+        if (++facts['outlived their clients'] <= MAX_EXPLAINED)
+          anomalies.push(
+            anomaly(
+              'lease outlived its client',
+              [last, operation],
+              `The lease of ${each} still existed${atTime(callTime)}, ${duration(callTime - endOf(last))} after the last request to renew it.`,
+            ),
+          );
+      }
+  }
+
+  const reason =
+    facts.leases === 0 || facts.lists === 0
+      ? 'no lease was granted and listed afterwards, so no violation could be observed'
+      : granted.some(({ until }) => Number.isNaN(until))
+        ? 'the history has no times'
+        : undefined;
+  return verdictFrom('leases', {
+    anomalies,
+    reason,
+    extents: [
+      ...extent(facts['ended early'], facts.leases, 'leases', 'ended too early', 'lease ended early'),
+      ...extent(
+        facts['renewals denied'],
+        facts.leases,
+        'leases',
+        'were reported as ended too early',
+        'renewal denied',
+      ),
+      ...extent(
+        facts['outlived their clients'],
+        facts.leases,
+        'leases',
+        'did not end after their clients had gone',
+        'lease outlived its client',
+      ),
+    ],
+    facts,
+  });
+}
+
+/** The time of an operation's end, or of its call if it never returned. */
+const endOf = ({ callTime, returnTime }: Operation): number =>
+  Number.isFinite(returnTime) ? returnTime : callTime;
+
+/** The leases in the order in which their grants returned, and the last request for each key that may have renewed it. */
+function leasesOf(history: History): {
+  readonly leases: readonly Lease[];
+  readonly lastAttempts: ReadonlyMap<Key, Operation>;
+} {
+  const byKey = new Map<Key, Lease>();
+  const lastAttempts = new Map<Key, Operation>();
+  const renewals: Operation[] = [];
+  for (const operation of history) {
+    const { f, key, outcome, output } = operation;
+    if ((f !== 'grant' && f !== 'renew') || key === undefined) continue;
+    const last = lastAttempts.get(key);
+    if (last === undefined || endOf(operation) > endOf(last)) lastAttempts.set(key, operation);
+    if (outcome !== 'ok' || typeof output !== 'number') continue;
+    if (f === 'renew') renewals.push(operation);
+    else
+      byKey.set(key, {
+        grant: operation,
+        renewal: operation,
+        until: guaranteedUntil(operation),
+        found: new Set(),
+      });
+  }
+  for (const renewal of renewals) {
+    const lease = byKey.get(renewal.key as Key);
+    const until = guaranteedUntil(renewal);
+    if (lease && until > lease.until) Object.assign(lease, { renewal, until });
+  }
+  return {
+    leases: [...byKey.values()].toSorted((a, b) => a.grant.return - b.grant.return),
+    lastAttempts,
+  };
+}
+
+const guaranteedUntil = ({ callTime, output }: Operation): number =>
+  callTime + (output as number) * 1e6 * (1 - CLOCK_DRIFT);

@@ -1,0 +1,235 @@
+import {
+  anomaly,
+  extent,
+  extentsByKind,
+  atTime,
+  duration,
+  keyPhrase,
+  clientName,
+  subject,
+  defineChecker,
+} from 'knossos-js/authoring';
+import {
+  combine,
+  type Anomaly,
+  type Checker,
+  type Verdict,
+  type History,
+  type Operation,
+  type Operations,
+} from 'knossos-js';
+import { simultaneousHolds } from './simultaneous-holds.ts';
+import { tokenRegressions, type TokenOperation } from './token-order.ts';
+import { locksOf, type Lock } from './holds.ts';
+import { findLostLock } from './lost-lock.ts';
+import { leaseNs, wronglyRejectedUses } from './rejected-uses.ts';
+import { verdictOn } from '../verdict-on.ts';
+
+export interface MutualExclusionOptions {
+  /**
+   * `exclusion`: two processes never believe at the same time that they hold a lock. `fencing`: they may, but
+   * the protected resource rejects uses with stale tokens.
+   */
+  readonly promise?: 'exclusion' | 'fencing';
+  /**
+   * Time after a holder's last operation within which the lock must become available, in ms. At least twice the longest
+   * lease that the service has granted, since a restarted service may wait for the end of leases that it has forgotten.
+   * Infinity disables the check. Default 8000.
+   */
+  readonly recoveryMs?: number;
+}
+
+/**
+ * A lock service as its clients observe it. `acquire` returns false if the lock is taken, otherwise the
+ * fencing token (a number, or the first element of an array; null without tokens). `use` accesses the
+ * protected resource and returns whether the resource accepted it. `release` returns the lock.
+ *
+ * ```
+ *   mutual exclusion   violated if two processes use the lock at the same time
+ *   fencing            violated if tokens do not increase, or if the resource accepts a stale token or rejects a valid one
+ *   recovery           violated if the lock stays taken after its holder has died
+ * ```
+ *
+ * Unlike `linearizable(lock)`, this does not require the service and the holder to agree at all times: a
+ * lease that expires unused does no harm. Only uses count (Kleppmann 2016, How to do distributed locking). n
+ * log n.
+ */
+export function mutualExclusion<Ops extends Operations = Operations>(
+  options: MutualExclusionOptions = {},
+): Checker<Ops> {
+  return defineChecker({
+    name: 'mutual exclusion',
+    operations: ['acquire', 'release', 'use'],
+    bytesPerOperation: 300,
+    isSafety: true,
+    check: (history) => check(history, options),
+  });
+}
+
+function check(
+  history: History,
+  { promise = 'exclusion', recoveryMs = 8000 }: MutualExclusionOptions,
+): Verdict {
+  const exclusion: Anomaly[] = [];
+  const fencing: Anomaly[] = [];
+  const recovery: Anomaly[] = [];
+
+  const locks = locksOf(history);
+  const longestLeaseNs = locks
+    .flatMap(({ holds }) => holds)
+    .reduce((longest, { acquire }) => Math.max(longest, leaseNs(acquire)), 0);
+  const requiredMs = Math.max(recoveryMs, (2 * longestLeaseNs) / 1e6);
+  for (const lock of locks) {
+    for (const each of exclusionAnomalies(lock)) exclusion.push(each);
+    for (const each of fencingAnomalies(lock)) fencing.push(each);
+    recovery.push(...recoveryAnomalies(lock, requiredMs));
+  }
+  const facts = factsOf(locks, exclusion.length);
+  return {
+    ...combine('mutual exclusion', [
+      ...(promise === 'exclusion'
+        ? [
+            verdictOn(
+              'mutual exclusion',
+              exclusion,
+
+              extent(
+                exclusion.length,
+                facts['holds'] ?? 0,
+                'acquired locks',
+                'were held by two clients at once',
+              ),
+            ),
+          ]
+        : []),
+      verdictOn('fencing', fencing, [
+        ...extentsByKind(fencing, facts['uses'] ?? 0, 'uses of a lock', {
+          'stale token accepted': 'were accepted with an outdated token',
+          'valid token rejected': 'were rejected although the client held the lock',
+        }),
+        ...extentsByKind(fencing, facts['holds'] ?? 0, 'fencing tokens', {
+          'duplicate token': 'had been given out before',
+          'token not increasing': 'were smaller than an earlier one',
+        }),
+      ]),
+      verdictOn(
+        'recovery',
+        recovery,
+
+        extent(recovery.length, locks.length, 'locks', 'stayed taken after their holder had gone'),
+      ),
+    ]),
+    facts,
+  };
+}
+
+function exclusionAnomalies({ holds }: Lock): Anomaly[] {
+  return simultaneousHolds(holds).map(({ first, second, firstUse, secondUse }) =>
+    anomaly(
+      'two holders',
+      [first.acquire, second.acquire, firstUse, secondUse],
+      `${subject(first.acquire)} and ${clientName(second.acquire)} both held${keyPhrase(first.acquire)}: ${describeHold(first.acquire, firstUse)}, ${describeHold(second.acquire, secondUse)}.`,
+    ),
+  );
+}
+
+function describeHold(acquire: Operation, use: Operation): string {
+  return `${clientName(acquire)} acquired it${atTime(acquire.returnTime)} and still used it${atTime(use.callTime)}`;
+}
+
+function fencingAnomalies(lock: Lock): Anomaly[] {
+  const { holds } = lock;
+  const granted: TokenOperation[] = [];
+  const used: (TokenOperation & { readonly acquire: Operation })[] = [];
+  for (const [i, { acquire, uses, token }] of holds.entries()) {
+    if (token === null) continue;
+    granted.push({ operation: acquire, token });
+    for (const operation of uses) if (operation.output === true) used.push({ operation, token, acquire });
+  }
+  return [
+    ...tokenRegressions(granted, false).map(({ before, after }) =>
+      anomaly(
+        'token not increasing',
+        [before.operation, after.operation],
+        `${describeGrant(after)}, although ${clientName(before.operation)} had received ${before.token}${atTime(before.operation.returnTime)}.`,
+      ),
+    ),
+    ...tokenRegressions(used, true).map(({ before, after }) =>
+      anomaly(
+        'stale token accepted',
+        // The acquires show the tokens.
+        [before.acquire, after.acquire, before.operation, after.operation],
+        `${subject(after.operation)} used${keyPhrase(after.operation)} with token ${after.token}${atTime(after.operation.callTime)} and was accepted, although ${clientName(before.operation)} had used it with the newer token ${before.token}${atTime(before.operation.returnTime)}.`,
+      ),
+    ),
+    ...duplicateTokens(granted),
+    ...wronglyRejectedUses(lock).map(({ acquire, use, token }) =>
+      anomaly(
+        'valid token rejected',
+        [acquire, use],
+        `${subject(use)} used${keyPhrase(use)} with token ${token}${atTime(use.callTime)} and was rejected, although its lease, granted${atTime(acquire.returnTime)}, had not expired and no client had used a newer token.`,
+      ),
+    ),
+  ];
+}
+
+function describeGrant({ operation, token }: TokenOperation): string {
+  return `${subject(operation)} acquired${keyPhrase(operation)} with token ${token}${atTime(operation.returnTime)}`;
+}
+
+/** Equal tokens, also of overlapping acquires. */
+function duplicateTokens(granted: readonly TokenOperation[]): Anomaly[] {
+  const byToken = new Map<number, TokenOperation>();
+  const found: Anomaly[] = [];
+  for (const [i, grant] of granted.entries()) {
+    const earlier = byToken.get(grant.token);
+    byToken.set(grant.token, grant);
+    if (earlier)
+      found.push(
+        anomaly(
+          'duplicate token',
+          [earlier.operation, grant.operation],
+          `${describeGrant(grant)}, the same token that ${clientName(earlier.operation)} received${atTime(earlier.operation.returnTime)}.`,
+        ),
+      );
+  }
+  return found;
+}
+
+function recoveryAnomalies(lock: Lock, recoveryMs: number): Anomaly[] {
+  const lostLock = findLostLock(lock, recoveryMs);
+  if (!lostLock) return [];
+  const { hold, refused, silentMs } = lostLock;
+  const since = duration(silentMs * 1e6);
+  const reason = hold
+    ? `its last holder, ${clientName(hold.acquire)}, and all other clients that may have held it had been inactive for ${since}`
+    : `no client can have held it for ${since}`;
+  return [
+    anomaly(
+      'lost lock',
+      [...(hold ? [hold.acquire] : []), refused],
+      `${subject(refused)} was refused${keyPhrase(refused)}${atTime(refused.returnTime)}, although ${reason}.`,
+    ),
+  ];
+}
+
+function factsOf(locks: readonly Lock[], simultaneous: number): Record<string, number> {
+  const counts = { holds: 0, uses: 0, turnedAway: 0, refused: 0 };
+  let visited = 0;
+  for (const { holds, refused } of locks) {
+    counts.refused += refused.length;
+    counts.holds += holds.length;
+    for (const { uses } of holds) {
+      counts.uses += uses.length;
+      for (const { output } of uses) if (output === false) counts.turnedAway++;
+    }
+  }
+  return {
+    holds: counts.holds,
+    'simultaneous holds': simultaneous,
+    uses: counts.uses,
+    'uses rejected': counts.turnedAway,
+    'acquires refused': counts.refused,
+    'acquires refused per grant': Math.round((100 * counts.refused) / Math.max(1, counts.holds)) / 100,
+  };
+}

@@ -1,0 +1,52 @@
+import type { Operation } from 'knossos-js';
+import type { Lock } from './holds.ts';
+
+export interface RejectedUse {
+  readonly acquire: Operation;
+  readonly use: Operation;
+  readonly token: number;
+}
+
+/**
+ * Uses that were rejected although the holder's lease was certainly valid, the lock was not released, and no
+ * process can have used a newer token. A resource that rejects valid tokens blocks legitimate holders. n log
+ * n.
+ *
+ * ```
+ *   A   |─ acquire → 4, for 1000 ms ─| |─ use → true ─| |─ use → false ─|
+ *       └──────────────── at least 1000 ms ──────────────────────────────────┘
+ * ```
+ */
+export function wronglyRejectedUses({
+  holds,
+  usesWithoutHold,
+}: Pick<Lock, 'holds' | 'usesWithoutHold'>): RejectedUse[] {
+  // A use without a known acquire may carry any token.
+  const usedTokens = holds
+    .flatMap(({ token, uses }) => uses.map(({ call }) => ({ call, token: token ?? Infinity })))
+    .concat(usesWithoutHold.map(({ call }) => ({ call, token: Infinity })))
+    .toSorted((a, b) => a.call - b.call);
+  const rejected: RejectedUse[] = [];
+  const refused = holds
+    .flatMap((hold) => hold.uses.filter(({ output }) => output === false).map((use) => ({ hold, use })))
+    .toSorted((a, b) => a.use.return - b.use.return);
+  let next = 0;
+  let largestToken = -Infinity;
+  for (const [i, { hold, use }] of refused.entries()) {
+    for (; next < usedTokens.length; next++) {
+      const { call, token } = usedTokens[next];
+      if (call > use.return) break;
+      largestToken = Math.max(largestToken, token);
+    }
+    const { acquire, token } = hold;
+    if (token === null || largestToken > token) continue;
+    if (use.returnTime < acquire.callTime + leaseNs(acquire)) rejected.push({ acquire, use, token });
+  }
+  return rejected;
+}
+
+/** Duration of the lease in ns; 0 if the service did not return one. */
+export function leaseNs({ output }: Operation): number {
+  const lease: unknown = Array.isArray(output) ? output[1] : undefined;
+  return typeof lease === 'number' ? lease * 1e6 : 0;
+}

@@ -1,0 +1,42 @@
+import type { Operation } from 'knossos-js';
+import type { Hold } from './holds.ts';
+
+/** Two processes that held a lock at the same time, each with a use that proves it. */
+export interface SimultaneousHolds {
+  readonly first: Hold;
+  readonly second: Hold;
+  readonly firstUse: Operation;
+  readonly secondUse: Operation;
+}
+
+/**
+ * A process certainly believes that it holds a lock from the return of its acquire to the call of its last
+ * use. For each hold that overlaps with an earlier one in this sense, returns the pair.
+ *
+ * ```
+ *   A   |─ acquire ─|░░░░░░░░░░░░░░░░░░░░░░|─ use ─|
+ *   B                     |─ acquire ─|░░░░░░░░░░░░░░░|─ use ─|
+ *                                     └── both ────┘
+ * ```
+ *
+ * n log n.
+ */
+export function simultaneousHolds(holds: readonly Hold[]): SimultaneousHolds[] {
+  const used = holds
+    .filter(({ uses }) => uses.length > 0)
+    .toSorted((a, b) => a.acquire.return - b.acquire.return);
+  const pairs: SimultaneousHolds[] = [];
+  let longest: Hold | undefined;
+  for (const [i, hold] of used.entries()) {
+    if (longest && lastCall(longest) > hold.acquire.return && lastCall(hold) > hold.acquire.return) {
+      const firstUse = longest.uses.find(({ call }) => call > hold.acquire.return) as Operation;
+      pairs.push({ first: longest, second: hold, firstUse, secondUse: hold.uses[0] });
+    }
+    if (!longest || lastCall(hold) > lastCall(longest)) longest = hold;
+  }
+  return pairs;
+}
+
+function lastCall({ uses }: Hold): number {
+  return (uses.at(-1) as Operation).call;
+}

@@ -1,0 +1,258 @@
+import type { Anomaly, Checker, Verdict, History, Key, Operation, Operations } from 'knossos-js';
+import {
+  extentsByKind,
+  anomaly,
+  atTime,
+  clientName,
+  count,
+  duration,
+  subject,
+  rowsByKey,
+  defineChecker,
+  examplesOf,
+  verdictFrom,
+} from 'knossos-js/authoring';
+
+/** How long after healing the services may take to finish an order. Longer than their retry intervals. */
+const SETTLE_MS = 8_000;
+/** Orders count as unfinished only if no other order was finished for this long: a busy service may need more time. */
+const QUIET_MS = 4_000;
+
+/**
+ * Orders, payments and stock, which separate services record, agree in the end.
+ *
+ * Each key is an order. `order [customer, item, quantity]` places it, and each item costs 1. `status` returns
+ * `[state, paid, shipped, held]`: the state is `unknown`, `pending`, `confirmed` or `cancelled`; `paid` and
+ * `shipped` are the money and the items that have left their accounts, and `held` is what is only reserved.
+ * `settled` is the same query after all faults are healed, repeated until the order is finished.
+ *
+ * ```
+ *   always              no order is paid or shipped twice, or refunded twice
+ *                       a confirmed or cancelled order stays so, and an accepted one is never lost
+ *   8 s after healing   every order is confirmed, paid and shipped, or cancelled at no cost
+ *                       nothing is on hold
+ * ```
+ *
+ * The services may disagree meanwhile: this is eventual consistency with atomicity, as sagas (Garcia-Molina &
+ * Salem 1987) and outboxes promise. If services are still finishing other orders then, the verdict is `unknown`. One pass, in time and memory linear in the history.
+ */
+export function orders<Ops extends Operations = Operations>(): Checker<Ops> {
+  return defineChecker({
+    name: 'orders',
+    operations: ['order', 'status', 'settled'],
+    bytesPerOperation: 250,
+    isSafety: true,
+    check,
+  });
+}
+
+type State = 'unknown' | 'pending' | 'confirmed' | 'cancelled';
+
+/** What the services have recorded about an order. */
+interface Report {
+  readonly operation: Operation;
+  readonly state: State;
+  readonly paid: number;
+  readonly shipped: number;
+  readonly held: number;
+}
+
+interface Order {
+  readonly key: Key;
+  /** The operation that placed the order, unless it failed. */
+  readonly request: Operation | undefined;
+  /** In order of call. */
+  readonly reports: readonly Report[];
+}
+
+const RULES = [amounts, noSecondCharge, finality, durability];
+
+function check(history: History): Verdict {
+  const anomalies: Anomaly[] = [];
+  const counts = { orders: 0, confirmed: 0, cancelled: 0 };
+  const unfinished: Unfinished[] = [];
+  /** The last time at which an unfinished order was found finished after healing. */
+  let progressTime = -Infinity;
+
+  for (const order of ordersOf(history)) {
+    counts.orders++;
+    const last = order.reports.at(-1)?.state;
+    if (last === 'confirmed' || last === 'cancelled') counts[last]++;
+    for (const rule of RULES) {
+      const found = rule(order);
+      if (found) anomalies.push(found);
+    }
+    const { left, finishedTime } = followUp(order);
+    if (left) unfinished.push(left);
+    progressTime = Math.max(progressTime, finishedTime);
+  }
+
+  const isQuiet = ({ time }: Unfinished): boolean => time - progressTime >= QUIET_MS * 1e6;
+  anomalies.push(...unfinished.filter(isQuiet).map((each) => each.anomaly));
+  const busy = unfinished.filter((each) => !isQuiet(each)).length;
+  const reason =
+    busy > 0
+      ? `${count(busy, 'order')} had not been finished ${SETTLE_MS / 1000} s after all faults were healed, but the services were still finishing others; repeat the test with a lower rate`
+      : undefined;
+  return verdictFrom('orders', {
+    anomalies: examplesOf(anomalies),
+    reason,
+    extents: extentsByKind(anomalies, counts.orders, 'orders', EFFECTS),
+    facts: counts,
+  });
+}
+
+/** What each kind of anomaly means for an order. */
+const EFFECTS = {
+  'charged twice': 'were paid or shipped more than once',
+  'refunded twice': 'were refunded more than once',
+  'reversed order': 'were finished, and later changed',
+  'lost order': 'were accepted, and then lost',
+  'unfinished order': 'were still pending long after all faults had ended',
+  'hold not released': 'still had money or items on hold long after all faults had ended',
+  'orders and payments disagree': 'were confirmed without payment, or paid although cancelled',
+};
+
+/** Payments and shipments are that of the whole order, once. */
+function amounts({ request, reports }: Order): Anomaly | undefined {
+  const quantity = quantityOf(request);
+  for (const report of reports) {
+    const { operation, paid, shipped } = report;
+    if (request && (paid > quantity || shipped > quantity))
+      return anomaly(
+        'charged twice',
+        [request, operation],
+        `${describe(report)}, although it is an order of ${quantity}.`,
+      );
+    if (paid < 0 || shipped < 0)
+      return anomaly('refunded twice', [operation], `${describe(report)}, which is less than nothing.`);
+  }
+  return undefined;
+}
+
+/** An order that was paid and refunded, or shipped and returned, is not charged again. */
+function noSecondCharge({ key, reports }: Order): Anomaly | undefined {
+  for (const field of ['paid', 'shipped'] as const) {
+    const firstAfter = (after: Report | undefined, isCharged: boolean): Report | undefined =>
+      reports
+        .filter(
+          (report) =>
+            report[field] > 0 === isCharged && report.operation.call > (after?.operation.return ?? -1),
+        )
+        .toSorted((a, b) => a.operation.return - b.operation.return)[0];
+    const first = firstAfter(undefined, true);
+    const refunded = first && firstAfter(first, false);
+    const again = refunded && firstAfter(refunded, true);
+    if (again)
+      return anomaly(
+        'charged twice',
+        [first.operation, refunded.operation, again.operation],
+        `${key} was ${field}${atTime(first.operation.returnTime)}, no longer${atTime(refunded.operation.returnTime)}, and again${atTime(again.operation.returnTime)}.`,
+      );
+  }
+  return undefined;
+}
+
+/** A finished order does not change. */
+function finality({ key, reports }: Order): Anomaly | undefined {
+  let finished: Report | undefined;
+  for (const report of reports.toSorted((a, b) => a.operation.return - b.operation.return)) {
+    const { operation, state } = report;
+    if (finished && finished.state !== state && finished.operation.return < operation.call)
+      return anomaly(
+        'reversed order',
+        [finished.operation, operation],
+        `${subject(finished.operation)} found ${key} ${finished.state}${atTime(finished.operation.returnTime)}, but ${clientName(operation)} found it ${state}${atTime(operation.returnTime)}.`,
+      );
+    if (state === 'confirmed' || state === 'cancelled') finished ??= report;
+  }
+  return undefined;
+}
+
+/** An order that was accepted, or that a client has seen, does not disappear. */
+function durability({ key, request, reports }: Order): Anomaly | undefined {
+  const seen = [
+    ...(request?.outcome === 'ok' ? [request] : []),
+    ...reports.flatMap(({ operation, state }) => (state === 'unknown' ? [] : [operation])),
+  ].toSorted((a, b) => a.return - b.return)[0];
+  const lost = reports.find(
+    ({ operation, state }) => state === 'unknown' && seen && seen.return < operation.call,
+  );
+  if (!seen || !lost) return undefined;
+  const before = seen === request ? 'received the confirmation of' : 'found';
+  return anomaly(
+    'lost order',
+    [seen, lost.operation],
+    `${subject(seen)} ${before} the order ${key}${atTime(seen.returnTime)}, but ${clientName(lost.operation)} found it unknown${atTime(lost.operation.returnTime)}.`,
+  );
+}
+
+interface Unfinished {
+  readonly anomaly: Anomaly;
+  /** When it was last found unfinished. */
+  readonly time: number;
+}
+
+/**
+ * In the end, the order service, the payments and the stock agree. Returns what is left of the order long after
+ * healing, and the last time at which it was finished after it had been found unfinished.
+ */
+function followUp({ key, request, reports }: Order): { left?: Unfinished; finishedTime: number } {
+  let first: Report | undefined;
+  let last: Report | undefined;
+  let finishedTime = -Infinity;
+  for (const report of reports) {
+    const { operation } = report;
+    if (operation.f !== 'settled') continue;
+    last = report;
+    if (!isFinished(report, quantityOf(request))) first ??= report;
+    else if (first) {
+      first = undefined;
+      finishedTime = operation.returnTime;
+    }
+  }
+  const time = last?.operation.returnTime ?? 0;
+  const elapsed = time - (first?.operation.callTime ?? Infinity);
+  if (!first || !last || elapsed < SETTLE_MS * 1e6) return { finishedTime };
+  const explanation = `${describe(last, key)}, ${duration(elapsed)} after all faults were healed.`;
+  const operations = [...(request ? [request] : []), first.operation, last.operation];
+  return { left: { anomaly: anomaly(disagreement(last), operations, explanation), time }, finishedTime };
+}
+
+/** Confirmed and carried out, or without any effect. */
+function isFinished({ state, paid, shipped, held }: Report, quantity: number): boolean {
+  const expected = state === 'confirmed' ? quantity : 0;
+  return state !== 'pending' && paid === expected && shipped === expected && held === 0;
+}
+
+function disagreement({ state, held }: Report): string {
+  if (state === 'pending') return 'unfinished order';
+  return held === 0 ? 'orders and payments disagree' : 'hold not released';
+}
+
+const quantityOf = (request: Operation | undefined): number =>
+  (request?.input as readonly number[] | undefined)?.[2] ?? 0;
+
+/** `Client 3 found x7 confirmed at 1.203 s, with 5 paid, 5 shipped and 0 on hold`. */
+function describe({ operation, state, paid, shipped, held }: Report, key = operation.key): string {
+  return `${subject(operation)} found ${key} ${state}${atTime(operation.returnTime)}, with ${paid} paid, ${shipped} shipped and ${held} on hold`;
+}
+
+/** One record per order, in order of first mention. */
+function* ordersOf(history: History): Generator<Order> {
+  let visited = 0;
+  for (const { key, rows } of rowsByKey(history)) {
+    if (key < 0) continue;
+    let request: Operation | undefined;
+    const reports: Report[] = [];
+    for (const row of rows) {
+      const operation = history.operation(row);
+      const { f, output, outcome } = operation;
+      if (f === 'order' && outcome !== 'fail') request = operation;
+      if (outcome !== 'ok' || (f !== 'status' && f !== 'settled')) continue;
+      const [state, paid, shipped, held] = output as readonly [State, number, number, number];
+      reports.push({ operation, state, paid, shipped, held });
+    }
+    yield { key: history.keys[key], request, reports };
+  }
+}
