@@ -76,7 +76,7 @@ const rows: readonly Row[] = [
   {
     name: 'sequential, 10 k operations, 8 processes',
     load: { kind: 'register', transactions: 1e4, clients: 8, steps: 1, seed: 1 },
-    check: (txns) => checkSequential(txns, {}, limits()),
+    check: (txns) => checkSequential(txns, limits()),
     target: 5000,
   },
 ];

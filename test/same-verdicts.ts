@@ -1,5 +1,5 @@
 /**
- * Compares the verdicts of the checkers with those of an earlier commit: `node test/same-verdicts.ts COMMIT [HISTORIES] [FILTER]`.
+ * Compares the verdicts of the checkers with those of an earlier commit: `npm run same-verdicts -- COMMIT [HISTORIES] [FILTER]`.
  * Both judge the same drawn histories, most of them with a wrong answer or outcome, and the recorded ones in LABRYS_HISTORIES.
  * Fails if a verdict or an isolation level that was decided has changed.
  */
@@ -176,7 +176,7 @@ function compare(name: string, what: string, [before, after]: readonly Record<st
   const differing = Object.entries(before ?? {}).filter(([key, value]) => after?.[key] !== value);
   const changed = differing.filter(([, value]) => value !== 'unknown');
   if (changed.length === 0) return void (row['now decided'] += Math.min(1, differing.length));
-  if (++row.changed <= 3)
+  if (++row.changed <= 12)
     console.log(
       name,
       what,

@@ -1,6 +1,5 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { checkCausal } from './transactions/causal/index.ts';
 import type { Verdict } from './checker.ts';
 import { historyFromPicture } from './testing/history-from-picture.ts';
 import { registerHistory } from './testing/register-history.ts';
@@ -9,8 +8,6 @@ import type { History, HistoryEvent } from './history.ts';
 import { linearizable } from './linearizable/linearizable.ts';
 import { unlimited, runs } from './linearizable/testing/reference-comparison.ts';
 import { appendList, casRegister } from './linearizable/models/index.ts';
-import { checkSequential } from './transactions/sequential/index.ts';
-import { checkSessions, GUARANTEES } from './transactions/sessions/index.ts';
 import { anyHistory } from './history/table.ts';
 import { tabulate } from './history/tabulate.ts';
 import {
@@ -21,6 +18,9 @@ import {
   transactionsOf,
   type Transactions,
 } from './transactions/index.ts';
+import { GUARANTEES, checkSessions } from './transactions/sessions/sessions.ts';
+import { checkCausal } from './transactions/causal/causal.ts';
+import { checkSequential } from './transactions/sequential/sequential.ts';
 
 type Answers = Readonly<Record<string, Verdict['valid']>>;
 
@@ -77,7 +77,7 @@ const levelsOf = (levels: Readonly<Record<string, string>>): Answers =>
 function answersOf(txns: Transactions): Answers {
   return {
     ...levelsOf(checkRwRegister(txns).levels),
-    sequential: checkSequential(txns, {}, unlimited()).valid,
+    sequential: checkSequential(txns, unlimited()).valid,
     ...Object.fromEntries(
       (['CCv', 'CM', 'CC'] as const).map((level) => [level, checkCausal(txns, { level }).valid]),
     ),

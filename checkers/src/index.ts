@@ -36,7 +36,13 @@ export { suggestChecker } from './suggest-checker.ts';
 export { inferredMap, type MapLine } from './registers/map/inferred.ts';
 export { registerMap } from './registers/map/register-map.ts';
 export * from './transactions/index.ts';
-export * from './transactions/causal/index.ts';
-export * from './transactions/sessions/index.ts';
-export * from './transactions/sequential/index.ts';
+export { causal, checkCausal, type CausalLevel, type CausalOptions } from './transactions/causal/causal.ts';
+export {
+  checkSessions,
+  GUARANTEES,
+  sessions,
+  type Guarantee,
+  type SessionOptions,
+} from './transactions/sessions/sessions.ts';
+export { checkSequential, sequential } from './transactions/sequential/sequential.ts';
 export { restrictTo } from './restrict-to.ts';

@@ -1,18 +1,27 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { checkCausal } from './transactions/causal/index.ts';
 import type { CheckContext, Verdict } from './checker.ts';
 import { registerHistory } from './testing/register-history.ts';
-import { fromSimulation, simulatedTransactions } from './testing/transaction-history.ts';
-import type { SimulatedTransaction } from './testing/transaction-history.ts';
+import {
+  fromSimulation,
+  simulatedTransactions,
+  type SimulatedTransaction,
+} from './testing/transaction-history.ts';
 import { linearizable } from './linearizable/linearizable.ts';
 import { unlimited, runs } from './linearizable/testing/reference-comparison.ts';
 import { anyHistory } from './history/table.ts';
 import { casRegister } from './linearizable/models/index.ts';
-import { checkSequential } from './transactions/sequential/index.ts';
-import { checkSessions, GUARANTEES } from './transactions/sessions/index.ts';
-import { checkListAppend, checkRwRegister, LEVELS, transactionsOf } from './transactions/index.ts';
-import type { Consistency, Transactions } from './transactions/index.ts';
+import {
+  checkListAppend,
+  checkRwRegister,
+  LEVELS,
+  transactionsOf,
+  type Consistency,
+  type Transactions,
+} from './transactions/index.ts';
+import { checkSessions, GUARANTEES } from './transactions/sessions/sessions.ts';
+import { checkCausal } from './transactions/causal/causal.ts';
+import { checkSequential } from './transactions/sequential/sequential.ts';
 
 const context: CheckContext = unlimited();
 
@@ -23,7 +32,7 @@ const context: CheckContext = unlimited();
 function verdictsByModel(txns: Transactions): Readonly<Record<string, Verdict['valid']>> {
   const causal = (level: 'CM' | 'CCv' | 'CC'): Verdict['valid'] => checkCausal(txns, { level }).valid;
   return {
-    sequential: checkSequential(txns, {}, context).valid,
+    sequential: checkSequential(txns, context).valid,
     CCv: causal('CCv'),
     CM: causal('CM'),
     CC: causal('CC'),

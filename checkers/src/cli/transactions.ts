@@ -1,10 +1,8 @@
-import type { Verdict } from '../checker.ts';
+import type { Verdict, CheckContext } from '../checker.ts';
 import { checkCausal } from '../transactions/causal/causal.ts';
 import { checkSequential } from '../transactions/sequential/sequential.ts';
 import { checkSessions } from '../transactions/sessions/sessions.ts';
-import type { CheckContext } from '../checker.ts';
-import { APPEND } from '../transactions/columns.ts';
-import type { Transactions } from '../transactions/columns.ts';
+import { APPEND, type Transactions } from '../transactions/columns.ts';
 import type { Level } from '../transactions/levels.ts';
 import { checkListAppend } from '../transactions/list-append.ts';
 import { checkRwRegister } from '../transactions/rw-register.ts';
@@ -20,7 +18,7 @@ const CHECKS: Readonly<
     checkRwRegister(txns, { level: level ?? strongest(txns) }, context),
   causal: (txns, _, context) => checkCausal(txns, {}, context),
   sessions: (txns, _, context) => checkSessions(txns, {}, context),
-  sequential: (txns, _, context) => checkSequential(txns, {}, context),
+  sequential: (txns, _, context) => checkSequential(txns, context),
 };
 
 /**

@@ -130,9 +130,7 @@ test('causal levels, sequential consistency and session guarantees with such reg
           [level, 'unknown'],
         ]);
       }
-      expect(checkSequential(txns, {}, context).valid).toBe(
-        serializableByForce(asRegisters(txns), 'sessions'),
-      );
+      expect(checkSequential(txns, context).valid).toBe(serializableByForce(asRegisters(txns), 'sessions'));
       // Without such writes, the checker has its own tests.
       const verdicts = sources.map((each) => checkSessions(each, {}, context).valid);
       const expected = verdicts.includes(true)
@@ -158,7 +156,7 @@ test('a register may hold lists, and a list that was never written is a violatio
       checkRwRegister(txns, {}, context),
       checkCausal(txns, {}, context),
       checkSessions(txns, {}, context),
-      checkSequential(txns, {}, context),
+      checkSequential(txns, context),
     ].map(({ valid }) => valid);
   };
   for (const list of [[], [1], [1, [2]], [{ b: 1, a: 2 }]]) {

@@ -5,6 +5,7 @@ import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts'
 import { schedule } from './schedule/schedule.ts';
 import { withChainWriters } from './schedule/chain-writers.ts';
 import { Budget } from '../tools/budget.ts';
+import { minimise } from '../tools/minimise.ts';
 
 /**
  * The requirement on an order of register transactions: the order that it must respect, and whether
@@ -34,38 +35,25 @@ export function minimalCore(
   const findCore = (candidates: readonly number[]): readonly number[] =>
     findUnorderable(analysis, requirement, candidates);
   const members = findCore(core);
-  return minimise(
+  return smallestCore(
     members.length > 0 ? members : findCore(withChainWriters(analysis, core)),
     findCore,
     budget,
   );
 }
 
-/**
- * Removes halves, then smaller parts, then single transactions, as long as the others still have no order
- * (delta debugging, Zeller & Hildebrandt 2002). `findCore` returns a part of its argument without any order, or
- * nothing if there is none. The result is minimal unless time ran out.
- */
-export function minimise(
+/** Minimises a core. `findCore` returns a part of its argument without any order, or nothing. The result is minimal unless time ran out. */
+export function smallestCore(
   core: readonly number[],
   findCore: (candidates: readonly number[]) => readonly number[],
   budget: Budget,
 ): readonly number[] {
-  let members = core;
-  for (let parts = 2, attempts = MAX_ATTEMPTS; members.length > 1;) {
-    const size = Math.ceil(members.length / parts);
-    let smaller: readonly number[] = [];
-    for (let at = 0; at < members.length && smaller.length === 0; at += size) {
-      if (attempts-- <= 0 || budget.isOver()) return members;
-      smaller = findCore([...members.slice(0, at), ...members.slice(at + size)]);
-    }
-    if (smaller.length > 0) {
-      members = smaller;
-      parts = Math.max(2, parts - 1);
-    } else if (size === 1) return members;
-    else parts = Math.min(members.length, parts * 2);
-  }
-  return members;
+  let attempts = MAX_ATTEMPTS;
+  const failing = (candidates: readonly number[]): readonly number[] | undefined => {
+    const found = findCore(candidates);
+    return found.length > 0 ? found : undefined;
+  };
+  return minimise(core, failing, () => attempts-- <= 0 || budget.isOver()).members;
 }
 
 /**

@@ -65,26 +65,20 @@ export function rwRegister(options: TransactionOptions = {}): Checker {
   });
 }
 
-interface RegisterOptions extends TransactionOptions {
-  /** Whether to search for an order if written values repeat. Default `true`. */
-  readonly repeatedValues?: boolean;
-}
-
 export function checkRwRegister(
   txns: Transactions,
-  options: RegisterOptions = {},
+  options: TransactionOptions = {},
   context?: CheckContext,
 ): TransactionVerdict {
-  const { level = 'serializable', repeatedValues = true } = options;
-  const check = (registers: Transactions): TransactionVerdict =>
-    checkLevel(registers, level, repeatedValues, context);
+  const { level = 'serializable' } = options;
+  const check = (registers: Transactions): TransactionVerdict => checkLevel(registers, level, context);
   return judgeRegisters(txns, check, context, level);
 }
 
 function checkLevel(
   txns: Transactions,
   level: Level,
-  repeatedValues: boolean,
+
   context?: CheckContext,
 ): TransactionVerdict {
   const name = `rw-register ${level}`;
@@ -93,7 +87,7 @@ function checkLevel(
   const levels = (): Consistency =>
     consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
   const reason = withinBudget(
-    () => judge(txns, level, repeatedValues, findings, results, new Budget(context)),
+    () => judge(txns, level, findings, results, new Budget(context)),
     (reached) => whyUnknown({ ...reached, proven: describeKnown(levels()) }),
   );
   const requirement = requirementOf(level);
@@ -124,7 +118,7 @@ interface Results {
 function judge(
   txns: Transactions,
   level: Level,
-  repeatedValues: boolean,
+
   findings: Findings,
   results: Results,
   budget: Budget,
@@ -136,9 +130,7 @@ function judge(
   results.facts['chains of versions'] = analysis.versions.chains;
   if (analysis.writers.ambiguities > 0) {
     findCertainCycles(analysis, results);
-    return repeatedValues
-      ? judgeRepeatedValues(analysis, level, findings, results, budget)
-      : 'written values repeat';
+    return judgeRepeatedValues(analysis, level, findings, results, budget);
   }
   const strongest = familiesOf(txns).at(-1) as Family;
   const first = schedule({ ...analysis, family: strongest, snapshot: false }, budget);

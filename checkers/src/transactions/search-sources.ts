@@ -1,15 +1,15 @@
-import { FAIL, WRITE, type Transactions } from './columns.ts';
+import type { Transactions } from './columns.ts';
 import { Findings } from './findings.ts';
-import { minimalCore, minimise, type OrderRequirement } from './minimal-core.ts';
+import { minimalCore, type OrderRequirement, smallestCore } from './minimal-core.ts';
 import { readSources, withSources, type AmbiguousRead } from './read-sources.ts';
 import { possibleSources } from './possible-sources.ts';
 import { analyseRegisters } from './register-analysis.ts';
 import { registerReads } from './register-reads.ts';
 import { schedule } from './schedule/schedule.ts';
 import { SourceChoices } from './source-choices.ts';
-import { subHistoryOf } from './sub-history.ts';
 import { writersOf, type Writers } from './writers.ts';
 import { withinBudget, Budget } from '../tools/budget.ts';
+import { closedParts, writersOfVersions } from './sub-history.ts';
 
 export interface SourceSearchResult {
   /** `false` if no order explains the reads, whatever their sources. `undefined` if the search gave up. */
@@ -108,7 +108,7 @@ export function minimalCoreOfSources(
     );
   const members = smaller(core);
   const all = Array.from({ length: txns.length }, (_, t) => t);
-  return minimise(members.length > 0 ? members : smaller(all), smaller, budget);
+  return smallestCore(members.length > 0 ? members : smaller(all), smaller, budget);
 }
 
 /** A subset of these transactions without any valid order. Empty if they have one, or if the search gave up. */
@@ -118,35 +118,14 @@ function findCore(
   candidates: readonly number[],
   budget: Budget,
 ): readonly number[] {
-  const writers = writersOfVersions(txns);
+  const partOf = closedParts(txns);
   let unorderable: readonly number[] = [];
   for (let members = candidates.toSorted((a, b) => a - b); ;) {
-    const included = new Set(members);
-    const isExplained = (v: number): boolean => writers.get(v)?.every((t) => included.has(t)) ?? false;
-    const part = subHistoryOf(txns, members, isExplained);
+    const part = partOf(members);
     const found = searchSources(part, writersOf(part), requirement, budget, MAX_ATTEMPTS);
     if (found.explains !== false) return unorderable;
     unorderable = members;
     if (found.core.length >= members.length) return unorderable;
     members = found.core.map((t) => members[t]);
   }
-}
-
-/** The transactions that wrote each version, failed ones excepted. */
-function writersOfVersions({
-  length,
-  start,
-  kind,
-  value,
-  outcome,
-}: Transactions): ReadonlyMap<number, number[]> {
-  const writers = new Map<number, number[]>();
-  for (let t = 0; t < length; t++)
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      if (kind[m] !== WRITE || outcome[t] === FAIL) continue;
-      const known = writers.get(value[m]);
-      if (known) known.push(t);
-      else writers.set(value[m], [t]);
-    }
-  return writers;
 }

@@ -1,16 +1,18 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Anomaly, Verdict } from '../../checker.ts';
-import { checkCausal } from '../../transactions/causal/index.ts';
-import { simulatedTransactions, fromSimulation } from '../../testing/transaction-history.ts';
-import type { SimulatedTransaction } from '../../testing/transaction-history.ts';
+import {
+  simulatedTransactions,
+  fromSimulation,
+  type SimulatedTransaction,
+} from '../../testing/transaction-history.ts';
 import { runs } from '../testing/reference-comparison.ts';
-import { checkSequential } from '../../transactions/sequential/index.ts';
-import { checkSessions, GUARANTEES } from '../../transactions/sessions/index.ts';
-import { checkListAppend, checkRwRegister, LEVELS } from '../../transactions/index.ts';
-import type { Transactions } from '../../transactions/index.ts';
+import { checkListAppend, checkRwRegister, LEVELS, type Transactions } from '../../transactions/index.ts';
 import { findVerdictError } from '../../testing/evidence/verdict.ts';
 import { verify } from './verify.ts';
+import { checkCausal } from '../../transactions/causal/causal.ts';
+import { checkSequential } from '../../transactions/sequential/sequential.ts';
+import { checkSessions, GUARANTEES } from '../../transactions/sessions/sessions.ts';
 
 /**
  * All checkers whose verdicts `findVerdictError` can check, except for linearizability, whose own tests verify every

@@ -1,15 +1,21 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
-import { checkCausal } from '../causal/index.ts';
-import { checkSessions } from '../sessions/index.ts';
+import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { serializableByForce } from '../testing/brute-force.ts';
 import { readPlainTransactions } from '../plain-text.ts';
 import { replay, respects } from '../replay.ts';
-import { fractions, fromSimulation, simulate } from '../../testing/transaction-history.ts';
-import type { SimulatedTransaction } from '../../testing/transaction-history.ts';
+import {
+  fractions,
+  fromSimulation,
+  simulate,
+  type SimulatedTransaction,
+} from '../../testing/transaction-history.ts';
+import { checkSequential, sequential } from './sequential.ts';
+import { checkCausal } from '../causal/causal.ts';
+import { checkSessions } from '../sessions/sessions.ts';
+import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { searchFrontiers } from './frontiers.ts';
-import { checkSequential } from './sequential.ts';
+import { Budget } from '../../tools/budget.ts';
 
 describe('sequential consistency', () => {
   test('allows a stale read, but not a return to an older value', () => {
@@ -26,13 +32,18 @@ describe('sequential consistency', () => {
     const text = 'w 0 1\n-----\nr 1 0\n=====\nw 1 1\n-----\nr 0 0';
     expect(checkSequential(readPlainTransactions(text)).valid).toBe(false);
   });
-  test('reports its progress with an unknown verdict', () => {
-    const rows = repeating(7, 40);
-    const verdict = checkSequential(fromSimulation(rows), { frontiersMax: 3 });
-    expect(verdict.valid).toBe('unknown');
-    expect(verdict.reason).toMatch(
-      /^out of memory: the limit is 3 frontiers, after 3 frontiers, the furthest with process \d+ at \d+.*\. Proven meanwhile: .+\. Try more time or memory/,
-    );
+  test('a compare-and-set of unknown outcome explains a read only if it could have found its value', async () => {
+    const verdictWith = (from: number) =>
+      sequential().check(
+        historyFromPicture(`
+A |─ write 1 ─| |─ write 1 ─|
+B |─ cas [${from},2] ─?
+C |─ cas [${from},2] ─?
+D |─ read → 2 ─|`),
+        unlimited(),
+      );
+    expect((await verdictWith(1)).valid).toBe(true);
+    expect((await verdictWith(3)).valid).toBe(false);
   });
 });
 
@@ -62,11 +73,10 @@ test('the frontier search agrees with brute force if values repeat', () => {
   fc.assert(
     fc.property(seeds, fc.integer({ min: 3, max: 6 }), (seed, count) => {
       const txns = fromSimulation(repeating(seed, count));
-      const search = searchFrontiers(txns, 1e6, () => false);
-      expect(search.found).toBe(serializableByForce(txns, 'sessions'));
-      expect(checkSequential(txns).valid).toBe(search.found);
-      const order = search.found === true ? search.order : undefined;
-      expect(order && (replay(txns, order) ?? respects(txns, order, 'sessions'))).toBe(undefined);
+      const order = searchFrontiers(txns, new Budget());
+      expect(Boolean(order)).toBe(serializableByForce(txns, 'sessions'));
+      expect(checkSequential(txns).valid).toBe(Boolean(order));
+      if (order) expect(replay(txns, order) ?? respects(txns, order, 'sessions')).toBe(undefined);
     }),
     { numRuns: runs(1000) },
   );
@@ -88,7 +98,7 @@ test('the version order and the frontier search agree if values are unique', () 
       fc.pre(checkSessions(txns).reason === undefined || txns.length > 0);
       const verdict = checkSequential(txns);
       fc.pre(verdict.valid !== 'unknown');
-      expect(searchFrontiers(txns, 1e6, () => false).found).toBe(verdict.valid);
+      expect(Boolean(searchFrontiers(txns, new Budget()))).toBe(verdict.valid);
     }),
     { numRuns: runs(300) },
   );

@@ -1,161 +1,130 @@
+import { asRegisters } from '../initial-writes.ts';
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
-import { extentOfExamples } from '../../extent.ts';
 import { extentsOfSessions } from '../sessions/sessions.ts';
 import type { Transactions } from '../columns.ts';
 import { transactionsOf } from '../from-history.ts';
-import { asRegisters } from '../initial-writes.ts';
 import { checkListAppend } from '../list-append.ts';
 import { checkRwRegister } from '../rw-register.ts';
-import { hasLists, outOfTime } from '../verdict.ts';
-import { describeAll } from '../anomaly-phrases.ts';
-import { joinNames } from '../../phrases.ts';
-import { searchFrontiers } from './frontiers.ts';
-import { shrink } from './shrink.ts';
+import { hasLists } from '../verdict.ts';
 import { defineChecker } from '../../supported-operations.ts';
-import { whyUnknown } from '../../tools/budget.ts';
-
-export interface SequentialOptions {
-  /** The maximum number of frontiers to store. */
-  readonly frontiersMax?: number;
-}
+import { verdictFrom } from '../../verdict-from.ts';
+import { count } from '../../phrases.ts';
+import { Budget, whyUnknown } from '../../tools/budget.ts';
+import { closedParts } from '../sub-history.ts';
+import { describeAll } from '../anomaly-phrases.ts';
+import { extentOfExamples } from '../../extent.ts';
+import { searchFrontiers } from './frontiers.ts';
+import { minimise } from '../../tools/minimise.ts';
 
 /**
  * Checks reads, writes and compare-and-sets of registers for sequential consistency (Lamport, 1979): some
  * order of all operations that respects the order of each process explains every read. Unlike linearizability
  * it ignores real time, and it is not local: all keys must be checked together.
  *
- * NP-complete. If values are unique, it is equivalent to strong session serializability of one-step
- * transactions, which {@link checkRwRegister} decides, with an order or a counterexample. Undecided cases,
- * mostly with repeated values, are searched by frontiers; see {@link searchFrontiers}. If the limits are
- * reached the verdict is `unknown`, with the progress made.
+ * It is the same as strong session serializability of one-step transactions, which {@link checkRwRegister} decides, with an order or a
+ * counterexample. Where that gives up, as it may if registers are deleted, {@link searchFrontiers} goes on. NP-complete.
  */
-export function sequential(options: SequentialOptions = {}): Checker {
+export function sequential(): Checker {
   return defineChecker({
     name: 'sequential',
     operations: 'sequential',
     isSafety: true,
-    check: (history, context) => checkSequential(transactionsOf(history), options, context),
+    check: (history, context) => checkSequential(transactionsOf(history), context),
   });
 }
 
 export function checkSequential(
   recorded: Transactions,
-  options: SequentialOptions = {},
   context?: CheckContext,
 ): Verdict & { readonly order?: readonly number[] } {
-  const txns = asRegisters(recorded);
-  const facts: Record<string, number | string> = {
-    operations: txns.length,
-    processes: txns.processes.length,
-  };
-  // With repeated values this rarely proves consistency, but it quickly finds reads of unwritten values and
-  // certain cycles.
-  const level = 'strong session serializable';
   const areLists = hasLists(recorded);
-  const verdict = areLists
-    ? checkListAppend(recorded, { level }, context)
-    : checkRwRegister(recorded, { level, repeatedValues: false }, context);
-  if (verdict.valid !== 'unknown') {
-    const { extents } = verdict;
-    return {
-      checker: 'sequential',
-      valid: verdict.valid,
-      ...(verdict.valid === false && { disproves: ['sequential'] }),
-      anomalies: verdict.valid ? [] : verdict.anomalies.map(withSequentialWording),
-      ...(!verdict.valid && {
-        extents: extents?.map((each) => ({ ...each, of: 'operations' })) ?? [],
-        ...extentsOfSessions(recorded, context),
-      }),
-      facts: { ...facts, algorithm: 'version order' },
-      ...(verdict.order && { order: verdict.order }),
-    };
-  }
-  if (areLists) return { ...verdict, checker: 'sequential' };
-  const limit =
-    options.frontiersMax ?? Math.min(2_000_000, Math.floor((context?.memoryBytes ?? 512e6) / 400));
-  const search = searchFrontiers(txns, limit, () => outOfTime(context));
-  const searched = {
-    ...facts,
-    algorithm: 'frontiers: no version order was found',
-    frontiers: search.explored,
-  };
-  if (search.found === true)
-    return {
-      checker: 'sequential',
-      valid: true,
-      anomalies: [],
-      facts: searched,
-      order: search.order.map((t) => txns.operation[t]),
-    };
-  if (search.found === false) {
-    const minimal = shrink(
-      txns,
-      (part) => searchFrontiers(part, MINIMISING_FRONTIERS_MAX, () => outOfTime(context)).found === false,
-      () => outOfTime(context),
-    );
-    const anomaly: Anomaly = {
-      kind: 'not sequential',
-      operations: minimal.map((t) => txns.operation[t]),
-      explanation: `${minimal.length <= DESCRIBED_MAX ? `${describeAll(txns, minimal)}. ` : ''}In every interleaving of the processes, some read returns a different value.`,
-      summary: `No single order of all operations explains the reads of ${clients(txns.processes)}.`,
-    };
-    return {
-      checker: 'sequential',
-      valid: false,
-      disproves: ['sequential'],
-      anomalies: [anomaly],
-      extents: extentOfExamples([anomaly], txns.length, 'operations'),
-      ...extentsOfSessions(recorded, context),
-      facts: searched,
-    };
-  }
+  // Half of the time is left for the interleavings.
+  const first =
+    context && !areLists ? { ...context, deadline: (context.now() + context.deadline) / 2 } : context;
+  const verdict = (areLists ? checkListAppend : checkRwRegister)(
+    recorded,
+    { level: 'strong session serializable' },
+    first,
+  );
+  const isDecided = verdict.valid !== 'unknown' || areLists;
+  const {
+    valid,
+    reason,
+    anomalies,
+    extents = [],
+    order,
+  } = isDecided ? verdict : byFrontiers(recorded, context);
   return {
-    checker: 'sequential',
-    valid: 'unknown',
-    reason: whyUnknown({
-      limit: search.reason,
-      after: `${search.explored} frontiers, the furthest with ${progressOf(txns.processes, search.furthest)}`,
-      proven: search.furthest.some((index) => index > 0)
-        ? 'up to this point one order explains every read'
-        : undefined,
-      advice: 'more time or memory, or a workload that writes every value once',
+    ...verdictFrom('sequential', {
+      anomalies: valid === false ? anomalies.map((each) => withSequentialWording(each, recorded)) : [],
+      reason,
+      extents: extents.map((each) => ({ ...each, of: 'operations' })),
+      ...(valid === false && extentsOfSessions(recorded, context)),
+      facts: {
+        operations: recorded.length,
+        processes: recorded.processes.length,
+        algorithm: isDecided ? 'version order' : 'frontiers: no version order was found',
+      },
     }),
-    anomalies: [],
-    facts: searched,
+    ...(order && { order }),
   };
 }
 
-/** The maximum number of processes named in a sentence. */
-const NAMED_MAX = 5;
-
-function clients(all: readonly number[]): string {
-  if (all.length === 1) return `client ${all[0]}`;
-  return all.length > NAMED_MAX ? `${all.length} clients` : `clients ${joinNames(all)}`;
-}
-
-/** The number of operations that the most advanced processes had executed. */
-function progressOf(processes: readonly number[], furthest: readonly number[]): string {
-  const progress = processes
-    .map((process, s) => ({ process, index: furthest[s] }))
-    .toSorted((a, b) => b.index - a.index);
-  const first = progress.slice(0, NAMED_MAX).map(({ process, index }) => `process ${process} at ${index}`);
-  return joinNames([
-    ...first,
-    ...(progress.length > NAMED_MAX ? [`${progress.length - NAMED_MAX} others`] : []),
-  ]);
-}
-
-/** The limit for checking a part while minimising a violation. */
-const MINIMISING_FRONTIERS_MAX = 20_000;
+/** Longer histories are not minimised, because that takes longer than the check. */
+const MINIMISED_MAX = 400;
+/** The memory for checking a part while a violation is minimised. */
+const MINIMISING_BYTES = 1e7;
 /** Up to this number of operations are described one by one. */
 const DESCRIBED_MAX = 12;
 
-function withSequentialWording(anomaly: Anomaly): Anomaly {
+function byFrontiers(
+  recorded: Transactions,
+  context: CheckContext | undefined,
+): Verdict & { readonly order?: readonly number[] } {
+  const txns = asRegisters(recorded);
+  const limits = context ?? { deadline: Infinity, now: () => 0, memoryBytes: 512e6 };
+  const budget = new Budget(limits);
+  const order = searchFrontiers(txns, budget);
+  if (order) return { ...verdictFrom('sequential', {}), order: order.map((t) => txns.operation[t]) };
+  const advice = 'more time or memory, or a workload that writes every value once';
+  if (order === undefined)
+    return verdictFrom('sequential', { reason: whyUnknown({ ...budget.reached(), advice }) });
+  const partOf = closedParts(recorded);
+  const failing = (part: readonly number[]): readonly number[] | undefined =>
+    searchFrontiers(asRegisters(partOf(part)), new Budget({ ...limits, memoryBytes: MINIMISING_BYTES })) ===
+    false
+      ? part
+      : undefined;
+  const { members } = minimise(
+    Array.from(txns.operation.keys()),
+    failing,
+    () => txns.length > MINIMISED_MAX || budget.isOver(),
+  );
+  const anomalies = [
+    {
+      kind: 'not sequential',
+      operations: members.map((t) => txns.operation[t]),
+      explanation: `${members.length <= DESCRIBED_MAX ? `${describeAll(txns, members)}. ` : ''}In every interleaving of the processes, some read returns a different value.`,
+    },
+  ];
+  return verdictFrom('sequential', {
+    anomalies,
+    extents: extentOfExamples(anomalies, txns.length, 'operations'),
+  });
+}
+
+function withSequentialWording(anomaly: Anomaly, { processes }: Transactions): Anomaly {
   const reworded = (text: string): string =>
     text.replace('strong session serializable', 'sequentially consistent');
   return {
     ...anomaly,
     explanation: reworded(anomaly.explanation),
     ...(anomaly.summary !== undefined && { summary: reworded(anomaly.summary) }),
+    // Without a certain cycle, Adya's name says nothing.
+    ...(!anomaly.cycle &&
+      /^(G2|not sequential)/.test(anomaly.kind) && {
+        kind: 'not sequential',
+        summary: `No single order of all operations explains the reads of ${count(processes.length, 'client')}.`,
+      }),
   };
 }

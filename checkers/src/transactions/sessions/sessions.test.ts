@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
-import { checkCausal } from '../causal/index.ts';
 import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
 import { causalBase } from '../causal/base.ts';
 import { Findings } from '../findings.ts';
@@ -26,6 +25,7 @@ import {
 } from '../../testing/transaction-history.ts';
 import { checkSessions, GUARANTEES, type Guarantee } from './sessions.ts';
 import { Budget } from '../../tools/budget.ts';
+import { checkCausal } from '../causal/causal.ts';
 
 const verdicts = (text: string): Record<Guarantee, unknown> => {
   const { parts } = checkSessions(readPlainTransactions(text), { guarantees: GUARANTEES });

@@ -1,1 +1,0 @@
-export { causal, checkCausal, type CausalLevel, type CausalOptions } from './causal.ts';

@@ -1,1 +1,0 @@
-export { checkSequential, sequential, type SequentialOptions } from './sequential.ts';

@@ -1,1 +1,0 @@
-export { checkSessions, GUARANTEES, sessions, type Guarantee, type SessionOptions } from './sessions.ts';
