@@ -7,5 +7,5 @@ export { print } from './linearizable/models/print.ts';
 export * from './phrases.ts';
 export { defineChecker, type CheckerDefinition } from './supported-operations.ts';
 export { firstWhere } from './tools/binary-search.ts';
-export { groupBy } from './tools/group-by.ts';
+export { groupBy } from './tools/groups.ts';
 export { anomaly, examplesOf, EXPLAINED_PER_KIND, verdictFrom } from './verdict-from.ts';

@@ -1,4 +1,5 @@
 import type { Histogram } from './checker.ts';
+import { firstWhere } from './tools/binary-search.ts';
 
 /**
  * A histogram with the bucket limits 0, 1, 2, 5, 10, 20, 50, …: fine enough for orders of magnitude, few
@@ -30,14 +31,7 @@ const EDGES: readonly number[] = [
 
 /** The index of the smallest edge that is at least `size`. */
 function bucketOf(size: number): number {
-  let low = 0;
-  let high = EDGES.length - 1;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (EDGES[middle] < size) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(0, EDGES.length - 1, (i) => !(EDGES[i] < size));
 }
 
 /**
@@ -51,41 +45,11 @@ export function quantiles(
 ): Readonly<Record<string, number>> {
   if (sizes.length === 0) return {};
   // Most sizes are 0 and need no sorting.
-  const above = sizes.filter((size) => size > 0);
+  const above = sizes.filter((size) => size > 0).sort();
   const zeros = sizes.length - above.length;
   const at = (q: number): number => {
     const index = Math.min(sizes.length - 1, Math.floor(q * sizes.length)) - zeros;
-    return index < 0 ? 0 : Math.round(quickselect(above, index) * 10) / 10;
+    return index < 0 ? 0 : Math.round(above[index] * 10) / 10;
   };
   return { [`${name}, median`]: at(0.5), [`${name}, 99 %`]: at(0.99), [`${name}, ${maximum}`]: at(1) };
-}
-
-/**
- * The number that would be at `index` if all were sorted. Reorders `numbers`. Linear on average (quickselect,
- * Hoare 1961).
- */
-function quickselect(numbers: Float64Array, index: number): number {
-  let low = 0;
-  let high = numbers.length - 1;
-  while (low < high) {
-    const pivot = medianOf(numbers[low], numbers[(low + high) >> 1], numbers[high]);
-    let i = low;
-    let j = high;
-    while (i <= j) {
-      while (numbers[i] < pivot) i++;
-      while (numbers[j] > pivot) j--;
-      if (i > j) break;
-      const other = numbers[i];
-      numbers[i++] = numbers[j];
-      numbers[j--] = other;
-    }
-    if (index <= j) high = j;
-    else if (index >= i) low = i;
-    else return numbers[index];
-  }
-  return numbers[index];
-}
-
-function medianOf(a: number, b: number, c: number): number {
-  return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c));
 }

@@ -8,7 +8,6 @@ import {
   type AddedOperation,
   type Row,
 } from './testing/mutations.ts';
-import * as fc from 'fast-check';
 import { bank } from './counts/bank/bank.ts';
 import { causal } from './transactions/causal/causal.ts';
 import type { Checker } from './checker.ts';

@@ -1,6 +1,6 @@
 import type { Anomaly, Verdict } from './checker.ts';
 import type { Key, Operation } from './history.ts';
-import { groupBy } from './tools/group-by.ts';
+import { groupBy } from './tools/groups.ts';
 
 /** The number of anomalies that are explained per kind, so that one kind does not crowd out the others. All are counted. */
 export const EXPLAINED_PER_KIND = 8;

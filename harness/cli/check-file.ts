@@ -11,6 +11,7 @@ import { checkingLine } from './check-progress.ts';
 import { parseDuration } from '../plan/parse.ts';
 import { quoted } from '../shell-words.ts';
 import { exitCodes } from '../record/result.ts';
+import type * as Rules from '../../workloads/rules/index.ts';
 import { writeOutput } from './write-output.ts';
 
 export interface CheckOptions extends OptionValues {
@@ -25,7 +26,7 @@ export interface CheckOptions extends OptionValues {
 const verdicts = { valid: 'pass', violation: 'violation', undecided: 'undecided' } as const;
 
 /** The checkers of `labrys/rules`, by their names for `--model`. */
-const rules = new Map<string, keyof typeof import('../../workloads/rules/index.ts')>([
+const rules = new Map<string, keyof typeof Rules>([
   ['atomic-commit', 'atomicCommit'],
   ['committed-offsets', 'committedOffsets'],
   ['consensus', 'consensus'],

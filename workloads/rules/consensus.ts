@@ -146,7 +146,6 @@ function describeDecision({ id, value, node }: Decision, history: History): stri
 
 function* instancesOf(history: History): Generator<Instance> {
   const propose = history.names.indexOf('propose');
-  let visited = 0;
   for (const { key, rows } of rowsByKey(history)) {
     if (key < 0) continue;
     const proposed = new Map<string, number>();

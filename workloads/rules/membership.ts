@@ -268,7 +268,7 @@ function detectionStatistics(
       }
   let observations = 0;
   let falseSuspicions = 0;
-  for (const [i, read] of reads.entries()) {
+  for (const read of reads) {
     if (mayBeSilent(check.silencesOf(read.node), read, withinNs)) continue;
     for (const [node, nodeSilences] of silences) {
       if (mayBeSilent(nodeSilences, read, withinNs)) continue;

@@ -240,7 +240,6 @@ function describe({ operation, state, paid, shipped, held }: Report, key = opera
 
 /** One record per order, in order of first mention. */
 function* ordersOf(history: History): Generator<Order> {
-  let visited = 0;
   for (const { key, rows } of rowsByKey(history)) {
     if (key < 0) continue;
     let request: Operation | undefined;

@@ -1,8 +1,9 @@
 import { availableMemory } from '../available-memory.ts';
 import type { History, Key, Operations } from '../history.ts';
-import { sharedBuffer } from './shared-buffer.ts';
+import { sharedBuffer } from './packed-lists.ts';
 import { NOTHING, NULL, ValueEncoder } from './values.ts';
 import { NEVER, mapColumns, type Columns, historyWith } from './table.ts';
+import { numberIn } from '../tools/groups.ts';
 
 /** The columns take 50 bytes for each operation, and the checks of registers 20. */
 const BYTES_PER_ROW = 70;
@@ -32,7 +33,8 @@ export class TableBuilder<Ops extends Operations = Operations> {
   readonly errors: Dictionary<string> = new Dictionary();
   #length = 0;
   #columns = allocate(1024);
-  readonly #pending = new PendingRows();
+  /** The row of each process's last operation while it is pending, also after an `info`, otherwise −1. */
+  readonly #pending = new Map<number, number>();
   #last = -1;
   #expected = 0;
 
@@ -57,7 +59,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     input: number,
     node: number,
   ): string | undefined {
-    const pending = this.#pending.get(process);
+    const pending = this.#pending.get(process) ?? -1;
     if (pending >= 0 && !this.#hasEnded(pending))
       return `process ${process} invokes ${this.names.entries[f]} before its last operation has ended`;
     if (f > 255) return `${this.names.entries[f]} is the 257th operation name, and the limit is 256`;
@@ -96,7 +98,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     output: number,
     error: number,
   ): string | undefined {
-    const row = this.#pending.get(process);
+    const row = this.#pending.get(process) ?? -1;
     if (row < 0 || (outcome === 2 && this.#hasEnded(row)))
       return `process ${process} ends ${this.names.entries[f]}, but has no pending operation`;
     const to = this.#columns;
@@ -152,32 +154,6 @@ export class TableBuilder<Ops extends Operations = Operations> {
   }
 }
 
-/** The row of each process's pending operation, also after an `info`, or −1. Most process ids are small and need no map. */
-class PendingRows {
-  #small: Int32Array = new Int32Array(256).fill(-1);
-  readonly #others = new Map<number, number>();
-
-  get(process: number): number {
-    return (
-      (process >= 0 && process < SMALL_PROCESS_MAX ? this.#small[process] : this.#others.get(process)) ?? -1
-    );
-  }
-
-  set(process: number, row: number): void {
-    if (!(process >= 0 && process < SMALL_PROCESS_MAX)) this.#others.set(process, row);
-    else {
-      if (process >= this.#small.length) {
-        const larger = new Int32Array(2 * process).fill(-1);
-        larger.set(this.#small);
-        this.#small = larger;
-      }
-      this.#small[process] = row;
-    }
-  }
-}
-
-const SMALL_PROCESS_MAX = 2 ** 24;
-
 /** Numbers distinct names from 0 in order of first appearance. */
 export class Dictionary<T extends string | number> {
   readonly entries: T[] = [];
@@ -188,14 +164,10 @@ export class Dictionary<T extends string | number> {
   indexOf(entry: T): number {
     // The next name is usually the same as the last one.
     if (entry === this.#last) return this.#lastIndex;
-    let indexOf = this.#indexes.get(entry);
-    if (indexOf === undefined) {
-      indexOf = this.entries.push(entry) - 1;
-      this.#indexes.set(entry, indexOf);
-    }
     this.#last = entry;
-    this.#lastIndex = indexOf;
-    return indexOf;
+    this.#lastIndex = numberIn(this.#indexes, entry);
+    if (this.#lastIndex === this.entries.length) this.entries.push(entry);
+    return this.#lastIndex;
   }
 }
 

@@ -1,5 +1,3 @@
-import { sharedBuffer } from './shared-buffer.ts';
-
 /**
  * # Lists as numbers
  *
@@ -100,4 +98,11 @@ function elements(words: Int32Array, length: number, entries: readonly unknown[]
     else list[i] = word < FIRST_ENTRY ? word : entries[word - FIRST_ENTRY];
   }
   return list;
+}
+
+/** Allocates shared memory if available, otherwise an ordinary buffer. */
+export function sharedBuffer(bytes: number): ArrayBufferLike {
+  // Browsers without cross-origin isolation have no shared memory. There, sending a table to a worker copies
+  // it.
+  return typeof SharedArrayBuffer === 'undefined' ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes);
 }

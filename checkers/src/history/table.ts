@@ -1,5 +1,6 @@
 import type { History, Key, Operation, Operations, Outcome } from '../history.ts';
 import { decode } from './values.ts';
+import { membersOf, grouped } from '../tools/groups.ts';
 
 /** The data of a history without its methods, as sent to a worker. */
 export type TableData = Omit<History, 'operation' | 'byKey' | typeof Symbol.iterator>;
@@ -102,16 +103,15 @@ export function anyHistory<Ops extends Operations>(history: History<Ops>): Histo
 export function rowsByKey(
   history: Pick<History, 'length' | 'key' | 'keys'>,
 ): { readonly key: number; readonly rows: Int32Array }[] {
-  const counts = new Int32Array(history.keys.length + 2);
   const { key, length } = history;
-  for (let i = 0; i < length; i++) counts[key[i] + 2]++;
-  for (let k = 1; k < counts.length; k++) counts[k] += counts[k - 1];
-  const rows = new Int32Array(length);
-  const next = counts.slice(0, -1);
-  for (let i = 0; i < length; i++) rows[next[key[i] + 1]++] = i;
-  return Array.from(next, (_, k) => ({ key: k - 1, rows: rows.subarray(counts[k], counts[k + 1]) })).filter(
-    (group) => group.rows.length > 0,
-  );
+  const groups = grouped(history.keys.length + 1, (add) => {
+    for (let i = 0; i < length; i++) add(key[i] + 1, i);
+  });
+  const all = Array.from({ length: history.keys.length + 1 }, (_, k) => ({
+    key: k - 1,
+    rows: membersOf(groups, k),
+  }));
+  return all.filter(({ rows }) => rows.length > 0);
 }
 
 /** The entries of a column at the given rows. */

@@ -53,7 +53,7 @@ export function add<Ops extends Operations>(
     );
   }
   const outcome = OUTCOMES.indexOf(event.type);
-  if (outcome < 0) return `its type is ${String(event.type)}, but must be invoke, ok, fail or info`;
+  if (outcome < 0) return `its type is ${event.type}, but must be invoke, ok, fail or info`;
   return builder.endOf(
     index,
     time,

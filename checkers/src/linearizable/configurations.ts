@@ -1,4 +1,4 @@
-import { doubled } from '../tools/word-stack.ts';
+import { doubled } from '../tools/doubled.ts';
 
 /** The initial capacity. Small, because counterexamples are shrunk by searching many small histories. */
 const INITIAL_CAPACITY = 16;

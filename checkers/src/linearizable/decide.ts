@@ -2,7 +2,7 @@ import type { History, Operations } from '../history.ts';
 import type { KnownModel, Model } from '../model.ts';
 import { behaviourOf, withoutOwnEquality } from './models/named.ts';
 import { anyHistory, rowsByKey, select } from '../history/table.ts';
-import { groupBy } from '../tools/group-by.ts';
+import { groupBy } from '../tools/groups.ts';
 import { Budget, type Limits, tooLarge } from '../tools/budget.ts';
 import { judge } from './judge.ts';
 import type { Evidence } from './judgement.ts';
@@ -144,12 +144,6 @@ function inWhole(decision: KeyDecision, rows: Int32Array | undefined): KeyDecisi
 /** The number of rows of each key, at index key + 1. */
 function rowsPerKey({ key, keys, length }: Pick<History, 'key' | 'keys' | 'length'>): Int32Array {
   const lengths = new Int32Array(keys.length + 1);
-  let begin = 0;
-  // Counts rows of the same key together, because successive changes of one number in memory are slow.
-  for (let i = 1; i <= length; i++) {
-    if (i < length && key[i] === key[begin]) continue;
-    lengths[key[begin] + 1] += i - begin;
-    begin = i;
-  }
+  for (let i = 0; i < length; i++) lengths[key[i] + 1]++;
   return lengths;
 }

@@ -1,9 +1,9 @@
-import { groupBy } from '../tools/group-by.ts';
+import { groupBy } from '../tools/groups.ts';
 import type { Anomaly, CheckContext, Checker, Order, Verdict } from '../checker.ts';
 import type { History, Key, Operation, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
 import { builtIn } from './models/named.ts';
-import { anyHistory, select } from '../history/table.ts';
+import { anyHistory, select, rowsByKey } from '../history/table.ts';
 import { counterexample } from './counterexample.ts';
 import { decide, type KeyDecision } from './decide.ts';
 import { explain } from './explain.ts';
@@ -120,12 +120,6 @@ function check<Ops extends Operations>(
 const DISAGREEMENT =
   'two algorithms of this package disagree: `equals` of your model contradicts its `step`, or, for a model of this package, please report the history';
 
-function rowsOf({ key: keys, length }: Pick<History, 'key' | 'length'>, key: number): readonly number[] {
-  const rows: number[] = [];
-  for (let row = 0; row < length; row++) if (keys[row] === key) rows.push(row);
-  return rows;
-}
-
 /** A minimal set of operations that shows the violation of a key, with its explanation. */
 function anomalyOf<Ops extends Operations>(
   history: History<Ops>,
@@ -134,7 +128,7 @@ function anomalyOf<Ops extends Operations>(
   model: Model<Ops, unknown>,
   context: CheckContext,
 ): Anomaly | undefined {
-  const rows = rowsOf(history, key);
+  const rows = [...(rowsByKey(history).find((group) => group.key === key)?.rows ?? [])];
   // Closed evidence is illegal on its own, and smaller than the key's history.
   const ids = closed ? evidence : rows;
   const takesTooLong = ({ length }: readonly number[]): boolean =>

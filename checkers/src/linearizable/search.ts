@@ -4,7 +4,7 @@ import type { Budget } from '../tools/budget.ts';
 import { Configurations } from './configurations.ts';
 import { WordStack } from '../tools/word-stack.ts';
 import { NO_STATE, States } from './states.ts';
-import { ABSENT, PairMap } from '../tools/pair-map.ts';
+import { PairMap } from '../tools/pair-map.ts';
 import { timeline, type Timeline } from './timeline.ts';
 
 /** The result of a search for one object. Rows are those of its history. */
@@ -62,9 +62,8 @@ export function search<Ops extends Operations, State>(
   const step = (state: number, row: number): number => states.step(state, row, kinds.of(row));
   const { rows, events, slot, pending, pendingFrom, classes } = line;
   const isReadOnly = new Uint8Array(rows.length);
-  for (let j = 0; j < rows.length; j++) {
+  for (let j = 0; j < rows.length; j++)
     if (known.hasReadOnly && model.readOnly?.(history.operation(rows[j]))) isReadOnly[j] = 1;
-  }
   const masks = (line.slots + 31) >>> 5;
   // A configuration: event, state, one bit per slot, the number of used operations per class; then the depth
   // and the last move.
@@ -266,9 +265,6 @@ class Kinds<Ops extends Operations> {
   }
 
   #after(number: number, part: number): number {
-    const known = this.#numbers.get(number, part);
-    if (known !== ABSENT) return known;
-    this.#numbers.set(number, part, this.#next);
-    return this.#next++;
+    return this.#numbers.add(number, part, this.#next++);
   }
 }

@@ -55,7 +55,7 @@ export class States<Ops extends Operations, State> {
         `the model ${this.#model.name} returned undefined after ${this.#history.operation(row).f}: \`step\` must return the next state, or ILLEGAL`,
       );
     const to = after === ILLEGAL ? NO_STATE : after === before ? from : this.number(after);
-    this.#transitions.set(from, kind, to);
+    this.#transitions.add(from, kind, to);
     return to;
   }
 

@@ -1,5 +1,5 @@
 import { firstWhere } from '../tools/binary-search.ts';
-import { groupBy } from '../tools/group-by.ts';
+import { groupBy } from '../tools/groups.ts';
 import type { History } from '../history.ts';
 import { densePositions, type Positions } from './register/positions.ts';
 

@@ -1,8 +1,8 @@
 import type { History, Key, Operations } from '../history.ts';
-import { TableBuilder } from '../history/builder.ts';
+import type { TableBuilder } from '../history/builder.ts';
 import { NOTHING } from '../history/values.ts';
 import { seededRandom } from './seeded-random.ts';
-import { MinHeap } from '../tools/min-heap.ts';
+import { EventQueue } from './event-queue.ts';
 import { NamedBuilder } from './named-builder.ts';
 
 /** The load of a simulated run. */
@@ -42,7 +42,7 @@ export function clientHistory<Ops extends Operations>(
   const random = seededRandom(seed);
   const exponential = (mean: number): number => -Math.log(1 - random()) * mean;
   const builder = new NamedBuilder<Ops>();
-  const schedule = new MinHeap<Step>();
+  const schedule = new EventQueue<Step>();
   let index = 0;
   let retired = clients;
   for (let process = 0; process < clients; process++)

@@ -1,7 +1,7 @@
 import type { History, Operations } from '../history.ts';
 import { NOTHING, NULL } from '../history/values.ts';
 import { clientHistory, type ClientLoad } from './client-history.ts';
-import { MinHeap } from '../tools/min-heap.ts';
+import { EventQueue } from './event-queue.ts';
 
 /** The load of a simulated run. */
 export interface ContainerLoad extends ClientLoad {
@@ -44,7 +44,7 @@ function scattered(n: number): number {
 class Container {
   readonly #kind: ContainerLoad['kind'];
   readonly #elements: number[] = [];
-  readonly #smallest = new MinHeap<number>();
+  readonly #smallest = new EventQueue<number>();
   #first = 0;
 
   constructor(kind: ContainerLoad['kind']) {

@@ -2,11 +2,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Checker, Verdict } from '../checker.ts';
 import { objectHistory, type SimulatedObject } from './object-history.ts';
-import * as objects from './objects.ts';
 import type { History, HistoryEvent, Key } from '../history.ts';
-import { linearizable } from '../linearizable/linearizable.ts';
 import { unlimited, runs } from '../linearizable/testing/reference-comparison.ts';
-import * as models from '../linearizable/models/index.ts';
 import { tabulate } from '../history/tabulate.ts';
 import type { ClientLoad } from './client-history.ts';
 

@@ -1,6 +1,6 @@
 import type { History, Key } from '../history.ts';
 import { NOTHING } from '../history/values.ts';
-import { MinHeap } from '../tools/min-heap.ts';
+import { EventQueue } from './event-queue.ts';
 import { seededRandom } from './seeded-random.ts';
 import { NamedBuilder } from './named-builder.ts';
 
@@ -43,7 +43,7 @@ export function objectHistory(
   const random = seededRandom(seed);
   const exponential = (mean: number): number => -Math.log(1 - random()) * mean;
   const builder = new NamedBuilder();
-  const schedule = new MinHeap<() => void>();
+  const schedule = new EventQueue<() => void>();
   let retired = clients;
   let turn = 0;
   let index = 0;

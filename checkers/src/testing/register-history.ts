@@ -2,7 +2,7 @@ import type { History } from '../history.ts';
 import { FALSE, NOTHING, NULL, TRUE } from '../history/values.ts';
 import type { CasRegisterOps } from '../linearizable/models/register.ts';
 import { seededRandom } from './seeded-random.ts';
-import { MinHeap } from '../tools/min-heap.ts';
+import { EventQueue } from './event-queue.ts';
 import { NamedBuilder } from './named-builder.ts';
 
 /** The load of a simulated run. */
@@ -60,7 +60,7 @@ export function registerHistory(load: RegisterLoad): SimulatedHistory {
   const exponential = (mean: number): number => -Math.log(1 - random()) * mean;
   const chooseKey = zipfian(keys, load.zipf ?? 0, random);
   const builder = new NamedBuilder<CasRegisterOps>();
-  const schedule = new MinHeap<{
+  const schedule = new EventQueue<{
     readonly stage: 'call' | 'effect' | 'return';
     readonly process: number;
     readonly op?: Op;

@@ -1,45 +1,44 @@
-/**
- * A binary min-heap. Items with equal keys leave it in the order in which they were pushed. `push` and `pop`
- * take O(log n).
- */
-export class MinHeap<T> {
-  readonly #items: { readonly key: number; readonly order: number; readonly value: T }[] = [];
-  #pushed = 0;
+import { doubled } from './doubled.ts';
 
-  get length(): number {
-    return this.#items.length;
+/** A binary heap of integers, the one with the smallest rank first. `push` and `pop` take O(log n). */
+export class MinHeap {
+  size = 0;
+  #items = new Int32Array(1024);
+  readonly #rank: Int32Array;
+
+  constructor(rank: Int32Array) {
+    this.#rank = rank;
   }
 
-  push(key: number, value: T): void {
+  push(t: number): void {
+    if (this.size === this.#items.length) this.#items = doubled(this.#items);
     const items = this.#items;
-    const item = { key, order: this.#pushed++, value };
-    let i = items.push(item) - 1;
+    const rank = this.#rank[t];
+    let i = this.size++;
     while (i > 0) {
       const parent = (i - 1) >> 1;
-      if (isBefore(items[parent], item)) break;
-      items[i] = items[parent]!;
+      if (this.#rank[items[parent]] <= rank) break;
+      items[i] = items[parent];
       i = parent;
     }
-    items[i] = item;
+    items[i] = t;
   }
 
-  pop(): { readonly key: number; readonly value: T } | undefined {
+  pop(): number {
     const items = this.#items;
     const first = items[0];
-    const last = items.pop();
-    if (items.length === 0 || !last) return first;
+    const last = items[--this.size];
+    const rank = this.#rank[last];
     let i = 0;
-    for (let child = 1; child < items.length; child = 2 * i + 1) {
-      if (child + 1 < items.length && isBefore(items[child + 1], items[child])) child++;
-      if (isBefore(last, items[child])) break;
-      items[i] = items[child]!;
+    for (;;) {
+      let child = 2 * i + 1;
+      if (child >= this.size) break;
+      if (child + 1 < this.size && this.#rank[items[child + 1]] < this.#rank[items[child]]) child++;
+      if (rank <= this.#rank[items[child]]) break;
+      items[i] = items[child];
       i = child;
     }
     items[i] = last;
     return first;
   }
-}
-
-function isBefore(a: { key: number; order: number }, b: { key: number; order: number }): boolean {
-  return a.key < b.key || (a.key === b.key && a.order < b.order);
 }

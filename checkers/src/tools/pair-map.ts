@@ -10,8 +10,14 @@ const INITIAL_CAPACITY = 32;
  */
 export class PairMap {
   /** Triples of both keys and the value, which is {@link ABSENT} in an empty place. Linear probing, at most half full. */
-  #entries: Int32Array = new Int32Array(3 * INITIAL_CAPACITY).fill(ABSENT);
+  #entries: Int32Array;
   #size = 0;
+
+  /** The map grows if it gets more pairs than `expected`. */
+  constructor(expected = 0) {
+    const capacity = 2 ** Math.ceil(Math.log2(Math.max(INITIAL_CAPACITY, 2 * expected)));
+    this.#entries = new Int32Array(3 * capacity).fill(ABSENT);
+  }
 
   get bytes(): number {
     return 4 * this.#entries.length;
@@ -21,14 +27,16 @@ export class PairMap {
     return this.#entries[this.#placeOf(first, second) + 2];
   }
 
-  set(first: number, second: number, value: number): void {
+  /** Adds a pair with this value, unless it has one already. Returns the value that it has now. */
+  add(first: number, second: number, value: number): number {
     const place = this.#placeOf(first, second);
     const entries = this.#entries;
-    const isNew = entries[place + 2] === ABSENT;
+    if (entries[place + 2] !== ABSENT) return entries[place + 2];
     entries[place] = first;
     entries[place + 1] = second;
     entries[place + 2] = value;
-    if (isNew && ++this.#size * 6 > entries.length) this.#grow();
+    if (++this.#size * 6 > entries.length) this.#grow();
+    return value;
   }
 
   #placeOf(first: number, second: number): number {
@@ -44,8 +52,9 @@ export class PairMap {
   #grow(): void {
     const old = this.#entries;
     this.#entries = new Int32Array(2 * old.length).fill(ABSENT);
+    this.#size = 0;
     for (let i = 0; i < old.length; i += 3)
-      if (old[i + 2] !== ABSENT) this.#entries.set(old.subarray(i, i + 3), this.#placeOf(old[i], old[i + 1]));
+      if (old[i + 2] !== ABSENT) this.add(old[i], old[i + 1], old[i + 2]);
   }
 }
 

@@ -1,3 +1,5 @@
+import { doubled } from './doubled.ts';
+
 /** A stack of fixed-width records of 32-bit words, for depth-first searches without recursion or objects. */
 export class WordStack {
   readonly #width: number;
@@ -27,11 +29,4 @@ export class WordStack {
     for (let i = 0; i < this.#width; i++) words[i] = this.#words[base + i];
     return true;
   }
-}
-
-/** A copy with room for as many words again. */
-export function doubled(words: Int32Array): Int32Array {
-  const larger = new Int32Array(words.length * 2);
-  larger.set(words);
-  return larger;
 }

@@ -1,8 +1,9 @@
 import type { Key } from '../history.ts';
 import { keyOf, mapKey } from '../history/values.ts';
-import { APPEND, FAIL, INITIAL, LIST, OPEN, READ, UNREAD, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
-import { grow, VersionTable } from './versions.ts';
+import { APPEND, FAIL, INITIAL, LIST, OPEN, READ, UNREAD, WRITE, type Transactions } from './columns.ts';
+import { PairMap } from '../tools/pair-map.ts';
+import { doubled } from '../tools/doubled.ts';
+import { numberIn } from '../tools/groups.ts';
 
 /**
  * Builds the columns of {@link Transactions}. For each transaction, call `begin`, then add its
@@ -26,7 +27,11 @@ export class TransactionsBuilder {
   #elementsLength = 0;
   readonly #processes = new Map<number, number>();
   readonly #keys = new Map<Key, number>();
-  readonly #versions = new VersionTable();
+  /** The version of each pair of a key and a value. Values other than integers are numbered first. */
+  readonly #versions = new PairMap();
+  readonly #otherValues = new Map<unknown, number>();
+  readonly #versionKey: number[] = [];
+  readonly #versionValue: unknown[] = [];
   /**
    * For each key, the longest list read so far that extends all earlier ones: its start, size and capacity.
    */
@@ -47,7 +52,7 @@ export class TransactionsBuilder {
   begin(operation: number, process: number, outcome: number, call?: number, returned?: number): void {
     if (this.#length + 1 >= this.#start.length) this.#growRows();
     const t = this.#length++;
-    this.#process[t] = indexIn(this.#processes, process);
+    this.#process[t] = numberIn(this.#processes, process);
     this.#outcome[t] = outcome;
     if (call === undefined) this.#timed = false;
     this.#call[t] = call ?? t * 2;
@@ -58,19 +63,19 @@ export class TransactionsBuilder {
 
   write(key: Key, value: unknown): void {
     const k = this.#keyIndex(key);
-    this.#push(WRITE, k, this.#versions.place(k, this.#isInitial(value) ? null : value), 0);
+    this.#push(WRITE, k, this.#version(k, this.#isInitial(value) ? null : value), 0);
   }
 
   append(key: Key, value: unknown): void {
     const k = this.#keyIndex(key);
-    this.#push(APPEND, k, this.#versions.place(k, value), 0);
+    this.#push(APPEND, k, this.#version(k, value), 0);
   }
 
   /** Adds a register read; `null` is the initial value. Reads of a failed transaction count as unknown. */
   read(key: Key, value: unknown): void {
     if (this.#outcome[this.#length - 1] === FAIL) return this.unread(key);
     const k = this.#keyIndex(key);
-    this.#push(READ, k, this.#isInitial(value) ? INITIAL : this.#versions.place(k, value), 0);
+    this.#push(READ, k, this.#isInitial(value) ? INITIAL : this.#version(k, value), 0);
   }
 
   list(key: Key, values: readonly unknown[]): void {
@@ -86,7 +91,7 @@ export class TransactionsBuilder {
   /** Adds a read of unknown result. If the transaction took effect, it found this value. */
   require(key: Key, value: unknown): void {
     const k = this.#keyIndex(key);
-    this.#push(UNREAD, k, this.#isInitial(value) ? INITIAL : this.#versions.place(k, value), 1);
+    this.#push(UNREAD, k, this.#isInitial(value) ? INITIAL : this.#version(k, value), 1);
   }
 
   finish(): Transactions {
@@ -109,10 +114,23 @@ export class TransactionsBuilder {
       value: this.#value.slice(0, this.#steps),
       size: this.#size.slice(0, this.#steps),
       elements: this.#elements.slice(0, this.#elementsLength),
-      versions: this.#versions.length,
-      versionKey: this.#versions.key.slice(0, this.#versions.length),
-      versionValue: this.#versions.values,
+      versions: this.#versionKey.length,
+      versionKey: Int32Array.from(this.#versionKey),
+      versionValue: this.#versionValue,
     };
+  }
+
+  #version(key: number, value: unknown): number {
+    const next = this.#versionKey.length;
+    const version =
+      typeof value === 'number' && (value | 0) === value
+        ? this.#versions.add(key, value, next)
+        : this.#versions.add(~key, numberIn(this.#otherValues, mapKey(value)), next);
+    if (version === next) {
+      this.#versionKey.push(key);
+      this.#versionValue.push(value);
+    }
+    return version;
   }
 
   #isInitial(value: unknown): boolean {
@@ -122,10 +140,10 @@ export class TransactionsBuilder {
 
   #push(kind: number, key: number, value: number, size: number): void {
     if (this.#steps === this.#kind.length) {
-      this.#kind = grow(this.#kind);
-      this.#key = grow(this.#key);
-      this.#value = grow(this.#value);
-      this.#size = grow(this.#size);
+      this.#kind = doubled(this.#kind);
+      this.#key = doubled(this.#key);
+      this.#value = doubled(this.#value);
+      this.#size = doubled(this.#size);
     }
     const m = this.#steps++;
     this.#kind[m] = kind;
@@ -135,11 +153,11 @@ export class TransactionsBuilder {
   }
 
   #keyIndex(key: Key): number {
-    const k = indexIn(this.#keys, typeof key === 'number' ? key : keyOf(key));
+    const k = numberIn(this.#keys, typeof key === 'number' ? key : keyOf(key));
     if (k === this.#longestStart.length) {
-      this.#longestStart = grow(this.#longestStart);
-      this.#longestSize = grow(this.#longestSize);
-      this.#longestCapacity = grow(this.#longestCapacity);
+      this.#longestStart = doubled(this.#longestStart);
+      this.#longestSize = doubled(this.#longestSize);
+      this.#longestCapacity = doubled(this.#longestCapacity);
     }
     return k;
   }
@@ -154,13 +172,11 @@ export class TransactionsBuilder {
     const size = this.#longestSize[key];
     const shared = Math.min(size, values.length);
     for (let i = 0; i < shared; i++)
-      if (this.#versions.values[this.#elements[start + i]] !== values[i])
-        return this.#copy(key, values, 0, 0);
+      if (this.#versionValue[this.#elements[start + i]] !== values[i]) return this.#copy(key, values, 0, 0);
     if (values.length <= size) return start;
     const capacity = this.#longestCapacity[key];
     if (values.length <= capacity) {
-      for (let i = size; i < values.length; i++)
-        this.#elements[start + i] = this.#versions.place(key, values[i]);
+      for (let i = size; i < values.length; i++) this.#elements[start + i] = this.#version(key, values[i]);
       this.#longestSize[key] = values.length;
       return start;
     }
@@ -169,7 +185,7 @@ export class TransactionsBuilder {
     this.#longestSize[key] = values.length;
     this.#longestCapacity[key] = values.length * 2;
     this.#elementsLength += values.length;
-    while (this.#elementsLength > this.#elements.length) this.#elements = grow(this.#elements);
+    while (this.#elementsLength > this.#elements.length) this.#elements = doubled(this.#elements);
     return moved;
   }
 
@@ -177,29 +193,20 @@ export class TransactionsBuilder {
   #copy(key: number, values: readonly unknown[], from: number, known: number): number {
     const to = this.#elementsLength;
     this.#elementsLength += values.length;
-    while (this.#elementsLength > this.#elements.length) this.#elements = grow(this.#elements);
+    while (this.#elementsLength > this.#elements.length) this.#elements = doubled(this.#elements);
     for (let i = 0; i < values.length; i++)
-      this.#elements[to + i] = i < known ? this.#elements[from + i] : this.#versions.place(key, values[i]);
+      this.#elements[to + i] = i < known ? this.#elements[from + i] : this.#version(key, values[i]);
     return to;
   }
 
   #growRows(): void {
-    this.#process = grow(this.#process);
-    this.#outcome = grow(this.#outcome);
-    this.#call = grow(this.#call);
-    this.#return = grow(this.#return);
-    this.#operation = grow(this.#operation);
-    this.#start = grow(this.#start);
+    this.#process = doubled(this.#process);
+    this.#outcome = doubled(this.#outcome);
+    this.#call = doubled(this.#call);
+    this.#return = doubled(this.#return);
+    this.#operation = doubled(this.#operation);
+    this.#start = doubled(this.#start);
   }
-}
-
-function indexIn<T>(indexes: Map<T, number>, entry: T): number {
-  let index = indexes.get(entry);
-  if (index === undefined) {
-    index = indexes.size;
-    indexes.set(entry, index);
-  }
-  return index;
 }
 
 /** Renumbers sparse positions without gaps, so that arrays indexed by position stay small. */

@@ -1,5 +1,6 @@
 import type { Key } from '../history.ts';
 import type { Torn } from '../history/format/lines.ts';
+import { firstWhere } from '../tools/binary-search.ts';
 
 /**
  * # Transactions as columns
@@ -88,12 +89,5 @@ export const isRequirement = ({ kind, size }: Transactions, m: number): boolean 
 
 /** The transaction that contains a micro-operation. Binary search. */
 export function transactionOf({ start, length }: Transactions, m: number): number {
-  let low = 0;
-  let high = length;
-  while (low + 1 < high) {
-    const middle = (low + high) >> 1;
-    if (start[middle] <= m) low = middle;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(1, length, (t) => start[t] > m) - 1;
 }

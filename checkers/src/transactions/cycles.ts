@@ -1,7 +1,7 @@
 import { components, type Components } from './components.ts';
 import { addEdge, graphOf, emptyEdges, RT, RW, SO, JUNCTION, WR, WW, type Edges } from './graph.ts';
 import { FAMILIES, type AnomalyClass, type Family, type Requirement } from './levels.ts';
-import { createSearch, shortestCycle, type EdgeBudget, type Cycle } from './shortest-cycle.ts';
+import { createSearch, shortestCycle, type EdgeBudget, type Cycle, shortestPath } from './shortest-cycle.ts';
 
 /**
  * # Cycles of dependencies
@@ -66,7 +66,7 @@ export interface CycleReport {
   readonly count: number;
 }
 
-const FAMILY_LABELS: Readonly<Record<Family, number>> = { data: 0, process: SO, realtime: SO | RT };
+export const FAMILY_LABELS: Readonly<Record<Family, number>> = { data: 0, process: SO, realtime: SO | RT };
 /** The number of example cycles of each class. */
 const MAX_EXAMPLES = 4;
 /**
@@ -246,68 +246,23 @@ function hasSingleAntiDependency(
   if (anomalies.some((anomaly) => anomaly.class === 'single')) return true;
   const forward = graphOf(cyclic.nodes, cyclic.edges, (WW | WR | JUNCTION | extra) & 0xff);
   const anti = graphOf(cyclic.nodes, cyclic.edges, RW);
-  const single = findSingleAntiDependency(forward, anti, cyclic, budget);
-  if (single.cycle) anomalies.push(nameCycle(single.cycle));
-  return single.cycle ? true : single.isComplete ? false : undefined;
-}
-
-/** Finds an rw edge a → b such that b leads back to a without another rw edge. */
-function findSingleAntiDependency(
-  forward: ReturnType<typeof graphOf>,
-  anti: ReturnType<typeof graphOf>,
-  cyclic: CyclicPart,
-  budget: EdgeBudget,
-): { cycle: Step[] | undefined; isComplete: boolean } {
-  const visited = new Int32Array(cyclic.nodes).fill(-1);
-  const predecessor = new Int32Array(cyclic.nodes);
-  const label = new Uint8Array(cyclic.nodes);
-  const queue = new Int32Array(cyclic.nodes);
-  for (let a = 0; a < cyclic.transactions; a++) {
-    for (let x = anti.start[a]; x < anti.start[a + 1]; x++) {
-      const b = anti.to[x];
-      if (budget.edges <= 0) return { cycle: undefined, isComplete: false };
-      const mark = x;
-      visited[b] = mark;
-      let tail = 0;
-      queue[tail++] = b;
-      for (let head = 0; head < tail; head++) {
-        const v = queue[head];
-        if (v === a) return { cycle: trace(cyclic, forward, a, b, predecessor, label), isComplete: true };
-        budget.edges -= forward.start[v + 1] - forward.start[v] + 1;
-        for (let e = forward.start[v]; e < forward.start[v + 1]; e++) {
-          const w = forward.to[e];
-          if (visited[w] === mark) continue;
-          visited[w] = mark;
-          predecessor[w] = v;
-          label[w] = forward.label[e];
-          queue[tail++] = w;
-        }
-      }
+  const everywhere = new Int32Array(cyclic.nodes);
+  const search = createSearch(cyclic.nodes);
+  // An rw edge a → b such that b leads back to a without another one.
+  for (let a = 0; a < cyclic.transactions; a++)
+    for (let e = anti.start[a]; e < anti.start[a + 1]; e++) {
+      const back = shortestPath(forward, everywhere, anti.to[e], a, Infinity, budget, search);
+      if (!back && budget.edges <= 0) return undefined;
+      if (!back) continue;
+      const cycle = {
+        nodes: [a, ...back.nodes.slice(0, -1)],
+        label: [RW, ...back.label],
+        length: back.length + 1,
+      };
+      anomalies.push(nameCycle(stepsOf(cyclic, cycle, (v) => v)));
+      return true;
     }
-  }
-  return { cycle: undefined, isComplete: true };
-}
-
-function trace(
-  cyclic: CyclicPart,
-  forward: ReturnType<typeof graphOf>,
-  a: number,
-  b: number,
-  predecessor: Int32Array,
-  label: Uint8Array,
-): Step[] {
-  const nodes: number[] = [];
-  const labels: number[] = [];
-  for (let v = a; v !== b; v = predecessor[v]) {
-    nodes.push(predecessor[v]);
-    labels.push(label[v]);
-  }
-  const cycle = {
-    nodes: [a, ...nodes.toReversed()],
-    label: [RW, ...labels.toReversed()],
-    length: labels.length + 1,
-  };
-  return stepsOf(cyclic, cycle, (v) => v);
+  return false;
 }
 
 /**

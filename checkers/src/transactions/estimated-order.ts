@@ -1,5 +1,5 @@
-import type { Transactions } from './columns.ts';
-import { sortByPosition } from './sort-by-position.ts';
+import { OPEN, type Transactions } from './columns.ts';
+import { grouped } from '../tools/groups.ts';
 
 /**
  * Estimates the order of transactions without times, as positions from 0 that several may share. A file lists
@@ -29,4 +29,14 @@ function isGroupedBySession(txns: Transactions): boolean {
   let changes = 0;
   for (let t = 1; t < txns.length; t++) if (txns.process[t] !== txns.process[t - 1]) changes++;
   return changes * 4 < txns.length;
+}
+
+/**
+ * Sorts the committed transactions that have a position. Linear, as positions are dense.
+ */
+export function sortByPosition(position: Int32Array, committed: Uint8Array): Int32Array {
+  const last = position.reduce((max, p) => (p === OPEN ? max : Math.max(max, p)), -1);
+  return grouped(last + 1, (add) => {
+    for (let t = 0; t < position.length; t++) if (committed[t] && position[t] !== OPEN) add(position[t], t);
+  }).members;
 }

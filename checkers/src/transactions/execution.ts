@@ -1,7 +1,6 @@
 import { FAIL, INFO, isRequirement, OK, OPEN, READ, WRITE, type Transactions } from './columns.ts';
-import { estimatedPositions } from './estimated-order.ts';
-import { sortByPosition } from './sort-by-position.ts';
-import { Budget } from '../tools/budget.ts';
+import { estimatedPositions, sortByPosition } from './estimated-order.ts';
+import type { Budget } from '../tools/budget.ts';
 
 /** The number of executions per transaction after which the search gives up, and the minimum. */
 const EFFORT = 60;

@@ -1,6 +1,5 @@
 import type { Precedence } from '../checker.ts';
-import { APPEND, INITIAL, LIST, READ, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { APPEND, INITIAL, LIST, READ, WRITE, type Transactions } from './columns.ts';
 import type { CycleAnomaly, Step } from './cycles.ts';
 import { RT, RW, SO, WR, WW } from './graph.ts';
 import type { ListOrder } from './list-order.ts';
@@ -18,7 +17,7 @@ export function explainCycle(
     txns,
     steps.map((step) => step.from),
   );
-  const reasons = steps.map((step) => `${reason(step)} (${labelName(step.label)})`);
+  const reasons = steps.map((step) => `${reason(step)} (${LABEL_NAMES[step.label]})`);
   const cycle = [...steps.map((step) => nameOf(txns, step.from)), nameOf(txns, steps[0].from)].join(' < ');
   return `${members}. ${reasons.join('; ')}. So ${cycle}: each must come before itself.`;
 }
@@ -32,25 +31,18 @@ export function precedences(
   return steps.map((step) => ({
     from: txns.operation[step.from],
     to: txns.operation[step.to],
-    kind: labelName(step.label),
+    kind: LABEL_NAMES[step.label],
     reason: reason(step),
   }));
 }
 
-function labelName(label: number): string {
-  switch (label) {
-    case WW:
-      return 'ww';
-    case WR:
-      return 'wr';
-    case RW:
-      return 'rw';
-    case SO:
-      return 'session';
-    default:
-      return 'real time';
-  }
-}
+const LABEL_NAMES: Readonly<Record<number, string>> = {
+  [WW]: 'ww',
+  [WR]: 'wr',
+  [RW]: 'rw',
+  [SO]: 'session',
+  [RT]: 'real time',
+};
 
 /** The reason for an edge of session order or real time. */
 function orderReason(txns: Transactions, step: Step): string | undefined {

@@ -1,7 +1,6 @@
 import type { Anomaly } from '../checker.ts';
 import type { Transactions } from './columns.ts';
-import { weakestForbidding } from './levels.ts';
-import type { AnomalyClass, Requirement } from './levels.ts';
+import { weakestForbidding, type AnomalyClass, type Requirement } from './levels.ts';
 
 /** An anomaly that is not a cycle. */
 export interface Finding {
@@ -47,11 +46,14 @@ export function requirementsOf({ classes }: Findings): Requirement[] {
   return [...classes].map((each) => ({ family: 'data', class: each }));
 }
 
-export function findingsAsAnomalies(txns: Transactions, findings: Findings): Anomaly[] {
+export function findingsAsAnomalies(
+  txns: Transactions,
+  findings: { readonly found: readonly Finding[] },
+): Anomaly[] {
   return findings.found.map(({ kind, class: forbidden, transactions, explanation, key }) => ({
     kind,
     forbiddenBy: weakestForbidding({ family: 'data', class: forbidden }),
-    key: txns.keys[key] as NonNullable<Anomaly['key']>,
+    key: txns.keys[key],
     operations: transactions.map((t) => txns.operation[t]),
     explanation,
   }));

@@ -1,3 +1,5 @@
+import { doubled } from '../tools/doubled.ts';
+
 /**
  * # Dependency graphs
  *
@@ -40,22 +42,12 @@ export function emptyEdges(capacity: number): Edges {
 /** Adds an edge. Self-loops are ignored. */
 export function addEdge(edges: Edges, from: number, to: number, label: number): void {
   if (from === to) return;
-  if (edges.length === edges.from.length) growEdges(edges);
+  if (edges.length === edges.from.length)
+    [edges.from, edges.to, edges.label] = [doubled(edges.from), doubled(edges.to), doubled(edges.label)];
   const e = edges.length++;
   edges.from[e] = from;
   edges.to[e] = to;
   edges.label[e] = label;
-}
-
-function growEdges(edges: Edges): void {
-  const capacity = edges.from.length * 2;
-  const { from, to, label } = edges;
-  edges.from = new Int32Array(capacity);
-  edges.to = new Int32Array(capacity);
-  edges.label = new Uint8Array(capacity);
-  edges.from.set(from);
-  edges.to.set(to);
-  edges.label.set(label);
 }
 
 /** Adjacency lists. The successors of node `v` are `to[start[v]] … to[start[v+1] − 1]`. */
@@ -72,9 +64,7 @@ export interface Graph {
 export function graphOf(nodes: number, edges: Edges, mask = 0xff): Graph {
   const start = new Int32Array(nodes + 1);
   const { from, to, label, length } = edges;
-  for (let e = 0; e < length; e++) {
-    if (label[e] & mask) start[from[e] + 1]++;
-  }
+  for (let e = 0; e < length; e++) if (label[e] & mask) start[from[e] + 1]++;
   for (let v = 0; v < nodes; v++) start[v + 1] += start[v];
   const next = start.slice(0, nodes);
   const targets = new Int32Array(start[nodes]);

@@ -1,8 +1,7 @@
 import { OPEN } from './columns.ts';
-import { addEdge, graphOf, RW, WW } from './graph.ts';
-import type { Graph } from './graph.ts';
+import { addEdge, graphOf, RW, WW, type Graph } from './graph.ts';
 import type { Dependencies } from './cycles.ts';
-import type { RegisterAnalysis } from './register-analysis.ts';
+import type { RegisterAnalysis } from './register-versions.ts';
 import { keyName, nameOf, valueName } from './anomaly-phrases.ts';
 import { zonesOf } from './zones.ts';
 

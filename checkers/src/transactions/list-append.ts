@@ -4,7 +4,6 @@ import { findCycles, type CycleReport, type Dependencies, type Step } from './cy
 import { extentsOfTransactions, withExtentsOfSteps } from './extents.ts';
 import { graphOf, RT, SO } from './graph.ts';
 import { components } from './components.ts';
-import { earliestOrder } from './earliest-order.ts';
 import { explainCycle, listReason, precedences, witnessesOf } from './explain.ts';
 import { partialViews } from './atomic-reads.ts';
 import { transactionsOf } from './from-history.ts';
@@ -17,6 +16,7 @@ import {
   type Consistency,
   type Requirement,
   type Level,
+  LEVELS,
 } from './levels.ts';
 import { requirementsOf, Findings, findingsAsAnomalies } from './findings.ts';
 import { listAnomalies } from './list-anomalies.ts';
@@ -24,7 +24,7 @@ import { listEdges } from './list-edges.ts';
 import { listOrderOf, type ListOrder } from './list-order.ts';
 import { ordersOfUnreadAppends } from './order-unread-appends.ts';
 import { addRealTimeEdges, addSessionEdges } from './order-edges.ts';
-import { replay, respects } from './replay.ts';
+import { replay } from './replay.ts';
 import { NO_READS, verdictOf, type TransactionVerdict } from './verdict.ts';
 import { writersOf, type Writers } from './writers.ts';
 import { defineChecker } from '../supported-operations.ts';
@@ -84,16 +84,7 @@ function judge(txns: Transactions, level: Level, budget: Budget): TransactionVer
   const findings = new Findings();
   const writers = writersOf(txns);
   const order = listOrderOf(txns, writers);
-  const realTimeOrder = findRealTimeOrder(txns, writers, order);
-  if (realTimeOrder)
-    return verdictOf(`list-append ${level}`, txns, level, {
-      levels: consistencyMap([], ['strict serializable']),
-      anomalies: [],
-      extents: [],
-      facts: {},
-      reason: '',
-      order: realTimeOrder,
-    });
+
   listAnomalies(txns, writers, order, findings);
   internalAnomalies(txns, findings);
 
@@ -193,17 +184,6 @@ function provenByOrders(
 }
 
 /**
- * Looks for an order that respects real time and replays. If there is one, the history has no anomaly and no
- * further analysis is needed.
- */
-function findRealTimeOrder(txns: Transactions, writers: Writers, lists: ListOrder): Int32Array | undefined {
-  if (!txns.timed || writers.ambiguities > 0) return undefined;
-  const order = earliestOrder(txns, lists);
-  const proven = order && !replay(txns, order) && !respects(txns, order, 'real time');
-  return proven ? order : undefined;
-}
-
-/**
  * If only real time, or only real time and sessions, close cycles: an order that respects all other
  * dependencies.
  */
@@ -220,7 +200,7 @@ function orderIgnoringRealTime(
 }
 
 /** Some systems return nil instead of an empty list for a key without any appends. */
-function readNilAsEmpty(txns: Transactions): Transactions {
+export function readNilAsEmpty(txns: Transactions): Transactions {
   if (!txns.kind.includes(READ)) return txns;
   const kind = txns.kind.slice();
   const value = txns.value.slice();
@@ -282,29 +262,14 @@ function provenLevels(
 
 /** The levels whose forbidden cycles do not exist, if the order of all appends is known. */
 function levelsWithoutCycles(report: CycleReport, timed: boolean): Level[] {
-  const levels: Level[] = [];
-  const none = (cell: Parameters<typeof report.exists.get>[0], level: Level): void => {
-    if (report.exists.get(cell) === false) levels.push(level);
-  };
-  none('data any', 'serializable');
-  none('process any', 'strong session serializable');
-  none('data dirty write', 'read uncommitted');
-  none('data dirty read', 'read committed');
-  // Anomalies without a cycle of their own class refute these.
-  none('data dirty read', 'cursor stability');
-  none('data dirty read', 'read atomic');
-  none('data single', 'parallel snapshot isolation');
-  none('data fork', 'snapshot isolation');
-  none('process dirty write', 'strong session read uncommitted');
-  none('process dirty read', 'strong session read committed');
-  none('process single', 'strong session parallel snapshot isolation');
-  none('process fork', 'strong session snapshot isolation');
-  if (!timed) return levels;
-  none('realtime dirty write', 'strong read uncommitted');
-  none('realtime dirty read', 'strong read committed');
-  none('realtime single', 'strong parallel snapshot isolation');
-  none('realtime fork', 'strong snapshot isolation');
-  return levels;
+  return LEVELS.filter((level) => {
+    const { family, class: forbidden } = requirementOf(level);
+    // Anomalies without a cycle of their own class refute the levels between read committed and parallel snapshot isolation.
+    const cycles = ['lost update', 'non-monotonic', 'fractured'].includes(forbidden)
+      ? 'dirty read'
+      : forbidden;
+    return (timed || family !== 'realtime') && report.exists.get(`${family} ${cycles}`) === false;
+  });
 }
 
 function anomaliesOf(

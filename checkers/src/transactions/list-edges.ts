@@ -1,9 +1,6 @@
-import { APPEND, LIST } from './columns.ts';
-import type { Transactions } from './columns.ts';
-import { addEdge, emptyEdges, RW, JUNCTION, WR, WW } from './graph.ts';
-import type { Edges } from './graph.ts';
-import { isPrefix } from './list-order.ts';
-import type { ListOrder } from './list-order.ts';
+import { APPEND, LIST, type Transactions } from './columns.ts';
+import { addEdge, emptyEdges, RW, JUNCTION, WR, WW, type Edges } from './graph.ts';
+import { isPrefix, type ListOrder } from './list-order.ts';
 import type { Writers } from './writers.ts';
 
 export interface ListEdges {
@@ -37,12 +34,17 @@ function addWriteWrite(edges: Edges, txns: Transactions, writers: Writers, order
 }
 
 /**
- * A read follows the writer of its last element and precedes the writer of the next one. Returns all reads of
- * whole lists, as pairs of key and transaction.
+ * A read follows the writer of its last element and precedes the writer of the next one. Returns for each key
+ * the transactions that read its whole list.
  */
-function addReads(edges: Edges, txns: Transactions, writers: Writers, order: ListOrder): number[] {
+function addReads(
+  edges: Edges,
+  txns: Transactions,
+  writers: Writers,
+  order: ListOrder,
+): Map<number, Set<number>> {
   const { length, start, kind, key, value, elements } = txns;
-  const fullReads: number[] = [];
+  const fullReads = new Map<number, Set<number>>();
   const hasUnread = keysWithUnread(txns, order);
   for (let t = 0; t < length; t++) {
     if (!order.committed[t]) continue;
@@ -56,7 +58,7 @@ function addReads(edges: Edges, txns: Transactions, writers: Writers, order: Lis
       }
       if (!isPrefix(txns, order, m)) continue;
       if (size === order.size[k]) {
-        if (hasUnread[k]) fullReads.push(k, t);
+        if (hasUnread[k]) fullReads.set(k, (fullReads.get(k) ?? new Set<number>()).add(t));
         continue;
       }
       for (let i = size; i < order.size[k]; i++) {
@@ -116,20 +118,12 @@ function addUnreadAppends(
   txns: Transactions,
   writers: Writers,
   order: ListOrder,
-  fullReads: readonly number[],
+  readers: ReadonlyMap<number, ReadonlySet<number>>,
 ): { nodes: number; partial: boolean } {
   const unreadWriters = new Map<number, Set<number>>();
-  forEachUnread(txns, order, (t, k) => {
-    const entry = unreadWriters.get(k);
-    if (entry) entry.add(t);
-    else unreadWriters.set(k, new Set([t]));
-  });
-  const readers = new Map<number, Set<number>>();
-  for (let i = 0; i < fullReads.length; i += 2) {
-    const entry = readers.get(fullReads[i]);
-    if (entry) entry.add(fullReads[i + 1]);
-    else readers.set(fullReads[i], new Set([fullReads[i + 1]]));
-  }
+  forEachUnread(txns, order, (t, k) =>
+    unreadWriters.set(k, (unreadWriters.get(k) ?? new Set<number>()).add(t)),
+  );
   let nodes = txns.length;
   let partial = false;
   for (const [k, unreadTransactions] of unreadWriters) {

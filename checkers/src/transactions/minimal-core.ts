@@ -1,7 +1,7 @@
 import { Findings } from './findings.ts';
 import type { Family } from './levels.ts';
 import { closedSubHistoryOf } from './sub-history.ts';
-import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts';
 import { schedule } from './schedule/schedule.ts';
 import { withChainWriters } from './schedule/chain-writers.ts';
 import { Budget } from '../tools/budget.ts';

@@ -1,8 +1,6 @@
-import { OK } from './columns.ts';
-import type { Transactions } from './columns.ts';
-import { addEdge, RT, SO, JUNCTION } from './graph.ts';
-import type { Edges } from './graph.ts';
-import { sortByPosition } from './sort-by-position.ts';
+import { OK, type Transactions } from './columns.ts';
+import { addEdge, RT, SO, JUNCTION, type Edges } from './graph.ts';
+import { sortByPosition } from './estimated-order.ts';
 
 /**
  * Returns a function for the committed transactions of a history, which must be called for each of them in
@@ -32,9 +30,7 @@ export function previousInSession(txns: Transactions, committed: Uint8Array): In
 
 export function addSessionEdges(edges: Edges, txns: Transactions, committed: Uint8Array): void {
   const previous = previousInSession(txns, committed);
-  for (let t = 0; t < txns.length; t++) {
-    if (previous[t] >= 0) addEdge(edges, previous[t], t, SO);
-  }
+  for (let t = 0; t < txns.length; t++) if (previous[t] >= 0) addEdge(edges, previous[t], t, SO);
 }
 
 /**

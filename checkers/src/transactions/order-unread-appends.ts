@@ -1,14 +1,15 @@
 import { components } from './components.ts';
 import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE, type Transactions } from './columns.ts';
 import { Findings } from './findings.ts';
-import { graphOf, JUNCTION, RT, SO, WR, WW, type Edges } from './graph.ts';
-import { FAMILIES, type Family } from './levels.ts';
+import { graphOf, JUNCTION, WR, WW, type Edges } from './graph.ts';
+import { FAMILIES } from './levels.ts';
 import { sizeWithoutOwn } from './list-edges.ts';
 import type { ListOrder } from './list-order.ts';
-import { analyseRegisters } from './register-analysis.ts';
+import { analyseRegisters } from './register-versions.ts';
 import { schedule } from './schedule/schedule.ts';
 import type { Writers } from './writers.ts';
-import { Budget } from '../tools/budget.ts';
+import type { Budget } from '../tools/budget.ts';
+import { FAMILY_LABELS } from './cycles.ts';
 
 /**
  * # Appends that no transaction read
@@ -59,7 +60,7 @@ export function* ordersOfUnreadAppends(
   }
   for (const family of families) {
     const { nodes, edges } = dependencies;
-    const sorted = components(graphOf(nodes, edges, WW | WR | FAMILY_LABELS[family]));
+    const sorted = components(graphOf(nodes, edges, WW | WR | FAMILY_LABELS[family] | JUNCTION));
     if (sorted.count > 0 && family !== 'data') continue;
     const sequence = sorted.order.filter((v) => v < txns.length).toReversed();
     yield withUnreadAppends(txns, order, sequence);
@@ -67,11 +68,6 @@ export function* ordersOfUnreadAppends(
   }
 }
 
-const FAMILY_LABELS: Readonly<Record<Family, number>> = {
-  data: 0,
-  process: SO,
-  realtime: SO | RT | JUNCTION,
-};
 /** An order that is not found soon is seldom found later. */
 const MAX_CONFLICTS = 20_000;
 

@@ -1,8 +1,8 @@
-import { OK, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { OK, WRITE, type Transactions } from './columns.ts';
 import type { Family } from './levels.ts';
 import type { AmbiguousRead, ReadSources } from './read-sources.ts';
 import { NOT_EXTERNAL, type RegisterReads } from './register-reads.ts';
+import { firstWhere } from '../tools/binary-search.ts';
 
 /** The number of clock entries above which nothing is removed. */
 const MAX_ENTRIES = 2e7;
@@ -96,7 +96,7 @@ class CertainPast {
     const writers = this.#writers.get(k * this.#sessions + session);
     const known = this.#clock[t * this.#sessions + session];
     if (!writers || known === 0) return -1;
-    const count = countBelow(writers, known + 1, (writer) => this.#rank[writer]);
+    const count = firstWhere(0, writers.length, (i) => this.#rank[writers[i]] > known);
     return count === 0 ? -1 : writers[count - 1];
   }
 
@@ -121,7 +121,12 @@ class CertainPast {
     if (!realTime || !timed) return;
     for (let t = 0; t < length; t++)
       for (let session = 0; session < this.#sessions; session++) {
-        this.#clock[t * this.#sessions + session] = countBelow(returned[session], this.#txns.call[t]);
+        const ends = returned[session];
+        this.#clock[t * this.#sessions + session] = firstWhere(
+          0,
+          ends.length,
+          (i) => ends[i] >= this.#txns.call[t],
+        );
       }
   }
 
@@ -156,32 +161,9 @@ class CertainPast {
   }
 }
 
-/** The number of values below a limit, in a sorted list. */
-function countBelow(
-  sorted: readonly number[],
-  limit: number,
-  valueOf = (value: number): number => value,
-): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (valueOf(sorted[middle]) < limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
 /** Whether transactions of one session overlap, so that the session does not order them. */
-function hasOverlaps({
-  length,
-  process,
-  processes,
-  outcome,
-  call,
-  return: returned,
-  timed,
-}: Transactions): boolean {
+function hasOverlaps(txns: Transactions): boolean {
+  const { length, process, processes, outcome, call, return: returned, timed } = txns;
   const last = new Int32Array(processes.length).fill(-1);
   for (let t = 0; t < length; t++) {
     if (outcome[t] !== OK) continue;

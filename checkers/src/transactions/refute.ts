@@ -7,9 +7,9 @@ import type { Level } from './levels.ts';
 import { minimalCore, type OrderRequirement } from './minimal-core.ts';
 import { closedSubHistoryOf } from './sub-history.ts';
 import { certainDependencies } from './register-cycles.ts';
-import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts';
 import { describeAll, nameOf } from './anomaly-phrases.ts';
-import { Budget } from '../tools/budget.ts';
+import type { Budget } from '../tools/budget.ts';
 
 /** The number of transactions above which no cycle is searched for, as that takes cubic time. */
 const MAX_FOR_CYCLE = 40;

@@ -1,17 +1,13 @@
 import type { Anomaly } from '../checker.ts';
-import { findCycles } from './cycles.ts';
-import type { CycleAnomaly, CycleReport, Dependencies, Step } from './cycles.ts';
+import { findCycles, type CycleAnomaly, type CycleReport, type Dependencies, type Step } from './cycles.ts';
 import { components } from './components.ts';
 import { explainCycle, precedences, registerReason } from './explain.ts';
 import { INITIAL, transactionOf } from './columns.ts';
-import { addEdge, graphOf, RT, SO, JUNCTION, WR } from './graph.ts';
-import type { Edges } from './graph.ts';
-import { weakestForbidding } from './levels.ts';
-import type { Family } from './levels.ts';
+import { addEdge, graphOf, RT, SO, JUNCTION, WR, emptyEdges } from './graph.ts';
+import { weakestForbidding, type Family } from './levels.ts';
 import { sourceOf } from './register-reads.ts';
 import { addRealTimeEdges, addSessionEdges } from './order-edges.ts';
-import type { RegisterAnalysis } from './register-analysis.ts';
-import { certainEdges } from './register-versions.ts';
+import { type RegisterAnalysis, certainEdges } from './register-versions.ts';
 
 /** The dependencies that hold in every order of versions. */
 export function certainDependencies(
@@ -37,23 +33,10 @@ export function circularReads(dependencies: Dependencies): CycleReport | undefin
   const { nodes, edges } = dependencies;
   const mask = WR | SO | JUNCTION | RT;
   if (components(graphOf(nodes, edges, mask)).count === 0) return undefined;
-  return findCycles({ ...dependencies, edges: edgesWith(edges, mask) });
-}
-
-function edgesWith(edges: Edges, mask: number): Edges {
-  const kept = {
-    length: 0,
-    from: edges.from.slice(),
-    to: edges.to.slice(),
-    label: edges.label.slice(),
-  };
-  for (let e = 0; e < edges.length; e++) {
-    if (!(edges.label[e] & mask)) continue;
-    kept.from[kept.length] = edges.from[e];
-    kept.to[kept.length] = edges.to[e];
-    kept.label[kept.length++] = edges.label[e];
-  }
-  return kept;
+  const kept = emptyEdges(edges.length);
+  for (let e = 0; e < edges.length; e++)
+    if (edges.label[e] & mask) addEdge(kept, edges.from[e], edges.to[e], edges.label[e]);
+  return findCycles({ ...dependencies, edges: kept });
 }
 
 export function cycleAsAnomaly({ txns, writers }: RegisterAnalysis, cycle: CycleAnomaly): Anomaly {

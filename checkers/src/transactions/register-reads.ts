@@ -1,5 +1,4 @@
-import { FAIL, INFO, INITIAL, OK, READ, UNREAD, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { FAIL, INFO, INITIAL, OK, READ, UNREAD, WRITE, type Transactions } from './columns.ts';
 import type { Findings } from './findings.ts';
 import type { Writers } from './writers.ts';
 import { keyName, nameOf, valueName } from './anomaly-phrases.ts';
@@ -41,6 +40,13 @@ export function registerReads(txns: Transactions, writers: Writers, findings: Fi
   const rereads: number[] = [];
   let ambiguous = 0;
   let areCoherent = true;
+  /** The reader comes first, then the writer, if it is another transaction. */
+  const report = (kind: string, m: number, transactions: readonly number[], why: () => string): void =>
+    findings.add(
+      { kind, class: transactions.length > 1 ? 'dirty read' : 'dirty write', key: key[m], transactions },
+      () =>
+        `${nameOf(txns, transactions[0])} read ${valueName(txns, value[m])} from ${keyName(txns, key[m])}${why()}.`,
+    );
   for (let t = 0; t < length; t++) {
     if (outcome[t] !== OK) continue;
     committed[t] = 1;
@@ -60,16 +66,18 @@ export function registerReads(txns: Transactions, writers: Writers, findings: Fi
       if (!external && !isReread) continue;
       const v = value[m];
       const writer = sourceOf(txns, writers, m);
-      if (v !== INITIAL && writer < 0) addThinAirRead(txns, t, m, findings);
-      else if (writer >= 0 && outcome[writer] === FAIL) addAbortedRead(txns, t, m, writer, findings);
+      if (v !== INITIAL && writer < 0) report('thin-air read', m, [t], () => ', which no transaction wrote');
+      else if (writer >= 0 && outcome[writer] === FAIL)
+        report('G1a', m, [t, writer], () => `, which ${nameOf(txns, writer)} wrote before it failed`);
       // This includes values that the transaction wrote itself: it may have read another transaction's write
       // of the same value, as in a compare-and-set of 2 by 2.
       else if (writer >= 0 && writers.ambiguous[v]) ambiguous++;
-      else if (writer === t) addFutureRead(txns, t, m, findings);
+      else if (writer === t) report('internal', m, [t], () => ' before it wrote it itself');
       else {
         if (isReread) rereads.push(m);
         else source[m] = writer;
-        if (writer >= 0 && !writers.isFinal[v]) addIntermediateRead(txns, t, m, writer, findings);
+        if (writer >= 0 && !writers.isFinal[v])
+          report('G1b', m, [t, writer], () => `, which ${nameOf(txns, writer)} overwrote itself`);
         if (writer >= 0 && outcome[writer] === INFO) committed[writer] = 1;
       }
     }
@@ -88,46 +96,4 @@ export function lastWriteTo(txns: Transactions, t: number, key: number): number 
   for (let m = txns.start[t + 1] - 1; m >= txns.start[t]; m--)
     if (txns.key[m] === key && txns.kind[m] === WRITE) return m;
   return -1;
-}
-
-function addThinAirRead(txns: Transactions, t: number, m: number, findings: Findings): void {
-  const k = txns.key[m];
-  findings.add(
-    { kind: 'thin-air read', class: 'dirty write', key: k, transactions: [t] },
-    () =>
-      `${nameOf(txns, t)} read ${valueName(txns, txns.value[m])} from ${keyName(txns, k)}, which no transaction wrote.`,
-  );
-}
-
-function addAbortedRead(txns: Transactions, t: number, m: number, writer: number, findings: Findings): void {
-  const k = txns.key[m];
-  findings.add(
-    { kind: 'G1a', class: 'dirty read', key: k, transactions: [t, writer] },
-    () =>
-      `${nameOf(txns, t)} read ${valueName(txns, txns.value[m])} from ${keyName(txns, k)}, which ${nameOf(txns, writer)} wrote before it failed.`,
-  );
-}
-
-function addIntermediateRead(
-  txns: Transactions,
-  t: number,
-  m: number,
-  writer: number,
-  findings: Findings,
-): void {
-  const k = txns.key[m];
-  findings.add(
-    { kind: 'G1b', class: 'dirty read', key: k, transactions: [t, writer] },
-    () =>
-      `${nameOf(txns, t)} read ${valueName(txns, txns.value[m])} from ${keyName(txns, k)}, which ${nameOf(txns, writer)} overwrote itself.`,
-  );
-}
-
-function addFutureRead(txns: Transactions, t: number, m: number, findings: Findings): void {
-  const k = txns.key[m];
-  findings.add(
-    { kind: 'internal', class: 'dirty write', key: k, transactions: [t] },
-    () =>
-      `${nameOf(txns, t)} read ${valueName(txns, txns.value[m])} from ${keyName(txns, k)} before it wrote it itself.`,
-  );
 }

@@ -1,12 +1,16 @@
-import { INITIAL, transactionOf, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { type Transactions, INITIAL, transactionOf, WRITE } from './columns.ts';
 import type { Findings } from './findings.ts';
-import { addEdge, emptyEdges, RW, JUNCTION, WR, WW } from './graph.ts';
-import type { Edges } from './graph.ts';
-import { lastWriteTo, INITIAL_WRITER, NOT_EXTERNAL } from './register-reads.ts';
-import type { RegisterReads } from './register-reads.ts';
+import {
+  type RegisterReads,
+  registerReads,
+  lastWriteTo,
+  INITIAL_WRITER,
+  NOT_EXTERNAL,
+} from './register-reads.ts';
+import { type Writers, writersOf } from './writers.ts';
+import { addEdge, emptyEdges, RW, JUNCTION, WR, WW, type Edges } from './graph.ts';
 import { keyName, nameOf, valueName } from './anomaly-phrases.ts';
-import type { Writers } from './writers.ts';
+import { grouped, type Groups, indexesBy } from '../tools/groups.ts';
 
 /**
  * # The order of a register's versions
@@ -54,7 +58,7 @@ export interface RegisterVersions {
   readonly initial: Int32Array;
 }
 
-export function registerVersions(
+function registerVersions(
   txns: Transactions,
   writers: Writers,
   reads: RegisterReads,
@@ -106,7 +110,6 @@ function chainsOf(
   const chainOf = new Int32Array(txns.versions).fill(-1);
   const head: number[] = [];
   const tail: number[] = [];
-  const keyStart = new Int32Array(txns.keys.length + 1);
   for (let v = 0; v < txns.versions; v++) {
     const writer = writers.of[v];
     if (writer < 0 || !reads.committed[writer] || !writers.isFinal[v] || previous[v] !== -1) continue;
@@ -119,12 +122,11 @@ function chainsOf(
     }
     head.push(v);
     tail.push(last);
-    keyStart[txns.versionKey[v] + 1]++;
   }
-  for (let k = 0; k < txns.keys.length; k++) keyStart[k + 1] += keyStart[k];
-  const offsets = keyStart.slice(0, txns.keys.length);
-  const chain = new Int32Array(head.length);
-  for (let c = 0; c < head.length; c++) chain[offsets[txns.versionKey[head[c]]]++] = c;
+  const { start: keyStart, members: chain } = indexesBy(
+    head.map((v) => txns.versionKey[v]),
+    txns.keys.length,
+  );
   for (let k = 0; k < txns.keys.length; k++) {
     if (first[k] === -1) continue;
     const begin = keyStart[k];
@@ -146,21 +148,15 @@ function readersOf(
   reads: RegisterReads,
 ): Pick<RegisterVersions, 'readersStart' | 'readers' | 'initialStart' | 'initial'> {
   const { start, value, key, versions } = txns;
-  const readersStart = new Int32Array(versions + 1);
-  const initialStart = new Int32Array(txns.keys.length + 1);
-  for (let m = 0; m < value.length; m++)
-    if (reads.source[m] === INITIAL_WRITER) initialStart[key[m] + 1]++;
-    else if (reads.source[m] !== NOT_EXTERNAL) readersStart[value[m] + 1]++;
-  for (let v = 0; v < versions; v++) readersStart[v + 1] += readersStart[v];
-  for (let k = 0; k < txns.keys.length; k++) initialStart[k + 1] += initialStart[k];
-  const readers = new Int32Array(readersStart[versions]);
-  const initial = new Int32Array(initialStart[txns.keys.length]);
-  const nextReader = readersStart.slice(0, versions);
-  const nextInitial = initialStart.slice(0, txns.keys.length);
-  for (let t = 0; t < txns.length; t++)
-    for (let m = start[t]; m < start[t + 1]; m++)
-      if (reads.source[m] === INITIAL_WRITER) initial[nextInitial[key[m]]++] = t;
-      else if (reads.source[m] !== NOT_EXTERNAL) readers[nextReader[value[m]]++] = t;
+  const byColumn = (column: Int32Array, groups: number, ofInitial: boolean): Groups =>
+    grouped(groups, (add) => {
+      for (let t = 0; t < txns.length; t++)
+        for (let m = start[t]; m < start[t + 1]; m++)
+          if (reads.source[m] !== NOT_EXTERNAL && (reads.source[m] === INITIAL_WRITER) === ofInitial)
+            add(column[m], t);
+    });
+  const { start: readersStart, members: readers } = byColumn(value, versions, false);
+  const { start: initialStart, members: initial } = byColumn(key, txns.keys.length, true);
   return { readersStart, readers, initialStart, initial };
 }
 
@@ -211,4 +207,22 @@ export function certainEdges(
         for (let c = from; c < to; c++) addEdge(edges, initial[r], writerAt(c), RW);
   }
   return { edges, nodes };
+}
+
+/**
+ * Everything that follows from the values of a register history without a search: the writers, the sources of
+ * reads, and the chains of versions.
+ */
+export interface RegisterAnalysis {
+  readonly txns: Transactions;
+  readonly writers: Writers;
+  readonly reads: RegisterReads;
+  readonly versions: RegisterVersions;
+}
+
+export function analyseRegisters(txns: Transactions, findings: Findings): RegisterAnalysis {
+  const writers = writersOf(txns);
+  const reads = registerReads(txns, writers, findings);
+  const versions = registerVersions(txns, writers, reads, findings);
+  return { txns, writers, reads, versions };
 }

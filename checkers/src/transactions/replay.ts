@@ -1,38 +1,56 @@
-import { APPEND, INITIAL, isRequirement, LIST, OK, READ, WRITE } from './columns.ts';
-import type { Transactions } from './columns.ts';
+import { APPEND, INITIAL, isRequirement, LIST, OK, READ, WRITE, type Transactions } from './columns.ts';
 
 /**
- * Executes transactions one at a time, in the given order, on an empty store. Returns an error message, or
- * `undefined` if the order proves that the history is serializable. Shares no code with the search that found
- * the order.
+ * Executes transactions one at a time, in the given order, on an empty store. Returns an error message, or `undefined` if the order
+ * proves that the history is serializable. Shares no code with the search that found the order.
  */
 export function replay(txns: Transactions, order: ArrayLike<number>): string | undefined {
+  const moves = new Int32Array(2 * order.length);
+  for (let i = 0; i < moves.length; i++) moves[i] = 2 * order[i >> 1] + (i & 1);
+  return replaySnapshots(txns, moves);
+}
+
+/**
+ * The same on a store that gives each transaction a snapshot of its registers when it starts, and rejects a commit if one of its
+ * written keys has been written since. In `moves`, `2t` starts transaction `t` and `2t + 1` commits it. Appends take effect at once.
+ */
+export function replaySnapshots(txns: Transactions, moves: ArrayLike<number>): string | undefined {
+  const { start, kind, key, value, size, elements } = txns;
   const lists = Array.from(txns.keys, (): number[] => []);
   const registers = new Int32Array(txns.keys.length).fill(INITIAL);
+  const committedAt = new Int32Array(txns.keys.length).fill(-1);
+  /** The last write to each key in the transaction that is starting, or an earlier one. */
+  const ownWrite = new Int32Array(txns.keys.length).fill(-1);
+  const startedAt = new Int32Array(txns.length).fill(-1);
   const done = new Uint8Array(txns.length);
-  for (let i = 0; i < order.length; i++) {
-    const t = order[i];
-    if (done[t]) return `transaction ${t} is in the order twice`;
-    done[t] = 1;
-    for (let m = txns.start[t]; m < txns.start[t + 1]; m++) {
-      const k = txns.key[m];
-      const list = lists[k];
-      const value = txns.value[m];
-      if (txns.kind[m] === APPEND) list.push(value);
-      else if (txns.kind[m] === WRITE) registers[k] = value;
-      else if ((txns.kind[m] === READ || isRequirement(txns, m)) && registers[k] !== value)
-        return `step ${m} of transaction ${t} read another value`;
-      else if (txns.kind[m] === LIST) {
-        if (list.length !== txns.size[m])
-          return `step ${m} of transaction ${t} read a list of another length`;
-        for (let e = 0; e < list.length; e++)
-          if (list[e] !== txns.elements[value + e]) return `step ${m} of transaction ${t} read another list`;
+  for (let i = 0; i < moves.length; i++) {
+    const t = moves[i] >> 1;
+    const isCommit = moves[i] % 2 === 1;
+    if (done[t] || (!isCommit && startedAt[t] !== -1)) return `transaction ${t} is in the order twice`;
+    if (!isCommit) startedAt[t] = i;
+    else if (startedAt[t] === -1) return `transaction ${t} commits without a start`;
+    else done[t] = 1;
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const k = key[m];
+      if (isCommit) {
+        if (kind[m] !== WRITE) continue;
+        if (committedAt[k] > startedAt[t] && committedAt[k] !== i)
+          return `transaction ${t} overwrites a version that it did not see`;
+        committedAt[k] = i;
+        registers[k] = value[m];
+      } else if (kind[m] === WRITE) ownWrite[k] = m;
+      else if (kind[m] === APPEND) lists[k].push(value[m]);
+      else if (kind[m] === LIST) {
+        if (lists[k].length !== size[m] || lists[k].some((element, e) => element !== elements[value[m] + e]))
+          return `step ${m} of transaction ${t} read another list`;
+      } else if (kind[m] === READ || isRequirement(txns, m)) {
+        const current = ownWrite[k] >= start[t] && ownWrite[k] < m ? value[ownWrite[k]] : registers[k];
+        if (current !== value[m]) return `step ${m} of transaction ${t} read another value`;
       }
     }
   }
-  for (let t = 0; t < txns.length; t++)
-    if (txns.outcome[t] === 0 && !done[t]) return `transaction ${t} is not in the order`;
-  return undefined;
+  const missing = done.findIndex((isDone, t) => !isDone && txns.outcome[t] === OK);
+  return missing < 0 ? undefined : `transaction ${missing} is not in the order`;
 }
 
 /**

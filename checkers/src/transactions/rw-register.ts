@@ -16,15 +16,15 @@ import {
   type Family,
   type Requirement,
   type Level,
+  weakestForbidding,
 } from './levels.ts';
 import { judgeRegisters } from './initial-writes.ts';
 import { cycleRequirements, type TransactionOptions } from './list-append.ts';
 import { executionOrder } from './execution.ts';
 import { explainByMembers, refute } from './refute.ts';
 import { certainDependencies, circularReads, cycleAsAnomaly } from './register-cycles.ts';
-import { analyseRegisters, type RegisterAnalysis } from './register-analysis.ts';
-import { replay } from './replay.ts';
-import { replaySnapshots } from './replay-snapshots.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts';
+import { replay, replaySnapshots } from './replay.ts';
 import { minimalCoreOfSources, searchSources } from './search-sources.ts';
 import { schedule, type Schedule } from './schedule/schedule.ts';
 import {
@@ -37,6 +37,7 @@ import {
 } from './verdict.ts';
 import { withinBudget, Budget, whyUnknown } from '../tools/budget.ts';
 import { defineChecker } from '../supported-operations.ts';
+import type { OrderRequirement } from './minimal-core.ts';
 
 /**
  * Checks transactions that read and write registers.
@@ -136,12 +137,13 @@ function judge(
   const first = schedule({ ...analysis, family: strongest, snapshot: false }, budget);
   if (first.explains === true && findings.classes.size === 0) {
     // An order that respects everything proves all levels. No graph is needed.
-    proveSerializable(analysis, strongest, first, results);
+    prove(txns, { family: strongest, snapshot: false }, first.order, results);
     return undefined;
   }
   // There is always an order of versions without dirty writes, so only the findings can refute read
   // uncommitted.
-  if (!findings.classes.has('dirty write')) results.proven.push(LEVEL_NAMES[strongest].uncommitted);
+  if (!findings.classes.has('dirty write'))
+    results.proven.push(weakestForbidding({ family: strongest, class: 'dirty write' }));
   judgeReadCommitted(analysis, findings, results);
   const isBetween = ['non-monotonic', 'fractured'].includes(requirementOf(level).class);
   if (isBetween) judgeAtomicReads(txns, level, findings, results, budget);
@@ -169,20 +171,15 @@ function judgeRepeatedValues(
   const snapshot = forbidden !== 'any';
   const strongest = familiesOf(txns).at(-1) as Family;
   // Most databases are at least as strict as they claim to be.
-  const serial = executionOrder(txns, false, budget);
-  if (serial) {
-    proveSerializable(analysis, strongest, { order: serial }, results);
-    return reason;
-  }
-  const moves = snapshot ? executionOrder(txns, true, budget) : undefined;
-  if (moves) {
-    proveSnapshots(analysis, strongest, { order: moves }, results);
+  for (const withSnapshots of snapshot ? [false, true] : [false]) {
+    const order = executionOrder(txns, withSnapshots, budget);
+    if (!order) continue;
+    prove(txns, { family: strongest, snapshot: withSnapshots }, order, results);
     return reason;
   }
   const found = searchSources(txns, writers, { family, snapshot }, budget);
   results.facts['choices of sources'] = found.attempts;
-  if (found.explains === true && snapshot) proveSnapshots(analysis, family, found, results);
-  else if (found.explains === true) proveSerializable(analysis, family, found, results);
+  if (found.explains === true) prove(txns, { family, snapshot }, found.order, results);
   else if (found.explains === false && (forbidden === 'any' || forbidden === 'fork')) {
     results.refuted.push({ family, class: forbidden });
     const core = minimalCoreOfSources(txns, { family, snapshot }, found.core, budget);
@@ -200,29 +197,6 @@ function familiesOf(txns: Transactions): readonly Family[] {
   return txns.timed ? FAMILIES : ['data', 'process'];
 }
 
-const LEVEL_NAMES: Readonly<
-  Record<Family, Readonly<Record<'uncommitted' | 'committed' | 'snapshot' | 'serializable', Level>>>
-> = {
-  data: {
-    uncommitted: 'read uncommitted',
-    committed: 'read committed',
-    snapshot: 'snapshot isolation',
-    serializable: 'serializable',
-  },
-  process: {
-    uncommitted: 'strong session read uncommitted',
-    committed: 'strong session read committed',
-    snapshot: 'strong session snapshot isolation',
-    serializable: 'strong session serializable',
-  },
-  realtime: {
-    uncommitted: 'strong read uncommitted',
-    committed: 'strong read committed',
-    snapshot: 'strong snapshot isolation',
-    serializable: 'strict serializable',
-  },
-};
-
 /** Read committed forbids only cycles of reads, because versions can be ordered like their writers. */
 function judgeReadCommitted(analysis: RegisterAnalysis, findings: Findings, results: Results): void {
   const dirty = findings.classes.has('dirty write') || findings.classes.has('dirty read');
@@ -231,7 +205,7 @@ function judgeReadCommitted(analysis: RegisterAnalysis, findings: Findings, resu
     const report = circularReads(certainDependencies(analysis, family));
     if (report) weakest = { family, report };
     else {
-      if (!dirty) results.proven.push(LEVEL_NAMES[family].committed);
+      if (!dirty) results.proven.push(weakestForbidding({ family, class: 'dirty read' }));
       break;
     }
   }
@@ -326,7 +300,7 @@ function judgeStrongerLevels(
   let undecided: string | undefined;
   for (const snapshot of [false, true])
     for (const family of families) {
-      const name = LEVEL_NAMES[family][snapshot ? 'snapshot' : 'serializable'];
+      const name = weakestForbidding({ family, class: snapshot ? 'fork' : 'any' });
       const map = consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
       if (map[name] !== 'unknown') continue;
       const isRequested = map[level] === 'unknown' && (implies(name, level) || implies(level, name));
@@ -336,8 +310,7 @@ function judgeStrongerLevels(
         !snapshot && family === families[0]
           ? first
           : schedule({ ...analysis, family, snapshot }, budget, isRequested ? undefined : EXTRA_CONFLICTS);
-      if (result.explains === true && snapshot) proveSnapshots(analysis, family, result, results);
-      else if (result.explains === true) proveSerializable(analysis, family, result, results);
+      if (result.explains === true) prove(txns, { family, snapshot }, result.order, results);
       else if (result.explains === false) {
         results.refuted.push({ family, class: snapshot ? 'fork' : 'any' });
         results.anomalies.push(refute(analysis, { family, snapshot }, result.core, name, budget));
@@ -347,33 +320,20 @@ function judgeStrongerLevels(
   return undecided;
 }
 
-function proveSerializable(
-  { txns }: RegisterAnalysis,
-  family: Family,
-  { order }: Pick<Schedule, 'order'>,
-  results: Results,
-): void {
-  if (!replays(txns, replay(txns, order))) return;
-  results.proven.push(LEVEL_NAMES[family].serializable);
-  results.order ??= order;
-}
-
-function proveSnapshots(
-  { txns }: RegisterAnalysis,
-  family: Family,
-  { order }: Pick<Schedule, 'order'>,
-  results: Results,
-): void {
-  if (!replays(txns, replaySnapshots(txns, order))) return;
-  results.proven.push(LEVEL_NAMES[family].snapshot);
-}
-
 /**
- * Whether an order proves its level. If not, that is an error in the search, unless a transaction of unknown outcome
+ * Records the level that an order proves. If it does not replay, that is an error in the search, unless a transaction of unknown outcome
  * requires a value, which not every search knows.
  */
-function replays(txns: Transactions, wrong: string | undefined): boolean {
-  if (wrong !== undefined && !txns.kind.some((_, m) => isRequirement(txns, m)))
+function prove(
+  txns: Transactions,
+  { family, snapshot }: OrderRequirement,
+  order: Int32Array,
+  results: Results,
+): void {
+  const wrong = (snapshot ? replaySnapshots : replay)(txns, order);
+  if (wrong === undefined) {
+    results.proven.push(weakestForbidding({ family, class: snapshot ? 'fork' : 'any' }));
+    if (!snapshot) results.order ??= order;
+  } else if (!txns.kind.some((_, m) => isRequirement(txns, m)))
     throw new Error(`the order that was found does not replay (${wrong}): this is a bug`);
-  return wrong === undefined;
 }

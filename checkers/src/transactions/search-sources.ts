@@ -3,12 +3,12 @@ import { Findings } from './findings.ts';
 import { minimalCore, type OrderRequirement, smallestCore } from './minimal-core.ts';
 import { readSources, withSources, type AmbiguousRead } from './read-sources.ts';
 import { possibleSources } from './possible-sources.ts';
-import { analyseRegisters } from './register-analysis.ts';
+import { analyseRegisters } from './register-versions.ts';
 import { registerReads } from './register-reads.ts';
 import { schedule } from './schedule/schedule.ts';
 import { SourceChoices } from './source-choices.ts';
 import { writersOf, type Writers } from './writers.ts';
-import { withinBudget, Budget } from '../tools/budget.ts';
+import { type Budget, withinBudget } from '../tools/budget.ts';
 import { closedParts, writersOfVersions } from './sub-history.ts';
 
 export interface SourceSearchResult {

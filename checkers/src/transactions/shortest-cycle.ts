@@ -72,7 +72,7 @@ export function createSearch(nodes: number): Search {
 }
 
 /** Breadth-first search by cost. Edges without cost stay in the same level, others lead to the next. */
-function shortestPath(
+export function shortestPath(
   graph: Graph,
   component: Int32Array,
   from: number,

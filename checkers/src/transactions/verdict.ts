@@ -1,9 +1,8 @@
 import type { Anomaly, CheckContext, Extent, Verdict } from '../checker.ts';
 import { extentOfExamples } from '../extent.ts';
-import { APPEND } from './columns.ts';
-import type { Transactions } from './columns.ts';
-import { implies, LEVELS } from './levels.ts';
-import type { Consistency, Level } from './levels.ts';
+import { APPEND, type Transactions } from './columns.ts';
+import { implies, LEVELS, type Consistency, type Level } from './levels.ts';
+import { gather } from '../history/table.ts';
 
 /** A verdict on transactions, with the results for all levels and the order that proves it. */
 export interface TransactionVerdict extends Verdict {
@@ -45,16 +44,8 @@ export function verdictOf(
     ...(proof === 'refuted' && extents.length > 0 && { extents }),
     facts: { transactions: txns.length, ...facts, ...summary(levels) },
     levels,
-    ...(order && { order: operationsOf(txns, order) }),
+    ...(order && { order: [...gather(txns.operation, order)] }),
   };
-}
-
-/** A loop, because `Array.from` takes six times as long. */
-function operationsOf({ operation }: Transactions, order: Int32Array): number[] {
-  const ids: number[] = [];
-  ids.length = order.length;
-  for (let i = 0; i < order.length; i++) ids[i] = operation[order[i]];
-  return ids;
 }
 
 /** The reason of the verdict if there are no successful reads. */

@@ -48,10 +48,8 @@ export function* transactionRecords(history: History): Generator<TransactionReco
     history.names.indexOf(f),
   );
   let healed = Infinity;
-  for (let row = 0; row < history.length; row++) {
+  for (let row = 0; row < history.length; row++)
     if (history.f[row] === settled) healed = Math.min(healed, history.call[row]);
-  }
-  let visited = 0;
   for (const { key, rows } of rowsByKey(history)) {
     if (key < 0) continue;
     const reports: StateReport[] = [];

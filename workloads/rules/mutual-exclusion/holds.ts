@@ -35,7 +35,7 @@ export function locksOf(history: History): Lock[] {
     const uncertain: Operation[] = [];
     const failed: Operation[] = [];
     const usesWithoutHold: Operation[] = [];
-    for (const [i, row] of rows.entries()) {
+    for (const row of rows) {
       const operation = history.operation(row);
       const { f, process, outcome, output } = operation;
       const hold = open.get(process);

@@ -25,7 +25,7 @@ export function findLostLock(
   recoveryMs: number,
 ): LostLock | undefined {
   const signs: { readonly sign: Operation; readonly hold: Hold | undefined }[] = [];
-  for (const [i, hold] of holds.entries()) {
+  for (const hold of holds) {
     signs.push({ sign: hold.acquire, hold });
     for (const sign of hold.uses) signs.push({ sign, hold });
     for (const sign of hold.releases) signs.push({ sign, hold });
@@ -41,7 +41,7 @@ export function findLostLock(
   let next = 0;
   let hold: Hold | undefined;
   const checked = refused.filter(isChecked).toSorted((a, b) => a.returnTime - b.returnTime);
-  for (const [i, operation] of checked.entries()) {
+  for (const operation of checked) {
     for (; next < signs.length; next++) {
       const nextSign = signs[next];
       if (nextSign.sign.callTime > operation.returnTime) break;

@@ -141,7 +141,7 @@ function fencingAnomalies(lock: Lock): Anomaly[] {
   const { holds } = lock;
   const granted: TokenOperation[] = [];
   const used: (TokenOperation & { readonly acquire: Operation })[] = [];
-  for (const [i, { acquire, uses, token }] of holds.entries()) {
+  for (const { acquire, uses, token } of holds) {
     if (token === null) continue;
     granted.push({ operation: acquire, token });
     for (const operation of uses) if (operation.output === true) used.push({ operation, token, acquire });
@@ -181,7 +181,7 @@ function describeGrant({ operation, token }: TokenOperation): string {
 function duplicateTokens(granted: readonly TokenOperation[]): Anomaly[] {
   const byToken = new Map<number, TokenOperation>();
   const found: Anomaly[] = [];
-  for (const [i, grant] of granted.entries()) {
+  for (const grant of granted) {
     const earlier = byToken.get(grant.token);
     byToken.set(grant.token, grant);
     if (earlier)
@@ -215,7 +215,6 @@ function recoveryAnomalies(lock: Lock, recoveryMs: number): Anomaly[] {
 
 function factsOf(locks: readonly Lock[], simultaneous: number): Record<string, number> {
   const counts = { holds: 0, uses: 0, turnedAway: 0, refused: 0 };
-  let visited = 0;
   for (const { holds, refused } of locks) {
     counts.refused += refused.length;
     counts.holds += holds.length;

@@ -32,7 +32,7 @@ export function wronglyRejectedUses({
     .toSorted((a, b) => a.use.return - b.use.return);
   let next = 0;
   let largestToken = -Infinity;
-  for (const [i, { hold, use }] of refused.entries()) {
+  for (const { hold, use } of refused) {
     for (; next < usedTokens.length; next++) {
       const { call, token } = usedTokens[next];
       if (call > use.return) break;

@@ -27,7 +27,7 @@ export function simultaneousHolds(holds: readonly Hold[]): SimultaneousHolds[] {
     .toSorted((a, b) => a.acquire.return - b.acquire.return);
   const pairs: SimultaneousHolds[] = [];
   let longest: Hold | undefined;
-  for (const [i, hold] of used.entries()) {
+  for (const hold of used) {
     if (longest && lastCall(longest) > hold.acquire.return && lastCall(hold) > hold.acquire.return) {
       const firstUse = longest.uses.find(({ call }) => call > hold.acquire.return) as Operation;
       pairs.push({ first: longest, second: hold, firstUse, secondUse: hold.uses[0] });

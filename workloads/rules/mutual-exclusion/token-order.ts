@@ -20,7 +20,7 @@ export function tokenRegressions<C extends TokenOperation>(
   const regressions: { before: C; after: C }[] = [];
   let largest: C | undefined;
   let returned = 0;
-  for (const [i, after] of byCall.entries()) {
+  for (const after of byCall) {
     for (; ; returned++) {
       const next = byReturn[returned];
       if (!next || next.operation.return > after.operation.call) break;

@@ -139,7 +139,6 @@ function sharesOf(claims: readonly Claim[], { firstWrites }: Placements, history
     if (members.includes(claim.node)) latest.set(claim.node, claim);
   if (latest.size < members.length) return [];
   const firstCall = Math.min(...[...latest.values()].map((claim) => call(claim, history)));
-  let visited = 0;
   const isWrittenBefore = (key: Key): boolean => {
     const write = firstWrites.get(key);
     return write !== undefined && history.return[write] < firstCall;
@@ -157,7 +156,6 @@ function call({ id }: Claim, history: History): number {
 }
 
 function keysWithTwoOwners({ epochs, operation }: Placements): Anomaly[] {
-  let visited = 0;
   return [...epochs.values()].flatMap((claims) => {
     const owner = new Map<Key, Claim>();
     const found: Anomaly[] = [];
@@ -184,22 +182,17 @@ function keysWithTwoOwners({ epochs, operation }: Placements): Anomaly[] {
  * nodes have reported, including members without clients.
  */
 function keysWithoutOwner({ epochs, operation, firstWrites }: Placements, history: History): Anomaly[] {
-  let visited = 0;
   return [...epochs.values()].flatMap((claims) => {
     const reporting = new Set(claims.map(({ node }) => node));
     const nodes = new Set([...history.nodes, ...claims.flatMap(({ members }) => members)]);
     if (!nodes.isSubsetOf(reporting)) return [];
     const firstCall = Math.min(...claims.map((claim) => call(claim, history)));
     const owned = new Set<Key>();
-    for (const { keys } of claims)
-      for (const key of keys) {
-        owned.add(key);
-      }
+    for (const { keys } of claims) for (const key of keys) owned.add(key);
     const [last] = claims.toSorted((a, b) => call(b, history) - call(a, history)) as [Claim];
     const missing: [Key, number][] = [];
-    for (const [key, write] of firstWrites) {
+    for (const [key, write] of firstWrites)
       if (history.return[write] < firstCall && !owned.has(key)) missing.push([key, write]);
-    }
     return missing.map(([key, write]) =>
       anomaly(
         'key without an owner',

@@ -1,6 +1,7 @@
 import type { History } from '../../history.ts';
 import { canonical, decode, NOTHING } from '../../history/values.ts';
 import type { Kind, Replicas } from './replicas.ts';
+import { numberIn } from '../../tools/groups.ts';
 
 /**
  * The result of a read, separated into the certain part and the part that updates of unknown outcome may
@@ -78,20 +79,14 @@ export class Comparison {
 
   #parse(row: number): Contents {
     if (this.#kind === 'register' || this.#kind === 'counter')
-      return { certainId: this.#idOf(canonical(valueOf(this.#history, row))), uncertain: NONE };
+      return { certainId: numberIn(this.#ids, canonical(valueOf(this.#history, row))), uncertain: NONE };
     const elements = elementsOf(this.#history, row);
     const certainElements =
       this.#uncertain.size === 0 ? elements : elements.filter((element) => !this.#uncertain.has(element));
     const canonicalElements = this.#kind === 'list' ? certainElements : [...new Set(certainElements)].sort();
     const uncertain =
       this.#uncertain.size === 0 ? NONE : new Set(elements.filter((element) => this.#uncertain.has(element)));
-    return { certainId: this.#idOf(canonicalElements.join('\n')), uncertain };
-  }
-
-  #idOf(text: string): number {
-    let number = this.#ids.get(text);
-    if (number === undefined) this.#ids.set(text, (number = this.#ids.size));
-    return number;
+    return { certainId: numberIn(this.#ids, canonicalElements.join('\n')), uncertain };
   }
 }
 

@@ -1,15 +1,14 @@
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import { groupBy } from '../../tools/group-by.ts';
+import { groupBy } from '../../tools/groups.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History, Operations } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { canonical } from '../../history/values.ts';
 import { duration, keyPhrase } from '../../phrases.ts';
-import { judgeFinalReads, countElements } from './acknowledged.ts';
+import { judgeFinalReads, countElements, deliveryTimes } from './acknowledged.ts';
 import { Comparison, elementsOf, updateValue } from './contents.ts';
-import { deliveryTimes } from './delivery.ts';
 import { replicaOf, replicasOf, type Replicas } from './replicas.ts';
 import { verdictFrom, anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../supported-operations.ts';

@@ -1,6 +1,6 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
 import { atLeast, extent } from '../../extent.ts';
-import { groupBy } from '../../tools/group-by.ts';
+import { groupBy } from '../../tools/groups.ts';
 import type { History, Operation, Operations } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { clientName, subject } from '../../phrases.ts';
@@ -258,7 +258,7 @@ function judgeLog(
     places.set(entry.offset, entry);
     return entry;
   };
-  for (const [row, { op, entries }] of polls.entries()) {
+  for (const { op, entries } of polls) {
     for (const entry of entries) {
       const at = place(op, entry);
       if (!at.seenBy || op.return < at.seenBy.return) at.seenBy = op;
@@ -273,7 +273,7 @@ function judgeLog(
   totals.offsets += places.size;
   const order = [...places.values()].toSorted((a, b) => (a.offset < b.offset ? -1 : 1));
   const ranks = new Map(order.map(({ offset }, rank) => [offset, rank]));
-  for (const [row, poll] of polls.entries()) {
+  for (const poll of polls) {
     const { op, entries, previous } = poll;
     for (const [i, { offset }] of entries.entries()) {
       const earlier = i === 0 ? previous : undefined;

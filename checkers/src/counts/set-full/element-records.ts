@@ -1,7 +1,6 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import type { History } from '../../history.ts';
-import { decode } from '../../history/values.ts';
-import { ElementNumbers, type Elements } from './element-numbers.ts';
+import { decode, mapKey } from '../../history/values.ts';
 
 /** No operation. */
 export const NONE: number = -1;
@@ -16,17 +15,17 @@ export interface ElementRecords {
   /**
    * The operation that added it, or {@link NONE}. After a failed attempt, the one that may have succeeded.
    */
-  readonly add: Int32Array;
+  readonly add: readonly number[];
   /** The operation that returned first among its add and the reads that returned it. */
-  readonly known: Int32Array;
+  readonly known: readonly number[];
   /** The read called last among those that returned it. */
-  readonly lastFound: Int32Array;
+  readonly lastFound: readonly number[];
   /** The read called last among those that missed it, and how many missed it since it was last returned. */
-  readonly lastMissed: Int32Array;
-  readonly missesSinceFound: Int32Array;
+  readonly lastMissed: readonly number[];
+  readonly missesSinceFound: readonly number[];
   /** The first read that returned several copies, and their number. */
-  readonly duplicatedIn: Int32Array;
-  readonly copies: Int32Array;
+  readonly duplicatedIn: readonly number[];
+  readonly copies: readonly number[];
   readonly reads: number;
 }
 
@@ -46,8 +45,8 @@ export interface ElementRecords {
  */
 export function trackElements(history: History, rows: ArrayLike<number>): ElementRecords {
   const { adds, reads } = addsAndReads(history, rows);
-  const numbers = new ElementNumbers(history, adds);
-  const runs = new Runs(history, reads, adds.length);
+  const numbers = new ElementNumbers();
+  const runs = new Runs(history, reads);
   for (const row of adds) runs.added(numbers.numberOf(decode(history.input[row], history.values)), row);
   let previous: Elements = [];
   for (let turn = 0; turn < reads.length; turn++) {
@@ -131,30 +130,42 @@ function has(elements: Elements, element: number, numbers: ElementNumbers): bool
   return false;
 }
 
+/** The result of a read: an array, or a typed array if it is large and contains only integers. */
+type Elements = readonly unknown[] | Int32Array;
+
+/** Numbers the elements from 0 in order of first appearance. */
+class ElementNumbers {
+  readonly values: unknown[] = [];
+  readonly #numbers = new Map<unknown, number>();
+
+  numberOf(value: unknown): number {
+    const name = mapKey(value);
+    let number = this.#numbers.get(name);
+    if (number === undefined) this.#numbers.set(name, (number = this.values.push(value) - 1));
+    return number;
+  }
+}
+
 /** Turns appearances and disappearances into {@link ElementRecords}. A turn is the index of a read. */
 class Runs {
   readonly #history: History;
   readonly #reads: readonly number[];
   /** The turn at which the element's current run began, or NONE. */
-  #since = column();
+  readonly #since: number[] = [];
   /** The last turn at which the element was marked as present, and as present in the previous read. */
-  #presentIn = column();
-  #previousIn = column();
-  #add = column();
-  #known = column();
-  #lastFound = column();
-  #lastMissed = column();
-  #missesSinceFound = column(0);
-  #duplicatedIn = column();
-  #copies = column(0);
-  #count = 0;
+  readonly #presentIn: number[] = [];
+  readonly #previousIn: number[] = [];
+  readonly #add: number[] = [];
+  readonly #known: number[] = [];
+  readonly #lastFound: number[] = [];
+  readonly #lastMissed: number[] = [];
+  readonly #missesSinceFound: number[] = [];
+  readonly #duplicatedIn: number[] = [];
+  readonly #copies: number[] = [];
 
-  /** `room` is the expected number of elements. Growing the columns later would be one long step. */
-  constructor(history: History, reads: readonly number[], room: number) {
+  constructor(history: History, reads: readonly number[]) {
     this.#history = history;
     this.#reads = reads;
-    this.#grow(room);
-    this.#count = 0;
   }
 
   added(element: number, row: number): void {
@@ -180,7 +191,7 @@ class Runs {
   }
 
   isPresent(element: number): boolean {
-    return element < this.#count && this.#since[element] !== NONE;
+    return element < this.#since.length && this.#since[element] !== NONE;
   }
 
   isMissing(element: number, turn: number): boolean {
@@ -204,19 +215,19 @@ class Runs {
 
   finish(): Omit<ElementRecords, 'count' | 'values' | 'reads'> {
     const turns = this.#reads.length;
-    for (let element = 0; element < this.#count; element++) {
+    for (let element = 0; element < this.#since.length; element++) {
       if (this.#since[element] !== NONE) this.disappear(element, turns);
       else this.#recordMisses(element, turns);
     }
-    const cut = (of: Int32Array): Int32Array => of.subarray(0, this.#count);
+
     return {
-      add: cut(this.#add),
-      known: cut(this.#known),
-      lastFound: cut(this.#lastFound),
-      lastMissed: cut(this.#lastMissed),
-      missesSinceFound: cut(this.#missesSinceFound),
-      duplicatedIn: cut(this.#duplicatedIn),
-      copies: cut(this.#copies),
+      add: this.#add,
+      known: this.#known,
+      lastFound: this.#lastFound,
+      lastMissed: this.#lastMissed,
+      missesSinceFound: this.#missesSinceFound,
+      duplicatedIn: this.#duplicatedIn,
+      copies: this.#copies,
     };
   }
 
@@ -263,28 +274,17 @@ class Runs {
   }
 
   #grow(element: number): void {
-    if (element < this.#count) return;
-    this.#count = element + 1;
     if (element < this.#since.length) return;
-    const room = Math.max(element + 1, 2 * this.#since.length);
-    const wider = (of: Int32Array, fill = NONE): Int32Array => {
-      const to = new Int32Array(room).fill(fill);
-      to.set(of);
-      return to;
-    };
-    this.#since = wider(this.#since);
-    this.#presentIn = wider(this.#presentIn);
-    this.#previousIn = wider(this.#previousIn);
-    this.#add = wider(this.#add);
-    this.#known = wider(this.#known);
-    this.#lastFound = wider(this.#lastFound);
-    this.#lastMissed = wider(this.#lastMissed);
-    this.#missesSinceFound = wider(this.#missesSinceFound, 0);
-    this.#duplicatedIn = wider(this.#duplicatedIn);
-    this.#copies = wider(this.#copies, 0);
+    const marks = [this.#since, this.#presentIn, this.#previousIn];
+    for (const column of [
+      ...marks,
+      this.#add,
+      this.#known,
+      this.#lastFound,
+      this.#lastMissed,
+      this.#duplicatedIn,
+    ])
+      column.push(NONE);
+    for (const column of [this.#missesSinceFound, this.#copies]) column.push(0);
   }
-}
-
-function column(fill = NONE): Int32Array {
-  return new Int32Array(1024).fill(fill);
 }

@@ -10,8 +10,8 @@ export type Kind = 'lost' | 'stale' | 'duplicated' | 'unexpected';
 /** A minimal set of operations that proves an anomaly of an element, and the explanation. */
 export function explain(history: History, records: ElementRecords, element: number, kind: Kind): Anomaly {
   const value = print(records.values[element]);
-  const row = (column: Int32Array): number => column[element];
-  const operation = (column: Int32Array): Operation => history.operation(row(column));
+  const row = (column: readonly number[]): number => column[element];
+  const operation = (column: readonly number[]): Operation => history.operation(row(column));
   switch (kind) {
     case 'lost': {
       const known = operation(records.known);

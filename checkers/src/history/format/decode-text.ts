@@ -14,42 +14,18 @@ export function decodeText(source: string | Uint8Array, file = 'history', line =
   return text.includes('\ufffd') ? decodeInvalid(source) : text;
 }
 
+/** A run of characters in UTF-8, without overlong forms, surrogates and code points above U+10FFFF (RFC 3629), or another byte. */
+const CHARACTERS =
+  /((?:[^\x80-\xff]|(?:[\xc2-\xdf]|\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|(?:[\xe1-\xec\xee\xef]|\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf])[\x80-\xbf]){1,4096})|[^]/g;
+
 /** Decodes text in which some bytes may not be UTF-8. Linear. */
 function decodeInvalid(bytes: Uint8Array): string {
-  let text = '';
-  let from = 0;
-  for (let at = 0; at < bytes.length;) {
-    const length = characterLength(bytes, at);
-    if (length > 0) {
-      at += length;
-      continue;
-    }
-    text += strictDecoder.decode(bytes.subarray(from, at)) + String.fromCharCode(0xdc00 | bytes[at]);
-    from = ++at;
-  }
-  text += strictDecoder.decode(bytes.subarray(from));
-  return text.startsWith('\ufeff') ? text.slice(1) : text;
-}
-
-/** The number of bytes of the UTF-8 character at a position, or 0 if there is none. */
-function characterLength(bytes: Uint8Array, at: number): number {
-  const first = bytes[at];
-  if (first < 0x80) return 1;
-  const length =
-    first >= 0xc2 && first < 0xe0
-      ? 2
-      : first >= 0xe0 && first < 0xf0
-        ? 3
-        : first >= 0xf0 && first < 0xf5
-          ? 4
-          : 0;
-  for (let i = 1; i < length; i++) if (((bytes[at + i] ?? 0) & 0xc0) !== 0x80) return 0;
-  // Overlong forms, surrogates and code points above U+10FFFF.
-  const second = bytes[at + 1];
-  const isInvalid =
-    (first === 0xe0 && second < 0xa0) ||
-    (first === 0xed && second >= 0xa0) ||
-    (first === 0xf0 && second < 0x90) ||
-    (first === 0xf4 && second >= 0x90);
-  return isInvalid ? 0 : length;
+  const raw = new TextDecoder('utf-16le').decode(Uint16Array.from(bytes));
+  return raw
+    .replace(CHARACTERS, (_, run: string | undefined, at: number) =>
+      run === undefined
+        ? String.fromCharCode(0xdc00 | bytes[at])
+        : strictDecoder.decode(bytes.subarray(at, at + run.length)),
+    )
+    .replace(/^\ufeff/, '');
 }

@@ -1,4 +1,4 @@
-import type { PorcupineOperation, Step } from './porcupine-operation.ts';
+import type { Outcome } from '../../history.ts';
 
 /*
  * The requests and responses of etcd's robustness tests:
@@ -201,4 +201,22 @@ function textOf(value: Value | undefined | null): string {
 
 function fnv1a(bytes: Uint8Array): number {
   return bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193) >>> 0, 0x811c9dc5);
+}
+
+/** One of Porcupine's operations, as Go prints it. */
+export interface PorcupineOperation {
+  readonly ClientId: unknown;
+  readonly Input: unknown;
+  readonly Output: unknown;
+  readonly Call: number | bigint;
+  readonly Return: number | bigint;
+}
+
+/** What an operation did to one key. */
+export interface Step {
+  readonly f: string;
+  readonly key?: unknown;
+  readonly input?: unknown;
+  readonly output?: unknown;
+  readonly outcome: Outcome;
 }

@@ -1,3 +1,4 @@
+import type { Position } from './edn.ts';
 import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Key, Mark } from '../../history.ts';
 import { canonical, keyOf } from '../values.ts';
@@ -180,4 +181,15 @@ function shortNames(value: unknown): unknown {
 
 export function describeMark(f: string, value: unknown): string {
   return value === null || value === undefined ? f : `${f} ${printJson(value)}`;
+}
+
+/** An event in Jepsen's notation, with its position in the file. */
+export interface PlacedEvent {
+  readonly map: JepsenMap;
+  /** Computes the position. Called only for error messages. */
+  readonly position: () => Position;
+  /** The line, in formats with one event a line. */
+  readonly line?: number;
+  /** When a logger wrote it, in ms. */
+  readonly logged?: number;
 }

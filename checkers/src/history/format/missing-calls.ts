@@ -1,6 +1,5 @@
 import { isNemesis } from './clients.ts';
-import type { PlacedEvent } from './placed-event.ts';
-import { isSteps, type JepsenMap } from './jepsen.ts';
+import { type PlacedEvent, isSteps, type JepsenMap } from './jepsen.ts';
 
 /** The call time of an operation whose call was not recorded. */
 export const UNKNOWN_CALL_TIME: number = -Infinity;

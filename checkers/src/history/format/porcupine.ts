@@ -4,11 +4,10 @@ import { TableBuilder } from '../builder.ts';
 import { add } from '../tabulate.ts';
 import { keyOf } from '../values.ts';
 import { Clients } from './clients.ts';
-import { etcdSteps, isEtcdOperation, isEtcdRequest } from './etcd.ts';
+import { etcdSteps, isEtcdOperation, isEtcdRequest, type PorcupineOperation, type Step } from './etcd.ts';
 import { jsonValues, type JsonValue } from './json-values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
-import type { PorcupineOperation, Step } from './porcupine-operation.ts';
 import { RunClock } from './run-clock.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

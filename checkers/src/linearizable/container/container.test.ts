@@ -17,7 +17,7 @@ import {
   type OperationChoices,
 } from '../testing/reference-comparison.ts';
 import { Budget } from '../../tools/budget.ts';
-import { queueHasOrder } from '../verify/queue-order.ts';
+import { queueHasOrder } from '../../testing/evidence/queue-order.ts';
 import { verify } from '../verify/verify.ts';
 import { judgeContainer, judgeRepeatedElements } from './container.ts';
 

@@ -1,8 +1,8 @@
 import type { History } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { NOTHING, NULL, sameCodes } from '../../history/values.ts';
-import { ValueIds } from '../value-ids.ts';
 import { putsOf } from './elements.ts';
+import { PairMap } from '../../tools/pair-map.ts';
 
 /** A take that found nothing. */
 export const EMPTY: number = -1;
@@ -33,11 +33,11 @@ export function numberElements(history: History, operations: ContainerOperations
   const puts = putsOf(history, operations, same);
   if ('inapplicable' in puts) return puts;
   const rows = puts.putRow.subarray(0, puts.count);
-  const numbers = new ValueIds(rows.map((row) => same(input[row])));
+  const numbers = new PairMap();
   const element = new Int32Array(length).fill(NO_ELEMENT);
   let count = 0;
   for (const row of rows) {
-    const number = numbers.idOf(same(input[row]), count);
+    const number = numbers.add(0, same(input[row]), count);
     if (number === count) count++;
     element[row] = number;
   }
@@ -51,7 +51,7 @@ export function numberElements(history: History, operations: ContainerOperations
     if (outcome[row] === 2) element[row] = UNKNOWN_ELEMENT;
     else if (value === NULL || value === NOTHING) element[row] = EMPTY;
     else {
-      const number = numbers.find(same(value));
+      const number = numbers.get(0, same(value));
       if (number < 0) return { violation: [row] };
       element[row] = number;
       if (remaining[number]-- === 0)

@@ -1,9 +1,9 @@
 import type { History } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { decode, NOTHING, NULL, sameCodes } from '../../history/values.ts';
-import { ValueIds } from '../value-ids.ts';
 import { densePositions, type Positions } from '../register/positions.ts';
-import { NEVER } from '../../history/table.ts';
+import { NEVER, gather } from '../../history/table.ts';
+import { PairMap } from '../../tools/pair-map.ts';
 
 /** No operation is known to have taken the element out. */
 export const NONE: number = -1;
@@ -60,10 +60,9 @@ export function elementsOf(history: History, operations: ContainerOperations): E
   if ('inapplicable' in puts) return puts;
   const { putRow, count, isTake } = puts;
   const inputs = putRow.subarray(0, count).map((row) => same(input[row]));
-  const numbers = new ValueIds(inputs);
-  for (let e = 0; e < count; e++) {
-    if (numbers.idOf(inputs[e], e) !== e) return { inapplicable: 'an element was put in more than once' };
-  }
+  const numbers = new PairMap(inputs.length);
+  for (let e = 0; e < count; e++)
+    if (numbers.add(0, inputs[e], e) !== e) return { inapplicable: 'an element was put in more than once' };
 
   const take = new Int32Array(count).fill(NONE);
   const emptyTakes: number[] = [];
@@ -74,7 +73,7 @@ export function elementsOf(history: History, operations: ContainerOperations): E
     if (outcome[i] === 2) unknown.push(i);
     else if (value === NULL || value === NOTHING) emptyTakes.push(i);
     else {
-      const e = numbers.find(same(value));
+      const e = numbers.get(0, same(value));
       if (e < 0) return { violation: [i] };
       if (take[e] !== NONE) return { violation: [putRow[e], take[e], i] };
       if (at.return[i] < at.call[putRow[e]]) return { violation: [putRow[e], i] };
@@ -124,29 +123,13 @@ function intervals(
   outcome: Uint8Array,
   at: Positions,
 ): Pick<Elements, 'count' | 'put' | 'take' | 'putFrom' | 'putUntil' | 'takeFrom' | 'takeUntil'> {
-  const isKnown = (e: number): boolean => takeRow[e] !== NONE || outcome[putRow[e]] === 0;
-  let count = 0;
-  for (let e = 0; e < putRow.length; e++) if (isKnown(e)) count++;
-  const column = (): Int32Array => new Int32Array(count);
-  const put = column();
-  const take = column();
-  const putFrom = column();
-  const putUntil = column();
-  const takeFrom = column();
-  const takeUntil = column();
-  for (let e = 0, to = 0; e < putRow.length; e++) {
-    if (!isKnown(e)) continue;
-    const p = putRow[e];
-    const t = takeRow[e];
-    put[to] = p;
-    take[to] = t;
-    putFrom[to] = at.call[p];
-    takeUntil[to] = t === NONE ? NEVER : at.return[t];
-    putUntil[to] = Math.min(at.return[p], takeUntil[to]);
-    takeFrom[to] = t === NONE ? NEVER : Math.max(at.call[t], putFrom[to]);
-    to++;
-  }
-  return { count, put, take, putFrom, putUntil, takeFrom, takeUntil };
+  const known = putRow.map((_, e) => e).filter((e) => takeRow[e] !== NONE || outcome[putRow[e]] === 0);
+  const [put, take] = [gather(putRow, known), gather(takeRow, known)];
+  const putFrom = gather(at.call, put);
+  const takeUntil = take.map((t) => (t === NONE ? NEVER : at.return[t]));
+  const putUntil = put.map((p, e) => Math.min(at.return[p], takeUntil[e]));
+  const takeFrom = take.map((t, e) => (t === NONE ? NEVER : Math.max(at.call[t], putFrom[e])));
+  return { count: known.length, put, take, putFrom, putUntil, takeFrom, takeUntil };
 }
 
 /** Models compare values by their JSON text, which is ambiguous for these numbers. */

@@ -2,6 +2,7 @@ import type { History, Operation } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { print } from '../models/print.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
+import type { Anomaly } from '../../checker.ts';
 
 /**
  * Names and describes the violation that a few operations of a container show, if it has a name. For queues
@@ -11,7 +12,7 @@ export function explainContainer(
   set: readonly Operation[],
   history: History,
   operations: ContainerOperations,
-): { readonly kind: string; readonly explanation: string } | undefined {
+): Pick<Anomaly, 'kind' | 'explanation'> | undefined {
   const puts = set.filter(({ f }) => f === operations.put);
   const takes = set.filter(({ f, outcome }) => f === operations.take && outcome === 'ok');
   if (set.length !== puts.length + takes.length) return undefined;
@@ -42,7 +43,7 @@ function describeUnknownElement(
   element: string,
   history: History,
   { put }: ContainerOperations,
-): { readonly kind: string; readonly explanation: string } {
+): Pick<Anomaly, 'kind' | 'explanation'> {
   for (const other of history) {
     if (other.f !== put || other.outcome !== 'fail' || print(other.input) !== element) continue;
     const why = other.error === undefined ? '' : ` (${other.error})`;
@@ -61,7 +62,7 @@ function describeNotEmpty(
   emptyTake: Operation,
   puts: readonly Operation[],
   takes: readonly Operation[],
-): { readonly kind: string; readonly explanation: string } {
+): Pick<Anomaly, 'kind' | 'explanation'> {
   const [put, ...others] = puts;
   const observation = `${subject(emptyTake)} found${emptyTake.key === undefined ? ' it' : keyPhrase(emptyTake)} empty${atTime(emptyTake.callTime)}`;
   if (!put || others.length > 0)
@@ -88,7 +89,7 @@ function describeOrder(
   puts: readonly Operation[],
   takes: readonly Operation[],
   { order }: ContainerOperations,
-): { readonly kind: string; readonly explanation: string } | undefined {
+): Pick<Anomaly, 'kind' | 'explanation'> | undefined {
   const [first, second] = takes.toSorted((a, b) => a.call - b.call);
   if (!first) return undefined;
   const other = puts.find(({ input }) => print(input) !== print(first.output)) as Operation;

@@ -6,6 +6,7 @@ import { Gaps } from './gaps.ts';
 import { judgeWithUnknownTakes, type Attempt, type Deadlines, type Group } from './unknown-takes.ts';
 import { EarliestEnd } from './index-trees.ts';
 import { NEVER } from '../../history/table.ts';
+import { indexesBy } from '../../tools/groups.ts';
 
 /**
  * # Priority queues
@@ -127,15 +128,5 @@ function orderOf(
   }
   for (const [i, row] of emptyTakes.entries()) add(row, empty[i]);
   for (const e of bySize) if (!isTakenDuringPut(e)) add(put[e], putUntil[e] - 1);
-  return sortedBy(rows, gaps, at.last);
-}
-
-/** Sorts rows by gap; stable. Counting sort. */
-function sortedBy(rows: readonly number[], gaps: readonly number[], last: number): number[] {
-  const start = new Int32Array(last + 2);
-  for (const gap of gaps) start[gap + 1]++;
-  for (let gap = 0; gap <= last; gap++) start[gap + 1] += start[gap];
-  const sorted = Array.from<number>({ length: rows.length });
-  for (const [i, row] of rows.entries()) sorted[start[gaps[i]]++] = row;
-  return sorted;
+  return Array.from(indexesBy(gaps, at.last + 1).members, (i) => rows[i]);
 }

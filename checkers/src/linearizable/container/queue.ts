@@ -64,9 +64,7 @@ class EarliestEnds {
 
   constructor({ at, count, putFrom, takeUntil }: Elements) {
     const first = new Int32Array(at.last + 2).fill(NONE);
-    for (let e = 0; e < count; e++) {
-      if (takeUntil[e] !== NEVER) first[putFrom[e]] = e;
-    }
+    for (let e = 0; e < count; e++) if (takeUntil[e] !== NEVER) first[putFrom[e]] = e;
     let best = NONE;
     for (let p = at.last + 1; p >= 0; p--) {
       const e = first[p];

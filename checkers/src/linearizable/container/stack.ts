@@ -38,9 +38,7 @@ export function judgeStack(elements: Elements): Judgement {
 
 function attempt(elements: Elements, open?: Uint8Array): Attempt {
   const gaps = new Gaps(elements.at.last);
-  for (let e = 0; e < elements.count; e++) {
-    whileInside(elements, e, (from, to) => gaps.cover(from, to));
-  }
+  for (let e = 0; e < elements.count; e++) whileInside(elements, e, (from, to) => gaps.cover(from, to));
   const { moments, violations } = emptyMoments(elements, gaps);
   const nest = nestingOf(elements, moments, open);
   return {
@@ -127,9 +125,7 @@ function nestingOf(elements: Elements, moments: Int32Array, open?: Uint8Array): 
   const { length } = ranked;
   const column = (of: (e: number) => number): Int32Array => {
     const values = new Int32Array(length);
-    for (let rank = 0; rank < length; rank++) {
-      values[rank] = of(ranked[rank]);
-    }
+    for (let rank = 0; rank < length; rank++) values[rank] = of(ranked[rank]);
     return values;
   };
   const popFrom = column((e) => Math.min(elements.takeFrom[e], UNKNOWN_POP));

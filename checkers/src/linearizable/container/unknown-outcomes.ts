@@ -1,3 +1,5 @@
+import { numberIn } from '../../tools/groups.ts';
+
 /**
  * The operations of unknown outcome that an order uses: some puts of each element, and takes, which may have
  * taken any element.
@@ -43,11 +45,8 @@ export class UnknownOutcomes {
   /** A number that identifies the surplus. 0 is none. */
   get surplus(): number {
     if (this.#surplus.size === 0) return 0;
-    if (this.#number !== undefined) return this.#number;
-    const key = [...this.#surplus].toSorted(([a], [b]) => a - b).join();
-    let number = this.#numbers.get(key);
-    if (number === undefined) this.#numbers.set(key, (number = this.#numbers.size + 1));
-    return (this.#number = number);
+    return (this.#number ??=
+      1 + numberIn(this.#numbers, [...this.#surplus].toSorted(([a], [b]) => a - b).join()));
   }
 
   #update(element: number): void {

@@ -64,7 +64,7 @@ export function asRegister(history: History, operations: GrowthOperations): Regi
     appends.push({ rows: [], contents: [] });
     puts.push([]);
   }
-  for (const [i, row] of writers.entries()) {
+  for (const row of writers) {
     const part = parts.number(inputOf(row));
     if (isPut[f[row]]) puts[part]?.push(row);
     else appends[part]?.rows.push(row);
@@ -84,9 +84,8 @@ export function asRegister(history: History, operations: GrowthOperations): Regi
     value[i] = tree.read(i, splitParts);
   }
 
-  for (let contents = EMPTY + 1; contents < tree.count; contents++) {
+  for (let contents = EMPTY + 1; contents < tree.count; contents++)
     if (!tree.isPut(contents)) appends[tree.lastPartOf(contents)]?.contents.push(contents);
-  }
   let swaps = 0;
   let nextUnseen = tree.count;
   for (const [part, { rows, contents }] of appends.entries()) {
@@ -109,8 +108,8 @@ export function asRegister(history: History, operations: GrowthOperations): Regi
       }
   }
   const withoutKeys = historyWith({ ...history, key: new Int32Array(length).fill(-1), keys: [] });
-  const range = { least: EMPTY, greatest: nextUnseen };
+
   return {
-    steps: { length, kind, value, from, initial: EMPTY, ...range, swaps, refused: 0, history: withoutKeys },
+    steps: { length, kind, value, from, initial: EMPTY, swaps, refused: 0, history: withoutKeys },
   };
 }

@@ -3,6 +3,7 @@ import type { GrowthOperations } from '../../model.ts';
 import { canonical, decode } from '../../history/values.ts';
 import { ANYTHING, APPEND, READ, PUT, type GrowingSteps } from './prefix-search.ts';
 import { Prefixes } from './prefixes.ts';
+import { numberIn } from '../../tools/groups.ts';
 
 /** Contents that cannot occur. */
 const IMPOSSIBLE = -3;
@@ -39,8 +40,7 @@ export function growingSteps(
     if (text === undefined) return { inapplicable: `unsupported input ${canonical(written ?? null)}` };
     if (text === '' && name === operations.append) continue;
     kind[row] = name === operations.append ? APPEND : PUT;
-    if (!numbers.has(text)) numbers.set(text, numbers.size);
-    part[row] = numbers.get(text) as number;
+    part[row] = numberIn(numbers, text);
   }
   const prefixes = new Prefixes(texts.values(), [...numbers.keys()]);
   for (const [row, text] of texts) {
@@ -69,9 +69,7 @@ function textEncoding(): Encoding {
 function listEncoding(): Encoding {
   const numbers = new Map<string, number>();
   const part = (element: unknown): string => {
-    const name = canonical(element ?? null);
-    if (!numbers.has(name)) numbers.set(name, numbers.size);
-    const number = numbers.get(name) as number;
+    const number = numberIn(numbers, canonical(element ?? null));
     return String.fromCharCode(number >>> 16, number & 0xffff);
   };
   return {

@@ -51,8 +51,7 @@ export class Prefixes {
     const begin = this.#first(this.#from[contents], to, (other) => next(other) >= text);
     const end = this.#first(begin, to, (other) => next(other) > text);
     const grown = begin === end ? UNREAD : this.#number(begin, end, at + text.length);
-    this.#transitions.set(contents, part, grown);
-    return grown;
+    return this.#transitions.add(contents, part, grown);
   }
 
   /** Whether the text at an index begins with these contents. */

@@ -1,5 +1,6 @@
 import type { GrowthOperations } from '../../model.ts';
 import { canonical } from '../../history/values.ts';
+import { numberIn } from '../../tools/groups.ts';
 
 /**
  * Splits contents into the numbers of their parts, in order. Returns `undefined` if they contain anything
@@ -29,7 +30,8 @@ export function partsOf(
 function listParts(written: readonly unknown[]): Parts {
   const name = (element: unknown): string | number =>
     typeof element === 'number' ? element : canonical(element ?? null);
-  const numbers = numbered(written.map(name));
+  const numbers = new Map<string | number, number>();
+  for (const part of written) numberIn(numbers, name(part));
   return {
     count: numbers.size,
     number: (part) => numbers.get(name(part)) as number,
@@ -46,9 +48,10 @@ function textParts(written: readonly unknown[]): Parts | { readonly inapplicable
   const unsupported = written.findIndex((part) => typeof part !== 'string' || part === '');
   if (unsupported >= 0)
     return { inapplicable: `unsupported input ${canonical(written[unsupported] ?? null)}` };
-  const numbers = numbered(written as readonly string[]);
+  const numbers = new Map<string, number>();
+  for (const part of written) numberIn(numbers, part as string);
   const lengths = [...new Set([...numbers.keys()].map(({ length }) => length))].toSorted((a, b) => a - b);
-  for (const [text, number] of numbers) {
+  for (const text of numbers.keys()) {
     const length = lengths.find((size) => size < text.length && numbers.has(text.slice(0, size)));
     if (length !== undefined)
       return {
@@ -77,12 +80,4 @@ function textParts(written: readonly unknown[]): Parts | { readonly inapplicable
       return parts;
     },
   };
-}
-
-function numbered<Name>(names: readonly Name[]): Map<Name, number> {
-  const numbers = new Map<Name, number>();
-  for (const [i, name] of names.entries()) {
-    if (!numbers.has(name)) numbers.set(name, numbers.size);
-  }
-  return numbers;
 }

@@ -1,5 +1,5 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
-import { groupBy } from '../../tools/group-by.ts';
+import { groupBy } from '../../tools/groups.ts';
 import type { Operation } from '../../history.ts';
 
 export type LockOps = {

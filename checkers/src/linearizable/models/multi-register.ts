@@ -1,4 +1,4 @@
-import { groupBy } from '../../tools/group-by.ts';
+import { groupBy } from '../../tools/groups.ts';
 import type { Operation } from '../../history.ts';
 import { ILLEGAL, type Model } from '../../model.ts';
 import { print } from './print.ts';

@@ -1,5 +1,6 @@
 import { READ, CAS_REFUSED, SKIP, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
 import { NEVER } from '../../history/table.ts';
+import { PairMap } from '../../tools/pair-map.ts';
 
 /** Instead of a row: the value was there from the beginning. */
 export const INITIAL: number = -1;
@@ -59,7 +60,7 @@ export function clusters(steps: RegisterSteps, call: Int32Array, returned: Int32
   const { length, kind, value, from, history } = steps;
   const { key } = history;
   const keys = history.keys.length + 1;
-  const { of, table, count, writer, distinct } = numberValues(steps);
+  const { of, find, count, writer, distinct } = numberValues(steps);
   const faults = new Map<number, ClusterViolation>();
   const keyOf = new Int32Array(count);
   for (let c = 0; c < count; c++) keyOf[c] = c < keys ? c - 1 : key[writer[c]];
@@ -74,7 +75,7 @@ export function clusters(steps: RegisterSteps, call: Int32Array, returned: Int32
     if (kindHere === SKIP || kindHere === WRITE) continue;
     const k = key[i];
     if (kindHere === READ) {
-      const c = table.find(k, value[i]);
+      const c = find(k, value[i]);
       if (c < 0) {
         if (!faults.has(k)) faults.set(k, { kind: 'never written', evidence: () => [i] });
         continue;
@@ -84,7 +85,7 @@ export function clusters(steps: RegisterSteps, call: Int32Array, returned: Int32
       if (returned[i] < firstReturn[c]) firstReturn[c] = returned[i];
       if (call[i] > lastCall[c]) lastCall[c] = call[i];
     } else if (distinct[k + 1]) {
-      const c = table.find(k, from[i]);
+      const c = find(k, from[i]);
       if (kindHere === CAS_REFUSED) {
         of[i] = c;
       } else if (kindHere === CAS_UNKNOWN) {
@@ -119,16 +120,16 @@ export function clusters(steps: RegisterSteps, call: Int32Array, returned: Int32
     const row = found.get(c);
     if (row === undefined) continue;
     found.delete(c);
-    const before = table.find(key[row], from[row]);
+    const before = find(key[row], from[row]);
     swap(row, before);
     pending.push(before);
   }
-  const expected = new Map(Array.from(found, ([c, row]) => [c, table.find(key[row], from[row])]));
+  const expected = new Map(Array.from(found, ([c, row]) => [c, find(key[row], from[row])]));
   for (let c = keys; c < count; c++) {
     const row = writer[c];
     const isUnsure = kind[row] === CAS_UNKNOWN;
     if (!isRead[c] && (isUnsure || (kind[row] === WRITE && returned[row] === NEVER))) idle[c] = 1;
-    else if (isUnsure && isRead[c] && distinct[keyOf[c] + 1] && table.find(key[row], from[row]) < 0) {
+    else if (isUnsure && isRead[c] && distinct[keyOf[c] + 1] && find(key[row], from[row]) < 0) {
       // Its new value was read, but the expected value was never there.
       const k = keyOf[c];
       if (!faults.has(k))
@@ -186,119 +187,29 @@ export function withWriters(groups: Clusters, steps: RegisterSteps, rows: readon
 
 export interface Numbering {
   readonly of: Int32Array;
-  readonly table: ValueTable;
+  /** The number of a value of a key, or −1. */
+  readonly find: (key: number, value: number) => number;
   readonly count: number;
   readonly writer: Int32Array;
   readonly distinct: Uint8Array;
 }
 
 /** Numbers all written values. The initial values of the keys come first. */
-export function numberValues(steps: RegisterSteps): Numbering {
-  const size = steps.greatest - steps.least + 1;
-  const areDense = size > 0 && size < 4 * steps.length + 1024;
-  return (
-    (areDense ? numberBy(steps, new DenseValues(steps.least, size, steps.initial)) : undefined) ??
-    (numberBy(steps, new SparseValues(steps)) as Numbering)
-  );
-}
-
-/** Returns `undefined` if the table cannot hold the values. */
-function numberBy({ length, kind, value, history }: RegisterSteps, table: ValueTable): Numbering | undefined {
+export function numberValues({ length, kind, value, initial, history }: RegisterSteps): Numbering {
   const { key } = history;
   const keys = history.keys.length + 1;
   const of = new Int32Array(length).fill(-1);
   const writer = new Int32Array(length + keys).fill(INITIAL, 0, keys);
   const distinct = new Uint8Array(keys).fill(1);
+  const numbers = new PairMap(length / 2);
   let count = keys;
   for (let i = 0; i < length; i++) {
-    const kindHere = kind[i];
-    if (kindHere === SKIP || kindHere === READ || kindHere === CAS_REFUSED) continue;
-    const place = table.idOf(key[i], value[i], count);
-    if (place === count) {
+    if (kind[i] === SKIP || kind[i] === READ || kind[i] === CAS_REFUSED) continue;
+    if (value[i] !== initial && numbers.add(key[i], value[i], count) === count) {
       of[i] = count;
       writer[count++] = i;
-    } else if (place === FULL) return undefined;
-    else distinct[key[i] + 1] = 0;
+    } else distinct[key[i] + 1] = 0;
   }
-  return { of, table, count, writer: writer.subarray(0, count), distinct };
-}
-
-/** Assigns numbers to pairs of key and value. */
-interface ValueTable {
-  /** The number of a value. A new value gets the number `ifNew`. {@link FULL} if the table cannot hold it. */
-  idOf(key: number, value: number, ifNew: number): number;
-  /** The number of a value, or −1. */
-  find(key: number, value: number): number;
-}
-
-const FULL = -2;
-
-/** For integers close together, none of which is written to two keys: arrays indexed by value. */
-class DenseValues implements ValueTable {
-  readonly initial: number;
-  readonly #least: number;
-  readonly #numbers: Int32Array;
-  readonly #key: Int32Array;
-
-  constructor(least: number, size: number, initial: number) {
-    this.initial = initial;
-    this.#least = least;
-    this.#numbers = new Int32Array(size).fill(-1);
-    this.#key = new Int32Array(size);
-  }
-
-  idOf(key: number, value: number, ifNew: number): number {
-    if (value === this.initial) return key + 1;
-    const i = value - this.#least;
-    const known = this.#numbers[i];
-    if (known !== -1) return this.#key[i] === key ? known : FULL;
-    this.#key[i] = key;
-    return (this.#numbers[i] = ifNew);
-  }
-
-  find(key: number, value: number): number {
-    if (value === this.initial) return key + 1;
-    const i = value - this.#least;
-    return i >= 0 && i < this.#numbers.length && this.#key[i] === key ? this.#numbers[i] : -1;
-  }
-}
-
-/** For any values: open addressing with linear probing, at most two thirds full. */
-class SparseValues implements ValueTable {
-  readonly initial: number;
-  readonly #key: Int32Array;
-  readonly #value: Int32Array;
-  readonly #numbers: Int32Array;
-  readonly #mask: number;
-  readonly #shift: number;
-
-  constructor({ length, initial }: RegisterSteps) {
-    this.initial = initial;
-    const bits = Math.max(4, Math.ceil(Math.log2((length + 1) * 1.5)));
-    this.#key = new Int32Array(2 ** bits);
-    this.#value = new Int32Array(2 ** bits);
-    this.#numbers = new Int32Array(2 ** bits).fill(-1);
-    this.#mask = 2 ** bits - 1;
-    this.#shift = 32 - bits;
-  }
-
-  idOf(key: number, value: number, ifNew: number): number {
-    if (value === this.initial) return key + 1;
-    const slot = this.#slot(key, value);
-    if (this.#numbers[slot] !== -1) return this.#numbers[slot];
-    this.#key[slot] = key;
-    this.#value[slot] = value;
-    return (this.#numbers[slot] = ifNew);
-  }
-
-  find(key: number, value: number): number {
-    return value === this.initial ? key + 1 : this.#numbers[this.#slot(key, value)];
-  }
-
-  #slot(key: number, value: number): number {
-    let slot = Math.imul(value ^ Math.imul(key + 1, 0x85ebca6b), 0x9e3779b1) >>> this.#shift;
-    while (this.#numbers[slot] !== -1 && (this.#key[slot] !== key || this.#value[slot] !== value))
-      slot = (slot + 1) & this.#mask;
-    return slot;
-  }
+  const find = (k: number, v: number): number => (v === initial ? k + 1 : Math.max(-1, numbers.get(k, v)));
+  return { of, find, count, writer: writer.subarray(0, count), distinct };
 }

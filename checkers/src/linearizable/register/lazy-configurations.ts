@@ -1,5 +1,5 @@
-import { doubled } from '../../tools/word-stack.ts';
 import { rehashed } from '../configurations.ts';
+import { doubled } from '../../tools/doubled.ts';
 
 /** Bit masks over the slots, by kind of operation. A refused compare-and-set counts as a read. */
 export interface PendingMasks {

@@ -1,11 +1,12 @@
 import type { Budget } from '../../tools/budget.ts';
 import type { SearchResult } from '../search.ts';
-import { doubled, WordStack } from '../../tools/word-stack.ts';
+import { WordStack } from '../../tools/word-stack.ts';
 import { timeline, type Timeline } from '../timeline.ts';
 import { LazyConfigurations, type PendingMasks } from './lazy-configurations.ts';
 import { BEFORE_LAST_WRITE, replay, type Effects } from './lazy-replay.ts';
 import { READ, CAS_REFUSED, CAS_OK, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
 import { gather } from '../../history/table.ts';
+import { doubled } from '../../tools/doubled.ts';
 
 /**
  * # Search for registers with repeated values

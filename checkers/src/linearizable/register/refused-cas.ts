@@ -1,21 +1,20 @@
-import { firstWhere } from '../../tools/binary-search.ts';
-import { groupBy } from '../../tools/group-by.ts';
-import { INITIAL, type Clusters } from './clusters.ts';
-import type { Positions } from './positions.ts';
-import { CAS_REFUSED, SKIP, WRITE, type RegisterSteps } from './steps.ts';
-import { addFirstReturns, groupEvents } from './value-events.ts';
 import {
+  type ValueRecords,
   FIRST_RETURN,
   KEY,
-  LAST_CALL,
   LATEST,
   NEXT,
   REFUSAL_FIELDS,
   VALUE_FIELDS,
+  LAST_CALL,
   ValueOrder,
   WRITTEN,
-  type ValueRecords,
 } from './value-order.ts';
+import { membersOf, grouped, groupBy } from '../../tools/groups.ts';
+import { firstWhere } from '../../tools/binary-search.ts';
+import { INITIAL, type Clusters } from './clusters.ts';
+import type { Positions } from './positions.ts';
+import { CAS_REFUSED, SKIP, WRITE, type RegisterSteps } from './steps.ts';
 
 /** The orders of the keys on which a compare-and-set was refused. */
 export interface PlacedRefusals {
@@ -177,12 +176,7 @@ function rowsInOrder(
 
 /** Sorts rows by a column of integers below `limit`. Rows of equal numbers keep their order. */
 function sortRows(rows: Int32Array, numbers: Int32Array, limit: number): Int32Array {
-  const next = new Int32Array(limit + 1);
-  for (const row of rows) next[numbers[row] + 1]++;
-  for (let n = 0; n < limit; n++) next[n + 1] += next[n];
-  const sorted = new Int32Array(rows.length);
-  for (const row of rows) sorted[next[numbers[row]]++] = row;
-  return sorted;
+  return grouped(limit, (add) => rows.forEach((row) => add(numbers[row], row))).members;
 }
 
 /** The interval in which the value of a cluster was certainly there. */
@@ -207,4 +201,32 @@ function boundaryRows(groups: Clusters, c: number, at: Positions, since: number,
   const rows = Array.from(groups.of.keys()).filter((i) => groups.of[i] === c);
   if (n >= 0) rows.push(groups.writer[n]);
   return rows.filter((i) => at.return[i] === since || at.call[i] === until);
+}
+
+/** Adds each value at the first return among its operations. */
+function addFirstReturns(events: Int32Array, values: ValueRecords): void {
+  for (let at = 0; at < values.length; at += VALUE_FIELDS) {
+    const rank = values[at + FIRST_RETURN];
+    if (rank === 0) continue;
+    const position = LATEST - rank;
+    const known = events[position];
+    const value = at / VALUE_FIELDS;
+    // A compare-and-set can be the first operation of two values that returns. It wrote the second one.
+    if (known === 0 || values[VALUE_FIELDS * (known - 1) + NEXT] === value) events[position] = value + 1;
+  }
+}
+
+/** The events of each key, in order. */
+function* groupEvents(
+  events: Int32Array,
+  values: ValueRecords,
+  refusals: Int32Array,
+  keys: number,
+): Generator<[key: number, events: Int32Array]> {
+  const keyOf = (event: number): number =>
+    (event > 0 ? values[VALUE_FIELDS * (event - 1) + KEY] : refusals[REFUSAL_FIELDS * (-1 - event) + 3]) - 1;
+  const groups = grouped(keys, (add) => {
+    for (const event of events) if (event !== 0 && keyOf(event) >= 0) add(keyOf(event), event);
+  });
+  for (let k = 0; k < keys; k++) if (groups.start[k] < groups.start[k + 1]) yield [k, membersOf(groups, k)];
 }

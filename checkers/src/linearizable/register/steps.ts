@@ -23,9 +23,7 @@ export interface RegisterSteps {
   /** The value that a compare-and-set expects. */
   readonly from: Int32Array;
   readonly initial: number;
-  /** The range of written codes. */
-  readonly least: number;
-  readonly greatest: number;
+
   /** The number of compare-and-sets, and of refused ones among them. */
   readonly swaps: number;
   readonly refused: number;
@@ -45,11 +43,7 @@ export function registerSteps(
   const actionOfName = history.names.map((name) => codes.actionOf(actions[name]));
   const { f, outcome, input, output } = history;
   const canonicalCode = codes.canonicalCode;
-  const halves = actionOfName.some(({ kind, pair }) => kind === CAS_OK && !pair)
-    ? codes.pairs().halves
-    : new Int32Array();
-  let least = 2 ** 31 - 1;
-  let greatest = -(2 ** 31);
+
   let swaps = 0;
   let refused = 0;
   for (let i = 0; i < n; i++) {
@@ -62,29 +56,18 @@ export function registerSteps(
       value[i] = canonicalCode ? canonicalCode(output[i]) : output[i];
       continue;
     }
-    let written: number;
     if (action.kind === WRITE) {
       kind[i] = WRITE;
-      written = canonicalCode ? canonicalCode(input[i]) : input[i];
-    } else {
-      const at = 2 * (input[i] - 2 ** 30);
-      const isRefused = ended === 0 && output[i] === FALSE;
-      kind[i] = ended === 2 ? CAS_UNKNOWN : isRefused ? CAS_REFUSED : CAS_OK;
-      if (!action.pair && at >= 0 && at < halves.length) {
-        from[i] = halves[at];
-        written = halves[at + 1];
-      } else {
-        const pair = action.pair ?? codes.pair(input[i]);
-        from[i] = pair.from;
-        written = pair.to;
-      }
-      swaps++;
-      if (isRefused) refused++;
+      value[i] = canonicalCode ? canonicalCode(input[i]) : input[i];
+      continue;
     }
-    value[i] = written;
-    if (kind[i] === CAS_REFUSED) continue;
-    if (written < least) least = written;
-    if (written > greatest) greatest = written;
+    const isRefused = ended === 0 && output[i] === FALSE;
+    kind[i] = ended === 2 ? CAS_UNKNOWN : isRefused ? CAS_REFUSED : CAS_OK;
+    const pair = action.pair ?? codes.pair(input[i]);
+    from[i] = pair.from;
+    value[i] = pair.to;
+    swaps++;
+    if (isRefused) refused++;
   }
   return {
     length: n,
@@ -92,8 +75,7 @@ export function registerSteps(
     value,
     from,
     initial: codes.code(initial),
-    least,
-    greatest,
+
     swaps,
     refused,
     history,
@@ -131,7 +113,6 @@ class Codes {
   readonly #values: readonly unknown[];
   readonly #known = new Map<string, number>();
   #next: number;
-  #halves: { readonly halves: Int32Array; readonly greatest: number } | undefined;
 
   constructor(values: readonly unknown[]) {
     this.#values = values;
@@ -161,27 +142,7 @@ class Codes {
     return code;
   }
 
-  /**
-   * The codes of the first two elements of each list in the dictionary, {@link NOTHING} for other values, and the greatest
-   * integer among them.
-   */
-  pairs(): { readonly halves: Int32Array; readonly greatest: number } {
-    if (this.#halves) return this.#halves;
-    const halves = new Int32Array(2 * this.#values.length).fill(NOTHING);
-    let greatest = 0;
-    for (let i = 0; i < this.#values.length; i++) {
-      const value = this.#values[i];
-      if (!Array.isArray(value)) continue;
-      for (const half of [0, 1] as const) {
-        const code = this.code(value[half]);
-        halves[2 * i + half] = code;
-        if (code > greatest && code < 2 ** 30) greatest = code;
-      }
-    }
-    return (this.#halves = { halves, greatest });
-  }
-
-  /** The same for one value. It may be a list outside the dictionary. */
+  /** The codes of the operands of a compare-and-set. */
   pair(input: number): Pair {
     const operands = decode(input, this.#values);
     const [from, to] = Array.isArray(operands) ? (operands as readonly unknown[]) : [undefined, undefined];

@@ -1,4 +1,4 @@
-import { groupBy } from '../../tools/group-by.ts';
+import { groupBy, grouped } from '../../tools/groups.ts';
 import {
   clusters,
   INITIAL,
@@ -262,12 +262,9 @@ function addOrders(
   for (let k = -1; k < history.keys.length; k++)
     if (distinct[k + 1] && !violations.has(k) && !known.has(k)) orders.set(k, []);
   if (orders.size === 0) return;
-  const reads = new Int32Array(count + 1);
-  for (let i = 0; i < length; i++) if (kind[i] === READ && of[i] >= 0) reads[of[i] + 1]++;
-  for (let c = 0; c < count; c++) reads[c + 1] += reads[c];
-  const rows = new Int32Array(reads[count]);
-  const writeAt = reads.slice();
-  for (let i = 0; i < length; i++) if (kind[i] === READ && of[i] >= 0) rows[writeAt[of[i]]++] = i;
+  const { start: reads, members: rows } = grouped(count, (add) => {
+    for (let i = 0; i < length; i++) if (kind[i] === READ && of[i] >= 0) add(of[i], i);
+  });
 
   for (const begin of sequence) {
     const order = orders.get(key[begin]);

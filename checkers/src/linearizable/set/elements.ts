@@ -56,8 +56,7 @@ function asRegister({ kind, history }: SetOperations, rows: Int32Array): steps.R
     value: Int32Array.from(rows, (row) => (kind[row] === ADD || kind[row] === FOUND ? TRUE : FALSE)),
     from: new Int32Array(rows.length),
     initial: FALSE,
-    least: Math.min(FALSE, TRUE),
-    greatest: Math.max(FALSE, TRUE),
+
     swaps: 0,
     refused: 0,
     history: select(history, rows),

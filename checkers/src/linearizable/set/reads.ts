@@ -1,4 +1,4 @@
-import { groupBy } from '../../tools/group-by.ts';
+import { groupBy, membersOf, indexesBy } from '../../tools/groups.ts';
 import { decode } from '../../history/values.ts';
 import { illegal, type Judgement } from '../judgement.ts';
 import {
@@ -76,7 +76,6 @@ function chainOf(
   let levels = 0;
   let size = -1;
   let lastRead = -1;
-  let ticks = 0;
   for (const row of reads) {
     const result = resultOf(row);
     if (result.length > size) levels++;
@@ -136,14 +135,13 @@ function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain)
     for (let i = from[e]; i < from[e + 1]; i++) if (kind[rows[i]] === result) found.push(rows[i]);
     return found;
   };
-  const byLevel = elementsByLevel(since, levels);
+  const byLevel = indexesBy(since, levels + 1);
   const readsAt = groupBy(reads, (row) => levelOf.get(row) as number);
   /** The latest row so far that all following ones must come after. */
   let last = -1;
-  let ticks = 0;
   for (let level = 0; level <= levels; level++) {
     let added = last;
-    for (const e of byLevel.in(level)) {
+    for (const e of membersOf(byLevel, level)) {
       const adding = add[e];
       const [finds, misses] = [rowsAbout(e, FOUND), rowsAbout(e, MISSED)];
       // An add of unknown outcome whose element was never found may not have taken effect.
@@ -172,21 +170,6 @@ function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain)
     last = read;
   }
   return { time, rank, determinedBy, rows: placed, late };
-}
-
-/** The elements that first appear at each level; the last group appears at none. */
-function elementsByLevel(since: Int32Array, levels: number): { in(level: number): Int32Array } {
-  const from = new Int32Array(levels + 2);
-  for (let e = 0; e < since.length; e++) {
-    from[since[e] + 1]++;
-  }
-  for (let level = 0; level <= levels; level++) from[level + 1] += from[level];
-  const next = from.slice();
-  const elements = new Int32Array(since.length);
-  for (let e = 0; e < since.length; e++) {
-    elements[next[since[e]]++] = e;
-  }
-  return { in: (level) => elements.subarray(from[level], from[level + 1]) };
 }
 
 /** A row and the chain of rows that determine its position. */

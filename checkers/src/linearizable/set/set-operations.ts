@@ -2,6 +2,7 @@ import type { History } from '../../history.ts';
 import type { SetAction } from '../../model.ts';
 import { print } from '../models/print.ts';
 import { decode, FALSE, TRUE } from '../../history/values.ts';
+import { indexesBy, numberIn } from '../../tools/groups.ts';
 
 /** The effect or result of an operation. */
 const SKIP = 0;
@@ -48,22 +49,10 @@ export function setOperationsOf(
     kind[i] = kindHere;
     kinds[kindHere]++;
     if (kindHere === SKIP || kindHere === READ || kindHere === UNSUPPORTED) continue;
-    const key = keyOfValue(decode(input[i], values));
-    let number = numbers.get(key);
-    if (number === undefined) numbers.set(key, (number = numbers.size));
-    element[i] = number;
+    element[i] = numberIn(numbers, keyOfValue(decode(input[i], values)));
   }
   const count = numbers.size;
-  const from = new Int32Array(count + 1);
-  for (let i = 0; i < length; i++) {
-    if (element[i] >= 0) from[element[i] + 1]++;
-  }
-  for (let e = 0; e < count; e++) from[e + 1] += from[e];
-  const rows = new Int32Array(from[count]);
-  const next = from.slice();
-  for (let i = 0; i < length; i++) {
-    if (element[i] >= 0) rows[next[element[i]]++] = i;
-  }
+  const { start: from, members: rows } = indexesBy(element, count);
   const find = (value: unknown): number => numbers.get(keyOfValue(value)) ?? -1;
   return { history, kind, kinds, count, element, rows, from, find };
 }

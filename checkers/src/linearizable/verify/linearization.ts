@@ -1,9 +1,8 @@
 import type { Verdict } from '../../checker.ts';
 import type { History, Operation, Operations } from '../../history.ts';
 import { ILLEGAL, type Model } from '../../model.ts';
-import { behaviourOf, models } from '../models/named.ts';
+import { models } from '../models/named.ts';
 import { linearize } from '../reference.ts';
-import { queueHasOrder } from './queue-order.ts';
 
 /**
  * Checks a verdict on linearizability. A `true` is correct if its orders contain every successful operation,
@@ -22,15 +21,13 @@ export function findLinearizationError<Ops extends Operations, State>(
       if (unknown !== undefined) return `there is no operation ${unknown}`;
       const operations = ids.map((id) => history.operation(id));
       if (operations.some((op) => op.key !== key)) return `the operations of the ${kind} are on several keys`;
-      const tooMany = `the operations of the ${kind} have too many orders to try them all`;
-      const isLegal = hasOrder(model, operations);
-      if (isLegal === undefined) return tooMany;
-      if (isLegal) return `the operations of the ${kind} have a legal order`;
       const all = withDependencies(model, history, operations);
-      const isWiderLegal = all.length > operations.length && hasOrder(model, all);
-      if (isWiderLegal === undefined) return tooMany;
-      if (isWiderLegal)
-        return `the operations of the ${kind} have a legal order together with those that they depend on`;
+      for (const some of all.length > operations.length ? [operations, all] : [operations]) {
+        const order = linearize(model, some);
+        if (order === undefined) return `the operations of the ${kind} have too many orders to try them all`;
+        if (order)
+          return `the operations of the ${kind} have a legal order${some === all ? ' together with those that they depend on' : ''}`;
+      }
     }
     return undefined;
   }
@@ -57,20 +54,6 @@ export function findLinearizationError<Ops extends Operations, State>(
   for (const op of history)
     if (op.outcome === 'ok' && !placed[op.id]) return `operation ${op.id} is missing from the order`;
   return undefined;
-}
-
-/** The number of operations of a queue above which not all orders are tried. */
-const ALL_ORDERS_MAX = 20;
-
-function hasOrder<Ops extends Operations, State>(
-  model: Model<Ops, State>,
-  operations: readonly Operation<Ops>[],
-): boolean | undefined {
-  const { container } = behaviourOf(model);
-  if (container?.order === 'first in, first out' && operations.length > ALL_ORDERS_MAX)
-    return queueHasOrder(operations, container);
-  const order = linearize(model, operations);
-  return order === undefined ? undefined : order !== false;
 }
 
 /**

@@ -1,12 +1,15 @@
+import { asRegisters } from '../../transactions/initial-writes.ts';
 import type { Verdict } from '../../checker.ts';
 import type { History, Operations } from '../../history.ts';
 import type { Model } from '../../model.ts';
-import { LEVELS, requirementOf } from '../../transactions/levels.ts';
-import type { Requirement } from '../../transactions/levels.ts';
-import type { Transactions } from '../../transactions/columns.ts';
+import { LEVELS, requirementOf, type Requirement, type Family } from '../../transactions/levels.ts';
+import { type Transactions, FAIL } from '../../transactions/columns.ts';
 import { findLinearizationError } from './linearization.ts';
-import { findOrderError } from './order.ts';
-import { plainHistory, type PlainHistory } from './plain-history.ts';
+import { readNilAsEmpty } from '../../transactions/list-append.ts';
+import { anyHistory } from '../../history/table.ts';
+import { replay, respects } from '../../transactions/replay.ts';
+import { transactionsOf } from '../../transactions/from-history.ts';
+import { hasLists } from '../../transactions/verdict.ts';
 
 /**
  * Checks a verdict independently of the code that produced it. Returns an error message, or `undefined` if it
@@ -38,8 +41,12 @@ export function verify<Ops extends Operations, State>(
   const requirement = requirementFor(checker);
   const { order } = verdict as { readonly order?: readonly number[] };
   if (!requirement || !order) return 'it carries no proof: no order of the operations';
+  const txns =
+    'processes' in history
+      ? history
+      : transactionsOf(anyHistory(history), checker.startsWith('list-append') ? 'lists' : undefined);
   const wrong = findOrderError(
-    plainHistoryFor(checker, history as History | Transactions),
+    checker.startsWith('list-append') || hasLists(txns) ? readNilAsEmpty(txns) : asRegisters(txns),
     order,
     requirement.family,
   );
@@ -49,9 +56,19 @@ export function verify<Ops extends Operations, State>(
     : `it carries no proof: its order is not serializable, because ${wrong}`;
 }
 
-/** The history as the checker of this name reads it. */
-export function plainHistoryFor(checker: string, history: History | Transactions): PlainHistory {
-  return plainHistory(history, checker.startsWith('list-append') ? 'lists' : undefined);
+/** Why the operations cannot have taken effect in this order, or `undefined` if they can. */
+function findOrderError(txns: Transactions, ids: readonly number[], family: Family): string | undefined {
+  const indexes = new Map(
+    Array.from(txns.operation, (id, t) => [id, txns.outcome[t] === FAIL ? undefined : t]),
+  );
+  const unknown = ids.find((id) => indexes.get(id) === undefined);
+  if (unknown !== undefined) return `operation ${unknown} did not happen`;
+  if (family === 'realtime' && !txns.timed) return 'the history has no times';
+  const order = ids.map((id) => indexes.get(id) as number);
+  return (
+    replay(txns, order) ??
+    (family === 'data' ? undefined : respects(txns, order, family === 'process' ? 'sessions' : 'real time'))
+  );
 }
 
 /** The requirement that the checker of this name checks transactions against. */

@@ -1,9 +1,10 @@
 import type { Anomaly } from '../../checker.ts';
-import type { Operation } from '../../history.ts';
+import type { Key, Operation } from '../../history.ts';
+import type { Positions } from '../../linearizable/register/positions.ts';
+import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { timeApart, atTime, keyPhrase, clientName } from '../../phrases.ts';
+import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
 import type { JudgedReads } from './judge-reads.ts';
-import { describeRead, keyOf, unexplainedRead, writersOf, writtenValue } from './unexplained-read.ts';
 import type { WriteOrderConflict } from './write-order.ts';
 
 /** A minimal set of operations that proves that a read returned an impossible value, and the explanation. */
@@ -49,4 +50,90 @@ export function explainConflict({ steps: { history } }: JudgedReads, { rows }: W
     operations: rows.toSorted((x, y) => x - y),
     explanation: `Reads disagree on the order of two writes${keyPhrase(a, 'of')}: ${after(a, b)}; ${after(b, a)}.`,
   };
+}
+
+/** The anomaly of a read whose value no client had begun to write by then; otherwise `undefined`. */
+export function unexplainedRead(
+  steps: RegisterSteps,
+  positions: Positions,
+  row: number,
+): Anomaly | undefined {
+  const [first] = writersOf(steps, row);
+  if (steps.value[row] === steps.initial || isCalledBefore(positions, first, row)) return undefined;
+  const read = steps.history.operation(row);
+  const found = (kind: string, other: readonly number[], why: string): Anomaly => ({
+    kind,
+    ...keyOf(read),
+    operations: [row, ...other].toSorted((a, b) => a - b),
+    explanation: `${describeRead(read)}, ${why}.`,
+  });
+  if (first !== undefined) {
+    const write = steps.history.operation(first);
+    const later = timeApart(write.callTime - read.returnTime, 'later');
+    return found(
+      'read from the future',
+      [first],
+      `which had not been written yet: ${clientName(write)}’s ${write.f} of it began ${later}`,
+    );
+  }
+  const rejected = rejectedWrite(read, steps);
+  if (!rejected)
+    return found('never written', [], 'which was never written: this history contains no write of it');
+  const error = rejected.error === undefined ? '' : ` (${rejected.error})`;
+  return found(
+    'aborted read',
+    [rejected.id],
+    `but ${clientName(rejected)}’s ${rejected.f} of it was rejected${error}`,
+  );
+}
+
+function isCalledBefore(
+  { call, return: returned }: Positions,
+  write: number | undefined,
+  row: number,
+): boolean {
+  return write !== undefined && call[write] < returned[row];
+}
+
+/** Operations that wrote the value of a read or may have, in order of call. */
+export function writersOf({ kind, value, length, history }: RegisterSteps, read: number): number[] {
+  const writers: number[] = [];
+  for (let i = 0; i < length; i++)
+    if (
+      kind[i] !== SKIP &&
+      kind[i] !== READ &&
+      kind[i] !== CAS_REFUSED &&
+      history.key[i] === history.key[read] &&
+      value[i] === value[read]
+    )
+      writers.push(i);
+  return writers;
+}
+
+/** `Client 1 read x at 0.037 s and got 1`, for the beginning of a sentence. */
+export function describeRead(read: Operation): string {
+  return `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and got ${print(read.output)}`;
+}
+
+export function writtenValue(write: Operation): string {
+  return print(write.f === 'cas' ? (write.input as readonly unknown[])[1] : write.input);
+}
+
+export function keyOf({ key }: Operation): { readonly key?: Key } {
+  return key === undefined ? {} : { key };
+}
+
+/** A failed write of the value that was read. */
+function rejectedWrite(read: Operation, { history }: RegisterSteps): Operation | undefined {
+  for (let i = 0; i < history.length; i++) {
+    if (history.outcome[i] !== 1) continue;
+    const op = history.operation(i);
+    if (
+      (op.f === 'write' || op.f === 'cas') &&
+      op.key === read.key &&
+      writtenValue(op) === print(read.output)
+    )
+      return op;
+  }
+  return undefined;
 }

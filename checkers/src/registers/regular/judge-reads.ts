@@ -83,7 +83,7 @@ export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean): Jud
       if (overlaps) readsOverlapping++;
       if (overlaps && !checkOverlapping) continue;
       judged++;
-      const cluster = values.table.find(keyIndex - 1, value[i]);
+      const cluster = values.find(keyIndex - 1, value[i]);
       const lastReturn = cluster < 0 ? NO_WRITE : latestReturn[cluster];
       if (lastReturn > latestCallBefore[i]) continue;
       wrong.push(i);
@@ -95,7 +95,7 @@ export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean): Jud
       }
       open[keyIndex]++;
       called[keyIndex]++;
-      const cluster = values.table.find(keyIndex - 1, value[i]);
+      const cluster = values.find(keyIndex - 1, value[i]);
       latestReturn[cluster] = Math.max(latestReturn[cluster], positions.return[i]);
     } else {
       open[keyIndex]--;

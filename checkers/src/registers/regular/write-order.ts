@@ -21,7 +21,7 @@ export interface WriteOrderConflict {
  */
 export function writeOrderConflicts({ steps, values, positions, events }: JudgedReads): WriteOrderConflict[] {
   const { length, kind, value, history } = steps;
-  const { count, of, table, distinct, writer } = values;
+  const { count, of, find, distinct, writer } = values;
   const keys = distinct.length;
   const returned = new Int32Array(count).fill(-1);
   const lastCall = new Int32Array(count).fill(-1);
@@ -31,7 +31,7 @@ export function writeOrderConflicts({ steps, values, positions, events }: Judged
   }
   for (let i = 0; i < length; i++) {
     if (kind[i] !== READ) continue;
-    const cluster = table.find(history.key[i], value[i]);
+    const cluster = find(history.key[i], value[i]);
     of[i] = cluster;
     if (cluster >= 0) lastCall[cluster] = Math.max(lastCall[cluster], positions.call[i]);
   }

@@ -1,6 +1,7 @@
 import { READ } from '../../linearizable/register/steps.ts';
 import type { Versions } from './versions.ts';
 import { NEVER } from '../../history/table.ts';
+import { firstWhere } from '../../tools/binary-search.ts';
 
 /** How stale each read was, for any order of the writes, and the order in which versions became present. */
 export interface Ages {
@@ -118,9 +119,7 @@ function countBehind(
   const tree = new FenwickTree(count);
   let p = 0;
   for (const i of reads) {
-    for (; p < positions.call[i]; p++) {
-      if (events[p] >= 0) tree.add(events[p]);
-    }
+    for (; p < positions.call[i]; p++) if (events[p] >= 0) tree.add(events[p]);
     const key = history.key[i] + 1;
     const from = firstCalledAfter(presentSince[i], call, begin[key], begin[key + 1]);
     behind[i] = tree.between(from, begin[key + 1]);
@@ -173,20 +172,7 @@ function earliestFrom({ begin, first, exact, count }: Versions): Int32Array {
 
 /** The first version in `low … high − 1` whose write was called after a position, or `high`. */
 export function firstCalledAfter(position: number, call: Int32Array, low: number, high: number): number {
-  // Usually it is close to `low`.
-  for (let step = 1; low + step < high; step *= 2) {
-    if (call[low + step] > position) {
-      high = low + step;
-      break;
-    }
-    low += step;
-  }
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (call[middle] <= position) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(low, high, (v) => call[v] > position);
 }
 
 /** Counts the added indexes within a range, in log n. */

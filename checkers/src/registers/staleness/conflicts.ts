@@ -1,5 +1,6 @@
 import type { Ages } from './ages.ts';
 import type { Versions } from './versions.ts';
+import { firstWhere } from '../../tools/binary-search.ts';
 
 /** Two versions of a key that must each precede the other, unless reads began `nanoseconds` earlier. */
 export interface Conflict {
@@ -54,8 +55,8 @@ export function worstConflicts(versions: Versions, ages: Ages): Conflict[] {
        * Versions before this index were present before B was written, and those before `open` before B was
        * last read.
        */
-      const settled = firstPresentFrom(order, first, call[b], from, i);
-      const open = firstPresentFrom(order, first, last[b], settled, i);
+      const settled = firstWhere(from, i, (j) => first[order[j]] >= call[b]);
+      const open = firstWhere(settled, i, (j) => first[order[j]] >= last[b]);
       if (open === from || last[latestLast[open - 1]] <= presentAt) continue;
       if (settled > from) {
         const a = latestLast[settled - 1];
@@ -63,15 +64,10 @@ export function worstConflicts(versions: Versions, ages: Ages): Conflict[] {
       }
       // Along the order, the distance for A increases and that for B decreases. The minimum is where they
       // cross.
-      let low = settled;
-      let high = open;
+
       const ofA = (j: number): number => elapsed(presentAt, last[latestLast[j]]);
       const ofB = (j: number): number => elapsed(first[order[j]], last[b]);
-      while (low < high) {
-        const middle = (low + high) >> 1;
-        if (ofA(middle) < ofB(middle)) low = middle + 1;
-        else high = middle;
-      }
+      const low = firstWhere(settled, open, (j) => !(ofA(j) < ofB(j)));
       for (const j of [open - 1, low - 1, low])
         if (j >= settled && j < open && last[latestLast[j]] > presentAt)
           conflict(i, j, Math.min(ofA(j), ofB(j)));
@@ -79,28 +75,4 @@ export function worstConflicts(versions: Versions, ages: Ages): Conflict[] {
     if (worst) found.push(worst);
   }
   return found;
-}
-
-/** The first index in `low … high − 1` whose version became present at or after a position, or `high`. */
-function firstPresentFrom(
-  order: Int32Array,
-  first: Int32Array,
-  position: number,
-  low: number,
-  high: number,
-): number {
-  // Usually it is close to `high`.
-  for (let step = 1; high - step >= low; step *= 2) {
-    if (first[order[high - step]] < position) {
-      low = high - step + 1;
-      break;
-    }
-    high -= step;
-  }
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (first[order[middle]] < position) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

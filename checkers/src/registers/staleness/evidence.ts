@@ -1,7 +1,7 @@
 import type { Anomaly } from '../../checker.ts';
 import { illegalSuffix, shrink } from '../../linearizable/counterexample.ts';
 import { READ } from '../../linearizable/register/steps.ts';
-import { describeRead, keyOf, writersOf, writtenValue } from '../regular/unexplained-read.ts';
+import { describeRead, keyOf, writersOf, writtenValue } from '../regular/explain.ts';
 import { atTime, count, duration, clientName } from '../../phrases.ts';
 import { firstCalledAfter } from './ages.ts';
 import type { Measurements } from './measure.ts';

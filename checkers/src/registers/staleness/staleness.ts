@@ -2,7 +2,7 @@ import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../chec
 import { extent } from '../../extent.ts';
 import type { History, Operations } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
-import { unexplainedRead } from '../regular/unexplained-read.ts';
+import { unexplainedRead } from '../regular/explain.ts';
 import { select } from '../../history/table.ts';
 import { Evidence } from './evidence.ts';
 import { figures } from './figures.ts';
@@ -72,18 +72,13 @@ function check(history: History, limits: StalenessLimits, context: CheckContext)
       facts: { operations: history.length },
     });
   const violated = isViolated(measurements);
-  const reason = violated ? undefined : missingEvidence(measurements, limits);
-  return {
-    checker,
-    valid: violated ? false : reason === undefined ? true : 'unknown',
-    ...(reason !== undefined && { reason }),
-    ...(violated && {
-      disproves: ['linearizable', ...(limits.k + limits.deltaMs < Infinity ? [checker] : [])],
-    }),
+  return verdictFrom(checker, {
     anomalies: violated ? anomalies(history, measurements, limits, context) : [],
-    ...(violated && { extents: extentsOf(measurements, limits) }),
+    reason: missingEvidence(measurements, limits),
+    disproves: ['linearizable', ...(limits.k + limits.deltaMs < Infinity ? [checker] : [])],
+    extents: violated ? extentsOf(measurements, limits) : [],
     ...figures(measurements),
-  };
+  });
 }
 
 /** The reads that are too old, judged one by one. */

@@ -1,4 +1,5 @@
 import type { Budget } from '../../tools/budget.ts';
+import { indexesBy } from '../../tools/groups.ts';
 
 /** One key: its versions and their reads, each in order of call. The initial version is the first. */
 export interface KeyVersions {
@@ -75,12 +76,7 @@ class Remaining {
     const { call, byFirst, versionRead } = versions;
     const reads = versionRead.length;
     this.#versions = versions;
-    this.#readsFrom = new Int32Array(call.length + 1);
-    this.#reads = new Int32Array(reads);
-    for (let r = 0; r < reads; r++) this.#readsFrom[versionRead[r] + 1]++;
-    for (let v = 0; v < call.length; v++) this.#readsFrom[v + 1] += this.#readsFrom[v];
-    const next = this.#readsFrom.slice();
-    for (let r = 0; r < reads; r++) this.#reads[next[versionRead[r]]++] = r;
+    ({ start: this.#readsFrom, members: this.#reads } = indexesBy(versionRead, call.length));
     this.#byCall = new LinkedOrder(consecutive(call.length));
     this.#byFirst = new LinkedOrder(byFirst);
     this.#readsByCall = new LinkedOrder(consecutive(reads));

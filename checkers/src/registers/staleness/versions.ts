@@ -55,9 +55,7 @@ export function versionsOf(steps: RegisterSteps): Versions {
   const positions = densePositions(history);
   const keys = history.keys.length + 1;
   const begin = new Int32Array(keys + 1);
-  for (let i = 0; i < length; i++) {
-    if (isWrite(kind[i])) begin[key[i] + 2]++;
-  }
+  for (let i = 0; i < length; i++) if (isWrite(kind[i])) begin[key[i] + 2]++;
   for (let k = 0; k < keys; k++) begin[k + 1] += begin[k] + 1;
   const count = begin[keys];
   const writer = new Int32Array(count).fill(INITIAL);
@@ -74,7 +72,7 @@ export function versionsOf(steps: RegisterSteps): Versions {
     writer[v] = i;
     call[v] = last[v] = positions.call[i];
     first[v] = positions.return[i];
-    versionOf[values.table.find(key[i], value[i])] = v;
+    versionOf[values.find(key[i], value[i])] = v;
   }
 
   const versionRead = new Int32Array(length).fill(-1);
@@ -85,7 +83,7 @@ export function versionsOf(steps: RegisterSteps): Versions {
     reads++;
     const k = key[i] + 1;
     if (!values.distinct[k]) continue;
-    const c = values.table.find(k - 1, value[i]);
+    const c = values.find(k - 1, value[i]);
     const v = c < 0 ? -1 : versionOf[c];
     if (v < 0 || call[v] > positions.return[i]) {
       unexplained.push(i);
@@ -129,11 +127,10 @@ function fillRepeated(
     presentSince,
     unexplained,
   }: Versions & { unexplained: number[] },
-  { table, count }: Numbering,
+  { find, count }: Numbering,
 ): void {
   const lastReturn = new Int32Array(count).fill(NEVER_CALLED);
   lastReturn.fill(-1, 0, exact.length);
-  let visited = 0;
   for (const { key, rows } of rowsByKey(history)) {
     if (exact[key + 1]) continue;
     // Rows are in order of call, but reads are processed in order of return.
@@ -144,10 +141,10 @@ function fillRepeated(
     let w = 0;
     for (const row of reads) {
       for (; w < writes.length && positions.call[writes[w]] < positions.return[row]; w++) {
-        const c = table.find(key, value[writes[w]]);
+        const c = find(key, value[writes[w]]);
         lastReturn[c] = Math.max(lastReturn[c], positions.return[writes[w]]);
       }
-      const c = table.find(key, value[row]);
+      const c = find(key, value[row]);
       if (c < 0 || lastReturn[c] === NEVER_CALLED) unexplained.push(row);
       else presentSince[row] = lastReturn[c];
     }

@@ -1,12 +1,9 @@
 import type { Anomaly } from '../../checker.ts';
 import type { CausalLevel } from '../../transactions/causal/causal.ts';
-import { causality, externalReads, wrote } from './causality.ts';
-import type { Causality } from './causality.ts';
-import { counterexampleOf } from './counterexample.ts';
-import type { Counterexample } from './counterexample.ts';
+import { causality, externalReads, wrote, type Causality } from './causality.ts';
+import { counterexampleOf, type Counterexample } from './counterexample.ts';
 import { phenomena } from './phenomena.ts';
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { PlainHistory, Row } from '../../linearizable/verify/plain-history.ts';
+import { NOTHING, type PlainHistory, type Row } from './plain-history.ts';
 import { tryOrders } from './try-orders.ts';
 
 /**

@@ -1,7 +1,6 @@
 import { precedenceOf } from './try-orders.ts';
 import type { Counterexample } from './counterexample.ts';
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { Row, Step } from '../../linearizable/verify/plain-history.ts';
+import { NOTHING, type Row, type Step } from './plain-history.ts';
 
 /** The dependencies among a few operations. */
 export interface Causality {

@@ -1,5 +1,4 @@
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { PlainHistory, Row, Step } from '../../linearizable/verify/plain-history.ts';
+import { NOTHING, type PlainHistory, type Row, type Step } from './plain-history.ts';
 
 /**
  * The operations of an anomaly, with the information from the rest of the history that their reads depend on:

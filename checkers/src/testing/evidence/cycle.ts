@@ -1,7 +1,6 @@
 import type { Precedence } from '../../checker.ts';
 import type { Requirement } from '../../transactions/levels.ts';
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { Row, Step } from '../../linearizable/verify/plain-history.ts';
+import { NOTHING, type Row, type Step } from './plain-history.ts';
 import { precedenceOf } from './try-orders.ts';
 
 /**

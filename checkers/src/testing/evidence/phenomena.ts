@@ -1,8 +1,6 @@
 import type { AnomalyClass } from '../../transactions/levels.ts';
-import { valueId } from './counterexample.ts';
-import type { Counterexample } from './counterexample.ts';
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { Row, Step } from '../../linearizable/verify/plain-history.ts';
+import { valueId, type Counterexample } from './counterexample.ts';
+import { NOTHING, type Row, type Step } from './plain-history.ts';
 
 /**
  * The anomalies that some transactions show without any ordering, as defined in the literature. Returns the

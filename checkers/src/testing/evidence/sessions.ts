@@ -1,12 +1,10 @@
 import type { Anomaly } from '../../checker.ts';
 import type { Guarantee } from '../../transactions/sessions/sessions.ts';
 import { withoutReads } from './causal.ts';
-import { causality, externalReads, wrote } from './causality.ts';
-import type { Causality } from './causality.ts';
+import { causality, externalReads, wrote, type Causality } from './causality.ts';
 import { counterexampleOf } from './counterexample.ts';
 import { phenomena } from './phenomena.ts';
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { PlainHistory, Row } from '../../linearizable/verify/plain-history.ts';
+import { NOTHING, type PlainHistory, type Row } from './plain-history.ts';
 import { precedenceOf, tryOrders } from './try-orders.ts';
 
 /**

@@ -1,12 +1,11 @@
 import type { Anomaly } from '../../checker.ts';
-import { FAMILIES, forbids } from '../../transactions/levels.ts';
-import type { AnomalyClass, Requirement } from '../../transactions/levels.ts';
+import { FAMILIES, forbids, type AnomalyClass, type Requirement } from '../../transactions/levels.ts';
 import { findCausalityErrorIn } from './causal.ts';
 import { causality } from './causality.ts';
 import { classifyCycle } from './cycle.ts';
 import { counterexampleOf } from './counterexample.ts';
 import { hasLostUpdate, missesObservedAppend, phenomena } from './phenomena.ts';
-import type { PlainHistory } from '../../linearizable/verify/plain-history.ts';
+import type { PlainHistory } from './plain-history.ts';
 import { precedenceOf, tryOrders } from './try-orders.ts';
 
 /**

@@ -1,6 +1,5 @@
 import type { Family } from '../../transactions/levels.ts';
-import { NOTHING } from '../../linearizable/verify/plain-history.ts';
-import type { Row, Step } from '../../linearizable/verify/plain-history.ts';
+import { NOTHING, type Row, type Step } from './plain-history.ts';
 
 /** Which orders count, and how transactions read. */
 export interface OrderConstraints {

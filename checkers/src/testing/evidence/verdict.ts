@@ -2,10 +2,12 @@ import type { CausalLevel } from '../../transactions/causal/causal.ts';
 import type { Verdict } from '../../checker.ts';
 import { GUARANTEES, type Guarantee } from '../../transactions/sessions/sessions.ts';
 import type { Transactions } from '../../transactions/columns.ts';
-import { plainHistoryFor, requirementFor, verify } from '../../linearizable/verify/verify.ts';
+import { requirementFor, verify } from '../../linearizable/verify/verify.ts';
 import { findCausalityError } from './causal.ts';
 import { findReadError, findSessionError } from './sessions.ts';
 import { findEvidenceError } from './transactions.ts';
+import { findOrderError } from './order.ts';
+import { plainHistory } from './plain-history.ts';
 
 /**
  * Checks a verdict on transactions, causality or session guarantees as {@link verify} does, and violations as
@@ -14,9 +16,14 @@ import { findEvidenceError } from './transactions.ts';
  */
 export function findVerdictError(verdict: Verdict, txns: Transactions): string | undefined {
   const { valid, checker, anomalies } = verdict;
-  if (valid !== false || anomalies.length === 0) return verify(verdict, txns);
-  const plain = plainHistoryFor(checker, txns);
+  const plain = plainHistory(txns, checker.startsWith('list-append') ? 'lists' : undefined);
   const requirement = requirementFor(checker);
+  if (valid !== false || anomalies.length === 0) {
+    const { order } = verdict as { readonly order?: readonly number[] };
+    return (
+      verify(verdict, txns) ?? (requirement && order && findOrderError(plain, order, requirement.family))
+    );
+  }
   const disproving = anomalies.filter(({ allowed, kind }) => !allowed && !kind.endsWith(' (inferred)'));
   const level = /^causal (.*)$/.exec(checker)?.[1] as CausalLevel | undefined;
   for (const anomaly of disproving) {

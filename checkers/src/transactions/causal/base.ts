@@ -1,8 +1,8 @@
 import type { Transactions } from '../columns.ts';
-import { addEdge, emptyEdges, SO, WR } from '../graph.ts';
-import type { Edges } from '../graph.ts';
+import { addEdge, emptyEdges, SO, WR, type Edges, graphOf } from '../graph.ts';
 import { sessionOrder } from '../order-edges.ts';
 import type { RegisterReads } from '../register-reads.ts';
+import { grouped } from '../../tools/groups.ts';
 
 /**
  * The relations that generate causality: session order and reads-from. Only transactions that took effect are
@@ -42,30 +42,17 @@ export function causalBase(
   const chained = splitIntoChains(txns, committed);
   const { process } = chained.txns;
   const sessions = chained.branchedFrom.length;
-  const sessionStart = new Int32Array(sessions + 1);
-  for (let t = 0; t < n; t++) if (committed[t]) sessionStart[process[t] + 1]++;
-  for (let s = 0; s < sessions; s++) sessionStart[s + 1] += sessionStart[s];
-  const next = sessionStart.slice(0, sessions);
-  const members = new Int32Array(sessionStart[sessions]);
+  const { start: sessionStart, members } = grouped(sessions, (add) => {
+    for (let t = 0; t < n; t++) if (committed[t]) add(process[t], t);
+  });
   const position = new Int32Array(n).fill(-1);
-  const readersStart = new Int32Array(n + 1);
-  for (let t = 0; t < n; t++) {
-    if (!committed[t]) continue;
-    const s = process[t];
-    position[t] = next[s] - sessionStart[s];
-    members[next[s]++] = t;
-    for (let m = start[t]; m < start[t + 1]; m++) if (source[m] >= 0) readersStart[source[m] + 1]++;
-  }
-  for (const branchedFrom of chained.branchedFrom) if (branchedFrom >= 0) readersStart[branchedFrom + 1]++;
-  for (let t = 0; t < n; t++) readersStart[t + 1] += readersStart[t];
-  const nextReader = readersStart.slice(0, n);
-  const readers = new Int32Array(readersStart[n]);
-  for (let t = 0; t < n; t++) {
-    if (!committed[t]) continue;
-    for (let m = start[t]; m < start[t + 1]; m++) if (source[m] >= 0) readers[nextReader[source[m]]++] = t;
-  }
-  for (const [s, branchedFrom] of chained.branchedFrom.entries())
-    if (branchedFrom >= 0) readers[nextReader[branchedFrom]++] = members[sessionStart[s]];
+  for (let i = 0; i < members.length; i++) position[members[i]] = i - sessionStart[process[members[i]]];
+  const { start: readersStart, members: readers } = grouped(n, (add) => {
+    for (let t = 0; t < n; t++)
+      for (let m = start[t]; m < start[t + 1] && committed[t]; m++) if (source[m] >= 0) add(source[m], t);
+    for (const [s, from] of chained.branchedFrom.entries())
+      if (from >= 0) add(from, members[sessionStart[s]]);
+  });
   return { ...chained, source, sessions, position, members, sessionStart, readers, readersStart };
 }
 
@@ -112,20 +99,11 @@ export function predecessor(base: CausalBase, t: number): number {
  * Topological order of transactions by session order, reads-from and the `extra` edges (Kahn's algorithm).
  * Shorter than `members` if there is a cycle.
  */
-export function topologicalOrder(base: CausalBase, extra?: Edges): Int32Array {
+export function topologicalOrder(base: CausalBase, extra: Edges = emptyEdges(0)): Int32Array {
   const { members, readers, readersStart, txns } = base;
   const degree = new Int32Array(txns.length);
-  const extraStart = new Int32Array(extra ? txns.length + 1 : 0);
-  const extraTo = new Int32Array(extra?.length ?? 0);
-  if (extra) {
-    for (let e = 0; e < extra.length; e++) {
-      extraStart[extra.from[e] + 1]++;
-      degree[extra.to[e]]++;
-    }
-    for (let t = 0; t < txns.length; t++) extraStart[t + 1] += extraStart[t];
-    const next = extraStart.slice(0, txns.length);
-    for (let e = 0; e < extra.length; e++) extraTo[next[extra.from[e]]++] = extra.to[e];
-  }
+  const { start: extraStart, to: extraTo } = graphOf(txns.length, extra);
+  for (const t of extraTo) degree[t]++;
   for (let r = 0; r < readers.length; r++) degree[readers[r]]++;
   for (let i = 0; i < members.length; i++) {
     const t = members[i];
@@ -140,9 +118,8 @@ export function topologicalOrder(base: CausalBase, extra?: Edges): Int32Array {
     if (after >= 0 && --degree[after] === 0) order[tail++] = after;
     for (let r = readersStart[t]; r < readersStart[t + 1]; r++)
       if (--degree[readers[r]] === 0) order[tail++] = readers[r];
-    if (extra)
-      for (let e = extraStart[t]; e < extraStart[t + 1]; e++)
-        if (--degree[extraTo[e]] === 0) order[tail++] = extraTo[e];
+    for (let e = extraStart[t]; e < extraStart[t + 1]; e++)
+      if (--degree[extraTo[e]] === 0) order[tail++] = extraTo[e];
   }
   return order.subarray(0, tail);
 }

@@ -3,7 +3,7 @@ import { atLeast, extent, extentOfExamples } from '../../extent.ts';
 import { extentsOfSessions } from '../sessions/sessions.ts';
 import { READ, WRITE, type Transactions } from '../columns.ts';
 import { extentsOfTransactions } from '../extents.ts';
-import { Findings } from '../findings.ts';
+import { Findings, findingsAsAnomalies } from '../findings.ts';
 import { transactionsOf } from '../from-history.ts';
 import { SO, WR, WW } from '../graph.ts';
 import { internalAnomalies } from '../internal.ts';
@@ -12,8 +12,7 @@ import { HAS_LISTS, hasLists, NO_READS } from '../verdict.ts';
 import { registerReads, sourceOf, type RegisterReads } from '../register-reads.ts';
 import { writersOf, type Writers } from '../writers.ts';
 import { readAtomicAxioms, readCommittedAxioms, type Axioms } from './axiomatic.ts';
-import { arbitrate } from './arbitration/arbitration.ts';
-import { arbitrateByClocks } from './arbitration/by-clocks.ts';
+import { arbitrate, arbitrateByClocks } from './arbitration/arbitration.ts';
 import { IncrementalOrder } from './arbitration/incremental-order.ts';
 import { causalBase, topologicalOrder, type CausalBase } from './base.ts';
 import { clocksOf } from './clocks.ts';
@@ -99,45 +98,37 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
   if (!reads.isInternallyConsistent) internalAnomalies(txns, findings);
   const facts = { transactions: txns.length, sessions: txns.processes.length, reads: reads.reads };
   const verdict = (
-    valid: Verdict['valid'],
     anomalies: readonly Anomaly[],
     reason?: string,
     extents: readonly Extent[] = extentOfExamples(anomalies, txns.length, 'operations'),
-  ): Verdict => ({
-    checker: `causal ${level}`,
-    valid,
-    ...(reason !== undefined && { reason }),
-    ...(valid === false && { disproves: [level], extents }),
-    anomalies,
-    facts: { ...facts, ...findings.counts },
-  });
-  if (hasLists(txns)) return verdict('unknown', [], HAS_LISTS);
-  if (reads.reads === 0) return verdict('unknown', [], NO_READS);
+  ): Verdict =>
+    verdictFrom(`causal ${level}`, {
+      anomalies,
+      reason,
+      disproves: [level],
+      extents,
+      facts: { ...facts, ...findings.counts },
+    });
+  if (hasLists(txns)) return verdict([], HAS_LISTS);
+  if (reads.reads === 0) return verdict([], NO_READS);
   const forbidden = findings.found.filter(
     ({ class: kind }) => level !== 'read committed' || kind !== 'fractured',
   );
   if (forbidden.length > 0)
     return verdict(
-      false,
-      forbidden.map(({ kind, transactions, explanation, key }) => ({
-        kind,
-        key: txns.keys[key] as NonNullable<Anomaly['key']>,
-        operations: transactions.map((t) => txns.operation[t]),
-        explanation,
-      })),
+      findingsAsAnomalies(txns, { found: forbidden }).map((each) => ({ ...each, forbiddenBy: undefined })),
       undefined,
       extentsOfTransactions(txns, findings, level === 'read committed' ? level : 'serializable'),
     );
   const base = causalBase(txns, reads);
   const found = judge(base, reads.reads, level, options.clockBytes ?? 256e6, budget);
-  if (found) return verdict(false, [found.anomaly], undefined, found.extents);
+  if (found) return verdict([found.anomaly], undefined, found.extents);
   if (reads.ambiguous > 0)
     return verdict(
-      'unknown',
       [],
       `${reads.ambiguous} reads returned values that more than one operation wrote, so their source is unknown; make written values unique`,
     );
-  return verdict(true, []);
+  return verdict([]);
 }
 
 /** The first violation of a level, and how much is affected, if that can be counted. */

@@ -1,6 +1,6 @@
-import type { Edges } from '../graph.ts';
+import { type Edges, graphOf } from '../graph.ts';
 import { predecessor, type CausalBase } from './base.ts';
-import { Budget } from '../../tools/budget.ts';
+import type { Budget } from '../../tools/budget.ts';
 
 /**
  * Vector clocks: `row[t · width + (s − first)]` is the number of transactions of session `s` that happen
@@ -39,7 +39,7 @@ export function clocksOf(
   const { start, process, length: n } = txns;
   budget.reserve(4 * n * width);
   const row = buffer && buffer.length >= n * width ? buffer.fill(0) : new Int32Array(n * width);
-  const incomingTo = extra ? incomingEdges(extra, n) : undefined;
+  const incomingTo = extra && graphOf(n, { ...extra, from: extra.to, to: extra.from });
   for (let i = 0; i < order.length; i++) {
     const t = order[i];
     const at = t * width;
@@ -55,7 +55,7 @@ export function clocksOf(
     }
     if (incomingTo)
       for (let e = incomingTo.start[t]; e < incomingTo.start[t + 1]; e++) {
-        const q = incomingTo.from[e];
+        const q = incomingTo.to[e];
         mergeClock(row, at, q, width, process[q] - first, position[q] + 1);
       }
   }
@@ -81,14 +81,4 @@ function mergeClock(
 
 function raise(row: Int32Array, at: number, session: number, width: number, count: number): void {
   if (session >= 0 && session < width && count > row[at + session]) row[at + session] = count;
-}
-
-function incomingEdges(edges: Edges, n: number): { start: Int32Array; from: Int32Array } {
-  const start = new Int32Array(n + 1);
-  for (let e = 0; e < edges.length; e++) start[edges.to[e] + 1]++;
-  for (let t = 0; t < n; t++) start[t + 1] += start[t];
-  const next = start.slice(0, n);
-  const from = new Int32Array(edges.length);
-  for (let e = 0; e < edges.length; e++) from[next[edges.to[e]]++] = edges.from[e];
-  return { start, from };
 }

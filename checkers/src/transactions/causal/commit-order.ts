@@ -1,9 +1,7 @@
 import { components } from '../components.ts';
-import { addEdge, graphOf, emptyEdges, WW } from '../graph.ts';
-import type { Edges } from '../graph.ts';
+import { addEdge, graphOf, emptyEdges, WW, type Edges } from '../graph.ts';
 import { createSearch, shortestCycle } from '../shortest-cycle.ts';
-import { causalEdges, topologicalOrder } from './base.ts';
-import type { CausalBase } from './base.ts';
+import { causalEdges, topologicalOrder, type CausalBase } from './base.ts';
 
 /**
  * Constraints on the order of transactions: each skipped writer must precede the writer that was read
@@ -12,14 +10,11 @@ import type { CausalBase } from './base.ts';
 export interface OrderConstraints {
   readonly edges: Edges;
   /** For each edge, the read that demands it, as a micro-operation. */
-  micro: Int32Array;
+  readonly micro: number[];
 }
 
 export function noConstraints(): OrderConstraints {
-  return {
-    edges: emptyEdges(1024),
-    micro: new Int32Array(1024),
-  };
+  return { edges: emptyEdges(1024), micro: [] };
 }
 
 export function addConstraint(
@@ -29,11 +24,7 @@ export function addConstraint(
   micro: number,
 ): void {
   addEdge(constraints.edges, skipped, from, WW);
-  if (constraints.micro.length < constraints.edges.length) {
-    const more = new Int32Array(constraints.micro.length * 2);
-    more.set(constraints.micro);
-    constraints.micro = more;
-  }
+
   constraints.micro[constraints.edges.length - 1] = micro;
 }
 
@@ -81,7 +72,7 @@ export function orderCycle(
   });
 }
 
-function findEdge(edges: Edges, first: number, from: number, to: number): number {
+export function findEdge(edges: Edges, first: number, from: number, to: number): number {
   for (let e = first; e < edges.length; e++) if (edges.from[e] === from && edges.to[e] === to) return e;
   return -1;
 }

@@ -2,9 +2,8 @@ import type { Anomaly } from '../../checker.ts';
 import { describe, keyName, nameOf, valueName } from '../anomaly-phrases.ts';
 import { transactionOf } from '../columns.ts';
 import { lastWriteTo } from '../register-reads.ts';
-import { successor } from './base.ts';
-import type { CausalBase } from './base.ts';
-import type { CausalStep, OrderConstraints } from './commit-order.ts';
+import { successor, type CausalBase } from './base.ts';
+import { type CausalStep, type OrderConstraints, findEdge } from './commit-order.ts';
 import type { WeakViolation } from './weak.ts';
 
 /** The number of steps of a cycle that a summary names. */
@@ -24,7 +23,7 @@ export function describeCycle(
     members.push(step.from);
     if (step.micro === undefined) return [describeEdge(base, step.from, step.to)];
     const reader = transactionOf(base.txns, step.micro);
-    const edge = constraints ? findConstraint(constraints, step.from, step.to) : -1;
+    const edge = constraints ? findEdge(constraints.edges, 0, step.from, step.to) : -1;
     const path = causalPath(base, step.from, reader, constraints, edge) ?? [step.from, reader];
     for (const each of path) members.push(each);
     justified.add(edge);
@@ -92,7 +91,7 @@ function explainConstraints(
   for (let path = paths.pop(); path; path = paths.pop())
     for (let i = 0; i + 1 < path.length; i++) {
       const [from, to] = [path[i], path[i + 1]];
-      const edge = isCausal(base, from, to) ? -1 : findConstraint(constraints, from, to);
+      const edge = isCausal(base, from, to) ? -1 : findEdge(constraints.edges, 0, from, to);
       if (edge < 0 || justified.has(edge)) continue;
       justified.add(edge);
       const micro = constraints.micro[edge];
@@ -111,11 +110,6 @@ function isCausal(base: CausalBase, from: number, to: number): boolean {
     successor(base, from) === to ||
     base.readers.subarray(base.readersStart[from], base.readersStart[from + 1]).includes(to)
   );
-}
-
-function findConstraint({ edges }: OrderConstraints, from: number, to: number): number {
-  for (let e = 0; e < edges.length; e++) if (edges.from[e] === from && edges.to[e] === to) return e;
-  return -1;
 }
 
 /** Describes a transaction whose reads no order of its causal past explains. */

@@ -1,4 +1,4 @@
-import { addEdge, emptyEdges, WW, type Edges } from '../graph.ts';
+import { WW } from '../graph.ts';
 import { topologicalOrder, type CausalBase } from './base.ts';
 import { clocksOf } from './clocks.ts';
 import {
@@ -8,9 +8,8 @@ import {
   type CausalStep,
   type OrderConstraints,
 } from './commit-order.ts';
-import { forEachVisibleWrite } from './visible-writes.ts';
-import type { WritesBySession } from './writes-by-session.ts';
-import { withinBudget, Budget } from '../../tools/budget.ts';
+import { forEachVisibleWrite, type WritesBySession } from './writes-by-session.ts';
+import { type Budget, withinBudget } from '../../tools/budget.ts';
 
 /**
  * Causal memory (CM): for each session, one order of its causal past explains all of its reads (Ahamad et al.
@@ -89,7 +88,7 @@ function addKnownConstraints(
   knownPairs: Set<number>,
   budget: Budget,
 ): { found: boolean; stale?: { micro: number; skipped: number } } {
-  const added: Edges = emptyEdges(16);
+  const known = constraints.edges.length;
   const order = topologicalOrder(base, constraints.edges);
   const clocks = clocksOf(
     base,
@@ -103,7 +102,7 @@ function addKnownConstraints(
     ...base,
     members: base.members.subarray(base.sessionStart[session], base.sessionStart[session + 1]),
   };
-  const micros: number[] = [];
+
   let stale: { micro: number; skipped: number } | undefined;
   forEachVisibleWrite(own, writes, clocks, budget, (_, micro, from, skipped) => {
     if (from < 0) {
@@ -113,9 +112,8 @@ function addKnownConstraints(
     const name = skipped * base.txns.length + from;
     if (knownPairs.has(name)) return;
     knownPairs.add(name);
-    addEdge(added, skipped, from, WW);
-    micros.push(micro);
+    addConstraint(constraints, skipped, from, micro);
   });
-  for (let e = 0; e < added.length; e++) addConstraint(constraints, added.from[e], added.to[e], micros[e]);
-  return { found: added.length > 0, ...(stale && { stale }) };
+
+  return { found: constraints.edges.length > known, ...(stale && { stale }) };
 }

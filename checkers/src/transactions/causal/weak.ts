@@ -2,7 +2,8 @@ import { NOT_EXTERNAL } from '../register-reads.ts';
 import type { CausalBase } from './base.ts';
 import type { Clocks } from './clocks.ts';
 import type { WritesBySession } from './writes-by-session.ts';
-import { withinBudget, Budget } from '../../tools/budget.ts';
+import { type Budget, withinBudget } from '../../tools/budget.ts';
+import { firstWhere } from '../../tools/binary-search.ts';
 
 /**
  * Causal consistency (CC): for each transaction, some order of its causal past explains its reads. Different
@@ -79,13 +80,11 @@ function skippedWrites(
   const found: number[] = [];
   for (let g = writes.keyStart[k]; g < writes.keyStart[k + 1]; g++) {
     const limit = clocks.row[t * clocks.width + writes.session[g]];
-    let low = writes.groupStart[g];
-    let high = writes.groupStart[g + 1];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (base.position[writes.writer[middle]] < limit) low = middle + 1;
-      else high = middle;
-    }
+    const low = firstWhere(
+      writes.groupStart[g],
+      writes.groupStart[g + 1],
+      (w) => base.position[writes.writer[w]] >= limit,
+    );
     if (low === writes.groupStart[g]) continue;
     const skipped = writes.writer[low - 1];
     if (skipped !== base.source[m]) found.push(skipped);

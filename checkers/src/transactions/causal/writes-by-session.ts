@@ -1,5 +1,9 @@
-import { WRITE } from '../columns.ts';
+import { NOT_EXTERNAL } from '../register-reads.ts';
 import type { CausalBase } from './base.ts';
+import type { Clocks } from './clocks.ts';
+import type { Budget } from '../../tools/budget.ts';
+import { WRITE } from '../columns.ts';
+import { grouped } from '../../tools/groups.ts';
 
 /**
  * The writers of each key, grouped by session and in session order:
@@ -24,31 +28,13 @@ export function writesBySession(base: CausalBase): WritesBySession {
   const { txns, members } = base;
   const { start, kind, key, process } = txns;
   const keys = txns.keys.length;
-  const last = new Int32Array(keys).fill(-1);
-  const count = new Int32Array(keys + 1);
-  for (let i = 0; i < members.length; i++) {
-    const t = members[i];
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      const k = key[m];
-      if (kind[m] !== WRITE || last[k] === t) continue;
-      last[k] = t;
-      count[k + 1]++;
-    }
-  }
-  for (let k = 0; k < keys; k++) count[k + 1] += count[k];
-  const next = count.slice(0, keys);
-  const writer = new Int32Array(count[keys]);
-  last.fill(-1);
   // `members` is sorted by session, so each key's writers are too.
-  for (let i = 0; i < members.length; i++) {
-    const t = members[i];
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      const k = key[m];
-      if (kind[m] !== WRITE || last[k] === t) continue;
-      last[k] = t;
-      writer[next[k]++] = t;
-    }
-  }
+  const { start: count, members: writer } = grouped(keys, (add) => {
+    const last = new Int32Array(keys).fill(-1);
+    for (const t of members)
+      for (let m = start[t]; m < start[t + 1]; m++)
+        if (kind[m] === WRITE && last[key[m]] !== t) add(key[m], (last[key[m]] = t));
+  });
   const keyStart = new Int32Array(keys + 1);
   const session: number[] = [];
   const groupStart: number[] = [];
@@ -69,4 +55,57 @@ export function writesBySession(base: CausalBase): WritesBySession {
     groupStart: Int32Array.from(groupStart),
     writer,
   };
+}
+
+/**
+ * Calls `visit` for every read and session, with the last transaction of that session that wrote the key and
+ * happens before the reader. Omitted if the read returned that write, or one that it happens before. These
+ * are the skipped writes that causality does not already place before the returned one.
+ *
+ * Readers are visited session by session. Clocks only grow along a session, so each group of writers is
+ * scanned once per session, for any number of reads. O(reads · sessions + writes · sessions).
+ */
+export function forEachVisibleWrite(
+  base: CausalBase,
+  writes: WritesBySession,
+  clocks: Clocks,
+  budget: Budget,
+  visit: (reader: number, micro: number, source: number, skipped: number) => void,
+): void {
+  const { txns, source, position, members } = base;
+  const { start, key, process } = txns;
+  const { keyStart, session, groupStart, writer } = writes;
+  const { first, width, row } = clocks;
+  const groups = session.length;
+  const at = new Int32Array(groups);
+  const walkedBy = new Int32Array(groups).fill(-1);
+  for (let i = 0; i < members.length; i++) {
+    const t = members[i];
+    const reading = process[t];
+    budget.step(width);
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const from = source[m];
+      if (from === NOT_EXTERNAL) continue;
+      const k = key[m];
+      for (let g = keyStart[k]; g < keyStart[k + 1]; g++) {
+        const s = session[g] - first;
+        if (s < 0 || s >= width) continue;
+        const limit = row[t * width + s];
+        // All of these writes happen before the source. Most sessions end here.
+        if (limit <= (from >= 0 ? row[from * width + s] : 0)) continue;
+        if (walkedBy[g] !== reading) {
+          walkedBy[g] = reading;
+          at[g] = groupStart[g];
+        }
+        const end = groupStart[g + 1];
+        let w = at[g];
+        while (w < end && position[writer[w]] < limit) w++;
+        at[g] = w;
+        if (w === groupStart[g]) continue;
+        const skipped = writer[w - 1];
+        if (skipped === from) continue;
+        if (from < 0 || row[from * width + s] <= position[skipped]) visit(t, m, from, skipped);
+      }
+    }
+  }
 }

@@ -1,10 +1,8 @@
-import { OPEN, WRITE } from '../columns.ts';
-import type { Transactions } from '../columns.ts';
-import { sortByPosition } from '../sort-by-position.ts';
+import { OPEN, WRITE, type Transactions } from '../columns.ts';
+import { sortByPosition } from '../estimated-order.ts';
 import type { RegisterVersions } from '../register-versions.ts';
 import type { Writers } from '../writers.ts';
-import { zonesOf } from '../zones.ts';
-import type { Zones } from '../zones.ts';
+import { zonesOf, type Zones } from '../zones.ts';
 
 /**
  * Finds chains of versions that real time orders before others (see {@link zonesOf}). The chains of each key

@@ -1,4 +1,4 @@
-import type { RegisterAnalysis } from '../register-analysis.ts';
+import type { RegisterAnalysis } from '../register-versions.ts';
 import { NOT_EXTERNAL } from '../register-reads.ts';
 import { INITIAL, WRITE } from '../columns.ts';
 

@@ -1,6 +1,5 @@
-import { OPEN } from '../columns.ts';
-import type { Transactions } from '../columns.ts';
-import { sortByPosition } from '../sort-by-position.ts';
+import { OPEN, type Transactions } from '../columns.ts';
+import { sortByPosition } from '../estimated-order.ts';
 
 /**
  * Tells which transactions real time allows to execute next: those for which every transaction that returned

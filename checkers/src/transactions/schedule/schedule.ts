@@ -1,8 +1,7 @@
 import { INITIAL, OK, OPEN, type Transactions } from '../columns.ts';
 import type { Family } from '../levels.ts';
-import { sortByPosition } from '../sort-by-position.ts';
+import { sortByPosition, estimatedPositions } from '../estimated-order.ts';
 import { previousInSession } from '../order-edges.ts';
-import { estimatedPositions } from '../estimated-order.ts';
 import type { RegisterReads } from '../register-reads.ts';
 import type { RegisterVersions } from '../register-versions.ts';
 import type { Writers } from '../writers.ts';
@@ -15,9 +14,9 @@ import {
   type Cycle,
   type Reason,
 } from './learned-constraints.ts';
-import { Queue } from './queue.ts';
 import { Registers } from './registers.ts';
-import { Budget } from '../../tools/budget.ts';
+import type { Budget } from '../../tools/budget.ts';
+import { MinHeap } from '../../tools/min-heap.ts';
 
 /** The result of the search for an order of register transactions. */
 export interface Schedule {
@@ -97,7 +96,7 @@ class Scheduler {
   readonly #byDueTime: Int32Array;
   readonly #dueRank: Int32Array;
   #firstPending = 0;
-  readonly #ready: Queue;
+  readonly #ready: MinHeap;
   readonly #state: Uint8Array;
   /** Lists of moves that wait for another move, and for a key. */
   readonly #waitingForMove: Int32Array;
@@ -139,7 +138,7 @@ class Scheduler {
     this.#total = snapshot ? 2 * this.#byDueTime.length : this.#byDueTime.length;
     this.#dueRank = new Int32Array(n);
     for (let i = 0; i < this.#byDueTime.length; i++) this.#dueRank[this.#byDueTime[i]] = i;
-    this.#ready = new Queue(snapshot ? moveDueTimes(due) : due);
+    this.#ready = new MinHeap(snapshot ? moveDueTimes(due) : due);
     if (!realTime) for (const t of this.#byDueTime) this.#queue(this.#start(t));
   }
 

@@ -1,5 +1,6 @@
 import type { CausalBase } from '../causal/base.ts';
 import { OK } from '../columns.ts';
+import { numberIn } from '../../tools/groups.ts';
 
 /**
  * Maps transactions to clients. A client that continued after an operation of unknown outcome has several
@@ -14,11 +15,7 @@ export class Clients {
   constructor(base: CausalBase) {
     const numbers = new Map<number, number>();
     this.#base = base;
-    this.#ofChain = Int32Array.from(base.txns.processes, (name) => {
-      const number = numbers.get(name) ?? numbers.size;
-      numbers.set(name, number);
-      return number;
-    });
+    this.#ofChain = Int32Array.from(base.txns.processes, (name) => numberIn(numbers, name));
     this.count = numbers.size;
   }
 

@@ -3,14 +3,13 @@ import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
 import { CausalPast } from '../causal/arbitration/causal-past.ts';
 import { SkippedWrites } from '../causal/arbitration/skipped-writes.ts';
 import { clocksOf } from '../causal/clocks.ts';
-import { forEachVisibleWrite } from '../causal/visible-writes.ts';
-import { writesBySession } from '../causal/writes-by-session.ts';
+import { forEachVisibleWrite, writesBySession } from '../causal/writes-by-session.ts';
 import { IndirectPaths } from './indirect-paths.ts';
 import type { Clients } from './clients.ts';
 import type { NewerWrites } from './newer-writes.ts';
 import { StaleReads } from './stale-read.ts';
 import { StaleReadClassifier } from './classify-stale-reads.ts';
-import { Budget } from '../../tools/budget.ts';
+import type { Budget } from '../../tools/budget.ts';
 
 /**
  * Reads that skipped a newer write in their causal past. If the write is certainly newer and the client knew

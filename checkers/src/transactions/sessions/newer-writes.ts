@@ -1,6 +1,7 @@
 import type { CausalBase } from '../causal/base.ts';
 import { WRITE } from '../columns.ts';
 import type { Clients } from './clients.ts';
+import { grouped } from '../../tools/groups.ts';
 
 /**
  * Writes that are certainly newer than a version: the next one by the same client to the same key. Every
@@ -20,22 +21,13 @@ export function newerWrites(base: CausalBase, clients: Clients): NewerWrites {
   const { txns } = base;
   const { start, kind, key, value } = txns;
   const keys = txns.keys.length;
-  const end = new Int32Array(keys + 1);
-  const forEachWrite = (visit: (t: number, m: number) => void): void => {
-    for (let t = 0; t < txns.length; t++) {
-      if (base.position[t] < 0) continue;
-      for (let m = start[t]; m < start[t + 1]; m++) if (kind[m] === WRITE) visit(t, m);
-    }
-  };
-  forEachWrite((_, m) => end[key[m] + 1]++);
-  for (let k = 0; k < keys; k++) end[k + 1] += end[k];
-  const at = end.slice(0, keys);
-  const writer = new Int32Array(end[keys]);
-  const version = new Int32Array(end[keys]);
-  forEachWrite((t, m) => {
-    const i = at[key[m]]++;
-    writer[i] = t;
-    version[i] = value[m];
+  const writerOf = new Int32Array(kind.length);
+  const { start: end, members: writes } = grouped(keys, (add) => {
+    for (let t = 0; t < txns.length; t++)
+      for (let m = start[t]; m < start[t + 1] && base.position[t] >= 0; m++) {
+        writerOf[m] = t;
+        if (kind[m] === WRITE) add(key[m], m);
+      }
   });
   const next = new Int32Array(txns.versions).fill(-1);
   const writerIndex = new Int32Array(txns.versions).fill(-1);
@@ -47,7 +39,7 @@ export function newerWrites(base: CausalBase, clients: Clients): NewerWrites {
   const nextWrite = new Int32Array(clients.count);
   for (let k = 0; k < keys; k++) {
     for (let i = end[k + 1] - 1; i >= end[k]; i--) {
-      const t = writer[i];
+      const t = writerOf[writes[i]];
       const client = clients.of(t);
       if (position[client] < firstStart[k]) {
         position[client] = first.push(t) - 1;
@@ -58,8 +50,8 @@ export function newerWrites(base: CausalBase, clients: Clients): NewerWrites {
         nextWrite[client] = first[at];
         first[at] = t;
       }
-      next[version[i]] = nextWrite[client];
-      writerIndex[version[i]] = at;
+      next[value[writes[i]]] = nextWrite[client];
+      writerIndex[value[writes[i]]] = at;
     }
     firstStart[k + 1] = first.length;
   }

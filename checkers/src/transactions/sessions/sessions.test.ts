@@ -6,7 +6,7 @@ import { causalBase } from '../causal/base.ts';
 import { Findings } from '../findings.ts';
 import { registerReads } from '../register-reads.ts';
 import { writersOf } from '../writers.ts';
-import { plainHistory } from '../../linearizable/verify/plain-history.ts';
+import { plainHistory } from '../../testing/evidence/plain-history.ts';
 import { findSessionError } from '../../testing/evidence/sessions.ts';
 import { IndirectPaths } from './indirect-paths.ts';
 import { Clients } from './clients.ts';

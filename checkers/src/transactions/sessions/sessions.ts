@@ -13,9 +13,8 @@ import { HAS_LISTS, hasLists, NO_READS } from '../verdict.ts';
 import { registerReads, type RegisterReads } from '../register-reads.ts';
 import { writersOf } from '../writers.ts';
 import { Clients } from './clients.ts';
-import { flipFlops } from './flip-flops.ts';
+import { flipFlops, directStaleReads } from './direct-stale-reads.ts';
 import { newerWrites } from './newer-writes.ts';
-import { directStaleReads } from './direct-stale-reads.ts';
 import { StaleReads, type SessionGuarantee, type StaleRead } from './stale-read.ts';
 import { indirectStaleReads } from './indirect-stale-reads.ts';
 import { whyUnknown, withinBudget, Budget } from '../../tools/budget.ts';
@@ -201,11 +200,7 @@ function readsOfNothingWritten(txns: Transactions, findings: Findings, reads: nu
   const anomalies = findingsAsAnomalies(txns, findings).filter(({ kind }) => kind !== 'G1b');
   if (anomalies.length === 0) return undefined;
   const { G1b: _, ...facts } = findings.counts;
-  const checker = 'reads of what was written';
-  return {
-    checker,
-    valid: false,
-    disproves: [checker],
+  return verdictFrom('reads of what was written', {
     extents: extent(
       Object.values(facts).reduce((sum, n) => sum + n, 0),
       reads,
@@ -214,7 +209,7 @@ function readsOfNothingWritten(txns: Transactions, findings: Findings, reads: nu
     ),
     anomalies: anomalies.map(({ forbiddenBy: __, ...anomaly }) => anomaly),
     facts,
-  };
+  });
 }
 
 function anomalyOf({ txns }: CausalBase, guarantee: string, each: StaleRead): Anomaly {

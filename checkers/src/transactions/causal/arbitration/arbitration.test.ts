@@ -8,9 +8,8 @@ import { registerReads } from '../../register-reads.ts';
 import { writersOf } from '../../writers.ts';
 import { causalBase } from '../base.ts';
 import { orderCycle } from '../commit-order.ts';
-import { arbitrate } from './arbitration.ts';
+import { arbitrate, arbitrateByClocks } from './arbitration.ts';
 import { IncrementalOrder } from './incremental-order.ts';
-import { arbitrateByClocks } from './by-clocks.ts';
 import { Budget } from '../../../tools/budget.ts';
 
 test('incremental ordering and vector clocks agree, with and without times, for any order of sessions', () => {

@@ -1,11 +1,11 @@
-import { INITIAL_WRITER } from '../../register-reads.ts';
 import type { CausalBase } from '../base.ts';
-import { noConstraints, addConstraint } from '../commit-order.ts';
-import type { OrderConstraints } from '../commit-order.ts';
+import { blocksOf, clocksOf } from '../clocks.ts';
+import { type OrderConstraints, noConstraints, addConstraint } from '../commit-order.ts';
+import { forEachVisibleWrite, writesBySession } from '../writes-by-session.ts';
+import type { Budget } from '../../../tools/budget.ts';
+import { INITIAL_WRITER } from '../../register-reads.ts';
 import type { IncrementalOrder } from './incremental-order.ts';
 import { SkippedWrites } from './skipped-writes.ts';
-import { affectedTransactions, mergeOverlapping } from './segments.ts';
-import type { Segment } from './segments.ts';
 
 /**
  * # Causal convergence (CCv) by incremental ordering
@@ -67,4 +67,68 @@ export function arbitrate(base: CausalBase, ordering: IncrementalOrder): Arbitra
     for (const t of affectedTransactions(base, order, segments)) skippedWrites.checkTransaction(t, onSkipped);
   }
   return { holds: 'unknown' };
+}
+
+/** Positions `from` to `to` of an order, both inclusive. */
+interface Segment {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Merges overlapping segments and sorts them. */
+function mergeOverlapping(segments: readonly Segment[]): Segment[] {
+  const merged: { from: number; to: number }[] = [];
+  for (const { from, to } of segments.toSorted((a, b) => a.from - b.from)) {
+    const last = merged.at(-1);
+    if (last && from <= last.to) last.to = Math.max(last.to, to);
+    else merged.push({ from, to });
+  }
+  return merged;
+}
+
+/** The transactions in these segments, and those that read from them. */
+function affectedTransactions(
+  base: CausalBase,
+  order: Int32Array,
+  segments: readonly Segment[],
+): readonly number[] {
+  const transactions: number[] = [];
+  const isAdded = new Uint8Array(base.txns.length);
+  const add = (t: number): void => {
+    if (isAdded[t]) return;
+    isAdded[t] = 1;
+    transactions.push(t);
+  };
+  for (const { from, to } of segments)
+    for (let i = from; i <= to; i++) {
+      const t = order[i];
+      add(t);
+      for (let r = base.readersStart[t]; r < base.readersStart[t + 1]; r++) add(base.readers[r]);
+    }
+  return transactions;
+}
+
+/**
+ * All constraints from reads, found with vector clocks. Used if reads are so stale that backward walks would
+ * take longer. The caller checks the constraints for cycles.
+ */
+export function arbitrateByClocks(
+  base: CausalBase,
+  order: Int32Array,
+  clockBytes: number,
+  budget: Budget,
+): Exclude<Arbitration, { holds: 'unknown' | true }> {
+  const constraints = noConstraints();
+  const writes = writesBySession(base);
+  let stale: { micro: number; skipped: number } | undefined;
+  let room: Int32Array | undefined;
+  for (const block of blocksOf(base, clockBytes)) {
+    const clocks = clocksOf(base, order, block, budget, room);
+    room = clocks.row;
+    forEachVisibleWrite(base, writes, clocks, budget, (_, micro, from, skipped) => {
+      if (from >= 0) addConstraint(constraints, skipped, from, micro);
+      else stale ??= { micro, skipped };
+    });
+  }
+  return stale ? { holds: false, stale } : { holds: false, constraints };
 }

@@ -1,7 +1,17 @@
 import type { History } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
-import { APPEND, FAIL, INITIAL, LIST, OK, OPEN, READ, UNREAD, WRITE } from '../../transactions/columns.ts';
-import type { Transactions } from '../../transactions/columns.ts';
+import {
+  APPEND,
+  FAIL,
+  INITIAL,
+  LIST,
+  OK,
+  OPEN,
+  READ,
+  UNREAD,
+  WRITE,
+  type Transactions,
+} from '../../transactions/columns.ts';
 import { contentsOf, stepsOf, type Contents } from '../../transactions/from-history.ts';
 
 /**

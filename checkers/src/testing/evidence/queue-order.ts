@@ -1,6 +1,6 @@
 import type { Operation, Operations } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
-import { print } from '../models/print.ts';
+import { print } from '../../linearizable/models/print.ts';
 
 /** The number of states after which the search gives up. */
 const MAX_STATES = 300_000;

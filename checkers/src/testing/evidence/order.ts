@@ -1,6 +1,5 @@
 import type { Family } from '../../transactions/levels.ts';
-import { NOTHING } from './plain-history.ts';
-import type { PlainHistory, Row } from './plain-history.ts';
+import { NOTHING, type PlainHistory, type Row } from './plain-history.ts';
 
 /**
  * Checks a claimed order of transactions by executing them one after another on an empty store. Every

@@ -1,0 +1,53 @@
+/** `Map.groupBy`, which Node 20 lacks. */
+export function groupBy<Item, Name>(items: Iterable<Item>, nameOf: (item: Item) => Name): Map<Name, Item[]> {
+  const groups = new Map<Name, Item[]>();
+  for (const item of items) {
+    const name = nameOf(item);
+    const group = groups.get(name);
+    if (group) group.push(item);
+    else groups.set(name, [item]);
+  }
+  return groups;
+}
+
+/** Integers in numbered groups. Those of group `g` are `members[start[g]] … members[start[g + 1] − 1]`. */
+export interface Groups {
+  readonly start: Int32Array;
+  readonly members: Int32Array;
+}
+
+/** Counting sort: `each` is called twice, and must add the same members both times. They keep their order. Linear. */
+export function grouped(
+  groups: number,
+  each: (add: (group: number, member: number) => void) => void,
+): Groups {
+  const start = new Int32Array(groups + 2);
+  let members: Int32Array | undefined;
+  const add = (group: number, member: number): void => {
+    if (members) members[start[group + 1]++] = member;
+    else start[group + 2]++;
+  };
+  each(add);
+  for (let g = 2; g < start.length; g++) start[g] += start[g - 1];
+  members = new Int32Array(start[groups + 1]);
+  each(add);
+  return { start: start.subarray(0, groups + 1), members };
+}
+
+/** The indexes of a column, grouped by its entries. Negative entries belong to no group. */
+export function indexesBy(column: ArrayLike<number>, groups: number): Groups {
+  return grouped(groups, (add) => {
+    for (let i = 0; i < column.length; i++) if (column[i] >= 0) add(column[i], i);
+  });
+}
+
+export function membersOf({ start, members }: Groups, group: number): Int32Array {
+  return members.subarray(start[group], start[group + 1]);
+}
+
+/** Numbers distinct entries from 0, in order of first appearance. */
+export function numberIn<T>(numbers: Map<T, number>, entry: T): number {
+  let number = numbers.get(entry);
+  if (number === undefined) numbers.set(entry, (number = numbers.size));
+  return number;
+}
