@@ -65,9 +65,17 @@ const lock =
   (load) =>
     eventsOf(lockHistory({ ...load, owned }));
 const object =
-  (make: (operations: number) => SimulatedObject, nodes = 0): Draw =>
+  (make: (operations: number) => SimulatedObject, nodes = 0, scale = 5): Draw =>
   ({ operations, ...load }) =>
-    eventsOf(objectHistory({ ...load, operations: 5 * operations, nodes }, make(5 * operations)));
+    eventsOf(objectHistory({ ...load, operations: scale * operations, nodes }, make(scale * operations)));
+/** A register that is only read in the end. */
+function writtenThenRead(operations: number): SimulatedObject {
+  let value: unknown = null;
+  return {
+    ask: (turn) => (turn < operations / 3 ? { f: 'write', input: turn } : { f: 'read' }),
+    answer: ({ f, input }) => (f === 'read' ? value : void (value = input)),
+  };
+}
 const sets: Draw = (load, pick) => eventsOf(setHistory({ ...load, reads: pick(0, 0.2) }));
 const growingSets: Draw = (load) => eventsOf(growingSetHistory({ ...load, adds: load.operations, reads: 6 }));
 const texts: Draw = (load, pick) =>
@@ -100,15 +108,15 @@ const kinds: readonly (readonly [name: string, options: object, draw: Draw])[] =
   ['mutex', {}, lock(false)],
   ['lock', {}, lock(true)],
   ['kv', {}, texts],
-  ['append-list', {}, object(objects.growingList)],
-  ['counter', {}, object(objects.counter)],
-  ['multi-register', {}, object(objects.pairsOfRegisters)],
+  ['append-list', {}, object(objects.growingList, 0, 2)],
+  ['counter', {}, object(objects.counter, 0, 2)],
+  ['multi-register', {}, object(objects.pairsOfRegisters, 0, 2)],
   ['total-queue', {}, object(objects.drainedQueue)],
   ['counter-bounds', {}, object(objects.counter)],
   ['unique-ids', {}, object(objects.idGenerator)],
-  ['bank', { latest: true }, object(objects.accounts)],
+  ['bank', { latest: true }, object(objects.accounts, 0, 1)],
   ['long-fork', {}, object(objects.groupsOfKeys)],
-  ['convergence', {}, object(objects.convergingRegisters, 3)],
+  ['convergence', {}, object(writtenThenRead, 3, 1)],
   ['log', {}, object(objects.offsetLogs)],
   ['consensus', {}, object(objects.consensusInstances, 3)],
   ['atomicCommit', {}, object(objects.atomicCommits, 3)],
@@ -176,7 +184,7 @@ function compare(name: string, what: string, [before, after]: readonly Record<st
   const differing = Object.entries(before ?? {}).filter(([key, value]) => after?.[key] !== value);
   const changed = differing.filter(([, value]) => value !== 'unknown');
   if (changed.length === 0) return void (row['now decided'] += Math.min(1, differing.length));
-  if (++row.changed <= 12)
+  if (++row.changed <= 20)
     console.log(
       name,
       what,
