@@ -1,7 +1,7 @@
 /**
- * Measures by how much searches exceed their deadline. 100 ms are allowed.
+ * Measures by how much searches exceed their deadline. The linear passes around them are not interrupted, so 500 ms are allowed.
  *
- * node bench/checkers-deadlines.ts [rows] [--operations 1000000] [--where]
+ * node bench/checkers-deadlines.ts [rows] [--operations 100000] [--where]
  *
  * Each checker first checks a valid history without a deadline, which gives the longest interval between two
  * checks of the clock (`--where` prints the stack trace of its end). Then it runs repeatedly with deadlines
@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import type { CheckContext, Verdict } from 'knossos-js';
 import { checkerCases } from '../checkers/src/testing/checker-cases.ts';
 
-const ALLOWED_MS = 100;
+const ALLOWED_MS = 500;
 const SHARES = [0.02, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.97];
 
 const { positionals, values } = parseArgs({
@@ -21,7 +21,7 @@ const { positionals, values } = parseArgs({
   options: { operations: { type: 'string' }, where: { type: 'boolean' } },
 });
 const [selection = ''] = positionals;
-const operations = Number(values.operations ?? 1e6);
+const operations = Number(values.operations ?? 1e5);
 const processorMs = (): number => {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

@@ -78,7 +78,7 @@ async function writeRun(path: string): Promise<void> {
     clients: registers.clients,
     rate: 'max',
     ms: 1000,
-    reproduce: 'again',
+    reproduce: 'npx labrys test raft',
     versions: {},
   });
   writeFileSync(join(path, 'plan.json'), JSON.stringify(plan));

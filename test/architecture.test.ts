@@ -40,10 +40,11 @@ const mayImport: Record<string, readonly string[]> = {
  * comment beside it.
  */
 const maxLines: Readonly<Record<string, number>> = {
-  checkers: 36_150,
+  checkers: 30_000,
   harness: 43_000,
   nemesis: 4_000,
-  workloads: 2_700,
+  // The checkers that only one workload uses, which were in checkers/, have 2,300 lines.
+  workloads: 4_950,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported.
   'docker/kit': 4_250,
   'docker/{maelstrom,products,protocols}': 19_600,
