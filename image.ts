@@ -1,9 +1,8 @@
 /** `npm run image`: builds the image `labrys` from this clone, with everything that Labrys can use. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import products from './docker/products/package.json' with { type: 'json' };
 import manifest from './package.json' with { type: 'json' };
 import { connect } from './harness/provision/docker/engine/engine.ts';
@@ -16,11 +15,8 @@ const [packed, context] = ['packed', 'context'].map((name) =>
   mkdtempSync(join(tmpdir(), `labrys-${name}-`)),
 ) as [string, string];
 /** Asynchronous, so that Node notices when the engine closes an idle connection. */
-async function npm(...args: readonly string[]): Promise<void> {
-  const child = spawn('npm', args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
-  const [code] = (await once(child, 'close')) as [number | null];
-  if (code !== 0) throw new Error(`npm ${args[0]} ended with exit code ${code}`);
-}
+const npm = (...args: readonly string[]): Promise<unknown> =>
+  execa('npm', args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
 try {
   await npm('pack', '--loglevel=error', './checkers', '.', '--pack-destination', packed);
   const packages = readdirSync(packed).map((file) => join(packed, file));

@@ -2,9 +2,9 @@
  * `npm run release -- 0.2.0`: sets the version of `labrys` and `knossos-js`, dates the changelog, and packs and checks both
  * packages. Publishes nothing: it prints the commands that do.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { execaSync } from 'execa';
 import manifest from './package.json' with { type: 'json' };
 
 const root = import.meta.dirname;
@@ -18,17 +18,17 @@ if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version)) {
 const edit = (file: string, change: (text: string) => string): void =>
   writeFileSync(join(root, file), change(readFileSync(join(root, file), 'utf8')));
 const run = (command: string, ...args: readonly string[]): void =>
-  void execFileSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
+  void execaSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
 /** Run a command whose output matters only if it fails. */
 const check = (command: string, ...args: readonly string[]): void => {
-  const { status, stdout, stderr } = spawnSync(command, args, { cwd: root, encoding: 'utf8' });
-  if (status === 0) return;
-  console.error(`${stdout}${stderr}\n${command} ${args.join(' ')}: failed, see above`);
+  const { failed, all } = execaSync(command, args, { cwd: root, all: true, reject: false });
+  if (!failed) return;
+  console.error(`${all}\n${command} ${args.join(' ')}: failed, see above`);
   process.exit(1);
 };
 
 // The release is committed with `git commit -a`.
-if (spawnSync('git', ['diff', '--quiet', 'HEAD'], { cwd: root }).status !== 0) {
+if (execaSync('git', ['diff', '--quiet', 'HEAD'], { cwd: root, reject: false }).failed) {
   console.error(
     'There are uncommitted changes, which would become part of the release. Commit or discard them first.',
   );

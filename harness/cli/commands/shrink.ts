@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../errors.ts';
@@ -73,9 +71,14 @@ export async function shrink(run: string, options: ShrinkOptions): Promise<numbe
   print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
   const argv = ['test', ...words, ...wordsOf(least), '--results', results];
   const flags = [options.json ? ['--json'] : [], options.quiet ? ['--quiet'] : []].flat();
-  const child = spawn(process.execPath, [...process.execArgv, MAIN, ...argv, ...flags], { stdio: 'inherit' });
-  const [code] = (await once(child, 'close')) as [number | null];
-  return code === 1 ? 0 : (code ?? 3);
+  const { execa } = await import('execa');
+  const { exitCode } = await execa(process.execPath, [...process.execArgv, MAIN, ...argv, ...flags], {
+    stdio: 'inherit',
+    // After Ctrl-C, the test removes its nodes itself.
+    cleanup: false,
+    reject: false,
+  });
+  return exitCode === 1 ? 0 : (exitCode ?? 3);
 }
 
 const describe = ({ faults, operations, clients }: Reduced): string =>

@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -196,13 +194,15 @@ const escapeData = (text: string): string =>
 
 /** Run the user's command. Texts from nodes reach it as data: on stdin and in a variable. */
 async function report(command: string, headline: string, summary: string): Promise<void> {
-  const child = spawn(command, {
+  const { execa } = await import('execa');
+  const { exitCode, signal } = await execa(command, {
     shell: true,
-    stdio: ['pipe', 2, 2],
-    env: { ...process.env, LABRYS_HEADLINE: headline },
+    input: summary,
+    stdout: 2,
+    stderr: 2,
+    env: { LABRYS_HEADLINE: headline },
+    reject: false,
   });
-  child.stdin?.on('error', () => {}); // It need not read the summary.
-  child.stdin?.end(summary);
-  const [code] = (await once(child, 'close')) as [number | null];
-  if (code !== 0) process.stderr.write(`--on-new ended with exit code ${code}: ${command}\n`);
+  if (exitCode !== 0)
+    process.stderr.write(`--on-new ended with ${signal ?? `exit code ${exitCode}`}: ${command}\n`);
 }

@@ -2,10 +2,10 @@
  * Builds `bytes.ts` from `stub.c` for both architectures: `node build.ts`. Needs gcc, binutils and
  * gcc-aarch64-linux-gnu. The result is reproducible with Debian's compiler of the version named in `bytes.ts`.
  */
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execaSync } from 'execa';
 
 const here = import.meta.dirname;
 const flags =
@@ -37,7 +37,7 @@ export interface Built {
 
 /** The compiler's version: `gcc (Debian 12.2.0-14+deb12u1) 12.2.0`. Throws if it is not installed. */
 export function compilerOf(target: Target): string {
-  const version = execFileSync(`${targets[target].tools}gcc`, ['--version'], { encoding: 'utf8' });
+  const version = execaSync(`${targets[target].tools}gcc`, ['--version']).stdout;
   return (version.split('\n')[0] as string).replace(/^\S+/, 'gcc');
 }
 
@@ -50,8 +50,7 @@ export function build(target: Target): Built {
       string,
       string,
     ];
-    const run = (tool: string, ...argv: string[]): string =>
-      execFileSync(`${tools}${tool}`, argv, { encoding: 'utf8' });
+    const run = (tool: string, ...argv: string[]): string => execaSync(`${tools}${tool}`, argv).stdout;
     run('gcc', ...`${flags} ${targetFlags}`.split(' '), '-c', join(here, 'stub.c'), '-o', object);
     const quiet = '--no-warn-rwx-segments';
     run('ld', quiet, '-T', join(here, 'stub.ld'), '-static', '-nostdlib', '-e', '0', object, '-o', linked);
