@@ -6,10 +6,9 @@
  * is in `dist/chunks`, so that a command reads a few files instead of hundreds.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, relative } from 'node:path';
 import { rolldown, type Plugin } from 'rolldown';
-import { createGenerator } from 'ts-json-schema-generator';
 import products from './docker/products/package.json' with { type: 'json' };
 
 const root = import.meta.dirname;
@@ -191,25 +190,6 @@ function writeLicenses(modules: readonly string[], file: string): void {
   if (texts.length > 0) writeFileSync(file, texts.join(`\n${'-'.repeat(80)}\n\n`));
 }
 
-/** JSON Schemas of what Labrys reads and writes, by name, from the types that it uses. */
-function writeSchemas(types: Readonly<Record<string, readonly [type: string, file: string]>>): void {
-  mkdirSync(join(root, 'dist/schemas'));
-  for (const [name, [type, file]] of Object.entries(types)) {
-    const tsconfig = join(root, 'tsconfig.json');
-    const generator = createGenerator({
-      type,
-      path: join(root, file),
-      tsconfig,
-      topRef: false,
-      skipTypeCheck: true,
-    });
-    writeFileSync(
-      join(root, `dist/schemas/${name}.json`),
-      JSON.stringify(generator.createSchema(type), null, 2),
-    );
-  }
-}
-
 const [selected] = process.argv.slice(2);
 if (selected !== 'labrys')
   await build({ folder: join(root, 'checkers'), sources: 'src', entries: [], assets: [] });
@@ -230,10 +210,7 @@ if (selected !== 'knossos-js') {
     platform: 'node',
   });
   await polyfill.write({ file: join(root, 'dist/node-22.cjs'), format: 'cjs' });
-  writeSchemas({
-    result: ['Result', 'harness/record/result.ts'],
-    errors: ['ErrorsResult', 'harness/cli/errors-result.ts'],
-    trend: ['TrendLine', 'harness/report/nights/trend.ts'],
-    config: ['Config', 'harness/config.ts'],
+  execFileSync(process.execPath, ['--conditions=@labrys/source', join(root, 'schemas.ts')], {
+    stdio: 'inherit',
   });
 }

@@ -7,8 +7,8 @@ import { problemsOfConfig, readConfig } from './config.ts';
 test('all errors of a configuration are reported at once', () => {
   expect(problemsOfConfig(undefined)).toEqual([expect.stringContaining('no default export')]);
   expect(problemsOfConfig({ shh: {}, nightly: 'raft' })).toEqual([
-    'shh: unknown key; expected ssh, kubernetes, nightly or known',
-    expect.stringMatching(/^nightly: should be a list/),
+    `nightly: should be a list of strings, like 'raft --nemesis kill', but is "raft"`,
+    'shh: unknown key; expected one of ssh, kubernetes, nightly, known',
   ]);
   expect(
     problemsOfConfig({
@@ -20,24 +20,29 @@ test('all errors of a configuration are reported at once', () => {
       },
     }),
   ).toEqual([
-    expect.stringContaining('ssh.usr: unknown key; expected one of user, port'),
-    'ssh.port: should be a number',
-    'ssh.jump.host: should be a name or an address',
-    'ssh.hosts[1]: should be a name, or an object',
-    'ssh.hosts[2].host: should be a name or an address',
+    'ssh.port: should be a number, but is "22"',
+    'ssh.jump.host: should be a name or an address, but is absent',
+    'ssh.hosts[1]: should be a name, or an object, but is 7',
+    'ssh.hosts[2].host: should be a name or an address, but is absent',
+    'ssh.hosts[3].jump.key: should be text, but is 1',
     expect.stringContaining('ssh.hosts[3].password: unknown key'),
-    'ssh.hosts[3].jump.key: should be a string',
+    expect.stringContaining('ssh.usr: unknown key; expected one of user, port'),
   ]);
   const known = [
     { signature: 'a/b', reason: 'later', until: '2026-12-31' },
     { signature: 'a/b', until: '2026-13-31', isue: '' },
   ];
   expect(problemsOfConfig({ known })).toEqual([
-    'known[1].reason: is missing',
-    "known[1].until: should be a day, like '2026-12-31'",
+    'known[1].reason: should be text, but is absent',
+    `known[1].until: should be a day, like '2026-12-31', but is "2026-13-31"`,
     expect.stringContaining('known[1].isue: unknown key; expected one of signature'),
   ]);
-  expect(problemsOfConfig({ ssh: {} })).toEqual(['ssh.hosts: should be a list']);
+  expect(problemsOfConfig({ ssh: {} })).toEqual(['ssh.hosts: should be a list, but is absent']);
+  // A configuration is code, so its values need not be JSON.
+  expect(problemsOfConfig({ ssh: () => {}, kubernetes: { context: 1n } })).toEqual([
+    'ssh: should be an object, but is a function',
+    'kubernetes.context: should be text, but is 1',
+  ]);
   expect(problemsOfConfig({})).toEqual([]);
 });
 

@@ -1,25 +1,34 @@
 import { escapeControls } from 'knossos-js/results';
-import { ENOUGH_WRITES, type Advice, type WriteError, type WriteSurvey } from '../judge/write-errors.ts';
-import type { Result } from '../record/result.ts';
+import * as v from 'valibot';
+import {
+  Advice,
+  ENOUGH_WRITES,
+  writeErrorFields,
+  writeSurveyFields,
+  type WriteError,
+} from '../judge/write-errors.ts';
 import { formatCount, plural, truncate } from '../report/format.ts';
+import { list, number, oneOf, record, string, type TypeOf } from '../schema.ts';
 
 /** The output of `labrys errors --json`. */
-export interface ErrorsResult extends Omit<WriteSurvey, 'errors'> {
-  readonly schema: 'labrys/errors@1';
-  readonly run: string;
-  readonly system: string;
-  readonly version?: string;
-  readonly workload: string;
-  readonly runtime: string;
+export const ErrorsResult = record({
+  schema: oneOf('labrys/errors@1'),
+  run: string,
+  system: string,
+  version: v.optional(string),
+  workload: string,
+  runtime: string,
   /** The number of faults that a probe confirmed. */
-  readonly faults: number;
-  readonly errors: readonly (WriteError & { readonly advice: Advice })[];
-  /** Errors of the client that are probably mistakes, as in {@link Result.errors}. */
-  readonly problems?: NonNullable<Result['errors']>;
+  faults: number,
+  ...writeSurveyFields,
+  errors: list(record({ ...writeErrorFields, advice: Advice })),
+  /** Errors of the client that are probably mistakes, as in `errors` of `result.json`. */
+  problems: v.optional(list(string)),
   /** The sentence of the run's verdict, if it is a violation. */
-  readonly violation?: string;
-  readonly reproduce: string;
-}
+  violation: v.optional(string),
+  reproduce: string,
+});
+export type ErrorsResult = TypeOf<typeof ErrorsResult>;
 
 export const ANSWERS: Readonly<Record<Advice, string>> = {
   wrong: 'no, but it does',

@@ -6,9 +6,8 @@ import {
   type FaultContext,
   type Injection,
   roleIn,
-  type ScheduledFault,
 } from '../fault.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan, ScheduledFault } from '../plan/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
 import { seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';

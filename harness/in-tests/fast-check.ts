@@ -6,14 +6,14 @@ import { inferredMap, registerMap, type CheckContext, type Operations } from 'kn
 import { prepare, type PreparedTest } from '../cli/prepare.ts';
 import { simulateTest, type SimulatedRun } from '../cli/simulate.ts';
 import { EnvironmentError } from '../errors.ts';
-import type { Fault, ScheduledFault } from '../fault.ts';
+import type { Fault } from '../fault.ts';
 import { checkedOf } from '../judge/checked.ts';
 import { resultOf } from '../judge/result-of.ts';
 import { survey } from '../judge/survey.ts';
 import { writeResult } from '../judge/write-result.ts';
 import { writePlan } from '../plan/files.ts';
 import { parseNemesis } from '../plan/parse.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan, ScheduledFault } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { renderRun } from '../report/report.ts';
 import { shellPath } from '../source-location.ts';

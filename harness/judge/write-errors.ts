@@ -1,25 +1,28 @@
 import type { History, Key, Mark } from 'knossos-js';
+import { flag, list, number, oneOf, record, string, type ObjectWith, type TypeOf } from '../schema.ts';
 
 /** All writes that ended with the same error and the same outcome. */
-export interface WriteError {
+export const writeErrorFields = {
   /** The text. `…` replaces addresses, nodes, ids, and numbers that differ from error to error. */
-  readonly error: string;
+  error: string,
   /** Whether the client threw it as `NotApplied`. */
-  readonly notApplied: boolean;
-  readonly writes: number;
+  notApplied: flag,
+  writes: number,
   /** The writes whose value was read, during the run or at its end. */
-  readonly applied: number;
+  applied: number,
   /** The writes whose value was never read, although the object was read completely at the end. */
-  readonly absent: number;
-}
+  absent: number,
+};
+export type WriteError = ObjectWith<typeof writeErrorFields>;
 
-export interface WriteSurvey {
-  readonly acknowledged: number;
+export const writeSurveyFields = {
+  acknowledged: number,
   /** Acknowledged writes whose value was never read, although the object was read completely at the end. */
-  readonly lost: number;
+  lost: number,
   /** The most frequent first. */
-  readonly errors: readonly WriteError[];
-}
+  errors: list(record(writeErrorFields)),
+};
+export type WriteSurvey = ObjectWith<typeof writeSurveyFields>;
 
 /** The text of a write without an answer when the run ended. */
 const NO_ANSWER = 'no answer';
@@ -119,7 +122,8 @@ const replaceNames = (text: string, nodes: readonly string[]): string =>
  * - `too few`: no such write took effect, of fewer.
  * - `unclear`: no such write was found, but acknowledged ones were lost as well.
  */
-export type Advice = 'wrong' | 'no' | 'perhaps' | 'too few' | 'unclear';
+export const Advice = oneOf('wrong', 'no', 'perhaps', 'too few', 'unclear');
+export type Advice = TypeOf<typeof Advice>;
 
 /** If none of 300 independent writes took effect, fewer than 1 % do, with a confidence of 95 % (the rule of three). */
 export const ENOUGH_WRITES = 300;

@@ -1,4 +1,4 @@
-import type { ScheduledFault } from '../fault.ts';
+import type { ScheduledFault } from './plan.ts';
 import type { Random } from '../random.ts';
 
 /** A fault that the schedule may use. */

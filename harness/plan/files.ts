@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writ
 import { dirname, join, resolve } from 'node:path';
 import { EnvironmentError, UsageError, writeFailure } from '../errors.ts';
 import { requireRegularFiles } from '../regular-files.ts';
-import type { Plan } from './plan.ts';
-import { problemsOfPlan } from './validate.ts';
+import type { Parsed } from '../schema.ts';
+import { parsePlan, type Plan } from './plan.ts';
 
 /** A run whose folder exists and contains its plan. */
 export interface StartedRun {
@@ -85,8 +85,7 @@ export function readPlan(folder: string): Plan {
       hint: '`npx labrys list runs` shows all runs.',
     });
   return readValid(folder, 'plan.json', {
-    parse: JSON.parse,
-    problemsOf: problemsOfPlan,
+    parse: (text) => parsePlan(JSON.parse(text)),
     hint: 'Restore the file, or repeat the run.',
   });
 }
@@ -103,30 +102,18 @@ const MAX_PROBLEMS = 5;
 export function readValid<T>(
   folder: string,
   file: string,
-  {
-    parse,
-    problemsOf,
-    hint,
-  }: {
-    readonly parse: (text: string) => unknown;
-    readonly problemsOf: (value: unknown) => readonly string[];
-    readonly hint: string;
-  },
+  { parse, hint }: { readonly parse: (text: string) => Parsed<T>; readonly hint: string },
 ): T {
   const path = join(folder, file);
-  let value: unknown;
-  let problems: readonly string[];
   try {
     requireRegularFiles(folder);
     if (statSync(path).size > MAX_JSON_BYTES)
       throw new Error(`it has more than ${MAX_JSON_BYTES / 2 ** 20} MiB`);
-    value = parse(readFileSync(path, 'utf8'));
-    problems = problemsOf(value);
+    const { value, problems } = parse(readFileSync(path, 'utf8'));
+    if (problems === undefined) return value;
+    throw new UsageError(`${path}: is not valid: ${problems.slice(0, MAX_PROBLEMS).join('; ')}`, { hint });
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;
     throw new UsageError(`${path}: cannot be read: ${(cause as Error).message}`, { hint, cause });
   }
-  if (problems.length > 0)
-    throw new UsageError(`${path}: is not valid: ${problems.slice(0, MAX_PROBLEMS).join('; ')}`, { hint });
-  return value as T;
 }

@@ -8,6 +8,7 @@ import { expect, test } from 'vitest';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { createPlan } from './create-plan.ts';
 import { readPlan, writePlan } from './files.ts';
+import { parsePlan } from './plan.ts';
 import { minOneByOneMs } from './schedule-one-by-one.ts';
 import {
   parseDuration,
@@ -20,7 +21,8 @@ import {
 import { argumentsOf, quoted } from '../shell-words.ts';
 import type { PlanRequest } from './request.ts';
 import { runId } from './run-id.ts';
-import { problemsOfPlan } from './validate.ts';
+
+const problemsOfPlan = (value: unknown): readonly string[] => parsePlan(value).problems ?? [];
 
 const request: PlanRequest = {
   now: new Date('2026-11-21T02:14:07.123Z'),
@@ -359,6 +361,17 @@ test('all problems of a plan are reported at once, with their positions', () => 
   ]);
   expect(problemsOfPlan({ ...plan, format: 'labrys/plan@3' })).toEqual([
     'format: "labrys/plan@3" is from another version of Labrys; this version reads labrys/plan@2',
+  ]);
+  expect(
+    problemsOfPlan({ ...plan, seed: -0.5, nodes: ['../n1'], deadlineMs: Infinity, versions: [] }),
+  ).toEqual([
+    'seed: should be a whole number from 0 to 4294967295, but is -0.5',
+    'nodes[0]: should be a name of letters, digits, dots and dashes, but is "../n1"',
+    'deadlineMs: should be a number above 0, but is null',
+    'versions: should be an object, but is []',
+  ]);
+  expect(problemsOfPlan({ ...plan, check: { seconds: 1 } })).toEqual([
+    'check.memoryBytes: should be a number above 0, but is absent',
   ]);
   expect(problemsOfPlan(null)).toEqual(['the file: should be an object, but is null']);
 });

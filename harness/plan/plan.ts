@@ -1,92 +1,195 @@
-import type { Quorum, ScheduledFault } from '../fault.ts';
-import type { RuntimeName } from '../runtime.ts';
-import type { Limits } from '../system.ts';
+import * as v from 'valibot';
+import {
+  command,
+  flag,
+  fromZero,
+  list,
+  mapOf,
+  oneOf,
+  parse,
+  positive,
+  record,
+  recordOf,
+  string,
+  text,
+  wholeFrom,
+  type Parsed,
+  type Schema,
+  type TypeOf,
+} from '../schema.ts';
+import type * as system from '../system.ts';
+
+/** One entry of the fault schedule, chosen by the seed before the run and written into the plan. */
+export const ScheduledFault = record({
+  /** Position in the schedule. It also selects the fault's random stream. */
+  number: wholeFrom(0),
+  fault: text,
+  variant: text,
+  /** When to inject it, in ms since the main phase began. */
+  atMs: fromZero,
+  durationMs: fromZero,
+  /**
+   * Wait until a node takes this role, then `afterMs` more. If no node does within `withinMs` (default:
+   * {@link durationMs}), inject the fault anyway.
+   */
+  aim: v.optional(record({ role: text, afterMs: fromZero, withinMs: v.optional(fromZero) })),
+  /**
+   * Target only nodes that no active fault affects, partitions included. With quorum `mix`, this fault may
+   * take down a majority.
+   */
+  unaffectedOnly: v.optional(flag),
+  /** Wait, for a few seconds at most, until the previous fault has been healed. */
+  exclusive: v.optional(flag),
+});
+export type ScheduledFault = TypeOf<typeof ScheduledFault>;
+
+/** A part of a run. The next phase begins when all operations of this one have completed. */
+export const Phase = record({
+  name: oneOf('main', 'final'),
+  /**
+   * The rate of operations over all clients, as a Poisson process. If absent, each client invokes its next
+   * operation as soon as the last one returns.
+   */
+  perSecond: v.optional(positive),
+  /** If absent, the phase ends when its workload has no more operations. */
+  seconds: v.optional(positive),
+  /**
+   * Whether faults are injected. Before a phase without faults, all faults are healed and all nodes are
+   * ready.
+   */
+  faultsAllowed: flag,
+  /**
+   * The only operations to invoke, by their position in the order in which the workload generates them, from 0.
+   * The others are skipped when they are due.
+   */
+  operations: v.optional(list(wholeFrom(0))),
+});
+export type Phase = TypeOf<typeof Phase>;
+
+const limit = v.optional(v.message(v.union([fromZero, v.literal('any')]), 'a number from 0, or any'));
+export const Limits = recordOf<system.Limits>({
+  isolatedWrites: limit,
+  silence: limit,
+  slowdown: limit,
+  growth: limit,
+});
+
+/**
+ * The evidence that a run must yield to pass, in addition to what every run needs: operations that overlapped
+ * each fault, for example.
+ */
+export const Requirements = record({
+  /** The number of successful operations. */
+  okOperations: wholeFrom(0),
+  /** Whether a probe must have confirmed each injected fault. */
+  faultsConfirmed: flag,
+  /** Whether nodes may crash without a fault. */
+  allowCrashes: v.optional(flag),
+  /** Whether keys may be without an answer in the end, see {@link System.mayForget}. */
+  mayForget: v.optional(flag),
+  /** The limits that the system sets. */
+  limits: v.optional(Limits),
+  /** How long the system may take to replace a leader, in seconds. Default 5. */
+  electionSeconds: v.optional(fromZero),
+});
+export type Requirements = TypeOf<typeof Requirements>;
+
+const FORMAT = 'labrys/plan@2';
+// The names of runs and nodes are those of folders, and must not lead to other ones.
+const runName = v.message(
+  v.pipe(v.string(), v.regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,250}$/)),
+  'a name of letters, digits and dashes',
+);
+const nodeName = v.message(
+  v.pipe(v.string(), v.regex(/^\w[\w.-]{0,250}$/)),
+  'a name of letters, digits, dots and dashes',
+);
+const nodeNames: Schema<readonly string[]> = v.message(
+  v.pipe(
+    v.array(nodeName),
+    v.nonEmpty(),
+    v.check((names) => new Set(names).size === names.length),
+  ),
+  'a list of unique names',
+);
+const seed = v.message(
+  v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(2 ** 32 - 1)),
+  'a whole number from 0 to 4294967295',
+);
 
 /**
  * Everything that was decided before a run began, as plain data: `plan.json`, the first file of a run.
  * Together with the commit it determines the run: the same plan yields the same operations and the same
  * faults.
  */
-export interface Plan {
-  readonly format: 'labrys/plan@2';
+export const Plan = record({
+  format: oneOf(FORMAT),
   /**
    * The run's id, such as `2026-11-21T02-14-07-etcd-register-7`. It names the run's folder and everything it
    * creates on a machine.
    */
-  readonly run: string;
-  readonly seed: number;
+  run: runName,
+  seed,
   /** A name from `labrys list`, or the path of a user's own file. */
-  readonly system: string;
+  system: text,
   /** The system's name. Absent in old plans. */
-  readonly name?: string;
+  name: v.optional(text),
   /** The night of `labrys nightly` that the run is part of, and the test's command line there, without the seed. */
-  readonly night?: { readonly name: string; readonly test: string };
-  readonly options: Readonly<Record<string, string>>;
-  readonly bug?: string;
-  readonly workload: { readonly name: string; readonly options: Readonly<Record<string, unknown>> };
-  readonly runtime: RuntimeName;
-  readonly nodes: readonly string[];
+  night: v.optional(record({ name: text, test: text })),
+  options: mapOf(string),
+  bug: v.optional(text),
+  workload: record({ name: text, options: mapOf(v.unknown()) }),
+  runtime: oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
+  nodes: nodeNames,
   /** The number of concurrent clients. Client `i` connects to node `i mod nodes`. */
-  readonly clients: number;
-  readonly phases: readonly Phase[];
-  readonly quorum: Quorum;
-  readonly faults: readonly ScheduledFault[];
+  clients: wholeFrom(1),
+  phases: list(Phase),
+  quorum: oneOf('never', 'always', 'mix'),
+  faults: list(ScheduledFault),
   /** When all faults are healed, kill each node once. The others must serve clients without it. */
-  readonly outages?: boolean;
+  outages: v.optional(flag),
   /** The evidence that a pass requires. With less, the verdict is `undecided`. */
-  readonly requires: Requirements;
+  requires: Requirements,
   /**
    * The time after which a client stops waiting for an answer and continues as a new process. The operation's result
    * is then `info`: unknown, unless an answer comes later.
    */
-  readonly deadlineMs: number;
+  deadlineMs: positive,
   /** End the run at the first violation that a monitor finds. */
-  readonly stopOnViolation?: boolean;
+  stopOnViolation: v.optional(flag),
   /** Limits for checking the history. */
-  readonly check: { readonly seconds: number; readonly memoryBytes: number };
+  check: record({ seconds: positive, memoryBytes: positive }),
   /** The command that repeats the run. */
-  readonly reproduce: string;
+  reproduce: command,
   /** The versions of labrys, node and the kernel, the commit if there is one, and the tested system's as `system`. */
-  readonly versions: Readonly<Record<string, string>>;
+  versions: mapOf(text),
+});
+export type Plan = TypeOf<typeof Plan>;
+
+/** A plan, or everything that makes this value an invalid one. */
+export function parsePlan(value: unknown): Parsed<Plan> {
+  const format = (value as { format?: unknown } | null)?.format;
+  if (typeof format === 'string' && format.startsWith('labrys/plan@') && format !== FORMAT)
+    return {
+      problems: [
+        `format: ${JSON.stringify(format)} is from another version of Labrys; this version reads ${FORMAT}`,
+      ],
+    };
+  const parsed = parse(Plan, value);
+  const problems = parsed.problems ?? contradictions(parsed.value);
+  return problems.length > 0 ? { problems } : parsed;
 }
 
-/** A part of a run. The next phase begins when all operations of this one have completed. */
-export interface Phase {
-  readonly name: 'main' | 'final';
-  /**
-   * The rate of operations over all clients, as a Poisson process. If absent, each client invokes its next
-   * operation as soon as the last one returns.
-   */
-  readonly perSecond?: number;
-  /** If absent, the phase ends when its workload has no more operations. */
-  readonly seconds?: number;
-  /**
-   * Whether faults are injected. Before a phase without faults, all faults are healed and all nodes are
-   * ready.
-   */
-  readonly faultsAllowed: boolean;
-  /**
-   * The only operations to invoke, by their position in the order in which the workload generates them, from 0.
-   * The others are skipped when they are due.
-   */
-  readonly operations?: readonly number[];
-}
-
-/**
- * The evidence that a run must yield to pass, in addition to what every run needs: operations that overlapped
- * each fault, for example.
- */
-export interface Requirements {
-  /** The number of successful operations. */
-  readonly okOperations: number;
-  /** Whether a probe must have confirmed each injected fault. */
-  readonly faultsConfirmed: boolean;
-  /** Whether nodes may crash without a fault. */
-  readonly allowCrashes?: boolean;
-  /** Whether keys may be without an answer in the end, see {@link System.mayForget}. */
-  readonly mayForget?: boolean;
-  /** The limits that the system sets. */
-  readonly limits?: Limits;
-  /** How long the system may take to replace a leader, in seconds. Default 5. */
-  readonly electionSeconds?: number;
+/** Problems between fields that are valid by themselves. */
+function contradictions({ phases, faults }: Plan): readonly string[] {
+  const main = phases[0];
+  const problems: string[] = [];
+  if (main?.name !== 'main') problems.push('phases: should begin with main');
+  if (phases.length > 2 || (phases.length === 2 && phases[1]?.name !== 'final'))
+    problems.push('phases: should be main, optionally followed by final');
+  if (faults.length > 0 && main?.faultsAllowed !== true)
+    problems.push('phases[0].faultsAllowed: should be true, because faults are scheduled');
+  if (new Set(faults.map(({ number }) => number)).size !== faults.length)
+    problems.push('faults: should have unique numbers');
+  return problems;
 }

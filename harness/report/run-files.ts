@@ -4,8 +4,8 @@ import { parseJson, readJsonl, type History, type Mark, type ReadHistory } from 
 import { piecesOf } from 'knossos-js/cli';
 import { readPlan, readValid } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Result } from '../record/result.ts';
-import { problemsOfResult } from '../record/validate-result.ts';
+import { Result } from '../record/result.ts';
+import { parse } from '../schema.ts';
 import type { Message } from './message-trace.ts';
 import { readMessages } from './read-messages.ts';
 import { readNodeLogs, type LogEntry } from './node-logs.ts';
@@ -63,8 +63,7 @@ export async function readVerdict(folder: string): Promise<Pick<RunFiles, 'plan'
   return {
     plan: readPlan(folder),
     result: readValid(folder, 'result.json', {
-      parse: parseJson,
-      problemsOf: problemsOfResult,
+      parse: (text) => parse(Result, parseJson(text)),
       hint: `Write it again with \`npx labrys check ${folder}\`.`,
     }),
   };

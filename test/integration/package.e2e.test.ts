@@ -42,7 +42,7 @@ let released: string;
 
 /**
  * An empty folder after `npm init -y`, with the packages of a release, which is made in a copy of this repository. Types of
- * Node come from this project, so that no registry is needed.
+ * Node and Valibot come from this project, so that no registry is needed.
  */
 beforeAll(() => {
   for (const folder of [packed, project, clone]) mkdirSync(folder);
@@ -62,7 +62,7 @@ beforeAll(() => {
   for (const name of ['knossos-js', 'labrys'])
     copyFileSync(join(clone, `${name}-9.8.7-rc.1.tgz`), join(packed, `${name}.tgz`));
   const pack = ['pack', '--silent', '--pack-destination', packed];
-  for (const types of ['@types/node', 'undici-types'])
+  for (const types of ['@types/node', 'undici-types', 'valibot'])
     succeed('npm', [...pack, '--ignore-scripts'], join(root, 'node_modules', types));
   succeed('npm', ['init', '-y']);
   const files = readdirSync(packed).map((file) => join(packed, file));
@@ -125,6 +125,33 @@ test('a simulated protocol shows its seeded bug, and writes a report', () => {
   const fields = Object.keys(json(join('results', folder, 'result.json')));
   expect(Object.keys(schema.properties)).toEqual(expect.arrayContaining(fields));
   expect(fields).toEqual(expect.arrayContaining([...schema.required]));
+});
+
+test('the JSON Schemas have the doc comments as descriptions', () => {
+  const schema = (name: string): object => json(`node_modules/labrys/dist/schemas/${name}.json`);
+  const described = (words: string): object => ({ description: expect.stringContaining(words) });
+  expect(schema('plan')).toMatchObject({
+    ...described('Everything that was decided before a run began'),
+    properties: { clients: { type: 'integer', minimum: 1, ...described('concurrent clients') } },
+    definitions: { Limits: { properties: { silence: described('no write may be acknowledged') } } },
+  });
+  expect(schema('result')).toMatchObject({
+    definitions: {
+      Verdict: {
+        ...described('The result of a check'),
+        properties: { valid: described('nothing was proved') },
+      },
+    },
+  });
+  expect(schema('errors')).toMatchObject({
+    properties: {
+      errors: { items: { properties: { notApplied: described('Whether the client threw it') } } },
+    },
+  });
+  expect(schema('trend')).toMatchObject({ properties: { bug: described('The seeded bug') } });
+  expect(schema('config')).toMatchObject({
+    definitions: { SshHost: { properties: { user: described('sudo') } } },
+  });
 });
 
 test.skipIf(noNamespaces)(unless(noNamespaces, 'the README’s system runs'), () => {

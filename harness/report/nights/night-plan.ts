@@ -1,50 +1,41 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { KnownViolation } from '../../config.ts';
+import * as v from 'valibot';
+import { KnownViolation } from '../../config-schema.ts';
 import { requireRegularFile } from '../../regular-files.ts';
-import { list, nonNegativeInteger, oneOf, optional, record, text } from '../../plan/rules.ts';
+import { list, oneOf, parse, record, text, wholeFrom, type TypeOf } from '../../schema.ts';
 import type { TrendLine } from './trend.ts';
+
+const PlannedTest = record({
+  /** See {@link TrendLine.test}. */
+  test: text,
+  /** The shard that runs it, from 1. */
+  shard: wholeFrom(0),
+});
 
 /**
  * What a night was to run: `night-2026-11-21T02-14-07.json` in the results folder, written before the first run. The files of
  * nights that run at the same time are there together, and the next night removes them.
  */
-export interface NightPlan {
-  readonly format: 'labrys/night@1';
+export const NightPlan = record({
+  format: oneOf('labrys/night@1'),
   /** Its name, see {@link TrendLine.night}. No other night in the folder has the same. */
-  readonly night: string;
+  night: text,
   /** The process that runs it, to tell whether it was killed. */
-  readonly owner?: string;
+  owner: v.optional(text),
   /** The tests of all shards. */
-  readonly tests: readonly PlannedTest[];
-  readonly known: readonly KnownViolation[];
+  tests: list(PlannedTest),
+  known: list(KnownViolation),
   /** Which part of the tests this folder has. Absent if it has all of them. */
-  readonly shard?: { readonly number: number; readonly of: number };
-}
-
-interface PlannedTest {
-  /** See {@link TrendLine.test}. */
-  readonly test: string;
-  /** The shard that runs it, from 1. */
-  readonly shard: number;
-}
+  shard: v.optional(record({ number: wholeFrom(0), of: wholeFrom(0) })),
+});
+export type NightPlan = TypeOf<typeof NightPlan>;
 
 /** The tests that this folder is to have. */
 export const testsOf = ({ tests, shard }: NightPlan): readonly string[] =>
   tests.flatMap((one) => (shard === undefined || one.shard === shard.number ? [one.test] : []));
 
 export const nightFile = (night: string): string => `night-${night}.json`;
-
-const problemsOf = record<NightPlan>({
-  format: oneOf('labrys/night@1'),
-  night: text,
-  owner: optional(text),
-  tests: list(record<PlannedTest>({ test: text, shard: nonNegativeInteger })),
-  known: list(record<KnownViolation>({ signature: text, reason: text, issue: optional(text), until: text })),
-  shard: optional(
-    record<NonNullable<NightPlan['shard']>>({ number: nonNegativeInteger, of: nonNegativeInteger }),
-  ),
-});
 
 /** The last night, and those that ran at the same time. Invalid files are skipped. */
 export async function readNightPlans(results: string): Promise<readonly NightPlan[]> {
@@ -56,8 +47,7 @@ export async function readNightPlans(results: string): Promise<readonly NightPla
 async function readNightPlan(path: string): Promise<NightPlan | undefined> {
   try {
     requireRegularFile(path);
-    const plan: unknown = JSON.parse(await readFile(path, 'utf8'));
-    return problemsOf(plan, '').length === 0 ? (plan as NightPlan) : undefined;
+    return parse(NightPlan, JSON.parse(await readFile(path, 'utf8'))).value;
   } catch {
     return undefined;
   }

@@ -1,61 +1,61 @@
 import { appendFileSync, closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import type { Plan } from '../../plan/plan.ts';
-import { command, flag, is, list, oneOf, optional, record } from '../../plan/rules.ts';
 import { requireRegularFile } from '../../regular-files.ts';
-import type { Result, RunVerdict } from '../../record/result.ts';
+import { RunVerdict, type Result } from '../../record/result.ts';
+import { command, flag, list, number, oneOf, parse, record, string, type TypeOf } from '../../schema.ts';
 import { nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
+
+export const Replays = record({ violations: number, of: number });
+export type Replays = TypeOf<typeof Replays>;
 
 /**
  * One run as a line of `trend.jsonl` in the results folder. The file keeps the figures of runs whose folders were deleted. Nights
  * follow each other in the order of their lines, whatever the clock said. A year with 100 runs a night takes about 20 MB.
  */
-export interface TrendLine {
-  readonly format: 'labrys/trend@1';
-  readonly run: string;
+export const TrendLine = record({
+  format: oneOf('labrys/trend@1'),
+  run: string,
   /** The night that reports it, by the time at which that began: `2026-11-21T02-14-07`. Otherwise the day, UTC. */
-  readonly night: string;
+  night: string,
   /** An unexpected violation whose night has not ended. If that was killed, the next one reports it. */
-  readonly unreported?: boolean;
+  unreported: v.optional(flag),
   /** The command line without the seed. Runs with the same one are runs of the same test. */
-  readonly test: string;
+  test: command,
   /** Its name. Old lines have the name or path that the command line gave. */
-  readonly system: string;
-  readonly workload: string;
-  readonly faults: readonly string[];
+  system: string,
+  workload: string,
+  faults: list(string),
   /** The seeded bug. If there is one, a violation is the expected result. */
-  readonly bug?: string;
-  readonly seed: number;
-  readonly verdict: RunVerdict;
-  readonly sentence: string;
+  bug: v.optional(string),
+  seed: number,
+  verdict: RunVerdict,
+  sentence: string,
   /** What was violated, see {@link signaturesOf}. Absent in old lines. */
-  readonly signatures?: readonly string[];
+  signatures: v.optional(list(string)),
   /** Every violation was listed as known when the night ended. */
-  readonly known?: boolean;
+  known: v.optional(flag),
   /** How many repetitions with the same seed showed a violation again. */
-  readonly replays?: Replays;
+  replays: v.optional(Replays),
   /** How long `labrys test` took, from its start to its end. */
-  readonly tookSeconds?: number;
-  readonly operations: number;
-  readonly operationsPerSecond: number;
-  readonly unknownRatio: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-  readonly seconds: number;
-  readonly checkMs: number;
-  readonly commit?: string;
+  tookSeconds: v.optional(number),
+  operations: number,
+  operationsPerSecond: number,
+  unknownRatio: number,
+  p50Ms: number,
+  p99Ms: number,
+  seconds: number,
+  checkMs: number,
+  commit: v.optional(string),
   /** The version of the tested system, or the digest of its image. */
-  readonly version?: string;
+  version: v.optional(string),
   /** The kernel, processor and Node version. Figures of different machines are not compared. */
-  readonly machine: string;
-}
-
-export interface Replays {
-  readonly violations: number;
-  readonly of: number;
-}
+  machine: string,
+});
+export type TrendLine = TypeOf<typeof TrendLine>;
 
 export function trendLine(plan: Plan, result: Result): TrendLine {
   const { metrics } = result;
@@ -130,37 +130,6 @@ function endsInLine(path: string): boolean {
   }
 }
 
-const text = is('text', (value) => typeof value === 'string');
-const number = is('a number', (value) => typeof value === 'number');
-const problemsOfLine = record<TrendLine>({
-  format: oneOf('labrys/trend@1'),
-  run: text,
-  night: text,
-  unreported: optional(flag),
-  test: command,
-  system: text,
-  workload: text,
-  faults: list(text),
-  bug: optional(text),
-  seed: number,
-  verdict: oneOf('pass', 'violation', 'undecided', 'could-not-run'),
-  sentence: text,
-  signatures: optional(list(text)),
-  known: optional(flag),
-  replays: optional(record<Replays>({ violations: number, of: number })),
-  tookSeconds: optional(number),
-  operations: number,
-  operationsPerSecond: number,
-  unknownRatio: number,
-  p50Ms: number,
-  p99Ms: number,
-  seconds: number,
-  checkMs: number,
-  commit: optional(text),
-  version: optional(text),
-  machine: text,
-});
-
 async function readRegularFile(path: string): Promise<string> {
   requireRegularFile(path);
   return existsSync(path) ? readFile(path, 'utf8') : '';
@@ -184,9 +153,9 @@ export async function readTrend(
     if (line.trim() === '') return [];
     let problem: string | undefined;
     try {
-      const parsed: unknown = JSON.parse(line);
-      [problem] = problemsOfLine(parsed, '');
-      if (problem === undefined) return [parsed as TrendLine];
+      const { value, problems } = parse(TrendLine, JSON.parse(line));
+      if (problems === undefined) return [value];
+      [problem] = problems;
     } catch (error) {
       problem = (error as Error).message;
     }

@@ -1,0 +1,73 @@
+/** What `result.json` contains of knossos-js. The types there describe the fields. */
+import type * as knossos from 'knossos-js';
+import * as v from 'valibot';
+import {
+  figure,
+  flag,
+  fromZero,
+  list,
+  mapOf,
+  number,
+  oneOf,
+  recordOf,
+  string,
+  type Schema,
+} from '../schema.ts';
+
+export const Key: Schema<knossos.Key> = v.union([string, number], 'text or a number');
+
+export const Precedence = recordOf<knossos.Precedence>({
+  from: number,
+  to: number,
+  kind: string,
+  reason: string,
+});
+
+export const Anomaly = recordOf<knossos.Anomaly>({
+  kind: string,
+  key: v.optional(Key),
+  operations: list(number),
+  explanation: string,
+  summary: v.optional(string),
+  cycle: v.optional(list(Precedence)),
+  forbiddenBy: v.optional(string),
+  allowed: v.optional(flag as Schema<true>),
+});
+
+export const Extent = recordOf<knossos.Extent>({
+  affected: number,
+  total: number,
+  of: string,
+  effect: string,
+  atLeast: v.optional(flag),
+  kinds: v.optional(list(string)),
+});
+
+export const Histogram = recordOf<knossos.Histogram>({
+  name: string,
+  unit: string,
+  bars: list(recordOf<knossos.Histogram['bars'][number]>({ upTo: figure, count: fromZero })),
+});
+
+export const Order = recordOf<knossos.Order>({ key: v.optional(Key), operations: list(number) });
+
+export const Verdict: Schema<knossos.Verdict> = recordOf<knossos.Verdict>({
+  checker: string,
+  valid: v.union([flag, v.literal('unknown')], 'true, false or unknown'),
+  reason: v.optional(string),
+  disproves: v.optional(list(string)),
+  anomalies: list(Anomaly),
+  extents: v.optional(list(Extent)),
+  unseen: v.optional(Extent),
+  facts: mapOf(v.union([string, figure], 'text or a number')),
+  histograms: v.optional(list(Histogram)),
+  proof: v.optional(list(Order)),
+  parts: v.optional(list(v.lazy(() => Verdict))),
+});
+
+export const MapLine = recordOf<knossos.MapLine>({
+  promise: string,
+  proof: oneOf('proven', 'refuted', 'unknown'),
+  by: string,
+  reason: v.optional(string),
+});

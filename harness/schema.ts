@@ -1,0 +1,100 @@
+/**
+ * The parts from which the formats of files are described, with Valibot. One description gives the type, the check of what is read,
+ * and the JSON Schema, which takes its descriptions from the doc comments.
+ *
+ * The message of a schema completes the words "should be".
+ */
+import { printJson } from 'knossos-js/results';
+import * as v from 'valibot';
+import { argumentsOf, quoted } from './shell-words.ts';
+
+export type Schema<T> = v.GenericSchema<unknown, T>;
+export type TypeOf<S extends Schema<unknown>> = v.InferOutput<S>;
+
+export const string = v.string('text');
+export const text = v.message(v.pipe(v.string(), v.nonEmpty()), 'text');
+export const flag = v.boolean('true or false');
+export const number = v.number('a number');
+export const positive = v.message(v.pipe(v.number(), v.finite(), v.gtValue(0)), 'a number above 0');
+export const fromZero = v.message(v.pipe(v.number(), v.finite(), v.minValue(0)), 'a number from 0');
+export const wholeFrom = (least: number): Schema<number> =>
+  v.message(v.pipe(v.number(), v.integer(), v.minValue(least)), `a whole number from ${least}`);
+/** JSON has `null` for Infinity and NaN. */
+export const figure = v.nullable(v.number('a number or null')) as Schema<number>;
+export const oneOf = <const Word extends string>(...words: readonly Word[]): Schema<Word> =>
+  v.picklist(words, words.join(' or '));
+
+/** A command to be copied into a shell: a single one of Labrys, whose arguments are all quoted. May be empty. */
+export const command = v.message(
+  v.pipe(
+    v.string(),
+    v.regex(/^($|npx (labrys (test|check)|vitest)( |$))/),
+    v.check((line) => argumentsOf(line).map(quoted).join(' ') === line),
+  ),
+  'a command of labrys, without special characters of the shell',
+);
+
+export const list = <T>(item: Schema<T>, what = 'a list'): Schema<readonly T[]> => v.array(item, what);
+
+/** Valibot would take a list for an object. */
+const notList = <T>(object: Schema<T>): Schema<T> =>
+  v.pipe(
+    v.unknown(),
+    v.check((value) => !Array.isArray(value), 'an object'),
+    object,
+  );
+
+export const mapOf = <T>(value: Schema<T>): Schema<Readonly<Record<string, T>>> =>
+  notList(v.record(v.string(), value, 'an object'));
+
+export type ObjectWith<Fields extends v.ObjectEntries> = Readonly<TypeOf<v.ObjectSchema<Fields, undefined>>>;
+
+/** An object. Unknown fields are left out. */
+export function record<Fields extends v.ObjectEntries>(fields: Fields): Schema<ObjectWith<Fields>> {
+  return notList(v.object(fields, expectedOf(fields)));
+}
+
+/** A schema for each field of an interface. The compiler reports fields without one. */
+export type FieldsOf<T> = { readonly [Field in keyof Required<T>]: Schema<T[Field]> };
+
+/** An object whose type is an interface of the API, or of knossos-js, which has no dependencies. */
+export const recordOf = <T>(fields: FieldsOf<T>): Schema<T> => record(fields) as Schema<T>;
+
+/** The same for what people write: an unknown field is probably a typing error. */
+export function strictRecordOf<T>(fields: FieldsOf<T>): Schema<T> {
+  const unknown = v.never(`one of ${Object.keys(fields).join(', ')}`);
+  return notList(v.objectWithRest(fields, unknown, expectedOf(fields))) as Schema<T>;
+}
+
+/** What an object should be, or a field that it lacks: what the field's own schema says about `undefined`. */
+const expectedOf =
+  (fields: v.ObjectEntries) =>
+  ({ path }: v.BaseIssue<unknown>): string => {
+    const field = path && fields[path[0].key as string];
+    return field ? (v.safeParse(field, undefined).issues?.[0].message ?? 'present') : 'an object';
+  };
+
+/** The value that a schema describes, or else all problems, each with its position: `faults[3].atMs: should be …, but is -1`. */
+export type Parsed<T> =
+  | { readonly value: T; readonly problems?: undefined }
+  | { readonly value?: undefined; readonly problems: readonly string[] };
+
+export function parse<T>(schema: Schema<T>, value: unknown): Parsed<T> {
+  const { success, output, issues } = v.safeParse(schema, value, { abortPipeEarly: true });
+  return success ? { value: output } : { problems: issues.flatMap((issue) => problemsOf(issue, '')) };
+}
+
+function problemsOf(
+  { type, path, message, input, issues }: v.BaseIssue<unknown>,
+  parent: string,
+): readonly string[] {
+  const steps = (path ?? []).map(({ key }) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`));
+  const where = (parent + steps.join('')).replace(/^\./, '');
+  // Of a union, the alternative whose fields were looked at is the one that was meant.
+  const inner = (issues ?? []).filter((issue) => issue.path !== undefined);
+  if (inner.length > 0) return inner.flatMap((issue) => problemsOf(issue, where));
+  if (type === 'never') return [`${where}: unknown key; expected ${message}`];
+  const json = input === undefined ? 'absent' : printJson(input) || `a ${typeof input}`;
+  const shown = json.length > 60 ? `${json.slice(0, 60)}…` : json;
+  return [`${where || 'the file'}: should be ${message}, but is ${shown}`];
+}
