@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, describe, expect, test } from 'vitest';
-import { kubernetesMaintenance, kubernetesRuntime } from '../harness/provision/kubernetes/kubernetes.ts';
+import { kubernetesRuntime } from '../harness/provision/kubernetes/kubernetes.ts';
+import { kubernetesMaintenance } from '../harness/provision/kubernetes/maintenance.ts';
 import { findTestCluster, runningPods } from '../harness/provision/kubernetes/testing/test-cluster.ts';
 import type { Leftover } from '../harness/runtime.ts';
 import { bareRecipe } from './testing/bare-image.ts';

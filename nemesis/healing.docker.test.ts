@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Leftover } from '../harness/runtime.ts';
-import { dockerMaintenance } from '../harness/provision/docker/docker.ts';
+import { dockerMaintenance } from '../harness/provision/docker/maintenance.ts';
 import { findTestEnvironment } from '../harness/provision/docker/testing/test-environment.ts';
 import { bareRecipe } from './testing/bare-image.ts';
 import { availableDockerRuntime } from './testing/available-runtimes.ts';

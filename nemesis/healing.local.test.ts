@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { unlessInside } from '../harness/provision/local/testing/test-environment.ts';
-import { localMaintenance } from '../harness/provision/local/local.ts';
+import { localMaintenance } from '../harness/provision/local/maintenance.ts';
 import { namespaceCommand } from '../harness/provision/local/namespace.ts';
 import { availableLocalRuntime } from './testing/available-runtimes.ts';
 import { machineState } from './testing/machine-state.ts';

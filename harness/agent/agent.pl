@@ -51,7 +51,7 @@ my %commands = (
 );
 my ($folder) = $0 =~ m{^(.*)/};
 $folder //= '.';
-# Read when a command is in none of the above, because most runs need few of them.
+# Read when a command is in none of the above, because most runs need few of them, and all take 15 ms.
 my @unread = ("$folder/node.pl", glob("$folder/{clocks,limits,links}/*.pl"));
 our @undo;              # what to do at the end, in this order
 my $agent_pid = $$;

@@ -5,6 +5,8 @@
 #   container-processes ID PID START
 #                                 -> ok PID-AND-STATE...: the processes of the container, such as `812S`, except for an adopted
 #                                 one; none if its first one has ended
+#   hold PATH ARGUMENT...         run hold.pl in a copy of the agent, and adopt it -> ok PID START. The words are
+#                                 encoded as for write-file.
 #   adopt PID                     end the container, whose first process is PID, when the agent exits
 #   signal NAME PID...            send a signal: KILL, STOP, CONT, USR1
 #   write-file PID PATH MODE CONTENT
@@ -21,7 +23,7 @@
 #
 # When the agent exits, it also resumes the processes that it has stopped, and deletes the table `inet labrys` in each
 # namespace in which it has executed `filter`.
-package Pods;
+package Node;
 use strict;
 use warnings;
 use Errno;
@@ -30,6 +32,7 @@ use Fcntl;
 my %filtered;    # namespace -> 1
 my %adopted;     # process -> 1
 my %stopped;     # process -> 1
+my @holds;       # their outputs; closing one waits for its end
 
 # Reading the control group of a process waits while the kernel creates or removes any group, which containers do often.
 # On a busy machine that takes a second. So it is read of few processes, and once of each: first of those that are number 1
@@ -79,6 +82,23 @@ sub descendants {
         elsif (opendir(my $all, $tasks)) { push @found, split ' ', content("$tasks/$_/children") for grep { /^\d/ } readdir $all }
     }
     return @found;
+}
+
+# A local run of three nodes takes 20 ms less processor time than if the harness starts Perl for each.
+sub hold {
+    my ($program, @arguments) = map { pack 'H*', substr $_, 1 } @_;
+    my $pid = open(my $output, '-|') // die "fork: $!\n";
+    if ($pid == 0) {
+        $SIG{$_} = 'DEFAULT' for qw(INT TERM HUP QUIT PIPE);
+        ($0, @ARGV) = ("$program @arguments", @arguments);
+        do $program;
+        print STDERR $@ || "$program: $!\n";
+        exit 1;
+    }
+    defined readline($output) or die "it has ended\n";
+    push @holds, $output;
+    $adopted{$pid} = 1;
+    return ($pid, start_of($pid));
 }
 
 sub send_signal {
@@ -182,11 +202,12 @@ unshift @main::undo, sub {
     kill(CONT => keys %stopped);
     # hold then kills the node.
     kill(TERM => keys %adopted);
+    close $_ for @holds;
 };
 
 return {
     container => \&container, 'container-processes' => \&container_processes,
-    adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
+    hold => \&hold, adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
     'write-file' => \&write_file, 'append-file' => \&append_file, 'read-file' => \&read_file, finish => sub { exit 0 },
     'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },
 };

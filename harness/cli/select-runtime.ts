@@ -54,12 +54,12 @@ export async function allMaintenance({
   ssh,
 }: Config): Promise<readonly { readonly name: string; readonly maintenance: Maintenance }[]> {
   return [
-    { name: 'local', maintenance: (await import('../provision/local/local.ts')).localMaintenance },
-    { name: 'docker', maintenance: (await import('../provision/docker/docker.ts')).dockerMaintenance },
+    { name: 'local', maintenance: (await import('../provision/local/maintenance.ts')).localMaintenance },
+    { name: 'docker', maintenance: (await import('../provision/docker/maintenance.ts')).dockerMaintenance },
     {
       name: 'kubernetes',
-      maintenance: (await import('../provision/kubernetes/kubernetes.ts')).kubernetesMaintenance(kubernetes),
+      maintenance: (await import('../provision/kubernetes/maintenance.ts')).kubernetesMaintenance(kubernetes),
     },
-    { name: 'ssh', maintenance: (await import('../provision/ssh/ssh.ts')).sshMaintenance(ssh) },
+    { name: 'ssh', maintenance: (await import('../provision/ssh/maintenance.ts')).sshMaintenance(ssh) },
   ];
 }

@@ -1,7 +1,6 @@
-import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../errors.ts';
-import type { Blueprint, Cluster, Member, Network, Recipe, Runtime } from '../runtime.ts';
+import type { Blueprint, Cluster, Member, Network, Recipe, Runtime, RuntimeName } from '../runtime.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
 import { PlacedNetwork } from './network.ts';
@@ -13,7 +12,7 @@ import { inContainer, type Place } from './place.ts';
 const STARTUP_CHECK_MS = 100;
 
 /** What nodes in places support. */
-export const placedNodes: Pick<Runtime, 'capabilities' | 'mechanisms'> = {
+const placedNodes: Pick<Runtime, 'capabilities' | 'mechanisms'> = {
   capabilities: new Set([
     'kill',
     'stop',
@@ -42,22 +41,27 @@ export const placedNodes: Pick<Runtime, 'capabilities' | 'mechanisms'> = {
 };
 
 /**
- * Bring up a cluster: find a place for each node, start the nodes there, and open the network between them. Runtimes differ only in
- * `find`.
- *
- * @param find returns the places in the order of the nodes. It adds everything that it creates to `resources`, so that it can be
- *   removed after a failure at any point. `setCuts` is how to cut links, by default {@link filteredLinks}.
+ * Returns the places of a run, in the order of its nodes. Adds everything that it creates to `resources`, so that it can be removed
+ * after a failure at any point. `setCuts` is how to cut links, by default {@link filteredLinks}.
  */
-export async function startCluster(
+export type FindPlaces = (
   blueprint: Blueprint,
+  resources: AsyncDisposableStack,
   signal: AbortSignal,
-  find: (
-    resources: AsyncDisposableStack,
-  ) => Promise<{ readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] }>,
-): Promise<Cluster> {
+) => Promise<{ readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] }>;
+
+/** A runtime whose nodes have places. Runtimes differ only in how they find them. */
+export const placedRuntime = (name: RuntimeName, find: FindPlaces): Runtime => ({
+  name,
+  ...placedNodes,
+  provision: (blueprint, signal) => startCluster(blueprint, signal, find),
+});
+
+/** Bring up a cluster: find a place for each node, start the nodes there, and open the network between them. */
+async function startCluster(blueprint: Blueprint, signal: AbortSignal, find: FindPlaces): Promise<Cluster> {
   const resources = new AsyncDisposableStack();
   try {
-    const { places, setCuts = filteredLinks(places) } = await find(resources);
+    const { places, setCuts = filteredLinks(places) } = await find(blueprint, resources, signal);
     signal.throwIfAborted();
     const network = resources.use(new PlacedNetwork(places, setCuts));
     const started = await startNodes(blueprint, places, resources, signal);
@@ -79,11 +83,10 @@ async function startNodes(
 ): Promise<Pick<Cluster, 'nodes' | 'keepData'>> {
   const { run, log, failingDisks } = blueprint;
   const requests = await eachOf(places, async (place): Promise<NodeRequest> => {
-    const { addresses, clientAddress = async (target) => target } = place;
-    const ports = await eachOf(Object.entries(blueprint.ports), async ([name, port]) => [
-      name,
-      await clientAddress(withPort(addresses[0] ?? '', port)),
-    ]);
+    const ports = await eachOf(Object.entries(blueprint.ports), async ([name, port]) => {
+      const address = withPort(place.addresses[0] ?? '', port);
+      return [name, (await place.relay?.forward(address)) ?? address];
+    });
     const folder = nodeFolder(blueprint.folder, place.name);
     return { place, folder, addresses: Object.fromEntries(ports) as Record<string, string>, log };
   });
@@ -119,6 +122,7 @@ async function startNodes(
   return { nodes, keepData: async () => (await eachOf(nodes, (node) => node.keepData())).flat() };
 }
 
+const isIPv6 = (address: string): boolean => address.includes(':');
 const withPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /** The members of a cluster, by their places. */

@@ -1,4 +1,5 @@
 import type { Recipe } from '../runtime.ts';
+import type { ClientRelay } from './client-relay.ts';
 import type { Machine, Start } from './machine.ts';
 import type { NodeEnd } from './network.ts';
 import type { RunningContainer } from './processes.ts';
@@ -24,8 +25,8 @@ export interface Place extends NodeEnd {
   readonly folders: Folders;
   /** Start a program as the node's user, in its folder and with its environment. */
   readonly start: Start;
-  /** The address at which clients in this process can connect to `host:port` of the node. Default: the same. */
-  clientAddress?(target: string): Promise<string>;
+  /** How clients in this process reach the node, if they have no route to it. */
+  readonly relay?: ClientRelay;
   /** Where the files of {@link Recipe.upload} are, if the place needs them. */
   readonly uploadDir?: string;
   /** Make what a recipe names available here. Returns the recipe to start. */

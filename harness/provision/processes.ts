@@ -1,9 +1,6 @@
-import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EnvironmentError } from '../errors.ts';
 import type { NodeState } from '../runtime.ts';
 import type { Agent } from '../agent/agent.ts';
-import type { Machine, RemoteProcess } from './machine.ts';
 
 /** How long a signal may take to have an effect. */
 const SIGNAL_TIMEOUT_MS = 10_000;
@@ -86,34 +83,8 @@ export async function adoptContainer(agent: Agent, id: string): Promise<RunningC
   return container;
 }
 
-/**
- * Start hold.pl, for a node that runs directly on a machine.
- *
- * @param folder for its instructions
- * @param options its other arguments
- */
-export async function startHold(
-  machine: Machine,
-  folder: string,
-  ...options: readonly (string | number)[]
-): Promise<RemoteProcess & { readonly container: RunningContainer }> {
-  const program = await machine.pathOf('programs/hold.pl');
-  const process = await machine.start(['perl', program, folder, ...options.map(String)]);
-  const failed = process.ended.then(async () => {
-    throw new EnvironmentError(`hold.pl has ended: ${(await text(process.stderr)).trim()}`);
-  });
-  // Later, its end is no failure.
-  failed.catch(() => {});
-  const ready = until('hold.pl does not start', async () => {
-    const state = await readFileOf(machine.agent, 'self', `${folder}/state`);
-    return /^ready (\d+)/.exec(state)?.[1];
-  });
-  const pid = await Promise.race([ready, failed]);
-  return { ...process, container: await adoptContainer(machine.agent, pid) };
-}
-
 /** The content of a small file, at a path in the root folder of a process. Empty if there is none. */
-export async function readFileOf(agent: Agent, pid: number | 'self', path: string): Promise<string> {
+export async function readFileOf(agent: Agent, pid: number, path: string): Promise<string> {
   const [hex = ''] = await agent.request('read-file', pid, encode(path));
   return Buffer.from(hex.slice(1), 'hex').toString();
 }

@@ -98,26 +98,34 @@ async function remove(folder: string): Promise<void> {
   });
 }
 
-/** The folders of this user's runs on the local runtime. */
-export async function localLeftovers(): Promise<readonly Leftover[]> {
-  return (await registeredRuns('local')).map(({ folder, inUse, registration }) => {
-    // The runs of `labrys shrink` are recorded in a temporary folder, and belong to no results folder.
-    const temporary = join(registryDir(), prefixOf('local'));
-    const recorded = registration?.folders ?? [];
-    const folders = [...recorded, folder];
-    return {
-      what: `${folders.length > 1 ? 'folders' : 'folder'} ${folders.join(', ')}`,
-      run: registration?.run ?? 'unknown',
-      inUse,
-      recorded: recorded.filter((each) => !each.startsWith(temporary)),
-      remove: async () => {
-        for (const each of folders) await remove(each);
-      },
-    };
+/**
+ * This user's registered runs of one runtime, as leftovers. Removing one removes its registration last.
+ *
+ * @param describe gets an empty object if a registration cannot be read
+ */
+export async function registeredLeftovers<Data extends RegisteredRun>(
+  kind: RegistryKind,
+  describe: (registration: Partial<Data>, folder: string) => Omit<Leftover, 'run' | 'inUse'>,
+): Promise<readonly Leftover[]> {
+  return (await registeredRuns<Data>(kind)).map(({ folder, inUse, registration }) => {
+    const leftover = describe(registration ?? {}, folder);
+    const run = registration?.run ?? 'unknown';
+    return { ...leftover, run, inUse, remove: () => leftover.remove().then(() => remove(folder)) };
   });
 }
 
-export interface FoundRun<Data extends RegisteredRun> {
+/** The folders of this user's runs on the local runtime. */
+export const localLeftovers = (): Promise<readonly Leftover[]> =>
+  registeredLeftovers('local', ({ folders = [] }, own) => ({
+    what: `${folders.length > 0 ? 'folders' : 'folder'} ${[...folders, own].join(', ')}`,
+    // The runs of `labrys shrink` are recorded in a temporary folder, and belong to no results folder.
+    recorded: folders.filter((each) => !each.startsWith(join(registryDir(), prefixOf('local')))),
+    remove: async () => {
+      for (const each of folders) await remove(each);
+    },
+  }));
+
+interface FoundRun<Data extends RegisteredRun> {
   /** The folder of the registration. Remove it after everything else of the run. */
   readonly folder: string;
   readonly inUse: boolean;
@@ -126,7 +134,7 @@ export interface FoundRun<Data extends RegisteredRun> {
 }
 
 /** This user's registered runs of one runtime. */
-export async function registeredRuns<Data extends RegisteredRun>(
+async function registeredRuns<Data extends RegisteredRun>(
   kind: RegistryKind,
 ): Promise<readonly FoundRun<Data>[]> {
   const names = (await readdir(registryDir())).filter((name) => name.startsWith(prefixOf(kind)));
@@ -141,9 +149,6 @@ export async function runsInProgress(): Promise<ReadonlySet<string>> {
     found.flat().flatMap(({ inUse, registration }) => (inUse && registration ? registration.run : [])),
   );
 }
-
-export const unregister = (found: Pick<FoundRun<RegisteredRun>, 'folder'>): Promise<void> =>
-  remove(found.folder);
 
 async function readRun<Data extends RegisteredRun>(folder: string): Promise<FoundRun<Data> | undefined> {
   if (!isOwnFolder(folder)) return undefined;

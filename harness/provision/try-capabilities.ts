@@ -1,29 +1,23 @@
 import { correctClock } from '../clock.ts';
 import type { LabrysError } from '../errors.ts';
-import {
-  CLIENTS,
-  type Blueprint,
-  type Capability,
-  type Cluster,
-  type Diagnosis,
-  type Network,
-  type Node,
-  type Recipe,
-  type Runtime,
-} from '../runtime.ts';
+import { CLIENTS } from '../runtime.ts';
+import type { Capability, Cluster, Diagnosis, Network, Node, Recipe, Runtime } from '../runtime.ts';
 import { registerRun } from './run-registry.ts';
 
 /** A capability that not every machine has. */
 interface Trial {
   readonly what: string;
   /** Use it as faults do. Returns a description of the result; throws if it does not work. */
-  run(node: Node, network: Required<Network>): Promise<string>;
+  readonly run: (node: Node, network: Required<Network>) => Promise<string>;
 }
 
 const toNode = { from: CLIENTS, to: 'n1' };
 const HOUR_MS = 3_600_000;
 
-const trials: { readonly [C in Capability]?: Trial } = {
+type Tried = Extract<Capability, 'cut' | 'shape' | 'clock' | 'limit' | 'group' | 'disk'>;
+const isTried = (capability: Capability): capability is Tried => capability in trials;
+
+const trials: Readonly<Record<Tried, Trial>> = {
   cut: {
     what: 'cutting links',
     async run(_, network) {
@@ -82,83 +76,67 @@ const trials: { readonly [C in Capability]?: Trial } = {
   },
 };
 
-/** The capabilities that {@link tryCapabilities} can try. */
-export const triedCapabilities = Object.keys(trials) as readonly Capability[];
-
-let clusters = 0;
+/** A prerequisite that is missing, because of this error. */
+export function missing(what: string, error: unknown): Diagnosis {
+  const { message, hint } = error as LabrysError;
+  return { what, works: false, detail: message, ...(hint === undefined ? {} : { hint }) };
+}
 
 /**
  * Use capabilities of a runtime on an idle node, which exists only meanwhile. Rejects if no node can be started.
  *
- * @param recipe starts a program that does nothing for a minute
+ * @param only default: all that some machines lack
+ * @param image of the node, if the runtime needs one
  */
 export async function tryCapabilities(
   runtime: Runtime,
-  recipe: Recipe,
-  capabilities: readonly Capability[] = triedCapabilities,
+  { only, image }: { readonly only?: Capability; readonly image?: string } = {},
 ): Promise<readonly Diagnosis[]> {
+  const onIdleNode = async <T>(failingDisks: boolean, use: (cluster: Cluster) => Promise<T>): Promise<T> => {
+    const run = `doctor-${process.pid}-${++clusters}`;
+    await using registration = await registerRun({ run, folders: [] });
+    const recipe = (): Recipe => ({ image, command: ['sleep', '60'] });
+    const { folder } = registration;
+    await using cluster = await runtime.provision(
+      { run, folder, nodes: ['n1'], ports: {}, failingDisks, isTrial: true, recipe, log: () => {} },
+      new AbortController().signal,
+    );
+    return await use(cluster);
+  };
+  const tried = only === undefined ? (Object.keys(trials) as Tried[]) : [only].filter(isTried);
   const found: Diagnosis[] = [];
-  // A machine without FUSE may have all others.
-  for (const failingDisks of [false, true]) {
-    const tried = capabilities.filter((capability) => (capability === 'disk') === failingDisks);
-    if (tried.length > 0) found.push(...(await tryOnNode(runtime, recipe, tried, failingDisks)));
-  }
+  const others = tried.filter((capability) => capability !== 'disk');
+  if (others.length > 0)
+    await onIdleNode(false, async (cluster) => {
+      for (const capability of others) found.push(await attempt(capability, (use) => use(cluster)));
+    });
+  // On a node of its own, which does not start without FUSE.
+  if (tried.includes('disk')) found.push(await attempt('disk', (use) => onIdleNode(true, use)));
   return found;
 }
 
-async function tryOnNode(
-  runtime: Runtime,
-  recipe: Recipe,
-  capabilities: readonly Capability[],
-  failingDisks: boolean,
-): Promise<readonly Diagnosis[]> {
-  const run = `doctor-${process.pid}-${++clusters}`;
-  await using registration = await registerRun({ run, folders: [] });
-  const blueprint: Blueprint = {
-    run,
-    folder: registration.folder,
-    nodes: ['n1'],
-    ports: {},
-    failingDisks,
-    isTrial: true,
-    recipe: () => recipe,
-    log: () => {},
-  };
-  const attempt = async (capability: Capability, use: () => Promise<string>): Promise<Diagnosis> => {
-    const subject = { what: trials[capability]?.what ?? capability, capability };
-    try {
-      return { ...subject, works: true, detail: await use() };
-    } catch (error) {
-      const { message, hint } = error as LabrysError;
-      return { ...subject, works: false, detail: message, ...(hint === undefined ? {} : { hint }) };
-    }
-  };
-  const useOnNode = async (cluster: Cluster, capability: Capability): Promise<string> =>
-    (await trials[capability]?.run(cluster.nodes[0] as Node, cluster.network as Required<Network>)) ?? '';
-  const start = (): Promise<Cluster> => runtime.provision(blueprint, new AbortController().signal);
-  if (failingDisks)
-    return [
-      await attempt('disk', async () => {
-        await using cluster = await start();
-        return await useOnNode(cluster, 'disk');
-      }),
-    ];
-  await using cluster = await start();
-  const found: Diagnosis[] = [];
-  for (const capability of capabilities)
-    found.push(await attempt(capability, () => useOnNode(cluster, capability)));
-  return found;
+let clusters = 0;
+
+async function attempt(
+  capability: Tried,
+  withCluster: (use: (cluster: Cluster) => Promise<string>) => Promise<string>,
+): Promise<Diagnosis> {
+  const { what, run } = trials[capability];
+  return await withCluster(({ nodes, network }) => run(nodes[0] as Node, network as Required<Network>)).then(
+    (detail) => ({ what, capability, works: true, detail }),
+    (error: unknown) => ({ ...missing(what, error), capability }),
+  );
 }
 
-/** Why a capability does not work, or `undefined` if it does. */
+/** Why a capability does not work, or `undefined` if it does. `tryOut` tries at least this one. */
 export async function whyUnavailable(
-  runtime: Runtime,
-  recipe: Recipe,
   capability: Capability,
+  tryOut: () => Promise<readonly Diagnosis[]>,
 ): Promise<string | undefined> {
-  if (!triedCapabilities.includes(capability)) return undefined;
   // If no node can be started at all, the run itself says why.
-  const [result] = await tryCapabilities(runtime, recipe, [capability]).catch(() => []);
-  if (result === undefined || result.works) return undefined;
-  return [result.detail, ...(result.hint === undefined ? [] : [result.hint])].join('. ');
+  const found = isTried(capability) ? await tryOut().catch(() => []) : [];
+  const reasons = found
+    .filter((one) => one.capability === capability && !one.works)
+    .map(({ what, detail, hint }) => `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}`);
+  return reasons.join(' ') || undefined;
 }

@@ -99,7 +99,7 @@ export async function compile(
   // Written to a temporary name first: another process may be compiling the same program.
   const temporary = `${program}.${process.pid}`;
   try {
-    // Loading it takes 20 ms, and most runs compile nothing.
+    // Loading it takes 15 ms, and most runs compile nothing.
     const { execa } = await import('execa');
     await execa(compiler, compilerArguments({ flags, libraries }, units, temporary));
     renameSync(temporary, program);

@@ -1,7 +1,7 @@
 #!/usr/bin/perl
 # Writes a file or folder of a container to stdout, as a tar archive: archive.pl PID PATH
 #
-# PATH is looked up in the root folder of PID. Links lead to no file of the machine, as in pods.pl.
+# PATH is looked up in the root folder of PID. Links lead to no file of the machine, as in node.pl.
 use strict;
 use warnings;
 use Fcntl ':mode';

@@ -1,55 +1,54 @@
 #!/usr/bin/perl
 # What hold.c does in containers, for nodes that run directly on a machine:
 #
-#     hold.pl FOLDER UID GID [LOGS] write "ready PID" to FOLDER/state, and wait for signals. SIGUSR1 starts the node that
-#                                   FOLDER/node describes, as this user. SIGUSR2 sends SIGTERM to it, and SIGTERM ends
-#                                   everything. The output goes to files in the folder LOGS, if that is given.
+#     hold.pl FOLDER UID GID [LOGS] print its process id, and wait for signals. SIGUSR1 starts the node that FOLDER/node
+#                                   describes, as this user. SIGUSR2 sends SIGTERM to it, and SIGTERM ends everything.
+#                                   All further output goes to files in the folder LOGS, if that is given.
 #     hold.pl FOLDER -- COMMAND...  run a command in the node's folder, with the node's environment
 #
 # Both enter the network namespace FOLDER/network, if there is one. The formats of FOLDER/node and FOLDER/state are in hold.c. All
 # descendants of this process belong to the node: it is a subreaper, so the children of a process that ends become its own.
+package Hold;
 use strict;
 use warnings;
+use Config;
 
 my ($folder, @arguments) = @ARGV;
-# The machine's architecture, from the header of this program. Loading Config would double the time until the node starts.
-open(my $perl, '<:raw', '/proc/self/exe') or die "/proc/self/exe: $!\n";
-read($perl, my $header, 20);
-my ($PRCTL, $SETNS) = unpack('x18 S', $header) == 62 ? (157, 308) : (167, 268);
-use constant { SUBREAPER => 36, NEWNET => 0x40000000, WNOHANG => 1 };
+my ($PRCTL, $SETNS, $SIGPROCMASK, $SIGWAIT) = $Config{archname} =~ /^x86_64/ ? (157, 308, 14, 128) : (167, 268, 135, 137);
+my ($SUBREAPER, $NEWNET, $WNOHANG, $SETMASK, $USR1, $USR2, $TERM) = (36, 0x40000000, 1, 2, 10, 12, 15);
 
-if (open(my $network, '<', "$folder/network")) { syscall($SETNS, fileno $network, NEWNET) == 0 or die "setns: $!\n" }
+if (open(my $network, '<', "$folder/network")) { syscall($SETNS, fileno $network, $NEWNET) == 0 or die "setns: $!\n" }
 if ($arguments[0] eq '--') { execute(@arguments[1 .. $#arguments]); die "$arguments[1]: $!\n" }
 my ($uid, $gid, $logs) = @arguments;
 open(STDIN, '<', '/dev/null');
+open(my $harness, '>&', STDOUT) or die "stdout: $!\n";
 if (defined $logs) { open(STDOUT, '>>', "$logs/stdout.log") && open(STDERR, '>>', "$logs/stderr.log") or die "$logs: $!\n" }
-syscall($PRCTL, SUBREAPER, 1, 0, 0, 0) == 0 or die "prctl: $!\n";
-my ($node, %requested);
-$SIG{$_} = 'IGNORE' for qw(INT HUP QUIT PIPE);
-for my $signal (qw(USR1 USR2 TERM CHLD)) { $SIG{$signal} = sub { $requested{$signal} = 1 } }
-set_state("ready $$");
+syscall($PRCTL, $SUBREAPER, 1, 0, 0, 0) == 0 or die "prctl: $!\n";
+my ($node, $all_signals, $no_signals) = (undef, "\xff" x 8, "\0" x 8);
+syscall($SIGPROCMASK, $SETMASK, $all_signals, 0, 8);
+print $harness "$$\n";
+close $harness;
 
 for (;;) {
-    # A signal that arrives just before this call waits for its end.
-    select(undef, undef, undef, %requested ? 0 : 0.05);
-    while ((my $ended = waitpid(-1, WNOHANG)) > 0) {
+    my $signal = syscall($SIGWAIT, $all_signals, 0, 0, 8);
+    # First of all, because a pending SIGUSR1 is received before SIGCHLD.
+    while ((my $ended = waitpid(-1, $WNOHANG)) > 0) {
         next if !$node || $ended != $node;
         undef $node;
         set_state($? & 127 ? 'signal ' . ($? & 127) : 'exit ' . ($? >> 8));
         # As in a container, the node ends with its first process.
         kill_all();
     }
-    delete $requested{CHLD};
-    start() if delete $requested{USR1} && !$node;
-    kill(TERM => $node) if delete $requested{USR2} && $node;
-    if ($requested{TERM}) { kill_all(); exit 0 }
+    start() if $signal == $USR1 && !$node;
+    kill(TERM => $node) if $signal == $USR2 && $node;
+    if ($signal == $TERM) { kill_all(); exit 0 }
 }
 
 sub start {
     pipe(my $errors, my $report) or return set_state("error $!");
     my $pid = fork() // return set_state("error $!");
     if ($pid == 0) {
-        $SIG{$_} = 'DEFAULT' for keys %SIG;
+        syscall($SIGPROCMASK, $SETMASK, $no_signals, 0, 8);
         setpgrp(0, 0);
         if ($uid != 0) { $) = "$gid $gid"; $( = $gid; ($<, $>) = ($uid, $uid) }
         execute();
@@ -88,7 +87,7 @@ sub kill_all {
     for (1 .. 1000) {
         my @remaining = children() or return;
         kill(KILL => @remaining);
-        1 while waitpid(-1, WNOHANG) > 0;
+        1 while waitpid(-1, $WNOHANG) > 0;
         select(undef, undef, undef, 0.002);
     }
 }

@@ -1,7 +1,8 @@
 #!/usr/bin/perl
-# Connects the harness's clients to nodes, from a pod. All connections share stdin and stdout.
+# Connects the harness's clients to nodes, from a machine or a pod that reaches them.
 #
-# Both carry frames: a connection's number (4 bytes), a letter, the length of the content (4 bytes), and the content.
+# All connections share stdin and stdout. Both carry frames: a connection's number (4 bytes), a letter, the length of the
+# content (4 bytes), and the content.
 #
 #   o  open a connection to the address HOST:PORT
 #   d  data

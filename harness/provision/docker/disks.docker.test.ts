@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster, Node, NodeDisk } from '../../runtime.ts';
-import { dockerMaintenance, dockerRuntime } from './docker.ts';
+import { dockerRuntime } from './docker.ts';
+import { dockerMaintenance } from './maintenance.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
 
 const { engine, unless: noEngine } = await findTestEnvironment();

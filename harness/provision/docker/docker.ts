@@ -1,17 +1,18 @@
 import { hold } from '../../agent/native/build.ts';
-import { CLIENTS, type Blueprint, type Runtime } from '../../runtime.ts';
+import { CLIENTS, type Capability, type Diagnosis, type Runtime } from '../../runtime.ts';
 import { ClientRelay } from '../client-relay.ts';
-import { eachOf, exampleRecipes, startCluster, placedNodes } from '../cluster.ts';
+import { eachOf, exampleRecipes, placedRuntime, type FindPlaces } from '../cluster.ts';
 import { nodeFolder } from '../output.ts';
 import type { Place } from '../place.ts';
 import { adoptContainer } from '../processes.ts';
-import { agentImage, startContainerAgent } from './agent/agent.ts';
+import { tryCapabilities, whyUnavailable } from '../try-capabilities.ts';
+import { AGENT_IMAGE, agentImage, startContainerAgent } from './agent/agent.ts';
 import { programFor } from './agent/programs.ts';
 import { startContainer } from './container.ts';
 import { connect, type Engine } from './engine/engine.ts';
 import { removeRun } from './engine/remove.ts';
+import { imageId } from './image/base-image.ts';
 import { ensureImage, imageOf, type ImageRequest } from './image/image.ts';
-import { maintenanceWith, whyUnavailableOn } from './maintenance.ts';
 import { createBridgeNetwork } from './network/bridge-network.ts';
 
 /**
@@ -24,34 +25,29 @@ import { createBridgeNetwork } from './network/bridge-network.ts';
  *
  * Images are used unchanged. No fault needs any program in them.
  */
-export function dockerRuntime({ find = connect }: Partial<Dependencies> = {}): Runtime {
+export function dockerRuntime(findEngine: () => Promise<Engine> = connect): Runtime {
   return {
-    name: 'docker',
-    ...placedNodes,
-    whyUnavailable: async (capability) =>
-      await whyUnavailableOn(await find(), dockerRuntime({ find }), capability),
-    provision: async (blueprint, signal) => {
-      const engine = await find();
-      return await startCluster(blueprint, signal, async (resources) => ({
-        places: await findPlaces(engine, blueprint, signal, resources),
-      }));
+    ...placedRuntime('docker', async (...given) => await findPlaces(await findEngine(), ...given)),
+    whyUnavailable: async (only) => {
+      const engine = await findEngine();
+      return await whyUnavailable(only, () => tryEngine(engine, only));
     },
   };
 }
 
-export const dockerMaintenance = maintenanceWith(dockerRuntime());
-
-/** Replaced by tests. */
-interface Dependencies {
-  readonly find: () => Promise<Engine>;
+/** Try the capabilities of an engine. None before the first run, which builds the agent's image. */
+export async function tryEngine(engine: Engine, only?: Capability): Promise<readonly Diagnosis[]> {
+  if ((await imageId(engine.docker, AGENT_IMAGE)) === undefined) return [];
+  return await tryCapabilities(
+    dockerRuntime(async () => engine),
+    { only, image: AGENT_IMAGE },
+  );
 }
 
 async function findPlaces(
   engine: Engine,
-  blueprint: Blueprint,
-  signal: AbortSignal,
-  resources: AsyncDisposableStack,
-): Promise<readonly Place[]> {
+  ...[blueprint, resources, signal]: Parameters<FindPlaces>
+): ReturnType<FindPlaces> {
   const { run, nodes, log, failingDisks } = blueprint;
   const { docker } = engine;
   const images = exampleRecipes(blueprint).map(imageOf);
@@ -66,19 +62,10 @@ async function findPlaces(
   const holdPath = (await programFor(docker, hold, log, true)) ?? '';
   signal.throwIfAborted();
   const agent = startContainerAgent(engine, run, log, failingDisks);
+  const common = { engine, run, network, hold: holdPath, resources: lastOutput };
   const starting = eachOf(nodes, (name, i) => {
     const { image } = images[i] as ImageRequest;
-    const folder = nodeFolder(blueprint.folder, name);
-    return startContainer({
-      engine,
-      run,
-      name,
-      image,
-      network,
-      hold: holdPath,
-      folder,
-      resources: lastOutput,
-    });
+    return startContainer({ ...common, name, image, folder: nodeFolder(blueprint.folder, name) });
   });
   await Promise.allSettled([agent, starting]);
   const machine = resources.use(await agent);
@@ -89,10 +76,10 @@ async function findPlaces(
   const relay = network.hasRoute
     ? undefined
     : resources.use(new ClientRelay(await machine.start(['perl', '/programs/relay.pl'])));
-  return await eachOf(containers, async ({ id, ...found }, i): Promise<Place> => {
+  const places = await eachOf(containers, async ({ id, ...found }, i): Promise<Place> => {
     const [name, container] = [nodes[i] as string, await adoptContainer(machine.agent, id)];
     await machine.agent.request('enter', name, `/proc/${container.pid}/ns/net`);
-    const clientAddress = relay && ((target: string) => relay.forward(target));
-    return { name, machine, clients, ...found, container, ...(clientAddress && { clientAddress }) };
+    return { name, machine, clients, ...found, container, relay };
   });
+  return { places };
 }

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { EnvironmentError, type LabrysError } from '../../errors.ts';
 import type { Blueprint, Cluster, Recipe } from '../../runtime.ts';
-import { dockerMaintenance, dockerRuntime } from './docker.ts';
+import { dockerRuntime } from './docker.ts';
+import { dockerMaintenance } from './maintenance.ts';
 import { connect, type Engine } from './engine/engine.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
 import { RUN } from './engine/labels.ts';
@@ -153,13 +154,9 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
 
   function provision(
     recipe: Recipe,
-    {
-      signal = new AbortController().signal,
-      onLog = () => undefined,
-      ...dependencies
-    }: ProvisionOptions = {},
+    { signal = new AbortController().signal, onLog = () => undefined, find }: ProvisionOptions = {},
   ): Promise<Cluster> {
-    return dockerRuntime(dependencies).provision(
+    return dockerRuntime(find).provision(
       {
         run,
         folder: join(folder, 'run'),

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Leftover } from '../../runtime.ts';
 import type { Engine } from './engine/engine.ts';
-import { dockerMaintenance } from './docker.ts';
+import { dockerMaintenance } from './maintenance.ts';
 import { diagnoseImages } from './image/diagnose-images.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
 

@@ -1,12 +1,12 @@
-import type { Capability, Diagnosis, Leftover, Maintenance, Recipe, Runtime } from '../../runtime.ts';
-import { triedCapabilities, tryCapabilities, whyUnavailable } from '../try-capabilities.ts';
-import { AGENT_IMAGE, BASE } from './agent/agent.ts';
+import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
+import { missing } from '../try-capabilities.ts';
+import { BASE } from './agent/programs.ts';
+import { tryEngine } from './docker.ts';
 import { connect, type Engine } from './engine/engine.ts';
 import { reasonOf } from './engine/error.ts';
 import { HARNESS, RUN } from './engine/labels.ts';
 import { isAlive } from './engine/owner.ts';
 import { ignoreMissing, removeContainer } from './engine/remove.ts';
-import { imageId } from './image/base-image.ts';
 import { diagnoseImages } from './image/diagnose-images.ts';
 
 /**
@@ -43,25 +43,20 @@ const ownerIn = (labels: Readonly<Record<string, string>>): { run: string; inUse
 });
 
 /** Whether an engine responds, and which faults it supports. */
-async function diagnose(runtime: Runtime): Promise<readonly Diagnosis[]> {
+async function diagnose(): Promise<readonly Diagnosis[]> {
   const what = 'docker engine';
   let engine: Engine;
   try {
     engine = await connect();
   } catch (cause) {
-    const { message, hint } = cause as { message: string; hint?: string };
-    return [{ what, works: false, detail: hint === undefined ? message : `${message}; ${hint}` }];
+    return [missing(what, cause)];
   }
   try {
     const { ServerVersion, NCPU, MemTotal } = (await engine.docker.info()) as Record<string, string | number>;
     const detail = `${ServerVersion} at ${engine.url}, ${NCPU} CPUs, ${Math.round(Number(MemTotal) / 2 ** 30)} GiB`;
-    return [
-      { what, works: true, detail },
-      ...(await diagnoseImages(engine, BASE)),
-      ...((await hasAgentImage(engine))
-        ? await tryCapabilities(runtime, idle)
-        : [{ what: 'faults', works: true, detail: notTested }]),
-    ];
+    const found = [{ what, works: true, detail }, ...(await diagnoseImages(engine, BASE))];
+    const tried = await tryEngine(engine);
+    return [...found, ...(tried.length > 0 ? tried : [{ what: 'faults', works: true, detail: notTested }])];
   } catch (cause) {
     return [{ what, works: false, detail: `${engine.url} responds, but: ${reasonOf(cause)}` }];
   }
@@ -69,22 +64,4 @@ async function diagnose(runtime: Runtime): Promise<readonly Diagnosis[]> {
 
 const notTested = 'not tested: the first run builds the agent’s image, which takes half a minute';
 
-export const maintenanceWith = (runtime: Runtime): Maintenance => ({
-  leftovers,
-  diagnose: () => diagnose(runtime),
-});
-
-const idle: Recipe = { image: AGENT_IMAGE, command: ['sleep', '60'] };
-
-const hasAgentImage = async ({ docker }: Engine): Promise<boolean> =>
-  (await imageId(docker, AGENT_IMAGE)) !== undefined;
-
-/** Why a capability does not work on this engine. Before the first run, which builds the agent's image, it is not tried. */
-export async function whyUnavailableOn(
-  engine: Engine,
-  runtime: Runtime,
-  capability: Capability,
-): Promise<string | undefined> {
-  if (!triedCapabilities.includes(capability) || !(await hasAgentImage(engine))) return undefined;
-  return await whyUnavailable(runtime, idle, capability);
-}
+export const dockerMaintenance: Maintenance = { leftovers, diagnose };

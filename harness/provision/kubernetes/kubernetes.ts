@@ -6,7 +6,7 @@ import type { KubernetesConfig } from '../../config.ts';
 import { EnvironmentError } from '../../errors.ts';
 import { CLIENTS, type Blueprint, type Runtime } from '../../runtime.ts';
 import { ClientRelay } from '../client-relay.ts';
-import { eachOf, exampleRecipes, placedNodes, startCluster } from '../cluster.ts';
+import { eachOf, exampleRecipes, placedRuntime, type FindPlaces } from '../cluster.ts';
 import { machineOf, type Machine, type Start } from '../machine.ts';
 import { nodeFolder } from '../output.ts';
 import { inContainer, type Place } from '../place.ts';
@@ -27,8 +27,6 @@ import { containerId, existingPlace, type ExistingPod, findExistingPods } from '
 import { prepareImages } from './images.ts';
 import { removeNamespace, type KubernetesRegistration } from './maintenance.ts';
 import { waitForPods } from './wait-for-pods.ts';
-
-export { kubernetesMaintenance } from './maintenance.ts';
 
 /** Of pods that Labrys did not create. The others could leave traces in them. */
 const existingCapabilities: Runtime['capabilities'] = new Set([
@@ -54,22 +52,15 @@ const LEASE_S = 20;
  */
 export function kubernetesRuntime(config: KubernetesConfig = {}): Runtime {
   return {
-    name: 'kubernetes',
-    ...placedNodes,
+    ...placedRuntime('kubernetes', (...given) => findPlaces(config, ...given)),
     ...(config.selector !== undefined && { capabilities: existingCapabilities }),
-    provision: (blueprint, signal) =>
-      startCluster(blueprint, signal, async (resources) => ({
-        places: await findPlaces(blueprint, config, signal, resources),
-      })),
   };
 }
 
 async function findPlaces(
-  blueprint: Blueprint,
   config: KubernetesConfig,
-  signal: AbortSignal,
-  resources: AsyncDisposableStack,
-): Promise<readonly Place[]> {
+  ...[blueprint, resources, signal]: Parameters<FindPlaces>
+): ReturnType<FindPlaces> {
   const { run, nodes, log } = blueprint;
   const cluster = await openCluster(config);
   const existing = config.selector === undefined ? undefined : await findExistingPods(cluster, config, nodes);
@@ -99,16 +90,13 @@ async function findPlaces(
   const relay = resources.use(
     new ClientRelay(await startProcess(cluster, inClientsPod, ['perl', '/programs/relay.pl'])),
   );
-  return await eachOf(nodes, async (name): Promise<Place> => {
+  const places = await eachOf(nodes, async (name): Promise<Place> => {
     const found = existing?.get(name);
-    const entered = {
-      ...(await enterPod(name, found?.pod ?? (pods.get(name) as V1Pod), machines, found?.container)),
-      clients,
-      clientAddress: (target: string) => relay.forward(target),
-    };
+    const pod = found?.pod ?? (pods.get(name) as V1Pod);
+    const entered = { ...(await enterPod(name, pod, machines, found?.container)), clients, relay };
     const folder = nodeFolder(blueprint.folder, name);
     if (found) {
-      log({ node: name, message: 'existing pod', pod: found.pod.metadata?.name });
+      log({ node: name, message: 'existing pod', pod: pod.metadata?.name });
       return await existingPlace(entered, cluster, found, folder, resources);
     }
     const container = { namespace, pod: name, container: 'node' };
@@ -117,6 +105,7 @@ async function findPlaces(
       startProcess(cluster, container, [`${inContainer.hold}/hold`, ...command]);
     return { ...entered, start };
   });
+  return { places };
 }
 
 /** Start the agent in its pod. It exits when it is disposed, when this process ends, and when its lease expires. */

@@ -1,11 +1,12 @@
 import type { V1Pod } from '@kubernetes/client-node';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubernetesConfig } from '../../config.ts';
-import { EnvironmentError, LabrysError } from '../../errors.ts';
+import { EnvironmentError } from '../../errors.ts';
 import { isInstalled } from '../../required-packages.ts';
 import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
 import { RUN } from '../docker/engine/labels.ts';
-import { registeredRuns, unregister, type RegisteredRun } from '../run-registry.ts';
+import { registeredLeftovers, type RegisteredRun } from '../run-registry.ts';
+import { missing } from '../try-capabilities.ts';
 import {
   ignoreMissing,
   kubernetesError,
@@ -69,24 +70,21 @@ export const isRunning = ({ status }: V1Pod): boolean =>
 export function kubernetesMaintenance(config: KubernetesConfig | undefined): Maintenance {
   return {
     async leftovers() {
-      const registered = (await registeredRuns<KubernetesRegistration>('kubernetes')).map(
-        ({ folder, inUse, registration }): Leftover & { readonly namespace: string } => {
-          const { run = 'unknown', namespace = '', context = '' } = registration ?? {};
+      const known = new Set<string>();
+      const registered = await registeredLeftovers<KubernetesRegistration>(
+        'kubernetes',
+        ({ namespace = '', context = '' }) => {
+          known.add(namespace);
           return {
             what: `namespace ${namespace} in the cluster ${context}`,
-            run,
-            inUse,
-            namespace,
             remove: async () => {
               if (namespace !== '') await removeNamespace(await openCluster({ context }), namespace);
-              await unregister({ folder });
             },
           };
         },
       );
       if (config === undefined || !isInstalled(PACKAGE)) return registered;
-      const known = new Set(registered.map(({ namespace }) => namespace));
-      return [...registered, ...(await leftoversIn(config)).filter(({ namespace }) => !known.has(namespace))];
+      return [...registered, ...(await leftoversIn(config, known))];
     },
     diagnose: () => diagnose(config),
   };
@@ -95,7 +93,8 @@ export function kubernetesMaintenance(config: KubernetesConfig | undefined): Mai
 /** Namespaces whose run is not registered here. A harness on another machine may be using them. */
 async function leftoversIn(
   config: KubernetesConfig,
-): Promise<readonly (Leftover & { readonly namespace: string })[]> {
+  known: ReadonlySet<string>,
+): Promise<readonly Leftover[]> {
   const cluster = await openCluster(config);
   const { items } = await cluster.core.listNamespace({ labelSelector: RUN }).catch((cause: unknown) => {
     // Without the right to list namespaces, only registered ones are found.
@@ -103,14 +102,13 @@ async function leftoversIn(
     throw kubernetesError(`the namespaces of ${cluster.context} cannot be listed`, cause);
   });
   return items
-    .filter(({ status }) => status?.phase !== 'Terminating')
+    .filter(({ status, metadata }) => status?.phase !== 'Terminating' && !known.has(metadata?.name ?? ''))
     .map((found) => {
       const namespace = found.metadata?.name ?? '';
       return {
         what: `namespace ${namespace} in the cluster ${cluster.context}`,
         run: runOf(found),
         inUse: true,
-        namespace,
         remove: () => removeNamespace(cluster, namespace),
       };
     });
@@ -119,15 +117,9 @@ async function leftoversIn(
 /** Sends requests that change nothing. */
 async function diagnose(config: KubernetesConfig | undefined): Promise<readonly Diagnosis[]> {
   const what = 'kubernetes cluster';
+  const hint = `Install it: npm install --save-dev ${PACKAGE}`;
   if (!isInstalled(PACKAGE))
-    return [
-      {
-        what,
-        works: false,
-        detail: `the npm package ${PACKAGE} is not installed`,
-        hint: `Install it: npm install --save-dev ${PACKAGE}`,
-      },
-    ];
+    return [{ what, works: false, detail: `the npm package ${PACKAGE} is not installed`, hint }];
   try {
     const cluster = await openCluster(config);
     const { items } = await cluster.core.listNode();
@@ -139,9 +131,7 @@ async function diagnose(config: KubernetesConfig | undefined): Promise<readonly 
         : [{ what: 'pods to test', works: true, detail: (await existingPodNames(config)).join(', ') }];
     return [{ what, works: true, detail }, ...selected, await diagnoseRights(cluster)];
   } catch (cause) {
-    const { message, hint } =
-      cause instanceof LabrysError ? cause : kubernetesError('it does not answer', cause);
-    return [{ what, works: false, detail: message, ...(hint === undefined ? {} : { hint }) }];
+    return [missing(what, kubernetesError('it does not answer', cause))];
   }
 }
 
@@ -171,11 +161,11 @@ async function diagnoseRights({ config }: KubernetesCluster): Promise<Diagnosis>
       };
     }),
   );
-  const missing = reviews.filter(({ allowed }) => !allowed).map(({ right }) => right);
+  const lacking = reviews.filter(({ allowed }) => !allowed).map(({ right }) => right);
   return {
     what: 'your rights in it',
-    works: missing.length === 0,
-    detail: missing.length === 0 ? 'a run needs no others' : `you may not ${missing.join(', ')}`,
+    works: lacking.length === 0,
+    detail: lacking.length === 0 ? 'a run needs no others' : `you may not ${lacking.join(', ')}`,
     hint: 'docs/how-to/kubernetes.md lists the rights that a run needs.',
   };
 }

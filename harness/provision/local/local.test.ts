@@ -9,7 +9,8 @@ import type { Blueprint, Cluster, Leftover, Node } from '../../runtime.ts';
 import { runtimeConformance } from '../testing/conformance.ts';
 import { groupName } from '../../agent/limits/local-groups.ts';
 import { registerRun } from '../run-registry.ts';
-import { localRuntime, localMaintenance } from './local.ts';
+import { localRuntime } from './local.ts';
+import { localMaintenance } from './maintenance.ts';
 import { unlessInside } from './testing/test-environment.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'labrys-local-test-'));

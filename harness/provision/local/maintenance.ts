@@ -1,10 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import { leftoverGroups } from '../../agent/limits/local-groups.ts';
-import type { LabrysError } from '../../errors.ts';
-import type { Diagnosis, Maintenance, Runtime } from '../../runtime.ts';
+import type { Diagnosis, Maintenance } from '../../runtime.ts';
 import { localLeftovers, runsInProgress } from '../run-registry.ts';
-import { tryCapabilities } from '../try-capabilities.ts';
+import { missing, tryCapabilities } from '../try-capabilities.ts';
 import { insideNamespace } from './enter-namespace.ts';
+import { localRuntime } from './local.ts';
 import { namespaceCommand } from './namespace.ts';
 import { outputOf } from '../machine.ts';
 import { startHere } from './this-machine.ts';
@@ -13,7 +13,7 @@ import { startHere } from './this-machine.ts';
  * A killed harness leaves only its nodes' data and their empty control groups. The kernel removes processes, namespaces
  * and devices.
  */
-export const maintenanceWith = (runtime: Runtime): Maintenance => ({
+export const localMaintenance: Maintenance = {
   async leftovers() {
     // Nodes on Kubernetes and behind ssh may be on this machine, too.
     const inProgress = await runsInProgress();
@@ -24,16 +24,13 @@ export const maintenanceWith = (runtime: Runtime): Maintenance => ({
     try {
       const wrapper = namespaceCommand();
       const how = wrapper.at(-1) === 'root' ? 'as root' : 'without root, in a user namespace';
-      const tried = insideNamespace()
-        ? await tryCapabilities(runtime, { command: ['sleep', '60'] })
-        : await diagnoseInside(wrapper);
+      const tried = insideNamespace() ? await tryCapabilities(localRuntime()) : await diagnoseInside(wrapper);
       return [{ what, works: true, detail: `created ${how}` }, ...tried];
     } catch (error) {
-      const { message, hint } = error as LabrysError;
-      return [{ what, works: false, detail: message, ...(hint === undefined ? {} : { hint }) }];
+      return [missing(what, error)];
     }
   },
-});
+};
 
 /** Try the capabilities in another process, which is in the namespaces that a run needs. */
 async function diagnoseInside(wrapper: readonly string[]): Promise<readonly Diagnosis[]> {

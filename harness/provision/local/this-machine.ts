@@ -1,9 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { agentScript } from '../../agent/agent.ts';
-import { labfs } from '../../agent/native/build.ts';
-import { shaper } from '../../agent/native/build.ts';
-import { buildNativeProgram } from '../../agent/native/build.ts';
+import { buildNativeProgram, labfs, shaper } from '../../agent/native/build.ts';
 import { EnvironmentError } from '../../errors.ts';
 import type { Blueprint } from '../../runtime.ts';
 import { machineOf, type Machine, type Start } from '../machine.ts';

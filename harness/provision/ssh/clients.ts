@@ -11,8 +11,8 @@ import { packGzip } from './pack.ts';
 /** Where clients connect from: this machine, or a node's jump host. An agent there probes the links to nodes. */
 export interface ClientSide {
   readonly machine: Machine;
-  /** The address at which clients in this process can connect to `host:port` of a node. */
-  addressFor(target: string): Promise<string>;
+  /** Only on a jump host. */
+  readonly relay?: ClientRelay;
 }
 
 /** Returns a function that finds the clients' side of a node's machine. Agents are added to `resources`. */
@@ -24,10 +24,9 @@ export function clientSides(
   const open = async (jump: SshMachine | undefined): Promise<ClientSide> => {
     const machine = resources.use(await (jump === undefined ? thisMachine(log) : agentOn(jump, log)));
     await machine.agent.request('enter', CLIENTS, '/proc/self/ns/net');
-    if (jump === undefined) return { machine, addressFor: async (target) => target };
+    if (jump === undefined) return { machine };
     const program = await machine.pathOf('programs/relay.pl');
-    const relay = resources.use(new ClientRelay(await machine.start(['perl', program])));
-    return { machine, addressFor: (target) => relay.forward(target) };
+    return { machine, relay: resources.use(new ClientRelay(await machine.start(['perl', program]))) };
   };
   return ({ jump }) => {
     const key = JSON.stringify(jump?.host ?? '');

@@ -1,60 +1,37 @@
 import { readFileSync } from 'node:fs';
 import type { SshConfig } from '../../config.ts';
 import { EnvironmentError } from '../../errors.ts';
-import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
+import type { Leftover, Maintenance } from '../../runtime.ts';
 import { agentScript } from '../../agent/agent.ts';
-import { type RegisteredRun, registeredRuns, unregister } from '../run-registry.ts';
+import { registeredLeftovers } from '../run-registry.ts';
 import { type Host, hostsOf } from './host/host.ts';
 import { SshMachine } from './connection/machine.ts';
+import { tryMachines, type SshRegistration } from './ssh.ts';
 import { surveyOf } from './survey.ts';
 
 const script = readFileSync(agentScript('programs/restore.pl'));
 
-/** Registered before a run connects to any machine. */
-export interface SshRegistration extends RegisteredRun {
-  /** All hosts that the run may use. */
-  readonly hosts: readonly Host[];
-}
-
 /** Finds leftovers on the machines of registered runs, and on those that the configuration lists. */
-export function maintenanceWith(
-  config: SshConfig | undefined,
-  diagnose: (hosts: readonly Host[]) => Promise<readonly Diagnosis[]>,
-): Maintenance {
+export function sshMaintenance(config: SshConfig | undefined): Maintenance {
   const listed = (): readonly Host[] => (config === undefined ? [] : hostsOf(config));
   return {
     async leftovers() {
-      const registered = await registeredRuns<SshRegistration>('ssh');
-      const leftovers = registered.map(({ folder, inUse, registration }): Leftover => {
-        const { run = 'unknown', hosts = [] } = registration ?? {};
-        return {
+      const registered = await registeredLeftovers<SshRegistration>(
+        'ssh',
+        ({ run = 'unknown', hosts = [] }) => ({
           what: `run ${run} on ${hosts.map(({ name }) => name).join(', ')}`,
-          run,
-          inUse,
-          remove: async () => {
-            await restoreAll(hosts, run);
-            await unregister({ folder });
-          },
-        };
-      });
-      const knownRuns = new Set(leftovers.map(({ run }) => run));
+          remove: () => restoreAll(hosts, run),
+        }),
+      );
       const found = await Promise.all(listed().map((host) => leftoverOn(host).catch(() => undefined)));
-      return [
-        ...leftovers,
-        ...found.filter((one) => one !== undefined && !knownRuns.has(one.run)),
-      ] as readonly Leftover[];
+      const known = new Set(registered.map(({ run }) => run));
+      return [...registered, ...found.flatMap((one) => (one && !known.has(one.run) ? one : []))];
     },
     async diagnose() {
       const hosts = listed();
-      if (hosts.length > 0) return await diagnose(hosts);
-      return [
-        {
-          what: 'machines',
-          works: false,
-          detail: 'none are listed in labrys.config.ts',
-          hint: 'See docs/how-to/ssh.md.',
-        },
-      ];
+      if (hosts.length > 0) return await tryMachines(hosts);
+      const hint = 'See docs/how-to/ssh.md.';
+      return [{ what: 'machines', works: false, detail: 'none are listed in labrys.config.ts', hint }];
     },
   };
 }

@@ -1,6 +1,5 @@
 import { agentScripts } from '../../agent/agent.ts';
-import { labfs } from '../../agent/native/build.ts';
-import { shaper } from '../../agent/native/build.ts';
+import { labfs, shaper } from '../../agent/native/build.ts';
 import { EnvironmentError } from '../../errors.ts';
 import type { Blueprint } from '../../runtime.ts';
 import { readTarFile } from '../archive/tar.ts';

@@ -1,29 +1,24 @@
+import { once } from 'node:events';
 import { isIPv4, isIPv6 } from 'node:net';
+import { text } from 'node:stream/consumers';
 import type { SshConfig } from '../../config.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
-import {
-  CLIENTS,
-  type Blueprint,
-  type Cluster,
-  type Diagnosis,
-  type Maintenance,
-  type Runtime,
-} from '../../runtime.ts';
+import { CLIENTS, type Blueprint, type Diagnosis, type Runtime } from '../../runtime.ts';
 import { readCopiedFiles } from '../archive/copied-files.ts';
-import { eachOf, placedNodes, startCluster } from '../cluster.ts';
+import { eachOf, placedRuntime, type FindPlaces } from '../cluster.ts';
 import type { Machine } from '../machine.ts';
 import type { Endpoint } from '../network.ts';
 import { nodeFolder, recordOutput } from '../output.ts';
 import type { Place } from '../place.ts';
-import { startHold } from '../processes.ts';
-import { registerRun } from '../run-registry.ts';
+import { adoptContainer } from '../processes.ts';
+import { registerRun, type RegisteredRun } from '../run-registry.ts';
+import { missing, tryCapabilities, whyUnavailable } from '../try-capabilities.ts';
 import { clientSides } from './clients.ts';
 import { SshMachine } from './connection/machine.ts';
 import { hostsOf, type Host } from './host/host.ts';
-import { diagnose, missingCapabilities } from './diagnose.ts';
-import { maintenanceWith, type SshRegistration } from './maintenance.ts';
 import { packGzip } from './pack.ts';
 import { MachineInUse, openSession, type Session } from './session.ts';
+import { surveyOf } from './survey.ts';
 
 /**
  * Runs nodes on machines that are reachable over ssh, one node on each. Only machines listed in the configuration are
@@ -37,36 +32,47 @@ import { MachineInUse, openSession, type Session } from './session.ts';
  * restored.
  */
 export function sshRuntime(config: SshConfig): Runtime {
+  // The first question tries all capabilities, because connecting takes most of the time.
+  let tried: Promise<readonly Diagnosis[]> | undefined;
   return {
-    name: 'ssh',
-    ...placedNodes,
-    whyUnavailable: missingCapabilities(() => diagnoseAll(hostsOf(config))),
-    provision: (blueprint, signal) => provision(blueprint, hostsOf(config), signal),
+    ...placedRuntime('ssh', (...given) => findPlaces(hostsOf(config), ...given)),
+    whyUnavailable: (capability) =>
+      whyUnavailable(capability, () => (tried ??= tryMachines(hostsOf(config)))),
   };
 }
 
-/** Tries out each machine by a runtime that has no other. */
-const diagnoseAll = async (hosts: readonly Host[]): Promise<readonly Diagnosis[]> =>
-  (
-    await Promise.all(
-      hosts.map((host) =>
-        diagnose(host, {
-          ...sshRuntime({ hosts: [] }),
-          provision: (blueprint, signal) => provision(blueprint, [host], signal),
-        }),
-      ),
-    )
-  ).flat();
+/** Try out each machine by a node of its own, which leaves nothing behind. */
+export const tryMachines = async (hosts: readonly Host[]): Promise<readonly Diagnosis[]> =>
+  (await Promise.all(hosts.map(tryMachine))).flat();
 
-export const sshMaintenance = (config: SshConfig | undefined): Maintenance =>
-  maintenanceWith(config, diagnoseAll);
+async function tryMachine(host: Host): Promise<readonly Diagnosis[]> {
+  const what = host.name;
+  try {
+    await using connection = new SshMachine(host);
+    const { hardware, asRoot } = await surveyOf(connection);
+    const who = asRoot.length > 0 ? `${host.user}, root by sudo` : host.user;
+    const tried = await tryCapabilities(placedRuntime('ssh', (...given) => findPlaces([host], ...given)));
+    return [
+      { what, works: true, detail: `${who} at ${host.host}:${host.port}, Linux ${hardware}` },
+      ...tried.map((one) => ({ ...one, what: `${what}: ${one.what}` })),
+    ];
+  } catch (error) {
+    if (!(error instanceof MachineInUse)) return [missing(what, error)];
+    return [{ what, works: true, detail: `${error.message}; nothing was tested` }];
+  }
+}
 
-async function provision(
-  blueprint: Blueprint,
+/** Registered before a run connects to any machine. */
+export interface SshRegistration extends RegisteredRun {
+  /** All hosts that the run may use. */
+  readonly hosts: readonly Host[];
+}
+
+async function findPlaces(
   hosts: readonly Host[],
-  signal: AbortSignal,
-): Promise<Cluster> {
-  const { nodes } = blueprint;
+  ...[blueprint, resources]: Parameters<FindPlaces>
+): ReturnType<FindPlaces> {
+  const { run, log, nodes } = blueprint;
   if (hosts.length < nodes.length)
     throw new UsageError(
       `${nodes.length} nodes need ${nodes.length} machines, but only ${hosts.length} are listed`,
@@ -74,17 +80,6 @@ async function provision(
         hint: `Use fewer nodes with --nodes ${hosts.length}, or list more under ssh.hosts in labrys.config.ts.`,
       },
     );
-  return await startCluster(blueprint, signal, async (resources) => ({
-    places: await findPlaces(blueprint, hosts, resources),
-  }));
-}
-
-async function findPlaces(
-  blueprint: Blueprint,
-  hosts: readonly Host[],
-  resources: AsyncDisposableStack,
-): Promise<readonly Place[]> {
-  const { run, log, nodes } = blueprint;
   const registration = await registerRun<Pick<SshRegistration, 'hosts'>>({ run, folders: [], hosts }, 'ssh');
   // If a machine could not be restored, the run stays registered, so that `labrys clean` finds it.
   const notRestored = new Set<Host>();
@@ -95,14 +90,14 @@ async function findPlaces(
   const clientSide = clientSides(log, resources);
   /** The files of recipes. They are usually the same for all nodes, and are packed only once. */
   const archives = new Map<string, Promise<Buffer>>();
-  return await eachOf(sessions, async (session, i) => {
+  const places = await eachOf(sessions, async (session, i): Promise<Place> => {
     const name = nodes[i] as string;
     const held = await placeOn(session, name, nodeFolder(blueprint.folder, name));
-    const { machine, addressFor } = await clientSide(session.connection);
+    const { machine, relay } = await clientSide(session.connection);
     return {
       ...held,
       clients: await clientsOf(held, session, machine),
-      clientAddress: addressFor,
+      relay,
       prepare: async (recipe) => {
         const { upload = {} } = recipe;
         const key = JSON.stringify(upload);
@@ -114,6 +109,7 @@ async function findPlaces(
       },
     };
   });
+  return { places };
 }
 
 /**
@@ -154,17 +150,20 @@ async function placeOn(
   recordFolder: string,
 ): Promise<Omit<Place, 'clients'>> {
   const { connection, survey, folder, agent } = session;
-  const hold = await startHold(session, folder, survey.uid, survey.gid);
+  const program = await session.pathOf('programs/hold.pl');
+  const hold = await session.start(['perl', program, folder, `${survey.uid}`, `${survey.gid}`]);
+  // The node's output follows only after it has been started.
+  const [pid] = await Promise.race([once(hold.stdout, 'data'), hold.ended.then(() => [])]);
+  if (pid === undefined) throw new EnvironmentError(`hold.pl has ended: ${(await text(hold.stderr)).trim()}`);
   void recordOutput(recordFolder, hold);
   await agent.request('enter', name, '/proc/self/ns/net');
   return {
     name,
     machine: session,
-    container: hold.container,
+    container: await adoptContainer(agent, String(pid).trim()),
     folders: { data: `${folder}/data`, hold: folder },
     addresses: await addressesOf(session),
-    start: (command) =>
-      connection.start(['perl', `${folder}/agent/programs/hold.pl`, folder, '--', ...command]),
+    start: (command) => connection.start(['perl', program, folder, '--', ...command]),
     uploadDir: `${folder}/uploads`,
     exempt: { from: survey.client, port: survey.sshPort },
   };

@@ -109,6 +109,14 @@ export function runtimeConformance(
       expect(one.member?.name).toBe('n3');
     });
 
+    test('the size of a node includes its memory and its files', async () => {
+      const size = () => node('n2').size?.(new AbortController().signal);
+      const before = await size();
+      expect(before?.memory).toBeGreaterThan(100_000);
+      await node('n2').write?.({ large: 'x'.repeat(100_000) });
+      expect((await size())?.disk).toBeGreaterThanOrEqual((before?.disk ?? 0) + 100_000);
+    });
+
     test('a node’s output is in the run’s folder, and lastLines returns its end', async () => {
       await until(() => output('n1', 'stdout.log').startsWith('boot 1\n'));
       await until(() => output('n1', 'stderr.log').startsWith(`listening on ${ports.service}\n`));

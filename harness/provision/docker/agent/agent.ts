@@ -1,8 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { agentScripts } from '../../../agent/agent.ts';
-import { labfs } from '../../../agent/native/build.ts';
-import { shaper } from '../../../agent/native/build.ts';
-import { hold } from '../../../agent/native/build.ts';
+import { hold, labfs, shaper } from '../../../agent/native/build.ts';
 import { machineOf, type Machine } from '../../machine.ts';
 import type { Engine } from '../engine/engine.ts';
 import { dockerError } from '../engine/error.ts';
@@ -10,10 +8,7 @@ import { labelsOf, NODE, resourceName } from '../engine/labels.ts';
 import { processOver, startProcess } from '../engine/process.ts';
 import type { Log } from '../engine/progress.ts';
 import type { ImageRequest } from '../image/image.ts';
-import { programFor } from './programs.ts';
-
-/** The base of the agent's image, and of most built-in systems. */
-export const BASE = 'debian:bookworm-slim';
+import { BASE, programFor } from './programs.ts';
 
 /** The name of the agent's image. */
 export const AGENT_IMAGE = 'labrys-agent';

@@ -10,7 +10,8 @@ import { removeContainer } from '../engine/remove.ts';
 import { imageId } from '../image/base-image.ts';
 import { ensureImage, type ImageRequest } from '../image/image.ts';
 
-const BASE = 'debian:bookworm-slim';
+/** The base of the agent's image, and of most built-in systems. */
+export const BASE = 'debian:bookworm-slim';
 /** Includes installing a compiler in an image. */
 const BUILD_MS = 600_000;
 

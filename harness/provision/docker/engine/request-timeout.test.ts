@@ -56,7 +56,7 @@ test('a run on an engine that responds only to pings fails, and the error names 
   await using engine = await startEngine(() => undefined, 200);
   const found = { docker: engine.docker, url: 'unix:///engine.sock', host: '127.0.0.1' };
   const logged: unknown[] = [];
-  const failure = await dockerRuntime({ find: async () => found })
+  const failure = await dockerRuntime(async () => found)
     .provision(
       {
         run: 'hangs',
