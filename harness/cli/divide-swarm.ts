@@ -1,6 +1,6 @@
 import { parseDuration, printDuration } from '../plan/parse.ts';
 import { parseInteger } from './options.ts';
-import type { TestOptions } from './test-options.ts';
+import type { TestOptions } from './test-command.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;

@@ -2,7 +2,7 @@ import { seeded } from '../random.ts';
 import type { System } from '../system.ts';
 import { parsePairs, systemOptions } from './options.ts';
 import { loadWorkload, namesOfWorkloads } from './plugins.ts';
-import type { TestOptions } from './test-options.ts';
+import type { TestOptions } from './test-command.ts';
 
 /**
  * Larger clusters take longer to simulate, and real ones need more of the machine. With four nodes, two halves are no

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { UsageError } from '../errors.ts';
 import { prepare } from './prepare.ts';
-import type { TestOptions } from './test-options.ts';
+import type { TestOptions } from './test-command.ts';
 
 test.each([
   ['raft', 'register'],

@@ -20,7 +20,7 @@ import { requirePackages } from '../required-packages.ts';
 import { commitOf } from './commit.ts';
 import { reproduceCommand } from './reproduce-command.ts';
 import { versionOf } from './version.ts';
-import type { TestOptions } from './test-options.ts';
+import type { TestOptions } from './test-command.ts';
 import { selectRuntime, type SelectedRuntime } from './select-runtime.ts';
 
 /** A test that is ready to start: plug-ins are loaded, options validated, and the plan is created. */

@@ -24,7 +24,7 @@ import { renderRun } from '../report/report.ts';
 import { renderResults } from '../report/results-page.ts';
 import type { Interrupts } from './interrupt.ts';
 import type { PreparedTest } from './prepare.ts';
-import type { KeepData } from './test-options.ts';
+import type { KeepData } from './test-command.ts';
 import type { ProgressView } from './progress-view.ts';
 import { checkProgress } from './check-progress.ts';
 import { errorMessage } from './error-message.ts';

@@ -1,9 +1,22 @@
 import type { Plan } from './plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
 
-/** The settings that a plan takes over as they are. Absent ones get their defaults in {@link createPlan}. */
-type Settings = Pick<Plan, 'seed' | 'options' | 'runtime' | 'reproduce' | 'versions'> &
-  Partial<Pick<Plan, 'bug' | 'clients' | 'quorum' | 'outages' | 'deadlineMs' | 'stopOnViolation'>>;
+/** What {@link createPlan} makes of the fields below. */
+type Derived =
+  | 'format'
+  | 'run'
+  | 'system'
+  | 'name'
+  | 'workload'
+  | 'nodes'
+  | 'phases'
+  | 'faults'
+  | 'requires'
+  | 'check';
+/** What it has defaults for. */
+type Defaulted = 'clients' | 'quorum' | 'deadlineMs';
+/** A plan takes over all its other fields as they are, so a new one needs no line here. */
+type Settings = Omit<Plan, Derived | Defaulted> & Partial<Pick<Plan, Defaulted>>;
 
 /** The settings of a run, before any random choice. */
 export interface PlanRequest extends Settings {

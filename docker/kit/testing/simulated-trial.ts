@@ -5,7 +5,7 @@ import type { Verdict } from 'knossos-js';
 import { divideSwarm } from '../../../harness/cli/divide-swarm.ts';
 import { prepare, type PreparedTest } from '../../../harness/cli/prepare.ts';
 import { simulateTest } from '../../../harness/cli/simulate.ts';
-import type { TestOptions } from '../../../harness/cli/test-options.ts';
+import type { TestOptions } from '../../../harness/cli/test-command.ts';
 import { findingsOf } from '../../../harness/judge/evidence.ts';
 import { survey } from '../../../harness/judge/survey.ts';
 import type { Trial } from '../../seeded-bugs.ts';

@@ -5,7 +5,7 @@ import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { interrupts } from '../interrupt.ts';
 import { prepare } from '../prepare.ts';
-import type { TestOptions } from '../test-options.ts';
+import type { TestOptions } from '../test-command.ts';
 import { displayPath } from '../../source-location.ts';
 import { printResult } from '../print.ts';
 import { runTest } from '../run.ts';

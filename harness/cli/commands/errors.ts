@@ -13,7 +13,7 @@ import { loadFault, loadSystem, type AnyWorkload } from '../plugins.ts';
 import { prepare } from '../prepare.ts';
 import { printResult } from '../print.ts';
 import { supportedFaults } from '../supported-faults.ts';
-import type { TestOptions } from '../test-options.ts';
+import type { TestOptions } from '../test-command.ts';
 import { runWithProgress } from './test.ts';
 
 export interface ErrorsOptions extends TestOptions {

@@ -7,7 +7,7 @@ import { plural } from '../../report/format.ts';
 import { divideSwarm } from '../divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';
 import { prepare, type PreparedTest } from '../prepare.ts';
-import type { TestOptions } from '../test-options.ts';
+import type { TestOptions } from '../test-command.ts';
 import { printResult } from '../print.ts';
 import { NIGHT_VARIABLE, runTest, type TestRun } from '../run.ts';
 import { openProgressView } from '../progress-view.ts';

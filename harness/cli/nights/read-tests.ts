@@ -3,8 +3,7 @@ import { UsageError } from '../../errors.ts';
 import { argumentsOf, quoted } from '../../shell-words.ts';
 import { isPath } from '../plugins.ts';
 import { prepare } from '../prepare.ts';
-import { addCommonOptions, testCommand } from '../test-command.ts';
-import type { TestOptions } from '../test-options.ts';
+import { addCommonOptions, testCommand, type TestOptions } from '../test-command.ts';
 import { asOneLine } from './run-test.ts';
 
 /** A test of a night: its command line, read and validated. */

@@ -8,7 +8,7 @@ import { readVerdict } from '../../report/run-files.ts';
 import type { Interrupts } from '../interrupt.ts';
 import { runTest } from '../nights/run-test.ts';
 import { prepare } from '../prepare.ts';
-import type { TestOptions } from '../test-options.ts';
+import type { TestOptions } from '../test-command.ts';
 import { simulateTest } from '../simulate.ts';
 import { minimize } from './minimize.ts';
 
