@@ -15,17 +15,23 @@ const root = import.meta.dirname;
 
 /**
  * Files for modules that are loaded together, because each file takes a millisecond to find and read. A file also contains
- * what its modules import, unless an earlier one does. Those of knossos-js must also work in browsers.
+ * what its modules import, unless an earlier one does. The figures are what `check` or a local run takes longer without the entry.
  */
 const GROUPS: Readonly<Record<string, RegExp>> = {
-  // A local run loads this twice, the rest once. The nodes of protocols load it, too, so it must import no package.
+  // 30 ms. The nodes of protocols load it, too, so it must import no package.
   first:
-    /\/harness\/(compile-cache|errors|resolve-packages|adapt-to-project|cli\/launchers|provision\/local\/enter-namespace)\.ts$|\/helpers\/esm\//,
-  checkers: /\/checkers\/src\/(?!cli\/|results\.ts)/,
-  // What the nodes of protocols load, which run without any package on other machines.
+    /\/harness\/(compile-cache|errors|resolve-packages|adapt-to-project|sockets|cli\/launchers|provision\/local\/enter-namespace)\.ts$|\/helpers\/esm\//,
+  // What the nodes of protocols load, which run without any package on other machines. It must be apart from the rest.
   kit: /\/docker\/kit\/(index\.ts$|real\/)/,
+  // 30 ms.
   start: /\/harness\/cli\/(program|check-file|commands\/check)\.ts$/,
-  run: /\/harness\/(index|cli\/commands\/test|provision\/local\/local)\.ts$/,
+  // 25 ms.
+  report: /\/harness\/cli\/file-report\.ts$/,
+  // 20 ms in each thread of the judge.
+  judge:
+    /\/(harness\/judge\/(examine|read-history|watch-history)|harness\/time-real|workloads\/register)\.ts$/,
+  // 20 ms.
+  run: /\/harness\/(index|cli\/commands\/test)\.ts$/,
 };
 
 /** Node 22 lacks the classes that belong to `using`. */
@@ -70,7 +76,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       ...Object.keys({ ...manifestOf(folder).peerDependencies, ...products.dependencies }).map(startingWith),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
-    plugins: [locations(join(folder, sources))],
+    plugins: [locations(join(folder, sources)), builtinModules],
   });
   const { output } = await bundle.write({
     dir: dist,
@@ -174,6 +180,35 @@ function locations(folder: string): Plugin {
         : null,
   };
 }
+
+/**
+ * An `import` of one of Node's modules evaluates all its exports, and some of these load other modules: `node:http` loads a whole
+ * HTTP client for its `WebSocket`. This replaces each by a module from which the unused exports are removed, which saves
+ * `check` 20 ms.
+ */
+const builtinModules: Plugin = {
+  name: 'builtin-modules',
+  resolveId: {
+    filter: { id: /^node:/ },
+    // One for each importer, so that it ties no chunks together.
+    handler: (id, importer, { kind }) => (kind === 'import-statement' ? `\0${id}?${importer}` : null),
+  },
+  load: {
+    filter: { id: /^\0node:/ },
+    handler(id) {
+      const name = id.slice(1, id.indexOf('?'));
+      const exported = Object.keys(process.getBuiltinModule(name) ?? {});
+      return [
+        `const builtin = /* @__PURE__ */ process.getBuiltinModule('${name}');`,
+        'const get = (name) => builtin[name];',
+        'export default builtin;',
+        ...exported.map(
+          (one) => `const $${one} = /* @__PURE__ */ get('${one}'); export { $${one} as ${one} };`,
+        ),
+      ].join('\n');
+    },
+  },
+};
 
 /** The licenses of the packages whose code is in the bundle. */
 function writeLicenses(modules: readonly string[], file: string): void {

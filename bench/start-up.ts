@@ -1,16 +1,14 @@
 /**
- * The processor time of short commands, as an installed package and from the sources of an earlier commit:
- * `npm run bench -- start-up`, or `node bench/start-up.ts COMMIT`. They run in turns, so that both see the same machine.
+ * The processor time of short commands of the installed package, now and at an earlier commit: `npm run bench -- start-up [COMMIT
+ * [ROUNDS]]`. They run in turns, so that both see the same machine. The earlier commit's dependencies are installed for it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { checkOut, usedByCommands } from './earlier.ts';
 
-/** The last commit before the packages were compiled. */
-const [before = '54dc416'] = process.argv.slice(2);
-const ROUNDS = 15;
+/** The last commit whose build rewrote the compiled code to make it start faster. */
+const [before = 'eddfacfb', rounds = '40'] = process.argv.slice(2);
 const root = join(import.meta.dirname, '..');
 const scratch = mkdtempSync(join(tmpdir(), 'labrys-start-up-'));
 
@@ -42,56 +40,64 @@ const history = Array.from({ length: 100 }, (_, i) => {
   return [event(2 * i, 'invoke', i % 2 === 0 ? written : null), event(2 * i + 1, 'ok', written)];
 }).flat();
 
-/** The processor time of a command, in ms. */
-function measure(command: readonly string[], expected: RegExp): number {
-  const start = usedByCommands();
-  const { stdout, stderr } = spawnSync(command[0] as string, command.slice(1), {
-    cwd: scratch,
+/** Build the packages in `sources`, and install them in a new project. Returns its folder. */
+function install(sources: string, name: string): string {
+  const project = join(scratch, name);
+  execFileSync(process.execPath, [join(sources, 'build.ts')], { stdio: 'inherit' });
+  for (const [to, folder, programs] of [
+    ['labrys', sources, ['harness/cli/labrys.sh', 'harness/cli/bin.js']],
+    ['knossos-js', join(sources, 'checkers'), ['bin.js']],
+  ] as const)
+    for (const file of ['dist', 'package.json', ...programs])
+      cpSync(join(folder, file), join(project, 'node_modules', to, file), { recursive: true });
+  writeFileSync(join(project, 'idle.mjs'), IDLE);
+  writeFileSync(join(project, 'history.jsonl'), `${history.join('\n')}\n`);
+  return project;
+}
+
+/** The processor time of `labrys` and all that it starts, in ms. Bash reports it more exactly than /proc does. */
+function measure(project: string, args: readonly string[], expected: RegExp): number {
+  // A run also writes a page of all earlier ones.
+  rmSync(join(project, 'results'), { recursive: true, force: true });
+  const timed = 'TIMEFORMAT="%3U %3S"; time node_modules/labrys/harness/cli/labrys.sh "$@" 2>&1';
+  const { stdout, stderr } = spawnSync('bash', ['--norc', '-c', timed, 'labrys', ...args], {
+    cwd: project,
     encoding: 'utf8',
     env: { PATH: `${dirname(process.execPath)}:${process.env['PATH']}` },
   });
-  if (!expected.test(stdout)) throw new Error(`${command.join(' ')} printed:\n${stdout}${stderr}`);
-  return usedByCommands() - start;
+  if (!expected.test(stdout)) throw new Error(`labrys ${args.join(' ')} printed:\n${stdout}`);
+  return Math.round(1000 * stderr.split(' ').reduce((sum, seconds) => sum + Number(seconds), 0));
 }
 
-/** More precise than a median, because each value is a multiple of 10 ms. */
-const mean = (values: readonly number[]): number =>
-  Math.round(values.reduce((sum, value) => sum + value, 0) / values.length);
+/** The value of this rank, as a share of all: 0 is the least one, 0.5 the median. */
+const quantile = (values: readonly number[], share: number): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(share * values.length)] as number;
 
-const earlier = checkOut(before);
 try {
-  writeFileSync(join(scratch, 'idle.mjs'), IDLE);
-  writeFileSync(join(scratch, 'history.jsonl'), `${history.join('\n')}\n`);
-  execFileSync(process.execPath, [join(root, 'build.ts')], { stdio: 'inherit' });
-  const installed = join(scratch, 'node_modules');
-  for (const [name, folder, programs] of [
-    ['labrys', root, ['harness/cli/labrys.sh', 'harness/cli/bin.js']],
-    ['knossos-js', join(root, 'checkers'), ['bin.js']],
-  ] as const)
-    for (const file of ['dist', 'package.json', ...programs])
-      cpSync(join(folder, file), join(installed, name, file), { recursive: true });
-
-  const programs = [
-    join(earlier.folder, 'harness/cli/bin.js'),
-    join(installed, 'labrys/harness/cli/labrys.sh'),
-  ];
+  const earlier = join(scratch, 'sources');
+  mkdirSync(earlier);
+  const checkOut = 'git archive "$0" | tar -x -C "$1" && cd "$1" && npm ci --ignore-scripts';
+  execFileSync('bash', ['-c', checkOut, before, earlier], { cwd: root });
+  const projects = [install(earlier, 'old'), install(root, 'new')];
   for (const [name, args, expected] of [
-    ['check of 100 operations', ['check', 'history.jsonl', '--json'], /"verdict":"pass"/],
-    // The earlier version wrote no report.
+    ['check of 100 operations, --json', ['check', 'history.jsonl', '--json'], /"verdict":"pass"/],
     ['the same with a report', ['check', 'history.jsonl'], /history\.jsonl: valid/],
     ['local run of one second', ['test', './idle.mjs', '--time', '1s', '--seed', '1'], /is linearizable/],
   ] as const) {
-    const times: [number[], number[]] = [[], []];
-    for (let round = 0; round <= ROUNDS; round++)
-      for (const [i, program] of programs.entries()) {
-        const took = measure([program, ...args], expected);
-        // The first round fills the compile cache.
-        if (round > 0) times[i as 0 | 1].push(took);
-      }
-    const [old, now] = [mean(times[0]), mean(times[1])];
-    console.log(`${name}: ${old} ms at ${before}, ${now} ms as a package; ${(old / now).toFixed(1)} × less`);
+    const round = (): readonly number[] => projects.map((project) => measure(project, args, expected));
+    // The first one fills the compile cache.
+    const times = Array.from({ length: Number(rounds) + 1 }, round).slice(1);
+    const change = (share: number): string =>
+      projects
+        .map((_, i) =>
+          quantile(
+            times.map((pair) => pair[i] as number),
+            share,
+          ),
+        )
+        .join(' → ');
+    console.log(`${name}, ${before} → now: least ${change(0)} ms, median ${change(0.5)} ms`);
   }
 } finally {
-  earlier.remove();
   rmSync(scratch, { recursive: true, force: true });
 }

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 const ownFolder = join(import.meta.dirname, '../node_modules/.cache/labrys');
 
 /**
- * Use Node's compile cache, which saves compiling the program on each start. It is in the installation, or in the system's
- * temporary folder if the installation is not writable.
+ * Use Node's compile cache, which saves compiling the program on each start: 20 ms of a `check`. It is in the installation, or in
+ * the system's temporary folder if the installation is not writable.
  *
  * @returns the variables with which worker threads and child processes use the same cache
  */

@@ -83,7 +83,7 @@ export class HttpClient implements AsyncDisposable {
   }
 
   async #connectTo(address: string): Promise<Client> {
-    // Most commands need no HTTP client, and it takes time to load.
+    // Most commands need no HTTP client, and it takes 60 ms to load.
     const { Client } = await import('undici');
     const connection =
       this.#connections.get(address) ??

@@ -41,7 +41,7 @@ const mayImport: Record<string, readonly string[]> = {
  */
 const maxLines: Readonly<Record<string, number>> = {
   checkers: 30_000,
-  harness: 43_000,
+  harness: 41_600,
   nemesis: 4_000,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines.
   workloads: 4_950,

@@ -3,11 +3,9 @@
  * Starts the command line: the compiled one of the installed package, or the sources of a clone. A clone starts the Node that
  * `setup.mjs` has installed if the current one is too old. Plain JavaScript, so that an old Node can report what is missing.
  */
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 
-// An `import` of these modules takes 10 ms longer, but Node 20.15 and older know nothing else.
-const load = (name) => process.getBuiltinModule?.(name) ?? import(name);
-const { existsSync } = await load('node:fs');
-const { fileURLToPath } = await load('node:url');
 const main = fileURLToPath(new URL('main.ts', import.meta.url));
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const condition = '--conditions=@labrys/source';
@@ -18,16 +16,14 @@ const isAsked = [...process.execArgv, process.env.NODE_OPTIONS ?? ''].some((opti
   option.includes(condition),
 );
 /**
- * With the compile cache from the beginning, Node need not load what compiles TypeScript. `compile-cache.ts` removes the
- * variable, so that programs which `labrys` starts do not use it.
+ * With the compile cache from the beginning, Node need not load what compiles TypeScript, which saves 80 ms. `compile-cache.ts`
+ * removes the variable, so that programs which `labrys` starts do not use it.
  */
 const environment = { NODE_COMPILE_CACHE: `${root}node_modules/.cache/labrys`, ...process.env };
 
 if (!existsSync(main)) {
   // Since 22.18, Node runs TypeScript files, such as the user's system.
   if (major > 22 || (major === 22 && minor >= 18)) {
-    // Before the first import, so that it is cached, too.
-    process.getBuiltinModule('module').enableCompileCache(`${root}dist/node_modules/.cache/labrys`);
     await import('../../dist/harness/cli/main.js');
   } else {
     console.error(

@@ -10,9 +10,8 @@ import { escapeControls, printJson } from 'knossos-js/results';
 import { checkingLine } from './check-progress.ts';
 import { parseDuration } from '../plan/parse.ts';
 import { quoted } from '../shell-words.ts';
-import { exitCodes } from '../record/result.ts';
 import type * as Rules from '../../workloads/rules/index.ts';
-import { writeOutput } from './write-output.ts';
+import { exitCodes } from '../record/exit-codes.ts';
 
 export interface CheckOptions extends OptionValues {
   /** For a recorded run: its workload, instead of the one that its plan names. */
@@ -41,7 +40,7 @@ const rules = new Map<string, keyof typeof Rules>([
 export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
   const { checkBudget, json } = options;
   const print = (result: object): void =>
-    writeOutput(`${printJson({ schema: 'labrys/check@1', ...result })}\n`);
+    void process.stdout.write(`${printJson({ schema: 'labrys/check@1', ...result })}\n`);
   const seconds = checkBudget === undefined ? undefined : parseDuration(checkBudget, '--check-budget') / 1000;
   const rule = rules.get(options.model ?? '');
   const began = Date.now();
@@ -58,7 +57,7 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
     const verdict = verdicts[result.report.verdict];
     if (json) print({ ...result.report, verdict });
     else {
-      writeOutput(describeResult(result));
+      process.stdout.write(describeResult(result));
       await report(result, options, Date.now() - began);
     }
     return exitCodes[verdict];
@@ -73,7 +72,7 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
 
 /**
  * Write the report, and print its path. An error does not affect the verdict, which has been printed. Its modules are
- * loaded only now, because that takes longer than checking a small file.
+ * loaded only now, because that takes 20 ms.
  */
 async function report(
   result: FileResult,
@@ -84,7 +83,7 @@ async function report(
     const { writeFileReport } = await import('./file-report.ts');
     const command = `npx labrys check ${process.argv.slice(3).map(quoted).join(' ')}`;
     const path = writeFileReport(result, { results, command, checkMs });
-    writeOutput(`\n  report  ${escapeControls(path)}\n`);
+    process.stdout.write(`\n  report  ${escapeControls(path)}\n`);
   } catch (error) {
     process.stderr.write(
       `labrys: the report could not be written: ${escapeControls((error as Error).message)}\n`,

@@ -1,8 +1,8 @@
 #!/bin/sh
 # The command of the installed package. It starts bin.js.
 #
-# A local run continues in new namespaces. To start Node only there, and not before as well, saves a tenth of the processor
-# time of a short run. Without Perl, or if namespaces are forbidden, bin.js runs here, and reports why. main.ts does the same
+# A local run continues in new namespaces. To start Node only there, and not before as well, saves 100 ms of processor
+# time. Without Perl, or if namespaces are forbidden, bin.js runs here, and reports why. main.ts does the same
 # for those who start bin.js themselves.
 file=$(readlink -f "$0")
 folder=${file%/*}

@@ -10,7 +10,7 @@ const lingerMs = 1_000;
 cacheCompiledCode();
 process.env['LABRYS_DIES_WITH'] = findLaunchers().join(' ');
 const argv = process.argv.slice(2);
-// A local run restarts this program in a new namespace. Doing so first saves loading the rest twice.
+// A local run restarts this program in a new namespace. Doing so first saves loading the rest twice, 80 ms.
 if (/^(test|errors)$/.test(argv[0] ?? '') && !argv.some((word) => /^(--runtime|--help|-h)\b/.test(word)))
   try {
     enterNamespace();

@@ -43,6 +43,7 @@ function lineView(): ProgressView {
  * restored afterwards.
  */
 async function terminalView(): Promise<ProgressView> {
+  // Loading it takes 40 ms.
   const { createLogUpdate } = await import('log-update');
   const terminal = Object.create(process.stderr, {
     write: { value: process.stderr.write.bind(process.stderr) },

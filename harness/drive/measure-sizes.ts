@@ -20,8 +20,9 @@ export async function measureSizes(
     recorder.mark('size', what, { nodes: [node.name], details: { ...size } });
   };
   while (measured.length > 0 && !signal.aborted) {
-    // One after another, because starting a program blocks this thread for a moment. A size may remain unknown.
-    for (const node of measured) await measure(node).catch(() => {});
+    // Only the second half of a run is judged, so nothing is measured at its beginning.
     await time.sleep(intervalMs, signal).catch(() => {});
+    // One after another, because starting a program blocks this thread for a moment. A size may remain unknown.
+    for (const node of measured) if (!signal.aborted) await measure(node).catch(() => {});
   }
 }

@@ -11,7 +11,7 @@ import type { Workload } from '../workload.ts';
 import type { Finding } from './finding.ts';
 import { checkHistory, surveyRun, type Budget } from './examine.ts';
 import { readHistory } from './read-history.ts';
-import type { HistoryExchange, Limits } from './run-in-worker.ts';
+import { runInWorker, WorkerStopped, type HistoryExchange, type Limits } from './run-in-worker.ts';
 import { resultOf } from './result-of.ts';
 import { emptySurvey, type CutShort, type Survey } from './survey.ts';
 import type { Checked } from './checked.ts';
@@ -212,8 +212,6 @@ async function runChecker(
 }
 
 async function performTask(task: Task, limits: Limits, exchange: HistoryExchange): Promise<Answer> {
-  // Small histories need no threads, and starting without them is faster.
-  const { runInWorker, WorkerStopped } = await import('./run-in-worker.ts');
   try {
     return await runInWorker(task, limits, exchange);
   } catch (error) {

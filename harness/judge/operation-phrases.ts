@@ -1,4 +1,4 @@
-import { formatCount as count } from '../record/format-count.ts';
+import { formatCount as count } from '../format-count.ts';
 
 export { count };
 

@@ -3,6 +3,7 @@ import { readJsonl } from 'knossos-js';
 import type { Plan } from '../plan/plan.ts';
 import type { Simulation } from '../system.ts';
 import type { AnyWorkload } from './examine.ts';
+import { runInWorker } from './run-in-worker.ts';
 import { watchHistory } from './watch-history.ts';
 
 export interface WatchedRun {
@@ -27,7 +28,6 @@ export async function watchRun(
   const { nodes, clients, requires, check } = plan;
   const { options } = plan.workload;
   if (text) return await watchHistory(() => readJsonl(text()), workload, options, nodes, environment, signal);
-  const { runInWorker } = await import('./run-in-worker.ts');
   const answer = await runInWorker(
     {
       folder: resolve(folder),

@@ -21,14 +21,6 @@ import { Anomaly, Key, MapLine, Verdict } from './verdict.ts';
 export const RunVerdict = oneOf('pass', 'violation', 'undecided', 'could-not-run');
 export type RunVerdict = TypeOf<typeof RunVerdict>;
 
-/** The exit codes. Others are 64 for a wrong command line and 130 for an interrupted run. */
-export const exitCodes: Readonly<Record<RunVerdict, 0 | 1 | 2 | 3>> = {
-  pass: 0,
-  violation: 1,
-  undecided: 2,
-  'could-not-run': 3,
-};
-
 /** An operation to show. Times are in seconds since the run began. */
 export const ShownOperation = record({
   id: number,

@@ -1,3 +1,4 @@
+import { formatCount } from '../../harness/format-count.ts';
 import type { AllowedValues } from '../../harness/workload.ts';
 
 /** The number of registers, queues and the like. Generators keep a state for each, and final reads visit all. */
@@ -36,4 +37,4 @@ export function oneOf<Value extends string>(...values: readonly Value[]): Allowe
   return { should: `one of: ${values.join(', ')}`, holds: (value) => values.includes(value) };
 }
 
-const print = (number: number): string => number.toLocaleString('en-US');
+const print = (number: number): string => (Number.isInteger(number) ? formatCount(number) : String(number));

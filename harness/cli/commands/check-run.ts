@@ -7,7 +7,7 @@ import { readPlan } from '../../plan/files.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { quoted } from '../../shell-words.ts';
-import { exitCodes } from '../../record/result.ts';
+import { exitCodes } from '../../record/exit-codes.ts';
 import { shellPath } from '../../source-location.ts';
 import type { CheckOptions } from '../check-file.ts';
 import { checkProgress } from '../check-progress.ts';

@@ -10,7 +10,7 @@ const RUN_OPTIONS = ['workload', 'checkBudget', 'results', 'json', 'quiet', 'con
 
 /**
  * `labrys check`: check the history of a run again, or one that another tool recorded. Needs no cluster. The modules for
- * runs are loaded when they are needed, because loading them takes longer than checking a small file.
+ * runs are loaded when they are needed, because loading them takes 30 ms.
  */
 export async function check(path: string, options: CheckOptions, command: Command): Promise<number> {
   if (/\.[cm]?[jt]sx?$/.test(path) && existsSync(path))

@@ -6,7 +6,7 @@ import { defaultNodes } from '../../plan/create-plan.ts';
 import { parseDuration, printDuration } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
-import { exitCodes } from '../../record/result.ts';
+import { exitCodes } from '../../record/exit-codes.ts';
 import type { System } from '../../system.ts';
 import { describeErrors, type ErrorsResult } from '../errors-result.ts';
 import { loadFault, loadSystem, type AnyWorkload } from '../plugins.ts';

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { writePlan } from '../../plan/files.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { exitCodes } from '../../record/result.ts';
+import { exitCodes } from '../../record/exit-codes.ts';
 import { plural } from '../../report/format.ts';
 import { divideSwarm } from '../divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';

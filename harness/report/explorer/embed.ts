@@ -60,27 +60,12 @@ function template(name: string, content: Uint8Array | string): Html {
   return html`<template name="${name}">${trusted(deflate(content).toString('base64'))}</template>`;
 }
 
-/** Compressing less than this many bytes saves less than it takes. */
-const SHORT_BYTES = 1024;
-
 /**
  * In packed columns, only runs of equal bytes are replaced: that takes an eighth of the time, and the result is as short,
- * because other sequences hardly repeat. Short content becomes one stored block.
+ * because other sequences hardly repeat.
  */
-function deflate(content: Uint8Array | string): Buffer {
-  const { length } = content;
-  if (typeof content === 'string')
-    return length < SHORT_BYTES ? stored(Buffer.from(content)) : deflateRawSync(content);
-  return length < SHORT_BYTES ? stored(content) : deflateRawSync(content, { strategy: constants.Z_RLE });
-}
-
-/** At most 65,535 bytes as the last block of deflate data: RFC 1951, section 3.2.4. */
-function stored(bytes: Uint8Array): Buffer {
-  const header = Buffer.from([1, 0, 0, 0, 0]);
-  header.writeUInt16LE(bytes.length, 1);
-  header.writeUInt16LE(0xffff - bytes.length, 3);
-  return Buffer.concat([header, bytes]);
-}
+const deflate = (content: Uint8Array | string): Buffer =>
+  deflateRawSync(content, typeof content === 'string' ? {} : { strategy: constants.Z_RLE });
 
 /** The anomalies that refer to operations of this history. The one of the counterexample comes first. */
 function anomaliesOf({ result, history }: RecordedRun & { readonly history: History }): readonly Anomaly[] {

@@ -67,7 +67,6 @@ function chart({ name: title, unit, bars }: Histogram): Html {
 
 /** `0`, `≤ 0.5`, `≤ 2,000`. */
 function limitOf(upTo: number): string {
-  return upTo === 0
-    ? '0'
-    : `≤ ${Number(upTo.toPrecision(3)).toLocaleString('en-US', { maximumFractionDigits: 6 })}`;
+  const rounded = Number(upTo.toPrecision(3));
+  return upTo === 0 ? '0' : `≤ ${rounded < 1000 ? Number(rounded.toFixed(6)) : formatCount(rounded)}`;
 }
