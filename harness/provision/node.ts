@@ -167,7 +167,7 @@ export class PlacedNode extends AnyNode implements Node {
   }
 
   async start(): Promise<void> {
-    if ((await this.state()) !== 'dead') return;
+    if ((await this.#ending()) === 'none') return;
     const { place, recipe } = this.#request;
     const { command } = recipe;
     await this.logged('start', () => this.#start(place, command), command);
@@ -188,8 +188,9 @@ export class PlacedNode extends AnyNode implements Node {
   }
 
   async exitStatus(): Promise<ExitStatus | undefined> {
-    if ((await this.state()) !== 'dead') return undefined;
-    const [how, value] = await this.#holdState();
+    const ending = await this.#ending();
+    if (ending === 'none') return undefined;
+    const [how, value] = ending;
     const [signal] = Object.entries(constants.signals).find(([, number]) => number === Number(value)) ?? [];
     return how === 'signal' ? { code: undefined, signal } : { code: Number(value), signal: undefined };
   }
@@ -255,6 +256,15 @@ export class PlacedNode extends AnyNode implements Node {
     const { machine, container, folders } = this.#request.place;
     const state = await readFileOf(machine.agent, container.pid, `${folders.hold}/state`);
     return /^(\w+) ?(.*)$/.exec(state)?.slice(1) ?? [];
+  }
+
+  /** How it has ended. Hold notices that a moment after the processes are gone, and until then would not start it again. */
+  #ending(): Promise<readonly string[] | 'none'> {
+    return until(`${this.name}: its place does not notice its end`, async () => {
+      if ((await this.state()) !== 'dead') return 'none';
+      const state = await this.#holdState();
+      return state[0] === 'running' ? undefined : state;
+    });
   }
 
   async #saveFiles(files: Readonly<Record<string, string>>): Promise<void> {

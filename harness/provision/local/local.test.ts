@@ -98,6 +98,17 @@ describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {
     }
   });
 
+  test('the exit status of a node is right even if its place notices the end late', async () => {
+    await using cluster = await provision(['sh', '-c', 'echo $PPID; exec sleep 1000']);
+    const node = cluster.nodes[0]!;
+    await expect.poll(() => node.lastLines()).toHaveLength(1);
+    const hold = Number(node.lastLines()[0]);
+    process.kill(hold, 'SIGSTOP');
+    await node.kill();
+    setTimeout(() => process.kill(hold, 'SIGCONT'), 200);
+    expect(await node.exitStatus?.()).toEqual({ code: undefined, signal: 'SIGKILL' });
+  });
+
   test('diagnose tests the features of this machine', async () => {
     expect(await localMaintenance.diagnose()).toEqual([
       expect.objectContaining({ what: 'namespaces for nodes', works: true }),
