@@ -67,6 +67,8 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
 
   test('an image is rebuilt only when its inputs have changed', async () => {
     writeFileSync(join(folder, 'Dockerfile'), `FROM ${base}\nCOPY word /word\n`);
+    // The run's record is in the same folder, and is no input.
+    writeFileSync(join(folder, '.dockerignore'), 'run');
     const word = async (): Promise<string> => {
       await using cluster = await provision(built());
       return (await cluster.nodes[0]?.exec?.(['cat', '/word']))?.stdout ?? '';
