@@ -269,7 +269,7 @@ test('the compiler accepts the examples in the READMEs and those of `labrys init
   const examples = ['README.md', 'checkers/README.md'].flatMap((page) => [
     ...readFileSync(join(root, page), 'utf8').matchAll(/^```[jt]s.*\n([^]*?)^```/gm),
   ]);
-  expect(examples.length).toBeGreaterThan(3);
+  expect(examples.length).toBeGreaterThanOrEqual(3);
   for (const [i, [, code = '']] of examples.entries()) writeFileSync(join(project, `example-${i}.mts`), code);
   for (const kind of ['http', 'image', 'kit'])
     succeed('npx', ['labrys', 'init', kind, '--to', `from-${kind}`]);

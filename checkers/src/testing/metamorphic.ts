@@ -72,8 +72,6 @@ function tabulated(events: Events): History {
 
 /** Tests that changes which mean nothing leave the verdicts as they are. */
 export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
-  const answers = new Set<Verdict['valid']>();
-
   test.each(checkerCases)(
     '$name: the verdict does not depend on names, times and operations without effect',
     async ({ name, checker, history }) => {
@@ -93,7 +91,6 @@ export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
             for (const events of [answered, withWrongAnswer(answered, pick, other)]) {
               const changed = neutralChanges[change]?.(events, pick);
               const answer = await valid(events);
-              answers.add(answer);
               expect([change, await valid(changed)]).toEqual([change, answer]);
             }
           },
@@ -103,7 +100,13 @@ export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
     },
   );
 
-  test('the histories include valid and invalid ones', () => {
+  test('the histories include valid and invalid ones', async () => {
+    const answers = new Set<Verdict['valid']>();
+    for (const { checker, history } of checkerCases)
+      for (let seed = 1; seed <= 20; seed++) {
+        const events = withWrongAnswer(eventsOf(history(16, seed)), seed, 7 * seed);
+        answers.add((await checker.check(tabulated(events), unlimited())).valid);
+      }
     expect([...answers]).toEqual(expect.arrayContaining([true, false]));
   });
 
