@@ -120,7 +120,7 @@ describe.skipIf(!unlessInside.here)(`the network agent${unlessInside.reason}`, (
     await expect(refused).rejects.toThrow(AgentRefusal);
     await expect(refused).rejects.toThrow('no namespace n9');
     await expect(lan.machine.agent.request('nonsense')).rejects.toThrow('unknown command nonsense');
-    await expect(lan.machine.agent.request('ports', 'n9')).rejects.toThrow('no namespace n9');
+    await expect(lan.machine.agent.request('expect', 'n9', '1-1')).rejects.toThrow('no namespace n9');
     expect(await lan.network.probe([n1ToN2])).toEqual([true]);
   });
 

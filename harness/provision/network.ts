@@ -1,5 +1,6 @@
-import { Probes, type LinkEnd } from '../agent/links/probes.ts';
-import { longestProbeTimeout, ShapedLinks } from '../agent/links/shaped-links.ts';
+import { randomInt } from 'node:crypto';
+import { isIPv6 } from 'node:net';
+import { ShapedLinks } from '../agent/links/shaped-links.ts';
 import {
   CLIENTS,
   type Link,
@@ -9,6 +10,13 @@ import {
   type ShapedLink,
 } from '../runtime.ts';
 import type { Machine } from './machine.ts';
+
+/** A probe sends at least this many datagrams of 64 bytes, 25 ms apart. */
+const PROBE = { count: 4, intervalMs: 25, bytes: 64 };
+/** How long the agent of another machine may take to notice a datagram, in addition to the link's delay. */
+const SLACK_MS = 100;
+/** How many times to read an agent's clock. The fastest reading is the most accurate. */
+const READINGS = 8;
 
 /**
  * A node's end of its links, or the clients'. The agent on its machine has entered its network namespace under its
@@ -36,57 +44,132 @@ export function endOf(nodes: readonly NodeEnd[], name: string, other: string): E
   return name === CLIENTS ? node.clients : node;
 }
 
-/** The links between places: it shapes and probes them by the agents at their ends. */
+/**
+ * The links between places. To probe one, the agent at one end sends, and the one at the other end reports what has arrived,
+ * see probes.pl.
+ */
 export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   readonly setCuts: Network['setCuts'];
   readonly #nodes: readonly NodeEnd[];
-  readonly #probes: Probes;
-  readonly #shaped: ReadonlyMap<Endpoint['machine'], ShapedLinks>;
+  readonly #shapers: ReadonlyMap<Endpoint['machine'], ShapedLinks>;
+  readonly #id = randomInt(1e9);
+  #trains = 0;
+  #shaped: readonly ShapedLink[] = [];
 
   constructor(nodes: readonly NodeEnd[], setCuts: Network['setCuts']) {
     this.setCuts = setCuts;
     this.#nodes = nodes;
-    const all = nodes.flatMap((node) => [node, node.clients]);
-    const probed = new Map(all.map((one) => [one, { ...one, agent: one.machine.agent }]));
-    this.#probes = new Probes((name, other) => probed.get(endOf(nodes, name, other)) as LinkEnd);
-    const ports = new Set(nodes.flatMap(({ exempt }) => exempt?.port ?? []));
-    this.#shaped = new Map(
-      all.map(({ machine }) => [
-        machine,
-        new ShapedLinks({
-          start: async () => {
-            const shaper = await machine.startHelper('the shaper', [await machine.pathOf('shaper')]);
-            for (const port of ports) await shaper.agent.request('exempt-port', port);
-            return shaper;
-          },
-          namespacePath: async (name) => (await machine.agent.request('namespace-path', name))[0] ?? '',
-          hosts: (to, from) => endOf(nodes, to, from).addresses,
-        }),
-      ]),
-    );
+    const machines = nodes.flatMap((node) => [node.machine, node.clients.machine]);
+    this.#shapers = new Map(machines.map((machine) => [machine, shaperOn(machine, nodes)]));
   }
 
   async setShaping(links: readonly ShapedLink[]): Promise<void> {
-    await Promise.all(
-      [...this.#shaped].map(([machine, shaped]) =>
-        shaped.set(links.filter(({ from, to }) => endOf(this.#nodes, from, to).machine === machine)),
-      ),
-    );
+    this.#shaped = links;
+    const bySender = Map.groupBy(links, (link) => this.#ends(link).from.machine);
+    await Promise.all([...this.#shapers].map(([machine, shaper]) => shaper.set(bySender.get(machine) ?? [])));
   }
 
-  probe(links: readonly Link[]): Promise<readonly boolean[]> {
-    return this.#probes.probe(links, longestProbeTimeout(this.#shaped.values()));
+  /** A link works if a datagram to any of the receiver's addresses arrives. Resolves soon after the first arrival. */
+  async probe(links: readonly Link[]): Promise<readonly boolean[]> {
+    const train = probeDespite(this.#shaped);
+    const works = async (link: Link): Promise<boolean> => {
+      const { from, to } = this.#ends(link);
+      const waitMs = train.waitMs + (from.machine === to.machine ? 0 : SLACK_MS);
+      const probes = to.addresses.map((address) => this.#send(link, { ...train, waitMs }, address, 1));
+      return (await Promise.all(probes)).some(({ arrivals }) => arrivals.length > 0);
+    };
+    return await Promise.all(links.map(works));
   }
 
-  measure(link: Link, train: PacketTrain): Promise<LinkMeasurement> {
-    return this.#probes.measure(link, train);
+  /** Between machines, two clocks measure the delays. Their difference is measured first. */
+  async measure(link: Link, train: PacketTrain): Promise<LinkMeasurement> {
+    const { from, to } = this.#ends(link);
+    const clocks = from.machine === to.machine ? [] : [await clockOffset(to), await clockOffset(from)];
+    const [receiver, sender] = clocks;
+    const differenceMs = receiver && sender ? receiver.ms - sender.ms : 0;
+    const { sent, arrivals, corrupted } = await this.#send(link, train, to.addresses[0]);
+    let [duplicated, reordered, latest] = [0, 0, -Infinity];
+    const delaysMs: number[] = [];
+    for (const [index = 0, first = 0, ...copies] of arrivals) {
+      duplicated += copies.length;
+      if (first < latest) reordered++;
+      latest = Math.max(latest, first);
+      delaysMs.push(first - differenceMs - (sent[index] as number));
+    }
+    const counts = { sent: train.count, arrived: arrivals.length, duplicated, corrupted, reordered };
+    return { ...counts, delaysMs, clockErrorMs: receiver && sender && receiver.errorMs + sender.errorMs };
   }
 
-  holdConnection(link: Link, ms: number): Promise<'held' | 'reset' | 'silent'> {
-    return this.#probes.holdConnection(link, ms);
+  async holdConnection(link: Link, ms: number): Promise<'held' | 'reset' | 'silent'> {
+    const { from, to } = this.#ends(link);
+    const [port = ''] = await to.machine.agent.request('listen', to.name);
+    const [[server], [client]] = await Promise.all([
+      to.machine.agent.request('accept', port, ms),
+      from.machine.agent.request('connect', from.name, to.addresses[0] ?? '', port, ms),
+    ]);
+    return client === 'reset' ? client : (server as 'held' | 'reset' | 'silent');
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#shaped.values()].map((shaped) => shaped[Symbol.asyncDispose]()));
+    await Promise.all([...this.#shapers.values()].map((shaper) => shaper[Symbol.asyncDispose]()));
   }
+
+  /** Returns the times of sending, and for each datagram that has arrived its index and the times of arrival. */
+  async #send(link: Link, { count, intervalMs, bytes, waitMs }: PacketTrain, address = '', enough = count) {
+    const { from, to } = this.#ends(link);
+    const [sender, receiver] = [from.machine.agent, to.machine.agent];
+    const label = `${this.#id}-${++this.#trains}`;
+    const [port4 = '', port6 = ''] = await receiver.request('expect', to.name, label);
+    const port = isIPv6(address) ? port6 : port4;
+    const sending = sender.request('send', from.name, address, port, label, count, intervalMs, bytes);
+    // If fewer arrivals are enough, the end of sending is not awaited.
+    sending.catch(() => {});
+    const [sent, [corrupted, ...received]] = await Promise.all([
+      enough < count ? [] : sending,
+      receiver.request('received', to.name, label, count, bytes, count * intervalMs + waitMs, enough),
+    ]);
+    const arrivals = received.map((entry) => entry.split(':').map(Number));
+    return { sent: sent.map(Number), arrivals, corrupted: Number(corrupted) };
+  }
+
+  #ends({ from, to }: Link): { readonly from: Endpoint; readonly to: Endpoint } {
+    return { from: endOf(this.#nodes, from, to), to: endOf(this.#nodes, to, from) };
+  }
+}
+
+/** Shapes the links that begin on a machine. */
+const shaperOn = (machine: Endpoint['machine'], nodes: readonly NodeEnd[]): ShapedLinks =>
+  new ShapedLinks({
+    start: async () => {
+      const shaper = await machine.startHelper('the shaper', [await machine.pathOf('shaper')]);
+      for (const port of new Set(nodes.flatMap(({ exempt }) => exempt?.port ?? [])))
+        await shaper.agent.request('exempt-port', port);
+      return shaper;
+    },
+    namespacePath: async (name) => (await machine.agent.request('namespace-path', name))[0] ?? '',
+    hosts: (to, from) => endOf(nodes, to, from).addresses,
+  });
+
+/** A probe that outlasts the delays of these links, and is lost on them as a whole only once in a million times. */
+function probeDespite(shaped: readonly ShapedLink[]): PacketTrain {
+  const longest = Math.max(0, ...shaped.map(({ delayMs = 0, jitterMs = 0 }) => delayMs + jitterMs));
+  const queued = shaped.some(({ bytesPerSecond }) => bytesPerSecond !== undefined) ? 500 : 0;
+  const lossiest = Math.max(0, ...shaped.map(({ loss = 0, corrupt = 0 }) => 1 - (1 - loss) * (1 - corrupt)));
+  const tries = Math.min(100, Math.ceil(Math.log(1e-6) / Math.log(lossiest)));
+  return { ...PROBE, count: Math.max(PROBE.count, tries), waitMs: longest + queued };
+}
+
+/** How far an agent's monotonic clock is ahead of this process's. The error is at most half the fastest round trip. */
+async function clockOffset({
+  machine,
+}: Endpoint): Promise<{ readonly ms: number; readonly errorMs: number }> {
+  let [fastest, ahead] = [Infinity, 0];
+  for (let i = 0; i < READINGS; i++) {
+    const before = performance.now();
+    const [, monotonic = '0'] = await machine.agent.request('times');
+    const after = performance.now();
+    if (after - before > fastest) continue;
+    [fastest, ahead] = [after - before, Number(monotonic) / 1e6 - (before + after) / 2];
+  }
+  return { ms: ahead, errorMs: fastest / 2 };
 }

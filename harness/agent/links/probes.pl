@@ -3,8 +3,8 @@
 #   device-addresses ADDRESS      -> ok ADDRESS...: all addresses of the device that has ADDRESS, IPv4 first; none if no
 #                                 device has it
 #   source-address ADDRESS        -> ok ADDRESS: the source address of packets sent from here to ADDRESS
-#   ports NAME                    -> ok PORT [PORT6]: the UDP ports on which NAME receives datagrams, for IPv4 and IPv6
 #   expect NAME LABEL             record datagrams with this label until `received` has reported them, for at most a minute
+#                                 -> ok PORT [PORT6]: the UDP ports on which NAME receives them, for IPv4 and IPv6
 #   send NAME ADDRESS PORT LABEL COUNT INTERVAL_MS BYTES
 #                                 send COUNT datagrams -> ok TIME...: when each was sent, in ms of this machine's monotonic clock.
 #                                 Ends early if the same agent has reported this label.
@@ -114,12 +114,12 @@ sub source_address {
 
 sub expect {
     my ($name, $label) = @_;
-    namespace($name);
+    my @ports = grep { defined } @{ namespace($name) }{qw(port port6)};
     $corrupted_before{$label} = $corrupted{$name} // 0;
     my $end = now() + EXPECT_S;
     # The agent records arrivals only while a task is in progress. This task does nothing else.
     $tasks{"expect $label"} = { due => $end, poll => sub { delete $tasks{"expect $label"} if now() >= $end; return } };
-    return;
+    return @ports;
 }
 
 sub send_datagrams {
@@ -240,7 +240,6 @@ sub tcp_socket {
 {
     'device-addresses' => \&device_addresses,
     'source-address'   => \&source_address,
-    ports              => sub { grep { defined } @{ namespace($_[0]) }{qw(port port6)} },
     expect             => \&expect,
     listen             => \&listen_for_connection,
 }

@@ -1,6 +1,5 @@
 import type { ShapedLink, Shaping } from '../../runtime.ts';
 import type { Helper } from '../agent.ts';
-import type { ProbeTimeout } from './probes.ts';
 
 /** What {@link ShapedLinks} needs from a runtime. */
 export interface ShaperEnvironment {
@@ -34,17 +33,6 @@ export class ShapedLinks implements AsyncDisposable {
       this.#requested = new Map(links.map((link) => [linkId(link), link]));
       return this.#apply();
     });
-  }
-
-  /** The additional timeout for probes, given the current delays and losses. */
-  get probeTimeout(): ProbeTimeout {
-    const all = [...this.#requested.values()];
-    const longest = Math.max(0, ...all.map(({ delayMs = 0, jitterMs = 0 }) => delayMs + jitterMs));
-    const queued = all.some(({ bytesPerSecond }) => bytesPerSecond !== undefined) ? 500 : 0;
-    const lossiest = Math.max(0, ...all.map(({ loss = 0, corrupt = 0 }) => 1 - (1 - loss) * (1 - corrupt)));
-    // Enough tries that all of them are lost only once in a million probes.
-    const tries = lossiest === 0 ? 0 : Math.min(100, Math.ceil(Math.log(1e-6) / Math.log(lossiest)));
-    return { ms: longest + queued, tries };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -122,11 +110,4 @@ function formatShaping(link: Shaping): string {
     return value === 0 ? [] : [`${option}=${value}`];
   });
   return options.join(',') || '-';
-}
-
-/** The timeout for probes on a network whose links are shaped in several places: the longest one, and the most tries. */
-export function longestProbeTimeout(all: Iterable<ShapedLinks>): ProbeTimeout {
-  const timeouts = Array.from(all, ({ probeTimeout }) => probeTimeout);
-  const max = (of: (timeout: ProbeTimeout) => number): number => Math.max(0, ...timeouts.map(of));
-  return { ms: max(({ ms }) => ms), tries: max(({ tries }) => tries) };
 }

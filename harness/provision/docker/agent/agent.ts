@@ -36,7 +36,7 @@ export async function agentImage(
 }
 
 /** The agent's capabilities. It never runs `--privileged`, which some machines cannot grant. */
-const CAPABILITIES = [
+export const AGENT_CAPABILITIES: readonly string[] = [
   'NET_ADMIN', // change the packet filter
   'NET_RAW', // raw sockets: the shaper sends delayed packets with the nodes' addresses
   'SYS_ADMIN', // enter the nodes' namespaces, mount control groups and failing disks
@@ -78,7 +78,7 @@ export async function startContainerAgent(
         // The types lack this option.
         ...({ CgroupnsMode: 'host' } as object),
         CapDrop: ['ALL'],
-        CapAdd: CAPABILITIES,
+        CapAdd: [...AGENT_CAPABILITIES],
         SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
         Devices: failingDisks
           ? [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rw' }]

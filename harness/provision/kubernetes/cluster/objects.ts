@@ -1,4 +1,5 @@
 import type { V1Container, V1DaemonSet, V1Namespace, V1Pod } from '@kubernetes/client-node';
+import { AGENT_CAPABILITIES } from '../../docker/agent/agent.ts';
 import { NODE, RUN } from '../../docker/engine/labels.ts';
 import { inContainer } from '../../place.ts';
 
@@ -94,22 +95,7 @@ export const clientsPod = (agentImage: string): V1Pod => ({
 /** The agent’s rights. docs/how-to/kubernetes.md explains each. */
 const agentSecurity: V1Container['securityContext'] = {
   runAsUser: 0,
-  capabilities: {
-    drop: ['ALL'],
-    add: [
-      'NET_ADMIN',
-      'NET_RAW',
-      'SYS_ADMIN',
-      'SYS_CHROOT',
-      'SYS_PTRACE',
-      'DAC_OVERRIDE',
-      'KILL',
-      'SETUID',
-      'SETGID',
-      'CHOWN',
-      'FOWNER',
-    ],
-  },
+  capabilities: { drop: ['ALL'], add: [...AGENT_CAPABILITIES] },
   seccompProfile: { type: 'Unconfined' },
 };
 
