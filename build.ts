@@ -5,10 +5,11 @@
  * Each export keeps the path of its source, `harness/index.ts` → `dist/harness/index.js`. The code that several of them use
  * is in `dist/chunks`, so that a command reads a few files instead of hundreds.
  */
-import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, relative } from 'node:path';
-import { rolldown, type Plugin } from 'rolldown';
+import { execaSync } from 'execa';
+import { rolldown, RolldownMagicString, type Plugin } from 'rolldown';
+import { Visitor } from 'rolldown/utils';
 import products from './docker/products/package.json' with { type: 'json' };
 
 const root = import.meta.dirname;
@@ -60,7 +61,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
   const dist = join(folder, 'dist');
   rmSync(dist, { recursive: true, force: true });
   const exported = sourcesOfExports(folder);
-  const files = [...filesOf(folder, [...exported, ...entries]), ...loadedByUrl(folder)];
+  const files = filesOf(folder, [...exported, ...entries]);
   const bundle = await rolldown({
     cwd: folder,
     input: Object.fromEntries(
@@ -76,7 +77,10 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       ...Object.keys({ ...manifestOf(folder).peerDependencies, ...products.dependencies }).map(startingWith),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
-    plugins: [locations(join(folder, sources)), builtinModules],
+    plugins: [
+      locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),
+      builtinModules,
+    ],
   });
   const { output } = await bundle.write({
     dir: dist,
@@ -103,15 +107,6 @@ const filesOf = (folder: string, patterns: readonly string[]): readonly string[]
     cwd: folder,
     exclude: ['**/node_modules/**', '**/dist/**', 'checkers/**', 'harness/cli/bin.js'],
   }).filter((file) => !/\.test\.ts$|\/testing\//.test(file));
-
-/** Workers, and the programs of nodes: `new URL('./worker.ts', import.meta.url)`. */
-const loadedByUrl = (folder: string): readonly string[] =>
-  filesOf(folder, ['**/*.ts']).flatMap((file) =>
-    [...readFileSync(join(folder, file), 'utf8').matchAll(SOURCE_URL)]
-      .map(([path]) => join(dirname(file), path))
-      .filter((path) => existsSync(join(folder, path))),
-  );
-const SOURCE_URL = /(?<=new URL\(')(\.[^']+)\.ts(?=', import\.meta\.url\))/g;
 
 interface Manifest {
   readonly exports: Readonly<Record<string, string | null | Readonly<Record<string, string>>>>;
@@ -151,35 +146,46 @@ function declare(folder: string, sources: string, exported: readonly string[]): 
       exclude: ['../**/*.test.ts'],
     }),
   );
-  execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config], {
+  execaSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config], {
     stdio: 'inherit',
   });
   rmSync(config);
 }
 
-/** Stands for the path from a chunk to `dist`, until the chunk's own path is known. */
-const DIST = '__PATH_TO_DIST__';
-
-/** Makes `import.meta` refer to the place in `dist` that corresponds to the source, whatever chunk the code is in. */
-function locations(folder: string): Plugin {
-  return {
-    name: 'locations',
-    transform(code, id) {
-      if (!code.includes('import.meta.') || !id.startsWith('/') || id.includes('node_modules')) return null;
-      const path = DIST + relative(folder, id).replace(/\.ts$/, '.js');
-      const placed = code
-        .replaceAll(SOURCE_URL, '$1.js')
-        .replaceAll('import.meta.url', `new URL('${path}', import.meta.url).href`)
-        .replaceAll('import.meta.dirname', `(import.meta.dirname + '/${dirname(path)}')`);
+/**
+ * Makes `import.meta` refer to the place in `dist` that corresponds to the source, whatever chunk the code is in. A source that is
+ * named by `new URL('./worker.ts', import.meta.url)` becomes an entry point.
+ */
+const locations = (folder: string, entries: ReadonlySet<string>): Plugin => ({
+  name: 'locations',
+  intro: ({ fileName }) => `const __dist = '${relative(dirname(fileName), '.') || '.'}';`,
+  transform: {
+    filter: { code: 'import.meta.', id: { include: '/**/*.ts', exclude: '**/node_modules/**' } },
+    handler(code, id) {
+      const built = (source: string): string => relative(folder, source).replace(/\.ts$/, '.js');
+      const placed: Readonly<Record<string, string>> = {
+        url: `new URL(__dist + '/${built(id)}', import.meta.url).href`,
+        dirname: `(import.meta.dirname + '/' + __dist + '/${dirname(built(id))}')`,
+      };
+      const edited = new RolldownMagicString(code);
+      new Visitor({
+        MemberExpression({ object, property, start, end }) {
+          const value = object.type === 'MetaProperty' && placed[code.slice(property.start, property.end)];
+          if (value) edited.overwrite(start, end, value);
+        },
+        NewExpression: ({ arguments: [path, base] }) => {
+          if (path?.type !== 'Literal' || code.slice(base?.start, base?.end) !== 'import.meta.url') return;
+          const source = join(dirname(id), String(path.value));
+          if (!source.endsWith('.ts')) return;
+          if (!entries.has(source)) this.emitFile({ type: 'chunk', id: source, fileName: built(source) });
+          edited.overwrite(path.end - "ts'".length, path.end, "js'");
+        },
+      }).visit(this.parse(code, { lang: 'ts' }));
       // Lines stay the same, and source maps need no columns here.
-      return { code: placed, map: null };
+      return { code: edited.toString(), map: null };
     },
-    renderChunk: (code, { fileName }) =>
-      code.includes(DIST)
-        ? { code: code.replaceAll(DIST, `${relative(dirname(fileName), '.')}/`), map: null }
-        : null,
-  };
-}
+  },
+});
 
 /**
  * An `import` of one of Node's modules evaluates all its exports, and some of these load other modules: `node:http` loads a whole
@@ -245,7 +251,7 @@ if (selected !== 'knossos-js') {
     platform: 'node',
   });
   await polyfill.write({ file: join(root, 'dist/node-22.cjs'), format: 'cjs' });
-  execFileSync(process.execPath, ['--conditions=@labrys/source', join(root, 'schemas.ts')], {
+  execaSync(process.execPath, ['--conditions=@labrys/source', join(root, 'schemas.ts')], {
     stdio: 'inherit',
   });
 }
