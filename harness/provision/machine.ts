@@ -8,7 +8,7 @@ import { settledWithin } from './docker/engine/request-timeout.ts';
 const KEEP_ALIVE_MS = 5_000;
 /** How long a response may take. The first one includes the start of the agent, on a machine that may be busy. */
 const RESPONSE_TIMEOUT_MS = 30_000;
-/** How long an agent may take to undo all faults. */
+/** How long an agent or a helper may take to undo all faults. */
 const FINISH_TIMEOUT_MS = 5_000;
 
 /** A process in a container, or on another machine. */
@@ -70,7 +70,11 @@ export function machineOf({
       const helper = await start(command);
       return {
         agent: agentOver(helper, `${helperName}, beside ${name}`, log),
-        [Symbol.asyncDispose]: async () => helper.close(),
+        // It unmounts and removes what it has created before it exits.
+        [Symbol.asyncDispose]: async () => {
+          helper.close();
+          await settledWithin(helper.ended, FINISH_TIMEOUT_MS);
+        },
       };
     },
     [Symbol.asyncDispose]: async () => {

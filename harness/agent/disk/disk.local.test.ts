@@ -47,6 +47,14 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     rmSync(scratch, { recursive: true, force: true });
   });
 
+  test('the disposal of a helper waits for its end, so that its folders can be removed', async () => {
+    await using machine = await thisMachine(() => {});
+    const file = join(scratch, 'unmounted');
+    const helper = await machine.startHelper('sh', ['sh', '-c', 'cat; sleep 0.2; touch "$0"', file]);
+    await helper[Symbol.asyncDispose]();
+    expect(existsSync(file)).toBe(true);
+  });
+
   test('behaves like any file system, and after a crash has exactly the synced data and names', async () => {
     mkdirSync(join(mountpoint, 'd'));
     await fc.assert(
