@@ -65,7 +65,9 @@ test('after any sequence of injections and heals, all nodes run and all links wo
         const impaired = active.flatMap(({ nodes }) => nodes);
         const variants = variantsOf(fault);
         const name = variants[variant % variants.length] as string;
-        active.push(await fault.inject(context(seed, { quorum: 'mix', impaired }), name));
+        active.push(
+          await fault.inject(context(seed, { quorum: seed % 2 === 0 ? 'never' : 'always', impaired }), name),
+        );
         if (healAfter < active.length) await active.splice(healAfter, 1)[0]?.heal();
       }
       for (const injection of active) await injection.heal();

@@ -11,7 +11,7 @@ const FAILPOINTS = ['before-write', 'after-write'];
  *
  * @param reachesFailpoints whether the node reaches a failpoint that is armed
  */
-async function countKills(killBeforeSync: boolean, reachesFailpoints: boolean) {
+async function countKills(reachesFailpoints: boolean) {
   const counts = new Map<string, number>();
   for (let seed = 0; seed < 60; seed++) {
     const testbed = memoryTestbed(1);
@@ -20,7 +20,6 @@ async function countKills(killBeforeSync: boolean, reachesFailpoints: boolean) {
     const context = {
       ...faultContexts(testbed).context(seed),
       failpoints: FAILPOINTS,
-      killBeforeSync,
       armFailpoint: async (_: unknown, name: string) => {
         armed.push(name);
         if (reachesFailpoints && name !== '') await node?.kill();
@@ -40,13 +39,8 @@ async function countKills(killBeforeSync: boolean, reachesFailpoints: boolean) {
 }
 
 test('if the system has failpoints, some kills happen at each of them, and some at any time', async () => {
-  const counts = await countKills(false, true);
+  const counts = await countKills(true);
   expect([...counts.keys()].toSorted()).toEqual(['after-write', 'before-write', 'killed']);
-});
-
-test('with killBeforeSync, most kills happen before a write', async () => {
-  const counts = await countKills(true, true);
-  expect(counts.get('before-write')).toBeGreaterThan(35);
 });
 
 test('the evidence names what restarts a killed node', async () => {
@@ -62,5 +56,5 @@ test('the evidence names what restarts a killed node', async () => {
 });
 
 test('a node that does not reach its failpoint is killed, and the failpoint is disarmed', async () => {
-  expect([...(await countKills(true, false)).keys()]).toEqual(['killed']);
+  expect([...(await countKills(false)).keys()]).toEqual(['killed']);
 });

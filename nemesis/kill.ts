@@ -28,9 +28,8 @@ export default nodeFault({
   heal: restartAll,
 });
 
-function randomFailpoint({ failpoints = [], random, killBeforeSync }: FaultContext): string | undefined {
+function randomFailpoint({ failpoints = [], random }: FaultContext): string | undefined {
   const [chance, place] = [random.fraction(), random.fraction()];
-  if (killBeforeSync && chance < 0.8) return failpoints[0];
   return chance < 0.5 ? failpoints[Math.floor(place * failpoints.length)] : undefined;
 }
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ActiveFaults } from '../harness/drive/active-faults.ts';
-import type { Injection, Quorum } from '../harness/fault.ts';
+import type { FaultContext, Injection } from '../harness/fault.ts';
 import { majoritySurvives, leavesMajority, type Unavailable, majorityOf } from '../harness/quorum.ts';
 import type { Link } from '../harness/runtime.ts';
 import { everyFault, variantsOf } from './testing/every-fault.ts';
@@ -85,7 +85,7 @@ const step = fc.oneof(
  */
 async function run(
   size: number,
-  quorum: Quorum,
+  quorum: FaultContext['quorum'],
   steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[],
 ) {
   const testbed = memoryTestbed(size);

@@ -5,7 +5,7 @@ import { evidenceOfState, probed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import { repeat } from './shared/repeat.ts';
 import { restartAll } from './shared/restart-all.ts';
-import { already, keepsQuorum, leaves } from './shared/targets.ts';
+import { already, leaves } from './shared/targets.ts';
 
 /** Upper limit, for very long faults. */
 const restarts = 200;
@@ -22,7 +22,7 @@ const rollingRestart: Fault = {
   needs: ['kill'],
   variants: ['patient', 'eager'],
   async inject(context, variant): Promise<Injection> {
-    const keepsMajority = keepsQuorum(context);
+    const keepsMajority = context.quorum === 'never';
     if (variant === 'eager' && keepsMajority)
       return nothing('a majority must stay up, and an eager restart does not ensure it');
     const order = context.random.shuffle(context.nodes).filter(({ name }) => !context.impaired.has(name));

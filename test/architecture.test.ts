@@ -41,8 +41,9 @@ const mayImport: Record<string, readonly string[]> = {
  */
 const maxLines: Readonly<Record<string, number>> = {
   checkers: 30_000,
-  harness: 41_600,
-  nemesis: 4_000,
+  harness: 41_380,
+  // Five orders of faults, which were in harness/plan, are scenarios.
+  nemesis: 4_150,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines.
   workloads: 4_950,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported.

@@ -11,6 +11,7 @@ import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
 import { selectFaults } from './select-faults.ts';
 import { checkRecipes } from './check-recipes.ts';
+import { withComposedScenarios } from './composed-scenarios.ts';
 import { readConfig } from './config.ts';
 import { seedOf } from './divide-swarm.ts';
 import { drawTest } from './draw-test.ts';
@@ -98,6 +99,7 @@ export async function prepare(
     text === undefined ? undefined : parseDuration(text, flag);
   const numbers = (flag: string, text: string | undefined) =>
     text === undefined ? undefined : parseNumbers(flag, text);
+  const all = await withComposedScenarios({ faults, possible }, system);
   const plan = createPlan({
     now: new Date(),
     seed,
@@ -118,10 +120,9 @@ export async function prepare(
       finalWaitMs: workload.final && (workload.finalWaitMs?.(chosenOptions) ?? 0),
     },
     runtime,
-    faults: possible,
+    faults: all.possible,
     oneByOne: everyFault !== undefined,
-    roles: system.leaders === undefined ? [] : ['leader'],
-    standbyRole: rolesOf(system).find((role) => role === 'backup'),
+    hasLeader: system.leaders !== undefined,
     nodes,
     clients:
       options.clients === undefined ? undefined : parseInteger('--clients', options.clients, 1, 10_000),
@@ -162,7 +163,7 @@ export async function prepare(
     system,
     workload,
     workloadFile: file,
-    faults,
+    faults: all.faults,
     unavailableFaults: unavailable ?? [],
     settings,
     environment,

@@ -8,11 +8,11 @@ export interface Support {
   readonly detail: string;
 }
 
-/** All built-in faults, sorted by name. */
+/** All built-in faults that have effects of their own, sorted by name. */
 export const allFaults = async (): Promise<readonly Fault[]> =>
-  [...((await loadAll('fault')) as ReadonlyMap<string, Fault>).values()].toSorted((a, b) =>
-    a.name < b.name ? -1 : 1,
-  );
+  [...((await loadAll('fault')) as ReadonlyMap<string, Fault>).values()]
+    .filter(({ madeOf }) => !madeOf)
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
 /**
  * Compare what a fault needs with what a runtime provides. With the diagnoses of a machine, the answer

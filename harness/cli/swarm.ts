@@ -2,7 +2,7 @@ import type { Fault } from '../fault.ts';
 import { seeded } from '../random.ts';
 
 const MEMBERSHIP = 'membership';
-/** Most bugs need one of them, and the patterns of the fault schedule consist of them. */
+/** Most bugs need one of them, and the standard scenarios are made of them. */
 const BASIC_FAULTS: ReadonlySet<string> = new Set(['kill', 'partition', 'pause']);
 /** The main faults of focused swarms, in turn. */
 const FOCUS = ['partition', 'kill', 'clock', 'pause', 'message-crash'] as const;

@@ -38,19 +38,12 @@ const basePlan: Plan = {
   versions: {},
 };
 
-const scheduled = (
-  number: number,
-  fault: string,
-  atMs: number,
-  durationMs: number,
-  aim?: ScheduledFault['aim'],
-): ScheduledFault => ({
+const scheduled = (number: number, fault: string, atMs: number, durationMs: number): ScheduledFault => ({
   number,
   fault,
   variant: fault === 'kill' ? 'one' : fault === 'isolate' ? 'one' : 'once',
   atMs,
   durationMs,
-  ...(aim && { aim }),
 });
 
 interface Driven {
@@ -107,7 +100,7 @@ const severalFaults: readonly ScheduledFault[] = [
   scheduled(0, 'kill', 1000, 2000),
   scheduled(1, 'isolate', 1500, 2500),
   scheduled(2, 'kill', 5000, 700),
-  scheduled(3, 'isolate', 6000, 1000, { role: 'leader', afterMs: 5 }),
+  scheduled(3, 'isolate', 6000, 1000),
 ];
 
 test('the same seed yields the same history, byte for byte, and another seed another one', async () => {
@@ -249,10 +242,10 @@ test('faults start and end as planned, and may overlap', async () => {
   const begun = marks.filter(({ name }) => name === 'fault');
   const healed = new Map(marks.filter(({ name }) => name === 'heal').map((mark) => [mark.ends, mark]));
   for (const mark of begun) {
-    const { atMs, durationMs, aim } = severalFaults[mark.details?.['number'] as number] as ScheduledFault;
+    const { atMs, durationMs } = severalFaults[mark.details?.['number'] as number] as ScheduledFault;
     const heal = healed.get(mark.index) as Mark;
     const since = mark.details?.['since'] as number;
-    expect(aim ? atMs : ms(since - main.time)).toBe(atMs);
+    expect(ms(since - main.time)).toBe(atMs);
     expect(ms((heal.details?.['since'] as number) - mark.time)).toBe(durationMs);
     expect(mark.nodes).toHaveLength(1);
     expect(mark.details?.['evidence']).toMatchObject({ outcome: 'confirmed' });
@@ -263,21 +256,6 @@ test('faults start and end as planned, and may overlap', async () => {
   expect(second.time).toBeLessThan((healed.get(first.index) as Mark).time);
 });
 
-test('a fault that waits for a role comes after a node took it, or after its time limit', async () => {
-  const aimed = scheduled(1, 'isolate', 1000, 2000, { role: 'leader', afterMs: 7 });
-  const { marks } = await driven({
-    faults: [{ ...scheduled(0, 'kill', 2000, 3000), variant: 'first' }, aimed],
-  });
-  const taken = marks.find(({ name, what }) => name === 'role' && what === 'n2 leads in term 1') as Mark;
-  const injected = marks.find(({ details }) => details?.['number'] === 1) as Mark;
-  expect(ms((injected.details?.['since'] as number) - taken.time)).toBe(7);
-  const stable = await driven({ faults: [aimed] });
-  expect(stable.summary.faults).toMatchObject({ missed: 0, confirmed: 1 });
-  const main = stable.marks.find(({ what }) => what === 'main') as Mark;
-  const late = stable.marks.find(({ name }) => name === 'fault') as Mark;
-  expect(ms((late.details?.['since'] as number) - main.time)).toBe(1000 + 2000);
-});
-
 test('an exclusive fault waits until the previous one has been healed', async () => {
   const { marks } = await driven({
     faults: [scheduled(0, 'kill', 1000, 2000), { ...scheduled(1, 'isolate', 1500, 100), exclusive: true }],
@@ -285,6 +263,81 @@ test('an exclusive fault waits until the previous one has been healed', async ()
   const [first, healed, second] = marks.filter(({ name }) => name === 'fault' || name === 'heal');
   expect([first, healed, second].map((mark) => mark?.details?.['number'])).toEqual([0, 0, 1]);
   expect(second?.details?.['since']).toBeGreaterThanOrEqual(healed?.time as number);
+});
+
+/** Kills n2 and isolates another node for a second each, overlapping, and leaves the second fault to the harness. */
+const composed = (end: () => Promise<void> = async () => {}): Fault => ({
+  name: 'composed',
+  about: 'is made of other faults',
+  needs: [],
+  madeOf: ['kill', 'cut'],
+  variants: ['once'],
+  inject: async ({ nodes, injectAt, time }) => {
+    const heal = await injectAt?.(nodes.slice(1, 2), ['kill']);
+    await time.sleep(500);
+    await injectAt?.(nodes.slice(0, 1), ['cut']);
+    await time.sleep(500);
+    heal?.();
+    await time.sleep(500);
+    await end();
+    return { what: '', nodes: [], evidence: { outcome: 'confirmed', how: '' }, heal: async () => {} };
+  },
+});
+const parts = ['kill', 'isolate'];
+
+test.each([
+  ['returns', async () => {}, []],
+  ['throws', () => Promise.reject(new Error('a mistake')), [['failed', 'composed', 7, 3]]],
+])('the faults of a scenario are recorded one by one, and healed when it %s', async (_, end, failure) => {
+  const { marks } = await driven(
+    { faults: [{ ...scheduled(7, 'composed', 1000, 100), parts }] },
+    { faults: [faults.kill, faults.isolate, composed(end)] },
+  );
+  const events = marks.filter(({ details }) => details?.['fault'] !== undefined);
+  const since = events[0]?.time ?? 0;
+  expect(
+    events.map(({ name, time, details = {} }) => [
+      name,
+      details['fault'],
+      details['number'],
+      Math.round(ms(time - since) / 500),
+    ]),
+  ).toEqual([
+    ['step', 'composed', 7, 0],
+    ['fault', 'kill', 8, 0],
+    ['fault', 'isolate', 9, 1],
+    ['heal', 'kill', 8, 2],
+    ...failure,
+    ['heal', 'isolate', 9, 3],
+  ]);
+  expect(events[1]?.nodes).toEqual(['n2']);
+});
+
+test('a scenario waits for all earlier faults, and is omitted if they outlast its duration', async () => {
+  const { marks, summary } = await driven(
+    {
+      faults: [
+        scheduled(0, 'isolate', 500, 2000),
+        scheduled(1, 'kill', 600, 100),
+        { ...scheduled(2, 'composed', 1000, 1000), parts },
+        { ...scheduled(3, 'composed', 1500, 1500), parts },
+      ],
+    },
+    { faults: [faults.kill, faults.isolate, composed()] },
+  );
+  const begun = marks.filter(({ name }) => name === 'step');
+  const healed = marks.find(({ name, details }) => name === 'heal' && details?.['number'] === 0);
+  expect(begun.map(({ details, time }) => [details?.['number'], time])).toEqual([[3, healed?.time]]);
+  expect(summary.faults.missed).toBe(1);
+});
+
+test('a scenario that never returns does not keep the run from ending, nor its faults from being healed', async () => {
+  const { marks, summary } = await driven(
+    { faults: [{ ...scheduled(0, 'composed', 1000, 100), parts }] },
+    { faults: [faults.kill, faults.isolate, composed(() => new Promise(() => {}))] },
+  );
+  expect(summary.failure).toBeUndefined();
+  expect(marks.filter(({ name }) => name === 'heal')).toHaveLength(2);
 });
 
 test('a fault that targets the leader waits up to a second for an election, and delays no other fault', async () => {
@@ -327,29 +380,6 @@ test('a fault that targets the leader waits up to a second for an election, and 
   expect(never.summary).toMatchObject({ confirmed: 1, skipped: 1 });
 });
 
-test('a fault for unaffected nodes that was triggered by an election does not target the new leader', async () => {
-  const hit = new Set<string>();
-  for (let seed = 0; seed < 8; seed++) {
-    const voter: ScheduledFault = {
-      ...scheduled(1, 'kill', 1500, 100, { role: 'leader', afterMs: 0 }),
-      unaffectedOnly: true,
-    };
-    const { marks } = await driven({
-      seed,
-      nodes: ['n1', 'n2', 'n3', 'n4', 'n5'],
-      faults: [
-        { ...scheduled(0, 'kill', 2000, 3000), variant: 'first' },
-        { ...voter, durationMs: 1000 },
-      ],
-    });
-    const injected = marks.filter(({ name }) => name === 'fault');
-    expect(injected.map(({ details }) => details?.['number'])).toEqual([0, 1]);
-    hit.add(injected[1]?.nodes?.[0] ?? '');
-  }
-  // n1 is dead, and n2 is the new leader.
-  expect([...hit].toSorted()).toEqual(['n3', 'n4', 'n5']);
-});
-
 test('if the runtime reports roles, they are marked when they are taken', async () => {
   const ignore = (_node: string, _role: string, _term: number | undefined): void => {};
   let report = ignore;
@@ -366,15 +396,11 @@ test('if the runtime reports roles, they are marked when they are taken', async 
   time.after(1234, () => report('n1', 'candidate', 3));
   await time.run(() =>
     drive({
-      plan: {
-        ...basePlan,
-        nodes: ['n1'],
-        faults: [scheduled(0, 'isolate', 100, 2000, { role: 'candidate', afterMs: 2 })],
-      },
+      plan: { ...basePlan, nodes: ['n1'] },
       system: world.system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
       workload: anyRegisters,
-      faults: [faults.isolate],
+      faults: [],
       cluster,
       time,
       recorder,
@@ -386,7 +412,6 @@ test('if the runtime reports roles, they are marked when they are taken', async 
   expect(marks.filter(({ name }) => name === 'role').map(({ time: at, what }) => [ms(at), what])).toEqual([
     [1234, 'n1 is candidate in term 3'],
   ]);
-  expect(marks.filter(({ name }) => name === 'fault').map(({ time: at }) => ms(at))).toEqual([1236]);
 });
 
 test('at the end of the phase, active faults are healed, the latest first, before the final reads', async () => {
@@ -968,7 +993,7 @@ test('a correct system passes under any plan, and all its nodes run at the end',
       workload: { name: 'register', options: {}, finalWaitMs: 0 },
       runtime: 'sim',
       faults: possible,
-      roles: ['leader'],
+      hasLeader: true,
       rate: 40 * seed,
       ms: 15_000,
       deadlineMs: 100,

@@ -9,12 +9,12 @@ import {
 } from '../fault.ts';
 import type { Plan, ScheduledFault } from '../plan/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
-import { seeded } from '../random.ts';
+import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
 import type { MarkExtra } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Cluster, Node } from '../runtime.ts';
-import { deadline, type Time } from '../time.ts';
+import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
 import type { NodeMonitor } from './node-monitor.ts';
@@ -32,7 +32,7 @@ const healStaggerMs = 1000;
 /** A fault that targets the leader waits this long for an election to end. Other faults are not delayed. */
 const electionWaitMs = 1000;
 const retryMs = 50;
-/** An exclusive fault waits this long for the previous one to be healed. */
+/** An exclusive fault waits this long for the earlier ones to be healed. */
 const exclusiveWaitMs = 10_000;
 
 /** Redis exits up to two seconds after an error of its disk: it first writes a report. */
@@ -66,6 +66,8 @@ export interface NemesisRequest {
   readonly restartMs: () => number;
   /** See {@link FaultContext.maxElectionMs}. */
   readonly maxElectionMs: number;
+  /** How long a scenario that is made of other faults waits for an election. */
+  readonly successorMs: number;
   /** See {@link FaultContext.acknowledgedWrites}. */
   readonly acknowledgedWrites: () => number;
   /** Returns the load generator's control. A function, because the load generator is created later. */
@@ -99,12 +101,20 @@ interface InjectedFault {
   failure?: string;
 }
 
+/** A fault that is due: an entry of the plan, or a step of a scenario that is made of other faults. */
+interface DueFault extends ScheduledFault {
+  readonly random: Random;
+  readonly quorum: FaultContext['quorum'];
+  /** Default: the fault chooses among all nodes. */
+  readonly targets?: readonly Node[];
+}
+
 /**
  * Injects and heals the scheduled faults of a plan.
  *
  * ```
- *  atMs ──► (aim: a node takes the role, then afterMs) ──► inject ──► durationMs ──► heal
- *                                                          one at a time             concurrently
+ *  atMs ──► inject ──► durationMs ──► heal
+ *           one at a time             concurrently
  * ```
  *
  * Injections run one at a time, so that each one knows which nodes are impaired. Heals run concurrently: a
@@ -120,18 +130,21 @@ export class Nemesis {
   readonly #counts = { confirmed: 0, unconfirmed: 0, skipped: 0, missed: 0 };
   /** When each fault was healed, in ns. */
   readonly healedAt: number[] = [];
-  #outages = 0;
+  /** The number of the latest fault. Those that the plan does not list continue its numbers. */
+  #lastNumber: number;
   /** For nodes whose programs may exit because of a fault that has ended: until when, in ns. */
   readonly #mayExitUntil = new Map<string, number>();
   #lastInjection: Promise<unknown> = Promise.resolve();
   #injecting = 0;
   /** A fault that kills nodes failed during its injection, so any node may be dead because of it. */
   #killFailed = false;
+  /** Resolves when all faults of the plan have ended. */
   #executions: Promise<unknown> = Promise.resolve();
 
   constructor(request: NemesisRequest) {
     this.#request = request;
     this.#activeFaults = new ActiveFaults(request.cluster.nodes.map(({ name }) => name));
+    this.#lastNumber = request.plan.faults.at(-1)?.number ?? -1;
     this.#cut = sharedCuts(request.cluster.network).add;
     this.#shape = sharedShaping(request.cluster.network).add;
   }
@@ -163,9 +176,9 @@ export class Nemesis {
 
   /** Kill a node when the schedule has ended. Returns the function that restarts it. */
   async takeDown(node: Node): Promise<() => Promise<void>> {
-    const { time, plan, restart, journal } = this.#request;
+    const { time, restart, journal } = this.#request;
     const since = time.now();
-    const number = plan.faults.length + this.#outages++;
+    const number = ++this.#lastNumber;
     journal.begun({ number, fault: outage.name, variant: 'one' });
     this.#injecting++;
     try {
@@ -203,11 +216,8 @@ export class Nemesis {
 
   /** Start the schedule. The signal ends it. */
   begin(signal: AbortSignal): void {
-    const { plan } = this.#request;
-    let previous = Promise.resolve();
-    this.#executions = Promise.all(
-      plan.faults.map((scheduled) => (previous = this.#execute(scheduled, signal, previous))),
-    );
+    for (const scheduled of this.#request.plan.faults)
+      this.#executions = Promise.all([this.#executions, this.#execute(scheduled, signal, this.#executions)]);
   }
 
   /**
@@ -263,30 +273,71 @@ export class Nemesis {
     return undefined;
   }
 
-  async #execute(scheduled: ScheduledFault, signal: AbortSignal, previous: Promise<void>): Promise<void> {
-    const { time, monitor } = this.#request;
-    let trigger: string | undefined;
+  async #execute(scheduled: ScheduledFault, signal: AbortSignal, earlier: Promise<unknown>): Promise<void> {
+    const { time, plan } = this.#request;
+    const { number, atMs, durationMs, parts, exclusive } = scheduled;
     try {
-      await time.sleep(scheduled.atMs, signal);
-      if (scheduled.aim) {
-        // If no node takes the role in time, the fault is injected without it.
-        using limit = deadline(time, scheduled.aim.withinMs ?? scheduled.durationMs, signal);
-        trigger = await monitor.nextInRole(scheduled.aim.role, limit.signal).catch(() => undefined);
-        signal.throwIfAborted();
-        if (trigger !== undefined) await time.sleep(scheduled.aim.afterMs, signal);
-      }
-      if (scheduled.exclusive) await Promise.race([previous, time.sleep(exclusiveWaitMs, signal)]);
+      await time.sleep(atMs, signal);
+      if (parts) await withTimeout(time, durationMs, signal, () => earlier);
+      if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
     } catch {
       this.#counts.missed++;
       return;
     }
-    const fault = await this.#injectOrRetry(scheduled, trigger, signal);
+    const random = seeded(plan.seed).fork(`strike ${number}`);
+    // Most scenarios that are made of other faults are pointless if a majority stays up.
+    const keepsMajority =
+      plan.quorum === 'mix' ? !parts && random.fork('quorum').fraction() < 0.5 : plan.quorum === 'never';
+    const due: DueFault = { ...scheduled, random, quorum: keepsMajority ? 'never' : 'always' };
+    if (parts) return this.#play(due, signal);
+    const fault = await this.#injectOrRetry(due, signal);
     if (!fault) return;
-    if (fault.injection.finished !== true) await time.sleep(scheduled.durationMs, signal).catch(() => {});
+    if (fault.injection.finished !== true) await time.sleep(durationMs, signal).catch(() => {});
     // When the phase ends, healAll heals the faults in order.
     if (signal.aborted) return;
     await this.#heal(fault);
     await this.#restartLateExits(fault, signal);
+  }
+
+  /**
+   * Run a scenario that is made of other faults. The history records these faults, and of the scenario only its beginning, so
+   * that the judge and the report know which nodes were unavailable at each time.
+   */
+  async #play(due: DueFault, signal: AbortSignal): Promise<void> {
+    const { time, log, successorMs } = this.#request;
+    const { number, fault: name, variant, quorum, parts = [] } = due;
+    const injections: Promise<InjectedFault | undefined>[] = [];
+    const heal = async (part: InjectedFault | undefined): Promise<void> => {
+      if (part && !signal.aborted) await this.#heal(part);
+    };
+    const injectAt: FaultContext['injectAt'] = async (targets, preferred) => {
+      const random = due.random.fork(`part ${injections.length}`);
+      const best = parts.filter((part) =>
+        this.#faultNamed(part).needs.some((need) => preferred.includes(need)),
+      );
+      const fault = random.pick(best.length > 0 ? best : parts);
+      const part = { number: ++this.#lastNumber, fault, variant: targets.length > 1 ? 'all' : 'one' };
+      injections.push(
+        this.#injectOrRetry({ ...part, atMs: 0, durationMs: 0, random, quorum, targets }, signal),
+      );
+      const injected = await injections.at(-1);
+      return () => void heal(injected);
+    };
+    // Its elections may have begun during earlier faults, so their times say nothing about the system.
+    const elections = { maxElectionMs: successorMs, electionsMs: [], recordElection: () => {} };
+    const context = { ...this.#contextFor(due, signal), ...elections, injectAt };
+    const since = time.now();
+    context.note(`begin the scenario ${name}`, []);
+    try {
+      const { evidence } = await withTimeout(time, injectTimeoutMs + 4 * successorMs, signal, () =>
+        this.#faultNamed(name).inject(context, variant),
+      );
+      if (evidence.outcome === 'indeterminate') throw new Error(evidence.reason);
+      log({ number, fault: name, variant, evidence });
+    } catch (error) {
+      if (!signal.aborted) this.#recordFailure(due, error, since);
+    }
+    await Promise.all(injections.map(async (injected) => heal(await injected)));
   }
 
   /** See {@link Fault.mayEndPrograms}. After the phase, all dead nodes are restarted anyway. */
@@ -313,32 +364,24 @@ export class Nemesis {
     }
   }
 
-  async #injectOrRetry(
-    scheduled: ScheduledFault,
-    trigger: string | undefined,
-    signal: AbortSignal,
-  ): Promise<InjectedFault | undefined> {
+  async #injectOrRetry(scheduled: DueFault, signal: AbortSignal): Promise<InjectedFault | undefined> {
     const { time } = this.#request;
     const waitMs = roleIn(scheduled.variant) === undefined ? 0 : electionWaitMs;
     for (const end = time.now() + waitMs * 1e6; ; await time.sleep(retryMs, signal).catch(() => {})) {
-      const next = this.#lastInjection.then(() => this.#inject(scheduled, trigger, signal, time.now() < end));
+      const next = this.#lastInjection.then(() => this.#inject(scheduled, signal, time.now() < end));
       this.#lastInjection = next;
       const result = await next;
       if (result !== 'retry') return result;
     }
   }
 
-  /**
-   * @param trigger the node that has just taken the role in {@link ScheduledFault.aim}.
-   * @param mayRetry whether to return `retry` instead of skipping the fault if it has no target.
-   */
+  /** @param mayRetry whether to return `retry` instead of skipping the fault if it has no target. */
   async #inject(
-    scheduled: ScheduledFault,
-    trigger: string | undefined,
+    scheduled: DueFault,
     signal: AbortSignal,
     mayRetry: boolean,
   ): Promise<InjectedFault | 'retry' | undefined> {
-    const { faults, time, log, journal } = this.#request;
+    const { faults, time, journal } = this.#request;
     const { number, variant } = scheduled;
     if (signal.aborted) {
       this.#counts.missed++;
@@ -347,13 +390,12 @@ export class Nemesis {
     this.#injecting++;
     const since = time.now();
     try {
-      const fault = faults.find(({ name }) => name === scheduled.fault);
-      if (!fault) throw new Error(`unknown fault ${scheduled.fault}`);
+      const fault = this.#faultNamed(scheduled.fault);
       journal.begun({ number, fault: scheduled.fault, variant });
       let abandoned = false;
       const limitMs = injectTimeoutMs + this.#request.maxElectionMs;
       const injection = await withTimeout(time, limitMs, undefined, async () => {
-        const result = await fault.inject(this.#contextFor(scheduled, trigger, signal), variant);
+        const result = await fault.inject(this.#contextFor(scheduled, signal), variant);
         if (abandoned) await result.heal();
         return result;
       }).catch((error: unknown) => {
@@ -367,25 +409,23 @@ export class Nemesis {
       }
       return await this.#recordInjection(scheduled, this.#checkMajority(scheduled, injection), fault, since);
     } catch (error) {
-      const evidence: Evidence = { outcome: 'indeterminate', reason: messageOf(error) };
-      this.#counts.unconfirmed++;
       this.#killFailed ||= faults.some(
         ({ name, needs }) => name === scheduled.fault && needs.includes('kill'),
       );
-      log({
-        number,
-        fault: scheduled.fault,
-        variant,
-        message: 'could not be injected',
-        error: messageOf(error),
-      });
-      this.#mark('failed', `${scheduled.fault} ${variant}: ${messageOf(error)}`, {
-        details: { fault: scheduled.fault, variant, number, evidence, since },
-      });
+      this.#recordFailure(scheduled, error, since);
       return undefined;
     } finally {
       this.#injecting--;
     }
+  }
+
+  #recordFailure({ number, fault, variant }: ScheduledFault, error: unknown, since: number): void {
+    const evidence: Evidence = { outcome: 'indeterminate', reason: messageOf(error) };
+    this.#counts.unconfirmed++;
+    this.#request.log({ number, fault, variant, message: 'could not be injected', error: evidence.reason });
+    this.#mark('failed', `${fault} ${variant}: ${evidence.reason}`, {
+      details: { fault, variant, number, evidence, since },
+    });
   }
 
   async #recordInjection(
@@ -472,9 +512,16 @@ export class Nemesis {
     }
   }
 
-  #contextFor(scheduled: ScheduledFault, trigger: string | undefined, signal: AbortSignal): FaultContext {
-    const { cluster, time, plan, monitor, restart } = this.#request;
-    const random = seeded(plan.seed).fork(`strike ${scheduled.number}`);
+  #faultNamed(name: string): Fault {
+    const fault = this.#request.faults.find((one) => one.name === name);
+    if (!fault) throw new Error(`unknown fault ${name}`);
+    return fault;
+  }
+
+  #contextFor(scheduled: DueFault, signal: AbortSignal): FaultContext {
+    const { cluster, time, monitor, restart } = this.#request;
+    const { random, quorum, targets = cluster.nodes } = scheduled;
+    const spared = cluster.nodes.filter((node) => !targets.includes(node)).map(({ name }) => name);
     return {
       nodes: cluster.nodes,
       network: cluster.network,
@@ -483,10 +530,10 @@ export class Nemesis {
       random,
       time,
       signal,
-      quorum: this.#mustKeepMajority(scheduled) ? 'never' : 'always',
+      quorum,
       unavailable: this.#activeFaults.unavailable,
-      ...(scheduled.unaffectedOnly && { killBeforeSync: true }),
-      impaired: this.#excludedNodes(scheduled, trigger),
+      // An isolated node may also be killed.
+      impaired: this.#activeFaults.nodesAffectedBy(['kill', 'pause']).union(new Set(spared)),
       leaders: (among) => monitor.leaders(signal, among),
       maxElectionMs: this.#request.maxElectionMs,
       electionsMs: this.#electionsMs,
@@ -504,34 +551,10 @@ export class Nemesis {
     };
   }
 
-  /**
-   * Nodes that this fault must not target. An isolated node may also be killed, unless the fault requires
-   * unaffected nodes. The node that triggered such a fault is excluded as well, unless its role is the
-   * target.
-   */
-  #excludedNodes(
-    { unaffectedOnly, aim, variant }: ScheduledFault,
-    trigger: string | undefined,
-  ): ReadonlySet<string> {
-    const affected = this.#activeFaults.nodesAffectedBy(
-      unaffectedOnly ? ['kill', 'pause', 'cut'] : ['kill', 'pause'],
-    );
-    return unaffectedOnly && trigger !== undefined && variant !== aim?.role
-      ? new Set([...affected, trigger])
-      : affected;
-  }
-
-  /** Whether the fault must leave a majority available. */
-  #mustKeepMajority({ number, unaffectedOnly }: ScheduledFault): boolean {
-    const { quorum, seed } = this.#request.plan;
-    const random = seeded(seed).fork(`strike ${number}`).fork('quorum');
-    return quorum === 'never' || (quorum === 'mix' && !unaffectedOnly && random.fraction() < 0.5);
-  }
-
   /** Skip a fault that would take down the majority together with the active ones. It is healed at once. */
-  #checkMajority(scheduled: ScheduledFault, injection: Injection): Injection {
+  #checkMajority({ quorum }: DueFault, injection: Injection): Injection {
     if (
-      !this.#mustKeepMajority(scheduled) ||
+      quorum !== 'never' ||
       injection.evidence.outcome === 'skipped' ||
       this.#activeFaults.keepsMajorityWith(injection)
     )

@@ -5,8 +5,6 @@ import type { Readiness } from './ready.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
 const intervalMs = 200;
-/** While a fault waits for a role change, because it is due right after that. */
-const fastIntervalMs = 20;
 /** Checking processes is more expensive than asking for the leader. */
 const stateIntervalMs = 1000;
 const timeoutMs = 500;
@@ -36,7 +34,6 @@ export interface NodeMonitorRequest extends Readiness {
 export class NodeMonitor {
   readonly crashes: Crash[] = [];
   readonly #request: NodeMonitorRequest;
-  readonly #roleListeners = new Set<(role: string, node: string) => void>();
   readonly #dead = new Set<string>();
   /** Nodes with an unanswered request for their leader. */
   readonly #pending = new Set<Node>();
@@ -64,7 +61,7 @@ export class NodeMonitor {
           await this.detectCrashes();
           checkedAt = time.now();
         }
-        await time.sleep(this.#roleListeners.size > 0 ? fastIntervalMs : intervalMs, signal).catch(() => {});
+        await time.sleep(intervalMs, signal).catch(() => {});
       }
     } finally {
       unwatch?.();
@@ -100,28 +97,6 @@ export class NodeMonitor {
       ),
     );
     return among.filter((_, i) => reported[i] === role);
-  }
-
-  /** Resolves with the next node that takes this role. */
-  nextInRole(role: string, signal: AbortSignal): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const removeListeners = (): void => {
-        this.#roleListeners.delete(onRole);
-        signal.removeEventListener('abort', onAbort);
-      };
-      const onRole = (taken: string, node: string): void => {
-        if (taken !== role) return;
-        removeListeners();
-        resolve(node);
-      };
-      const onAbort = (): void => {
-        removeListeners();
-        reject(signal.reason as Error);
-      };
-      if (signal.aborted) return onAbort();
-      this.#roleListeners.add(onRole);
-      signal.addEventListener('abort', onAbort, { once: true });
-    });
   }
 
   /** Each node gets one request at a time, so that a silent node does not delay the others. */
@@ -165,7 +140,6 @@ export class NodeMonitor {
   #onRoleTaken(node: string, role: string, term: number | undefined): void {
     const what = role === 'leader' ? 'leads' : role === 'other' ? 'no longer leads' : `is ${role}`;
     this.#markRole(node, term === undefined ? what : `${what} in term ${term}`, role, term);
-    for (const onRole of this.#roleListeners) onRole(role, node);
   }
 
   #markRole(node: string, what: string, role: string, term?: number): void {

@@ -26,6 +26,8 @@ const settleMs = 1000;
 const startTimeoutMs = 30_000;
 /** Kubernetes waits longer after each end of a container, up to five minutes. */
 const externalStartTimeoutMs = 330_000;
+/** Protocols on the kit replace a leader much sooner. A fixed leader is never replaced, and is down for this time. */
+const quickSuccessorMs = 1200;
 const progressMs = 250;
 /** With a long deadline for operations, clients should still retry soon if a node does not accept them. */
 const maxOpenTimeoutMs = 3000;
@@ -62,6 +64,10 @@ export class Run {
       restartMs: () =>
         Math.max(...cluster.nodes.map(startLimitMs)) + readySeconds(request.system, request.time) * 1000,
       maxElectionMs: maxElectionMs(request.system),
+      successorMs:
+        request.system.fixedLeader || request.system.simulation
+          ? quickSuccessorMs
+          : maxElectionMs(request.system),
       acknowledgedWrites: () => this.#load.acknowledgedWrites,
       clients: () => this.#load.clients,
       features: featuresOf(request, cluster.nodes),

@@ -36,7 +36,7 @@ async function simulated(
     workload: { name: 'register', options: { ...register.defaults }, finalWaitMs: 0 },
     runtime: 'sim',
     faults,
-    roles: ['leader'],
+    hasLeader: true,
     ms: 20_000,
     reproduce: 'again',
     versions: {},

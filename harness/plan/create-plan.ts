@@ -26,7 +26,7 @@ export const defaultNodes = 3;
 
 /** Create the plan of a run. A pure function: the same request, including its seed, yields the same plan. */
 export function createPlan(request: PlanRequest): Plan {
-  const { now, system, workload, faults, oneByOne, roles = [], standbyRole, ...others } = request;
+  const { now, system, workload, faults, oneByOne, hasLeader = false, ...others } = request;
   const { onlyFaults, onlyOperations, outages, requires, check, ...settings } = others;
   const {
     nodes = system.size ?? defaultNodes,
@@ -40,8 +40,8 @@ export function createPlan(request: PlanRequest): Plan {
   } = settings;
   const random = seeded(request.seed).fork('plan');
   const schedule = oneByOne
-    ? scheduleOneByOne(faults, ms, random.fork('strikes'), roles, system.electionMs)
-    : scheduleFaults(faults, ms, random.fork('strikes'), roles, standbyRole, system.electionMs);
+    ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
+    : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
   return {
     format: 'labrys/plan@2',
     run: runId(now, system.name, workload.name, request.seed),

@@ -36,7 +36,7 @@ const request: PlanRequest = {
     { name: 'partition', variants: ['halves', 'one', 'bridge'] },
     { name: 'kill', variants: ['one', 'leader'], variant: 'leader' },
   ],
-  roles: ['leader'],
+  hasLeader: true,
   ms: 60_000,
   versions: { labrys: '0.1.0' },
 };
@@ -46,7 +46,7 @@ const anyRequest = fc
     seed: fc.nat(),
     ms: fc.integer({ min: 1000, max: 300_000 }),
     faults: fc.subarray([...request.faults, { name: 'pause', variants: ['one', 'all'] }]),
-    roles: fc.subarray(['leader', 'candidate']),
+    hasLeader: fc.boolean(),
     system: fc.constantFrom(request.system, { ...request.system, electionMs: 5000 }),
   })
   .map((some) => ({ ...request, ...some }));
@@ -69,11 +69,11 @@ test('a longer run requires no more operations, so that a slow system can pass',
 
 test('in leaderless systems, no fault targets the leader unless requested', () => {
   const faults = [{ name: 'kill', variants: ['one', 'leader'] }];
-  const variantsOf = (roles: string[], kinds = faults) =>
-    new Set(createPlan({ ...request, faults: kinds, roles }).faults.map(({ variant }) => variant));
-  expect(variantsOf(['leader'])).toEqual(new Set(['one', 'leader']));
-  expect(variantsOf([])).toEqual(new Set(['one']));
-  expect(variantsOf([], [{ name: 'kill', variants: ['leader'] }])).toEqual(new Set(['leader']));
+  const variantsOf = (hasLeader: boolean, kinds = faults) =>
+    new Set(createPlan({ ...request, faults: kinds, hasLeader }).faults.map(({ variant }) => variant));
+  expect(variantsOf(true)).toEqual(new Set(['one', 'leader']));
+  expect(variantsOf(false)).toEqual(new Set(['one']));
+  expect(variantsOf(false, [{ name: 'kill', variants: ['leader'] }])).toEqual(new Set(['leader']));
 });
 
 test.each([
@@ -94,18 +94,6 @@ test.each([
     expect(Math.min(...seeds.map((seed) => longest(seed)))).toBeLessThan(3000);
   },
 );
-
-test('with standby nodes, one of them fails, and the leader fails soon after its return', () => {
-  const faults = [{ name: 'pause', variants: ['one', 'leader'] }];
-  const { faults: schedule } = createPlan({ ...request, faults, standbyRole: 'backup' });
-  const outages = schedule.filter(({ variant }) => variant === '@backup');
-  expect(outages.length).toBeGreaterThan(3);
-  for (const { atMs, durationMs } of outages) {
-    const end = atMs + durationMs;
-    expect(schedule.some((it) => it.variant === 'leader' && it.atMs > end && it.atMs < end + 160)).toBe(true);
-  }
-  expect(createPlan({ ...request, faults }).faults.map(({ variant }) => variant)).not.toContain('@backup');
-});
 
 test('there are no faults at the beginning and the end, and never more than three at once', () => {
   fc.assert(
@@ -128,12 +116,10 @@ test('there are no faults at the beginning and the end, and never more than thre
   );
 });
 
-test('within a minute, every fault is injected, some overlap, and some wait for a role', () => {
+test('within a minute, every fault is injected, and some overlap', () => {
   const plans = Array.from({ length: 50 }, (_, seed) => createPlan({ ...request, seed }));
   for (const { faults } of plans)
     expect(new Set(faults.map(({ fault }) => fault))).toEqual(new Set(['partition', 'kill']));
-  const all = plans.flatMap(({ faults }) => faults);
-  expect(all.some(({ aim }) => aim?.role === 'leader')).toBe(true);
   const overlaps = plans.filter(({ faults }) =>
     faults.some((it, i) => faults.slice(0, i).some((other) => other.atMs + other.durationMs > it.atMs)),
   );
@@ -162,46 +148,26 @@ test('with all faults, each is injected by itself first, and then they are mixed
   );
 });
 
-test('every minute has enough elections, lost votes and restarts of a majority', () => {
-  const targets = ['one', 'minority', 'majority', 'all', 'leader'];
-  const faults = [
-    { name: 'partition', variants: ['halves', 'one', 'bridge', 'leader'] },
-    { name: 'kill', variants: targets, killsNodes: true },
-    { name: 'pause', variants: targets },
-  ];
+test('scenarios that are made of the selected faults alternate with mixes, in which every fault remains', () => {
+  const parts = ['partition'];
+  const faults = [...request.faults, { name: 'failover', variants: ['default'], injectionMs: 1000, parts }];
   fc.assert(
-    fc.property(fc.nat(), (seed) => {
-      const { faults: schedule } = createPlan({ ...request, seed, faults });
-      const deposed = schedule.filter(({ variant, durationMs }) => variant === 'leader' && durationMs > 200);
-      expect(deposed.length).toBeGreaterThanOrEqual(5);
-      const voters = schedule.filter(({ unaffectedOnly, variant }) => unaffectedOnly && variant === 'one');
-      expect(voters.length).toBeGreaterThanOrEqual(3);
-      expect(new Set(voters.map(({ fault }) => fault))).toEqual(new Set(['kill']));
-      for (const { atMs } of voters) {
-        // The old leader is unavailable by then, and the new one will be.
-        expect(
-          schedule.some(
-            (it) => it.variant === 'leader' && !it.aim && it.atMs < atMs && it.atMs + it.durationMs > atMs,
-          ),
-        ).toBe(true);
-        expect(
-          schedule.some((it) => it.aim?.role === it.variant && it.atMs - atMs <= 1 && it.atMs >= atMs),
-        ).toBe(true);
-      }
-      const killed = schedule.filter(
-        ({ unaffectedOnly, variant }) => unaffectedOnly && /^(majority|all)$/.test(variant),
+    fc.property(anyRequest, (asked) => {
+      const plan = createPlan({ ...asked, faults, ms: 20_000 + asked.ms });
+      expect(problemsOfPlan(plan)).toEqual([]);
+      const { faults: schedule } = plan;
+      expect(new Set(schedule.map(({ fault }) => fault)).size).toBe(3);
+      const scenarios = schedule.filter(({ fault }) => fault === 'failover');
+      // A fault that occurs once may have taken the place of a scenario.
+      const others = schedule.filter(
+        (it) => !it.parts && schedule.some((other) => other !== it && other.fault === it.fault),
       );
-      expect(killed.length).toBeGreaterThanOrEqual(4);
-      for (const { fault, variant, atMs, durationMs } of killed) {
-        expect(fault).toBe('kill');
-        if (variant === 'all') continue;
-        // Another node is unavailable at that time. It returns after the majority; or it was killed, and
-        // returns before it.
-        const single = schedule.find(
-          (it) => it.variant === 'one' && it.atMs < atMs && it.atMs + it.durationMs > atMs,
-        );
-        const end = (single?.atMs ?? 0) + (single?.durationMs ?? 0);
-        expect(end > atMs + durationMs ? ['partition', 'pause'] : ['kill']).toContain(single?.fault);
+      for (const { atMs, durationMs, ...scenario } of scenarios) {
+        expect(scenario.parts).toEqual(parts);
+        // No other fault is active at any time at which it may begin.
+        expect(
+          others.filter((it) => it.atMs + 2 < atMs + durationMs && it.atMs + it.durationMs > atMs + 1),
+        ).toEqual([]);
       }
     }),
   );

@@ -29,16 +29,11 @@ export const ScheduledFault = record({
   atMs: fromZero,
   durationMs: fromZero,
   /**
-   * Wait until a node takes this role, then `afterMs` more. If no node does within `withinMs` (default:
-   * {@link durationMs}), inject the fault anyway.
+   * For a scenario that is made of other faults: those that it may inject. It begins when all earlier faults have been healed, and
+   * is omitted if that takes longer than `durationMs`.
    */
-  aim: v.optional(record({ role: text, afterMs: fromZero, withinMs: v.optional(fromZero) })),
-  /**
-   * Target only nodes that no active fault affects, partitions included. With quorum `mix`, this fault may
-   * take down a majority.
-   */
-  unaffectedOnly: v.optional(flag),
-  /** Wait, for a few seconds at most, until the previous fault has been healed. */
+  parts: v.optional(list(text)),
+  /** Wait, for a few seconds at most, until all earlier faults have been healed. */
   exclusive: v.optional(flag),
 });
 export type ScheduledFault = TypeOf<typeof ScheduledFault>;

@@ -41,10 +41,8 @@ export interface PlanRequest extends Settings {
   readonly faults: readonly PossibleFault[];
   /** Inject each fault once by itself before they are mixed. */
   readonly oneByOne?: boolean;
-  /** The roles that can trigger a fault: `leader` if the system reports its leaders. */
-  readonly roles?: readonly string[];
-  /** The role of the nodes that take over when the leader fails, if the system has one. */
-  readonly standbyRole?: string | undefined;
+  /** Whether the system reports its leaders. */
+  readonly hasLeader?: boolean;
   /** Inject only the faults with these numbers. The others are scheduled and omitted. */
   readonly onlyFaults?: readonly number[] | undefined;
   /** See {@link Phase.operations}. */

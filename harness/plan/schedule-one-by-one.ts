@@ -25,15 +25,15 @@ export function scheduleOneByOne(
   possible: readonly PossibleFault[],
   ms: number,
   random: Random,
-  roles: readonly string[],
+  hasLeader: boolean,
   electionMs?: number,
 ): readonly ScheduledFault[] {
   const stream = random.fork('turns');
   // Spare time extends the pauses between the faults.
   const stretch = Math.max(1, (0.7 * ms) / totalMs(possible));
   let at = startMs;
-  const single = stream.shuffle(possible).map((fault) => {
-    const { name, variant, variants } = roles.includes('leader') ? fault : withoutLeaderVariant(fault);
+  const single = stream.shuffle(alone(possible)).map((fault) => {
+    const { name, variant, variants } = hasLeader ? fault : withoutLeaderVariant(fault);
     const scheduled = {
       fault: name,
       variant: variant ?? stream.pick(variants),
@@ -44,7 +44,7 @@ export function scheduleOneByOne(
     at += stretch * slotMs(fault);
     return scheduled;
   });
-  const mixed = scheduleFaults(possible, ms - at, random, roles, undefined, electionMs);
+  const mixed = scheduleFaults(possible, ms - at, random, hasLeader, electionMs);
   return [
     ...single,
     ...mixed.map((scheduled) => ({ ...scheduled, atMs: Math.round(at + scheduled.atMs) })),
@@ -55,6 +55,9 @@ export function scheduleOneByOne(
 export const minOneByOneMs = (possible: readonly PossibleFault[]): number =>
   startMs + totalMs(possible) + mixedMs;
 
+/** A scenario that is made of other faults has no effect of its own to show. */
+const alone = (possible: readonly PossibleFault[]): readonly PossibleFault[] =>
+  possible.filter(({ parts }) => parts === undefined);
 const totalMs = (possible: readonly PossibleFault[]): number =>
-  possible.reduce((sum, fault) => sum + slotMs(fault), 0);
+  alone(possible).reduce((sum, fault) => sum + slotMs(fault), 0);
 const slotMs = ({ injectionMs = durationMs }: PossibleFault): number => injectionMs + overheadMs;

@@ -237,3 +237,8 @@ export function systemName(system: string): string {
 /** The name of a run's system. Old plans have only the name or path of the command line. */
 export const nameOfSystem = ({ name, system }: Pick<Plan, 'name' | 'system'>): string =>
   systemName(name ?? system);
+
+/** The kinds of faults that a run may inject. */
+export const faultNamesOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] => [
+  ...new Set(faults.flatMap(({ fault, parts }) => parts ?? fault)),
+];

@@ -1,6 +1,6 @@
 import { type FaultContext, roleIn } from '../../harness/fault.ts';
 import { randomShape, type Shape, type ShapeName } from './shapes.ts';
-import { already, inRole, keepsQuorum, leaves } from './targets.ts';
+import { already, inRole, leaves } from './targets.ts';
 
 /** Attempts to find a random shape that leaves a majority. */
 const ATTEMPTS = 30;
@@ -11,25 +11,22 @@ export async function chooseShape(
   variant: string,
 ): Promise<Shape | { readonly none: string }> {
   const names = context.nodes.map(({ name }) => name);
-  const keepsMajority = keepsQuorum(context);
+  // Dead and paused nodes do not answer, and isolating them has no effect.
+  const healthy = context.nodes.filter(({ name }) => !context.impaired.has(name));
+  if (healthy.length === 0) return { none: 'every node is impaired already' };
   const role = roleIn(variant);
-  let aimed: string | undefined;
-  if (role !== undefined) {
-    // Dead and paused nodes do not answer.
-    const found = await inRole(
-      context,
-      role,
-      context.nodes.filter(({ name }) => !context.impaired.has(name)),
-    );
-    if ('none' in found) return found;
-    aimed = found.node.name;
-  }
-  // A node in the given role is isolated in the same way as a leader.
-  const name = role === undefined ? (variant as ShapeName) : 'leader';
+  const found = role === undefined ? undefined : await inRole(context, role, healthy);
+  if (found && 'none' in found) return found;
+  const name = found ? 'one' : (variant as ShapeName);
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    const shape = randomShape(name, names, aimed, context.random);
+    const shape = randomShape(
+      name,
+      names,
+      (found?.node ?? context.random.pick(healthy)).name,
+      context.random,
+    );
     if (shape === undefined) return { none: `${variant} needs more nodes than ${names.length}` };
-    if (!keepsMajority || leaves(context, { cuts: shape.cut })) return shape;
+    if (context.quorum !== 'never' || leaves(context, { cuts: shape.cut })) return shape;
   }
   return { none: `a majority must stay connected, which ${variant} does not allow, ${already(context)}` };
 }

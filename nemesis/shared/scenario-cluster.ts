@@ -1,11 +1,12 @@
 import type { ClientControl, Evidence, FaultContext } from '../../harness/fault.ts';
 import { correctClock } from '../../harness/clock.ts';
 import { CLIENTS, type Capability, type Link, type Node, type NodeState } from '../../harness/runtime.ts';
+import type { Leader } from '../../harness/system.ts';
 import { evidenceOfSkew, readClocks } from './clock-evidence.ts';
 import { confirmed, evidenceOfState, indeterminate, messageOf } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { allLinks } from './shapes.ts';
-import { keepsQuorum, leaderAmong } from './targets.ts';
+import { leaderAmong } from './targets.ts';
 
 /**
  * The cluster as a scenario sees it. Every effect lasts until the scenario undoes it, or ends. See
@@ -43,6 +44,12 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random'> 
   removeMember(node: Node, at: Node): void;
   /** Make the monotonic clocks of these nodes run at `rate` times their normal speed. */
   setClockRate(rate: number, ...nodes: readonly Node[]): Promise<Undo>;
+  /**
+   * In a scenario with `madeOf`: make these nodes fail by one of the faults that were selected for the run, if possible by one
+   * that needs a `preferred` capability. The result begins the heal, and does not wait for it: a restarted node may need others
+   * to become ready.
+   */
+  fail(nodes: readonly Node[], ...preferred: readonly Capability[]): Promise<() => void>;
   /** For each link, whether a message sent now arrives. Takes about 100 ms if one does not. */
   probe(links: readonly Link[]): Promise<readonly boolean[]>;
   sleep(ms: number): Promise<void>;
@@ -50,6 +57,8 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random'> 
   until<T>(what: string, look: () => T | undefined | Promise<T | undefined>, withinMs: number): Promise<T>;
   /** Wait until one of these nodes leads (default: any node). Paused and dead nodes are not asked. */
   leader(among?: readonly Node[], withinMs?: number): Promise<Node>;
+  /** The nodes that do not lead now, in random order. A system with shards has several leaders. */
+  followers(): Promise<readonly Node[]>;
   /** Wait until `count` more writes have been acknowledged. */
   writes(count: number, withinMs?: number): Promise<void>;
 }
@@ -205,11 +214,16 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     }
   };
 
+  /** The latest term that `followers` has seen. A leader of an earlier one has been deposed, and is about to learn it. */
+  let latestTerm = 0;
+  const isCurrent = ({ term = 0 }: Leader): boolean => term >= latestTerm;
+  const leaders: FaultContext['leaders'] = async (among) => (await context.leaders(among)).filter(isCurrent);
+
   const { clients } = context;
   const cluster: ScenarioCluster = {
     nodes: nodes.filter(({ name }) => !context.impaired.has(name)),
     random,
-    keepsMajority: keepsQuorum(context),
+    keepsMajority: context.quorum === 'never',
     clients: {
       pause: (on) => registered(clients.pause(on)),
       readOnly: (on) => registered(clients.readOnly(on)),
@@ -304,6 +318,13 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       else unconfirmed.push(evidence.reason);
       return undo;
     },
+    fail: async (on, ...preferred) => {
+      if (context.injectAt === undefined) throw new Error('`fail` needs a scenario with `madeOf`');
+      if (on.length === 0) return () => {};
+      const heal = await context.injectAt(on, preferred);
+      effects.push(...on.map(({ name }) => `${name} failed`));
+      return heal;
+    },
     probe: (links) => network.probe(links),
     sleep,
     until,
@@ -313,7 +334,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         `an election of ${among.map(({ name }) => name).join(' or ')}`,
         async () => {
           const asked = among.filter((node) => !down.has(node));
-          const one = await leaderAmong(context, asked);
+          const one = await leaderAmong({ leaders }, asked);
           return 'none' in one ? undefined : one.node;
         },
         withinMs,
@@ -321,6 +342,12 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       // Among all nodes there may have been a leader already, so only this case measures an election.
       if (among.length < nodes.length) context.recordElection((time.now() - since) / 1e6);
       return found;
+    },
+    followers: async () => {
+      const claims = await leaders().catch(() => []);
+      latestTerm = Math.max(latestTerm, ...claims.map(({ term = 0 }) => term));
+      const leading = new Set(claims.filter(isCurrent).map(({ node }) => node));
+      return random.shuffle(cluster.nodes).filter(({ name }) => !leading.has(name));
     },
     writes: async (count, withinMs = WRITES_MS) => {
       const enough = context.acknowledgedWrites() + count;

@@ -9,8 +9,8 @@ const names = (n: number): string[] => Array.from({ length: n }, (_, i) => `n${i
 const sized = (min: number): fc.Arbitrary<readonly [nodes: string[], seed: number]> =>
   fc.tuple(fc.integer({ min, max: 9 }).map(names), fc.integer());
 
-function shapeOf(name: ShapeName, nodes: readonly string[], seed: number, leader?: string) {
-  const shape = randomShape(name, nodes, leader, seeded(seed));
+function shapeOf(name: ShapeName, nodes: readonly string[], seed: number, single = 'n1') {
+  const shape = randomShape(name, nodes, single, seeded(seed));
   if (shape === undefined) throw new Error(`the shape ${name} is not possible with ${nodes.length} nodes`);
   const cut = new Set(shape.cut.map(({ from, to }) => `${from} ${to}`));
   return {
@@ -138,11 +138,10 @@ test('one-way: the seed chooses the direction', () => {
   expect(new Set(directions).size).toBe(2);
 });
 
-test('randomShape returns undefined if there are too few nodes, or no leader', () => {
-  expect(randomShape('bridge', names(2), undefined, seeded(1))).toBeUndefined();
-  expect(randomShape('majorities-ring', names(2), undefined, seeded(1))).toBeUndefined();
-  expect(randomShape('halves', names(1), undefined, seeded(1))).toBeUndefined();
-  expect(randomShape('leader', names(5), undefined, seeded(1))).toBeUndefined();
+test('randomShape returns undefined if there are too few nodes', () => {
+  expect(randomShape('bridge', names(2), 'n1', seeded(1))).toBeUndefined();
+  expect(randomShape('majorities-ring', names(2), 'n1', seeded(1))).toBeUndefined();
+  expect(randomShape('halves', names(1), 'n1', seeded(1))).toBeUndefined();
 });
 
 test('leavesMajority requires a majority of nodes that are running and connected', () => {

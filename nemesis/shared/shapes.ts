@@ -38,11 +38,15 @@ export type ShapeName =
   | 'one-way'
   | 'clients';
 
-/** Choose a random shape. Returns `undefined` if there are too few nodes for it, or no leader. */
+/**
+ * Choose a random shape. Returns `undefined` if there are too few nodes for it.
+ *
+ * @param single the node that `one` and `leader` isolate.
+ */
 export function randomShape(
   name: ShapeName,
   nodes: readonly string[],
-  leader: string | undefined,
+  single: string,
   random: Random,
 ): Shape | undefined {
   const n = nodes.length;
@@ -51,14 +55,11 @@ export function randomShape(
   switch (name) {
     case 'halves':
       return split(shuffled, Math.floor(n / 2));
-    case 'one':
-      return split(shuffled, 1);
     case 'majority':
       return n < 3 ? undefined : split(shuffled, 1 + random.below(n - majorityOf(n)));
+    case 'one':
     case 'leader':
-      return leader === undefined
-        ? undefined
-        : split([leader, ...nodes.filter((node) => node !== leader)], 1);
+      return split([single, ...nodes.filter((node) => node !== single)], 1);
     case 'majorities-ring':
       return n < 3 ? undefined : majoritiesRing(shuffled);
     case 'bridge':

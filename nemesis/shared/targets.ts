@@ -19,10 +19,9 @@ export async function randomTargets(context: FaultContext, variant: string): Pro
   const healthy = nodes.filter(({ name }) => !impaired.has(name));
   // Always use the random stream in the same way, so that later choices do not depend on the cluster's state.
   const order = random.shuffle(nodes).filter((node) => healthy.includes(node));
-  const keepsMajority = keepsQuorum(context);
   if (healthy.length === 0) return { none: 'every node is impaired already' };
   const isAllowed = (hit: readonly Node[]): boolean =>
-    !keepsMajority || leaves(context, { nodes: hit.map(({ name }) => name) });
+    context.quorum !== 'never' || leaves(context, { nodes: hit.map(({ name }) => name) });
   const allowed = order.filter((node) => isAllowed([node]));
   if (allowed.length === 0) return { none: `a majority must stay up, ${already(context)}` };
   const role = roleIn(variant);
@@ -64,12 +63,6 @@ export async function inRole(
   if (role === 'leader') return leaderAmong(context, among);
   const [node] = await context.inRole(role, among);
   return node === undefined ? { none: `no healthy node reports the role ${role}` } : { node };
-}
-
-/** Whether this fault must leave a majority up and connected. */
-export function keepsQuorum({ quorum, random }: Pick<FaultContext, 'quorum' | 'random'>): boolean {
-  const isRandomlyKept = random.fraction() < 0.5;
-  return quorum === 'never' || (quorum === 'mix' && isRandomlyKept);
 }
 
 /** The leader among these nodes. If several claim to lead, the one with the latest term. */

@@ -1,4 +1,4 @@
-import type { ClientControl, FaultContext, Quorum } from '../../harness/fault.ts';
+import type { ClientControl, FaultContext } from '../../harness/fault.ts';
 import type { Unavailable } from '../../harness/quorum.ts';
 import { sharedCuts, sharedShaping } from '../../harness/drive/links.ts';
 import { seeded } from '../../harness/random.ts';
@@ -16,7 +16,7 @@ const noClients: ClientControl = {
 };
 
 export interface FaultContextOptions {
-  readonly quorum?: Quorum;
+  readonly quorum?: FaultContext['quorum'];
   readonly impaired?: Iterable<string>;
   /** Default: the impaired nodes. */
   readonly unavailable?: readonly Unavailable[];

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import type { Fault } from '../../harness/fault.ts';
 import type { Runtime } from '../../harness/runtime.ts';
+import { STANDARD_SCENARIOS } from '../../harness/cli/composed-scenarios.ts';
+import { loadFault } from '../../harness/cli/plugins.ts';
 import { supportOf } from '../../harness/cli/support.ts';
 
 /**
@@ -15,7 +17,12 @@ export const measured = JSON.parse(
 ) as Costs;
 
 /** Generate docs/reference/faults.md from the faults, the runtimes and the measured times. */
-export function page(faults: readonly Fault[], runtimes: readonly Runtime[], costs: Costs): string {
+export async function page(
+  faults: readonly Fault[],
+  runtimes: readonly Runtime[],
+  costs: Costs,
+): Promise<string> {
+  const standard = await Promise.all(STANDARD_SCENARIOS.map(loadFault));
   return `# The faults
 
 All built-in faults, the runtimes that support them, the mechanisms, and the probes that confirm them. \`npx labrys doctor\` shows the same for your
@@ -32,11 +39,23 @@ ${table(
   ['fault', 'effect', 'variants', ...runtimes.map(({ name }) => code(name))],
   faults.map((fault) => [
     code(fault.name),
-    fault.needsFeatures === undefined
-      ? fault.about
-      : `${fault.about}; requires ${fault.needsFeatures.map(code).join(' and ')} of the system`,
+    effect(fault),
     fault.variants.map(code).join(' ') || 'defined by the system',
     ...runtimes.map((runtime) => (supportOf(fault, runtime).works ? '✓' : '–')),
+  ]),
+)}
+## Standard scenarios
+
+These scenarios are [made of the other selected faults](../how-to/a-scenario.md#scenarios-made-of-other-faults), and inject nothing else.
+They get half of the time of a run that has a suitable fault without a variant, such as \`--nemesis kill,partition\`. Random mixes get the other half.
+
+${table(
+  ['scenario', 'effect', 'variants', 'needs a fault that can'],
+  standard.map((fault) => [
+    code(fault.name),
+    effect(fault),
+    fault.variants.map(code).join(' '),
+    fault.madeOf?.join(' or ') ?? '',
   ]),
 )}
 ## Mechanisms and probes
@@ -67,6 +86,11 @@ const cost = ({ name }: Fault, costs: Costs): string =>
   Object.entries(costs)
     .flatMap(([runtime, { [name]: one }]) => (one === undefined ? [] : `${runtime} ${one.join(' + ')}`))
     .join(', ');
+
+const effect = ({ about, needsFeatures }: Fault): string =>
+  needsFeatures === undefined
+    ? about
+    : `${about}; requires ${needsFeatures.map(code).join(' and ')} of the system`;
 
 const code = (text: string): string => `\`${text}\``;
 

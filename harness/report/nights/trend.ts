@@ -6,7 +6,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { requireRegularFile } from '../../regular-files.ts';
 import { RunVerdict, type Result } from '../../record/result.ts';
 import { command, flag, list, number, oneOf, parse, record, string, type TypeOf } from '../../schema.ts';
-import { nameOfSystem } from '../format.ts';
+import { faultNamesOf, nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
 
 export const Replays = record({ violations: number, of: number });
@@ -74,7 +74,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     test: plan.night?.test ?? plan.reproduce.replace(/ --seed \S+/, ''),
     system: nameOfSystem(plan),
     workload: plan.workload.name,
-    faults: faultsOf(plan),
+    faults: faultNamesOf(plan).toSorted(),
     ...(plan.bug !== undefined && { bug: plan.bug }),
     seed: plan.seed,
     verdict: result.verdict,
@@ -91,10 +91,6 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     ...(version !== undefined && { version }),
     machine: [kernel, cpu, node].filter(Boolean).join(' '),
   };
-}
-
-function faultsOf(plan: Plan): readonly string[] {
-  return [...new Set(plan.faults.map(({ fault }) => fault))].toSorted();
 }
 
 export const TREND = 'trend.jsonl';

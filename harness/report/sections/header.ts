@@ -1,7 +1,7 @@
 import type { RunFiles } from '../run-files.ts';
 import { html, type Html } from '../html.ts';
 import { colour } from '../palette.ts';
-import { nameOfSystem, systemName } from '../format.ts';
+import { faultNamesOf, nameOfSystem, systemName } from '../format.ts';
 
 const themes = [
   ['auto', '◐', 'system'],
@@ -30,7 +30,7 @@ export function header(
   { plan, file }: Pick<RunFiles, 'plan' | 'file'>,
   sections: readonly (readonly [id: string, name: string])[],
 ): Html {
-  const faults = [...new Set(plan.faults.map(({ fault }) => fault))];
+  const faults = faultNamesOf(plan);
   const crumbs = [
     html`<b>${nameOfSystem(plan)}</b> ${plan.versions['system']}`,
     systemName(plan.workload.name),

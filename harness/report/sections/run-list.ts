@@ -3,7 +3,7 @@ import type { Result } from '../../record/result.ts';
 import { bySeverity, headline, verdictTones } from '../headline.ts';
 import { html, type Html } from '../html.ts';
 import { NO_PROOF } from '../verdict-sentence.ts';
-import { formatCount, formatName, plural, nameOfSystem, systemName } from '../format.ts';
+import { formatCount, formatName, plural, faultNamesOf, nameOfSystem, systemName } from '../format.ts';
 import { scroll } from './scroll.ts';
 
 /** A run in the results folder. */
@@ -50,7 +50,7 @@ export function runList(runs: readonly ListedRun[]): Html {
 
 function row({ folder, plan, result }: ListedRun): Html {
   const { glyph, chip } = headline(plan, result);
-  const faults = [...new Set(plan.faults.map(({ fault }) => fault))].join(' + ') || 'no faults';
+  const faults = faultNamesOf(plan).join(' + ') || 'no faults';
   const test = `${nameOfSystem(plan)} · ${systemName(plan.workload.name)} · ${formatName(faults, 60)}${plan.bug === undefined ? '' : ` · bug ${formatName(plan.bug)}`}`;
   const safe = /^[\w][\w.-]*$/.test(folder);
   return html`<tr
