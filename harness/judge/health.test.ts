@@ -49,7 +49,10 @@ const phase = (what: string, time: number, details?: object): Event => ({
   ...(details && { details: details as Record<string, unknown> }),
 });
 
-function health(events: readonly Event[], { seconds = 30, usedOthersSince = {}, needsMajority = true } = {}) {
+function health(
+  events: readonly Event[],
+  { seconds = 30, loadSeconds = Infinity, usedOthersSince = {}, needsMajority = true } = {},
+) {
   const sorted = [phase('main', 0), ...events, phase('end', seconds, { usedOthersSince })].toSorted(
     (a, b) => a.time - b.time,
   );
@@ -61,6 +64,7 @@ function health(events: readonly Event[], { seconds = 30, usedOthersSince = {}, 
   });
   const { history, marks } = tabulate(numbered);
   return healthOf(history, marks, recordedFaults(marks), {
+    loadSeconds,
     nodes: ['n1', 'n2', 'n3'],
     reads: ['read'],
     needsMajority,
@@ -156,6 +160,10 @@ test('throughput is compared before the first fault and after the last', () => {
   const events = [...load(0, 10, 20), ...isolated, ...load(21, 30, 2)];
   expect(health(events).throughput).toEqual({ before: 20, after: 2 });
   expect(health(events, { seconds: 21.5 }).throughput).toBeUndefined();
+  // The load has ended with the fault, and the phase has only waited for an answer.
+  const blocked = [...load(0, 10, 20), ...isolated, ...operation('n1', 19.9, 29, { type: 'info' })];
+  expect(health(blocked).throughput).toEqual({ before: 20, after: 0 });
+  expect(health(blocked, { loadSeconds: 20 }).throughput).toBeUndefined();
   // A scenario that was given up has cut links all the same.
   const reason = 'the time for faults was over';
   const givenUp: Event = {

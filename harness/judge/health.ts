@@ -38,20 +38,22 @@ export interface HealthOptions {
   readonly needsMajority: boolean;
   /** How long the system may take to replace a leader. */
   readonly electionSeconds: number;
+  /** For how long clients invoke operations. Afterwards, the main phase only waits for those in progress. */
+  readonly loadSeconds?: number | undefined;
 }
 
 export function healthOf(
   history: History,
   marks: readonly Mark[],
   faults: readonly RecordedFault[],
-  { nodes, reads, needsMajority, electionSeconds }: HealthOptions,
+  { nodes, reads, needsMajority, electionSeconds, loadSeconds = Infinity }: HealthOptions,
 ): Health {
   const isRead = history.names.map((name) => reads.includes(name));
   const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
   const losses = lossesOf(marks, faults, nodes);
   const isolated = needsMajority ? isolatedWrites(history, marks, faults, nodes, isWrite) : undefined;
   const silence = silenceOf(history, marks, losses, nodes, isWrite);
-  const throughput = throughputOf(history, marks, losses, electionSeconds * 1e9);
+  const throughput = throughputOf(history, marks, losses, electionSeconds * 1e9, loadSeconds * 1e9);
   const growth = growthOf(history, marks, nodes);
   return {
     ...(isolated && { isolated }),
@@ -190,12 +192,13 @@ function throughputOf(
   marks: readonly Mark[],
   losses: readonly Loss[],
   electionNs: number,
+  loadNs: number,
 ): Health['throughput'] {
   const main = mainPhase(marks);
   if (main === undefined || losses.length === 0) return undefined;
   const first = Math.min(...losses.map(({ from }) => from));
   const last = Math.max(...losses.map(({ to }) => to)) + electionNs;
-  const end = Math.min(main.to, marks.at(-1)?.time ?? 0);
+  const end = Math.min(main.to, main.from + loadNs, marks.at(-1)?.time ?? 0);
   const countBetween = (from: number, to: number): number =>
     returnTime.reduce((sum, time, id) => sum + Number(outcome[id] === 0 && time >= from && time < to), 0);
   const before = countBetween(main.from, first) / (first - main.from);

@@ -71,7 +71,7 @@ export function survey<Options>(
   marks: readonly Mark[],
   workload: Pick<Workload<Operations, Options>, 'sometimes' | 'reads' | 'checkers'>,
   options: Options,
-  { nodes, clients, requires }: Pick<Plan, 'nodes' | 'clients' | 'requires'>,
+  { nodes, clients, requires, phases }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
 ): Survey {
   const found = surveyFile(history, marks);
   const size = { nodes: nodes.length, clients };
@@ -82,6 +82,7 @@ export function survey<Options>(
       reads: workload.reads,
       needsMajority: needsMajority(workload.checkers(options), options),
       electionSeconds: requires.electionSeconds ?? 5,
+      loadSeconds: phases?.[0]?.seconds,
     }),
     concurrency: concurrencyOf(history),
     sometimes: Object.entries(workload.sometimes?.(options, size) ?? {}).map(([what, seen]) =>
