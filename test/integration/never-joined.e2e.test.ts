@@ -8,7 +8,7 @@ test.skipIf(noNamespaces)(
   async () => {
     using results = scratch();
     const system = fileURLToPath(new URL('never-joined.ts', import.meta.url));
-    const options = '--nemesis partition:one --time 12s --seed 4 --json --results'.split(' ');
+    const options = '--nemesis partition:leader --time 12s --seed 4 --json --results'.split(' ');
     const { code, stdout, stderr } = await labrys('test', system, ...options, results.path);
     const { verdict, sentence } = JSON.parse(stdout) as Result;
     expect([code, verdict], stderr).toEqual([2, 'undecided']);

@@ -28,6 +28,7 @@ export default defineSystem({
   async ready(node, { signal }) {
     await fetch(`http://${node.address('http')}/ready`, { signal });
   },
+  leaders: async () => [{ node: 'n1' }],
   clients: [
     clientFor(register, ({ node }) => {
       const ask = async (key: string | number, signal: AbortSignal, change?: object) => {
