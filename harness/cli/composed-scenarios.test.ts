@@ -6,7 +6,7 @@ import { STANDARD_SCENARIOS } from './composed-scenarios.ts';
 import { loadAll } from './plugins.ts';
 import { prepare } from './prepare.ts';
 import { simulateTest } from './simulate.ts';
-import type { TestOptions } from './test-options.ts';
+import type { TestOptions } from './test-command.ts';
 
 const prepared = (system: string, nemesis: string, more: TestOptions = {}) =>
   prepare(system, { runtime: 'sim', time: '60s', rate: '30', seed: '1', nemesis, ...more });
