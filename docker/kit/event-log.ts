@@ -32,6 +32,11 @@ export class EventLog<T> {
     return { next: `${this.#id}.${this.#dropped + this.#events.length}`, events: this.#events };
   }
 
+  /** Whether the events that {@link collect} has returned for `cursor` follow it without a gap. */
+  follows(cursor: string): boolean {
+    return cursor === `${this.#id}.${this.#dropped}`;
+  }
+
   #drop(count: number): void {
     this.#events = this.#events.slice(count);
     this.#dropped += count;

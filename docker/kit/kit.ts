@@ -74,6 +74,13 @@ export interface Host<M extends Messages = Messages> {
    */
   report(status: Status): void;
   /**
+   * This node's log now ends at `position`, such as `303 of term 1`. Call it at the start and after each change. Reports
+   * show it for any moment; nothing is checked.
+   */
+  logEnds(position: number | string): void;
+  /** This node's value of `key` is now `value`, any JSON. Reports show it as they show {@link Host.logEnds}. */
+  stores(key: Key, value: unknown): void;
+  /**
    * For protocols with a replicated log: this node has applied `entry`, any JSON, at `position`. The harness
    * checks that all nodes, restarted ones included, apply the same entry at each position. Include the result
    * of a command in its entry, so that different states are detected as well.

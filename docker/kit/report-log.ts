@@ -25,7 +25,7 @@ export class ReportLog extends EventLog<NodeReport> {
   }
 }
 
-function summaryOf(value: unknown): string {
+export function summaryOf(value: unknown): string {
   const text = JSON.stringify(value);
   return text.length > MAX_ENTRY_LENGTH
     ? `${text.slice(0, MAX_ENTRY_LENGTH)}… (hash ${hashOf(text).toString(16)})`

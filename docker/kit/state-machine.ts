@@ -1,5 +1,5 @@
 import { hashOf } from './hash.ts';
-import type { Key } from './kit.ts';
+import type { Host, Key } from './kit.ts';
 import { acquire, grantOf, isHeldBy, NEVER_HELD, type LeasedLock } from './leased-lock.ts';
 
 /**
@@ -52,6 +52,7 @@ export class StateMachine {
   readonly #locks = new Map<Key, LeasedLock>();
   readonly #queues = new Map<Key, readonly number[]>();
   #applied: SavedState['applied'] = NOTHING_APPLIED;
+  #stores: Host['stores'] | undefined;
 
   /**
    * The number of commands since the beginning of the log, and a hash of them in their order. Replicas report it with each
@@ -61,7 +62,36 @@ export class StateMachine {
     return this.#applied;
   }
 
+  /** Publish the value of each key to {@link Host.stores}, now and after each change. That a key has none is published when it is read. */
+  publishTo(stores: Host['stores']): void {
+    this.#stores = stores;
+    for (const key of this.#keys()) this.#publish(key);
+  }
+
+  /** Publish that no key has a value, and nothing afterwards: the node has replaced this state machine. */
+  withdraw(): void {
+    for (const key of this.#keys()) this.#stores?.(key, null);
+    this.#stores = undefined;
+  }
+
+  #keys(): Key[] {
+    const all = [this.#registers, this.#sets, this.#lists, this.#queues, this.#locks];
+    return all.flatMap((values) => [...values.keys()]);
+  }
+
+  #publish(key: Key): void {
+    const set = this.#sets.get(key);
+    const other = this.#registers.get(key) ?? this.#lists.get(key) ?? this.#queues.get(key);
+    this.#stores?.(key, set ? `a set of ${set.size}` : (other ?? this.#locks.get(key)));
+  }
+
   apply(command: Command): unknown {
+    const result = this.#execute(command);
+    if ('key' in command) this.#publish(command.key);
+    return result;
+  }
+
+  #execute(command: Command): unknown {
     const [count, hash] = this.#applied;
     this.#applied = [count + 1, hashOf(JSON.stringify(command), hash)];
     switch (command.f) {
@@ -116,8 +146,10 @@ export class StateMachine {
     return steps.map((step): Step => {
       const [f, key] = step;
       const list = this.#lists.get(key) ?? [];
+      if (list.length === 0) this.#publish(key);
       if (f === 'r') return ['r', key, list];
       this.#lists.set(key, [...list, step[2]]);
+      this.#publish(key);
       return step;
     });
   }
@@ -127,10 +159,12 @@ export class StateMachine {
   }
 
   read(key: Key): number | null {
+    if (!this.#registers.has(key)) this.#publish(key);
     return this.#registers.get(key) ?? null;
   }
 
   elements(key: Key): readonly number[] {
+    if (!this.#sets.has(key)) this.#publish(key);
     return [...(this.#sets.get(key) ?? [])];
   }
 
@@ -147,6 +181,12 @@ export class StateMachine {
 
   /** Replace the whole state by a result of {@link save}, or by an empty state for null. */
   load(saved: unknown): void {
+    const before = this.#keys();
+    this.#replace(saved);
+    for (const key of new Set([...before, ...this.#keys()])) this.#publish(key);
+  }
+
+  #replace(saved: unknown): void {
     this.#registers.clear();
     this.#sets.clear();
     this.#lists.clear();

@@ -1,6 +1,6 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import type { MessageEvent } from '../system.ts';
+import type { MessageBatch } from '../system.ts';
 
 /** A node's answer to one request for its message trace. All times are in ns. */
 export interface MessageRecord {
@@ -12,7 +12,7 @@ export interface MessageRecord {
   readonly at: number;
   /** What to add to the node's clock if it is this machine's monotonic clock. */
   readonly shared: number;
-  readonly events: readonly MessageEvent[];
+  readonly events: MessageBatch['events'];
 }
 
 export interface MessageLog extends Disposable {

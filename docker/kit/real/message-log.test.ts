@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { MessageLog } from './message-log.ts';
 
 const numbers = (messageLog: MessageLog, cursor: string) =>
-  messageLog.collect(cursor).events.map(([, number]) => number);
+  messageLog
+    .collect(cursor)
+    .events.filter(([kind]) => kind !== 'start')
+    .map(([, number]) => number);
 
 function note(messageLog: MessageLog, count: number): number[] {
   return Array.from({ length: count }, () => {
@@ -41,12 +44,27 @@ test('without collection the oldest events are dropped, and the rest stays in or
   expect(kept).toEqual(all.slice(-kept.length));
 });
 
+test('a batch begins with `start` unless it continues the last one', () => {
+  const messageLog = new MessageLog(10);
+  const firstKind = (cursor: string) => messageLog.collect(cursor).events[0]?.[0];
+  note(messageLog, 3);
+  expect(firstKind('')).toBe('start');
+  const { next } = messageLog.collect('');
+  note(messageLog, 3);
+  expect(firstKind(next)).toBe('sent');
+  note(messageLog, 20);
+  expect(firstKind(next)).toBe('start');
+});
+
 test('an event has the term of its message, and times never decrease', () => {
   const messageLog = new MessageLog();
   note(messageLog, 5);
   messageLog.note('arrived', 7, 'n3', 'ping', 'no term in this');
-  const { events, at } = messageLog.collect('');
+  const {
+    events: [, ...events],
+    at,
+  } = messageLog.collect('');
   expect(events.map(([, , , , term]) => term)).toEqual([4, 4, 4, 4, 4, null]);
-  const moments = [...events.map((event) => event[5]), at];
+  const moments = [...events.map((event) => event[5] as number), at];
   expect(moments).toEqual(moments.toSorted((a, b) => a - b));
 });

@@ -97,8 +97,11 @@ export async function serve(config: NodeConfig, make: MakeNode<Messages, Message
     report: (newStatus) => {
       status = newStatus;
       reports.status(newStatus);
+      messageLog.state.report(newStatus);
       logLine({ ...newStatus });
     },
+    logEnds: messageLog.state.logEnds,
+    stores: messageLog.state.stores,
     applied: (position, entry) => reports.applied(position, entry),
     decided: (subject, value) => reports.decided(subject, value),
     reached: (subject, value) => reports.add({ reached: subject, value }),

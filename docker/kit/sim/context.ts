@@ -10,6 +10,8 @@ export interface SimContext {
   readonly conditions: NetworkConditions;
   /** Run `callback` after `ms` of virtual time. */
   after(ms: number, callback: () => void): void;
+  /** The same callback, which has the cause of the current event whenever it runs. */
+  withCause(callback: () => void): () => void;
   /** Add an event to the hash of everything that happened. */
   trace(text: string): void;
   /** A node's role or term has changed. The role is `other` when a leader has crashed. */

@@ -2,8 +2,10 @@ import { openJournal } from '../journal.ts';
 import { NotApplied, Unreachable } from '../kit.ts';
 import type { Host, Timer } from '../kit.ts';
 import type { ReportLog } from '../report-log.ts';
+import { stateEvents } from '../state-events.ts';
 import type { Link } from './link.ts';
 import type { Machine } from './machine.ts';
+import type { MessageLog } from './message-log.ts';
 import type { RealTimeRules } from './real-time-rules.ts';
 import { request } from './request.ts';
 
@@ -19,8 +21,7 @@ export interface SimCluster {
   readonly realTimeRules: RealTimeRules;
   /** Add a line to a node's log. */
   logLine(id: string, line: object): void;
-  /** Record a sent message. Returns the function to call when it arrives. */
-  messageSent(from: string, to: string, name: string, body: unknown): () => void;
+  readonly messageLog: MessageLog;
 }
 
 /** The {@link Host} of one incarnation of a machine. After a crash it has no effect any more. */
@@ -29,6 +30,10 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
   const isCurrent = (): boolean => machine.incarnation === incarnation;
   const random = machine.random.fork(`life ${incarnation}`);
   const reports = cluster.reportsOf(id);
+  const { messageLog } = cluster;
+  const recorded = messageLog.started(id);
+  machine.onCrash(recorded.end);
+  const state = stateEvents(recorded.now, recorded.add);
   const logLine = (line: object): void => {
     const { role, term } = machine.status ?? {};
     cluster.logLine(id, { time: Math.round(machine.wall()), node: id, role, term, ...line });
@@ -61,7 +66,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
       const text = JSON.stringify(body ?? null);
       const target = cluster.machine(to);
       if (!isCurrent()) return;
-      const arrived = cluster.messageSent(id, to, name, body);
+      const { arrived } = messageLog.sent(id, to, name, body);
       cluster.link(id, to).datagram(() => {
         arrived();
         const { node } = target;
@@ -89,19 +94,19 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
         const text = JSON.stringify(body ?? null);
         const target = cluster.machine(to);
         const fail = (error: Error): void => settle(() => reject(error));
-        const onBroken = (): void => fail(new Unreachable(`the connection to ${to} broke`));
+        const onBroken = context.withCause(() => fail(new Unreachable(`the connection to ${to} broke`)));
         const reply = (output: unknown, bytes: number, callback: () => void): void => {
-          const replyArrived = cluster.messageSent(to, id, `${name} reply`, output);
+          const answer = messageLog.sent(to, id, `${name} reply`, output, { replyTo });
           cluster.link(to, id).stream(
             () => {
-              replyArrived();
+              answer.arrived();
               settle(callback);
             },
             onBroken,
             bytes,
           );
         };
-        const arrived = cluster.messageSent(id, to, name, body);
+        const { arrived, id: replyTo } = messageLog.sent(id, to, name, body);
         cluster.link(id, to).stream(
           () => {
             if (!isCurrent()) return; // the sender has crashed, which closed the connection
@@ -134,7 +139,10 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
       context.trace(`${id} ${status.role} ${status.term}`);
       logLine({ ...status });
       reports.status(status);
+      state.report(status);
     },
+    logEnds: state.logEnds,
+    stores: state.stores,
     applied: (position, entry) => {
       if (isCurrent()) reports.applied(position, entry);
     },

@@ -150,13 +150,13 @@ export class Machine {
 
   /** Run `callback` now, or when the node is resumed. Dropped if the node crashes first. */
   whenRunning(run: () => void): void {
-    if (this.#deferredByPause) this.#deferredByPause.push(run);
+    if (this.#deferredByPause) this.#deferredByPause.push(this.context.withCause(run));
     else run();
   }
 
   /** Run `callback` when the node has started and is not paused. */
   whenStarted(run: () => void): void {
-    if (this.#deferredByStart) this.#deferredByStart.push(run);
+    if (this.#deferredByStart) this.#deferredByStart.push(this.context.withCause(run));
     else this.whenRunning(run);
   }
 

@@ -1,57 +1,106 @@
+import type { MessageRecord } from '../../../harness/record/message-log.ts';
+import type { StateEvent } from '../../../harness/system.ts';
 import { termOf } from '../term.ts';
-import type { SimContext } from './context.ts';
+import type { Timeline } from './timeline.ts';
 
-/** A message between two nodes. Times are in milliseconds of virtual time. */
-export interface Message {
+/** A message between two nodes, or a node and a client. Times are in milliseconds of virtual time. */
+interface Message {
+  /** The client's process number, for its requests and the answers to them. */
+  readonly client?: number | undefined;
   readonly from: string;
   readonly to: string;
   readonly name: string;
   /** Its `term` field, if it has one. */
-  readonly term?: number;
+  readonly term: number | undefined;
   readonly sent: number;
   /** Absent if it never arrived. */
   arrived?: number;
+  readonly id: number;
+  /** The id of the message whose arrival led to this one, see {@link Timeline.cause}. */
+  readonly cause: number | undefined;
+  /** The id of the request that it answers. */
+  readonly replyTo?: number | undefined;
 }
 
-/** Only the first messages of a run are kept. The report cannot draw more. */
+export interface SentMessage {
+  readonly id: number;
+  /** To be called when it arrives. If a message is duplicated, its first arrival counts. */
+  readonly arrived: () => void;
+}
+
+/** The changes of a node's state from one start on. They are complete up to the time `until`, in ns. */
+interface Incarnation {
+  readonly node: string;
+  readonly events: StateEvent[];
+  until?: number;
+}
+
+/** Only the first messages and changes of state of a run are kept. The report cannot show more. */
 const MAX_MESSAGES = 500_000;
+const MAX_CHANGES = 500_000;
 
-/**
- * Records every message between nodes when it is sent and when it arrives, for the report's message trace.
- */
+/** Records every message when it is sent and when it arrives, and the states of the nodes, for the report. */
 export class MessageLog {
-  readonly messages: Message[] = [];
-  readonly #context: Pick<SimContext, 'now'>;
+  readonly #all: Message[] = [];
+  readonly #incarnations: Incarnation[] = [];
+  #changes = 0;
+  readonly #timeline: Timeline;
 
-  constructor(context: Pick<SimContext, 'now'>) {
-    this.#context = context;
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline;
   }
 
-  /**
-   * Record a sent message. Returns the function to call when it arrives. If a message is duplicated, its
-   * first arrival counts.
-   */
-  sent(from: string, to: string, name: string, body: unknown): () => void {
-    if (this.messages.length >= MAX_MESSAGES) return () => {};
-    const term = termOf(body);
-    const message: Message = { from, to, name, ...(term !== undefined && { term }), sent: this.#context.now };
-    this.messages.push(message);
-    return () => {
-      message.arrived ??= this.#context.now;
+  sent(
+    from: string,
+    to: string,
+    name: string,
+    body: unknown,
+    { client, replyTo }: Pick<Message, 'client' | 'replyTo'> = {},
+  ): SentMessage {
+    const timeline = this.#timeline;
+    const { now: sent, cause } = timeline;
+    const id = this.#all.length;
+    const message: Message = { client, from, to, name, term: termOf(body), sent, id, cause, replyTo };
+    if (id < MAX_MESSAGES) this.#all.push(message);
+    const arrived = (): void => {
+      message.arrived ??= timeline.now;
+      timeline.cause = id;
     };
+    return { id, arrived };
   }
 
-  /** The contents of `messages.jsonl`: one message per line. Times are in nanoseconds, as in the history. */
+  /** Begin to record the state of an incarnation of a node. Changes after `end` are ignored. */
+  started(node: string): { now: () => number; add: (event: StateEvent) => void; end: () => void } {
+    const now = (): number => nanoseconds(this.#timeline.now);
+    const life: Incarnation = { node, events: [['start', '', null, now()]] };
+    this.#incarnations.push(life);
+    const end = (): void => void (life.until ??= now());
+    const add = (event: StateEvent): void => {
+      if (++this.#changes > MAX_CHANGES) end();
+      if (life.until === undefined) life.events.push(event);
+    };
+    return { now, add, end };
+  }
+
+  /** The contents of `messages.jsonl`. Times are in nanoseconds, as in the history. */
   toJsonLines(): string {
-    return this.messages
-      .map(({ sent, arrived, ...rest }) =>
-        JSON.stringify({
-          ...rest,
-          sent: Math.round(sent * 1e6),
-          ...(arrived !== undefined && { arrived: Math.round(arrived * 1e6) }),
-        }),
-      )
-      .map((line) => `${line}\n`)
-      .join('');
+    const messages = this.#all.map((message) => ({
+      ...message,
+      sent: nanoseconds(message.sent),
+      arrived: message.arrived === undefined ? undefined : nanoseconds(message.arrived),
+    }));
+    const states = this.#incarnations.map(
+      ({ node, events, until: at = nanoseconds(this.#timeline.now) }): MessageRecord => ({
+        node,
+        asked: at,
+        answered: at,
+        at,
+        shared: 0,
+        events,
+      }),
+    );
+    return [...messages, ...states].map((line) => `${JSON.stringify(line)}\n`).join('');
   }
 }
+
+const nanoseconds = (ms: number): number => Math.round(ms * 1e6);

@@ -2,13 +2,18 @@
 export class Timeline {
   /** Virtual milliseconds since the start. */
   now = 0;
+  /**
+   * The id of the message whose arrival led to the current event, directly or through timers and syncs. An event inherits it
+   * from the one that scheduled it.
+   */
+  cause: number | undefined;
   /** Work outside of the simulation for which virtual time stands still. It resolves with what continues the simulation. */
   outside: (() => Promise<() => void>) | undefined;
   readonly #queue = new Queue();
 
   /** Run `callback` after `ms` of virtual time. */
   after(ms: number, callback: () => void): void {
-    this.#queue.push(this.now + Math.max(0, ms), callback);
+    this.#queue.push(this.now + Math.max(0, ms), callback, this.cause);
   }
 
   /** Perform `work` in real time, as soon as all microtasks have finished. */
@@ -27,6 +32,7 @@ export class Timeline {
     const event = this.#queue.pop();
     if (!event) return false;
     this.now = event.at;
+    this.cause = event.cause;
     event.run();
     return true;
   }
@@ -36,6 +42,7 @@ export class Timeline {
 interface Event {
   readonly at: number;
   readonly run: () => void;
+  readonly cause: number | undefined;
 }
 
 /** A binary heap of events, ordered by time and then by insertion. */
@@ -43,9 +50,9 @@ class Queue {
   readonly #heap: (Event & { readonly order: number })[] = [];
   #order = 0;
 
-  push(at: number, run: () => void): void {
+  push(at: number, run: () => void, cause: number | undefined): void {
     const heap = this.#heap;
-    const event = { at, run, order: this.#order++ };
+    const event = { at, run, cause, order: this.#order++ };
     let i = heap.push(event) - 1;
     while (i > 0) {
       const parent = (i - 1) >> 1;

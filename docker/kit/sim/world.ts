@@ -11,7 +11,7 @@ import { Link } from './link.ts';
 import { Machine } from './machine.ts';
 import { MessageLog } from './message-log.ts';
 import { RealTimeRules } from './real-time-rules.ts';
-import { request } from './request.ts';
+import { ConnectionRefused, request } from './request.ts';
 import type { SimContext } from './context.ts';
 import type { Timeline } from './timeline.ts';
 import { randomConditions, type NetworkConditions } from './conditions.ts';
@@ -20,6 +20,14 @@ import { randomConditions, type NetworkConditions } from './conditions.ts';
 const RETRY_MS = 25;
 
 type ClientLink = Readonly<Record<'from' | 'to', string>>;
+
+/** What the report calls the answer to a client that is this error. */
+const nameOf = (error: Error): string =>
+  error instanceof ConnectionRefused
+    ? 'connection refused'
+    : error instanceof NotApplied
+      ? 'refusal'
+      : 'error';
 
 export interface WorldOptions {
   readonly timeline: Timeline;
@@ -44,7 +52,7 @@ export class World implements SimContext, SimCluster {
   readonly nodeErrors: string[] = [];
   /** The log lines of each node, as JSON, with their virtual times. */
   readonly nodeLogs: ReadonlyMap<string, { readonly at: number; readonly line: string }[]>;
-  readonly messageLog: MessageLog = new MessageLog(this);
+  readonly messageLog: MessageLog;
   readonly realTimeRules: RealTimeRules = new RealTimeRules();
   readonly #reports: ReadonlyMap<string, ReportLog>;
   /** Called for each change of a node's role. */
@@ -54,6 +62,7 @@ export class World implements SimContext, SimCluster {
 
   constructor({ timeline, seed, nodes, make, conditions }: WorldOptions) {
     this.timeline = timeline;
+    this.messageLog = new MessageLog(timeline);
     this.random = seeded(seed);
     this.#clientRandom = this.random.fork('clients');
     this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
@@ -70,6 +79,14 @@ export class World implements SimContext, SimCluster {
 
   after(ms: number, then: () => void): void {
     this.timeline.after(ms, then);
+  }
+
+  withCause(callback: () => void): () => void {
+    const { cause } = this.timeline;
+    return () => {
+      this.timeline.cause = cause;
+      callback();
+    };
   }
 
   machine(id: string): Machine {
@@ -101,9 +118,17 @@ export class World implements SimContext, SimCluster {
 
   /**
    * Send a client's request to a node: an operation, or `status`. `failpoint` arms a failpoint instead, and
-   * `reports` returns what the node has told about itself. Rejects as a socket would.
+   * `reports` returns what the node has told about itself. Rejects as a socket would. With the process number
+   * of a `client`, the request and its answer are recorded.
    */
-  ask(node: string, f: string, key: Key, value: unknown, signal?: AbortSignal): Promise<unknown> {
+  ask(
+    node: string,
+    f: string,
+    key: Key,
+    value: unknown,
+    signal?: AbortSignal,
+    client = -1,
+  ): Promise<unknown> {
     const machine = this.machine(node);
     // These are no messages to the node.
     if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = parseFailpoint(value as string)));
@@ -113,12 +138,18 @@ export class World implements SimContext, SimCluster {
       if (signal?.aborted) return reject(signal.reason as Error);
       const onAbort = (): void => reject(signal?.reason as Error);
       signal?.addEventListener('abort', onAbort, { once: true });
-      const reply = (settle: () => void): void =>
+      const asked = client < 0 ? undefined : this.messageLog.sent(CLIENTS, node, 'request', null, { client });
+      const reply = (name: string, settle: () => void): void => {
+        const answer =
+          asked && this.messageLog.sent(node, CLIENTS, name, null, { client, replyTo: asked.id });
         this.#deliverOnClientLink({ from: node, to: CLIENTS }, signal, () => {
+          answer?.arrived();
           signal?.removeEventListener('abort', onAbort);
           settle();
         });
+      };
       this.#deliverOnClientLink({ from: CLIENTS, to: node }, signal, () => {
+        asked?.arrived();
         this.trace(`${f} ${node}`);
         request(
           machine,
@@ -128,8 +159,8 @@ export class World implements SimContext, SimCluster {
             if (!method) throw new Unreachable(`no operation ${f}`);
             return method(JSON.parse(argument), key);
           },
-          (output) => reply(() => resolve(output)),
-          (error) => reply(() => reject(error)),
+          (output) => reply('answer', () => resolve(output)),
+          (error) => reply(nameOf(error), () => reject(error)),
         );
       });
     });
@@ -163,10 +194,6 @@ export class World implements SimContext, SimCluster {
 
   logLine(id: string, line: object): void {
     this.nodeLogs.get(id)?.push({ at: this.now, line: JSON.stringify(line) });
-  }
-
-  messageSent(from: string, to: string, name: string, body: unknown): () => void {
-    return this.messageLog.sent(from, to, name, body);
   }
 
   reportsOf(id: string): ReportLog {

@@ -22,10 +22,14 @@ function makeNode(
   const acceptor = new Acceptor(host, bug);
   /** The learner role. Learned values are not stored: after a restart, a proposal finds them again. */
   const learned = new Map<Key, number>();
+  const learn = (key: Key, value: number): void => {
+    learned.set(key, value);
+    host.stores(key, value);
+  };
   const peer: Node<PaxosMessages, ConsensusOperations>['peer'] = {
     prepare: ({ key, ballot }) => acceptor.prepare(key, ballot),
     accept: ({ key, ballot, value }) => acceptor.accept(key, ballot, value),
-    chosen: ({ key, value }) => void learned.set(key, value),
+    chosen: ({ key, value }) => learn(key, value),
   };
   const callAcceptor: CallAcceptor = async (node, name, body, timeoutMs) =>
     node === host.id ? peer[name](body, node) : host.call(node, name, body, timeoutMs);
@@ -37,7 +41,7 @@ function makeNode(
       propose: async (value, key) => {
         if (typeof value !== 'number') throw new NotApplied('propose takes a number');
         const chosen = await proposer.propose(key, value, () => learned.get(key));
-        learned.set(key, chosen);
+        learn(key, chosen);
         host.decided(`the chosen value of ${key}`, chosen);
         for (const node of host.peers) host.call(node, 'chosen', { key, value: chosen }).catch(() => {});
         return chosen;

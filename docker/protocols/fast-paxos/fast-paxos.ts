@@ -23,6 +23,10 @@ function makeNode(host: Host<FastMessages>, bug: Bug | undefined): Node<FastMess
   const all = [host.id, ...host.peers];
   const acceptor = new Acceptor(host, bug === 'answer-before-sync' ? bug : undefined);
   const learned = new Map<Key, number>();
+  const learn = (key: Key, value: number): void => {
+    learned.set(key, value);
+    host.stores(key, value);
+  };
   const peer: Node<FastMessages, ConsensusOperations>['peer'] = {
     vote: ({ key, value }) =>
       acceptor.acceptFirst(key, FAST_BALLOT, value, {
@@ -31,7 +35,7 @@ function makeNode(host: Host<FastMessages>, bug: Bug | undefined): Node<FastMess
       }),
     prepare: ({ key, ballot }) => acceptor.prepare(key, ballot),
     accept: ({ key, ballot, value }) => acceptor.accept(key, ballot, value),
-    chosen: ({ key, value }) => void learned.set(key, value),
+    chosen: ({ key, value }) => learn(key, value),
   };
   const callAcceptor: CallAcceptor = async (node, name, body, timeoutMs) =>
     node === host.id ? peer[name](body, node) : host.call(node, name, body, timeoutMs);
@@ -76,7 +80,7 @@ function makeNode(host: Host<FastMessages>, bug: Bug | undefined): Node<FastMess
           learned.get(key) ??
           (await tryFastRound(key, value)) ??
           (await proposer.propose(key, value, () => learned.get(key)));
-        learned.set(key, chosen);
+        learn(key, chosen);
         host.decided(`the chosen value of ${key}`, chosen);
         for (const node of host.peers) host.call(node, 'chosen', { key, value: chosen }).catch(() => {});
         return chosen;

@@ -51,7 +51,7 @@ function makeNode(
   bug: Bug | undefined,
 ): Node<GossipMessages, GossipOperations> {
   const { id, peers, clock, disk, random } = host;
-  const log = new UpdateLog(disk, bug);
+  const log = new UpdateLog(host, bug);
   const rumours = new Rumours(k, () => random.fraction());
   let number = bug === 'restarts-numbers' ? 0 : log.highest(id);
   const call = bug === 'gives-up-peers' ? givingUp(host.call) : host.call;

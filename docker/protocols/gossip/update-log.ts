@@ -1,4 +1,4 @@
-import type { Disk, DurableList, Key } from '../../kit/index.ts';
+import type { DurableList, Host, Key } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
 import type { Digest, Update } from './messages.ts';
 
@@ -6,12 +6,14 @@ import type { Digest, Update } from './messages.ts';
 export class UpdateLog {
   readonly #list: DurableList<Update>;
   readonly #bug: Bug | undefined;
+  readonly #stores: Host['stores'];
   readonly #origins = new Map<string, Origin>();
   readonly #topics = new Map<Key, number[]>();
 
-  constructor(disk: Disk, bug: Bug | undefined) {
+  constructor({ disk, stores }: Pick<Host, 'disk' | 'stores'>, bug: Bug | undefined) {
     this.#list = disk.list<Update>('updates');
     this.#bug = bug;
+    this.#stores = stores;
     for (const update of this.#list.items) this.publish(update);
   }
 
@@ -39,6 +41,7 @@ export class UpdateLog {
     const values = this.#topics.get(topic) ?? [];
     this.#topics.set(topic, values);
     values.push(value);
+    this.#stores(topic, values);
   }
 
   digest(): Digest {

@@ -185,7 +185,10 @@ export class Store {
     const left = this.#leftInMemory.get(number);
     // With `forgets-what-left`, the disk still has the slots that have left.
     const owned = left ? [...new Set([...stripe.owned, ...left])] : stripe.owned;
+    const before = this.#host.disk.get<Stripe>(`stripe ${number}`)?.values;
     this.#host.disk.set(`stripe ${number}`, { ...stripe, owned });
+    for (const key of Object.keys({ ...before, ...stripe.values }))
+      if (before?.[key] !== stripe.values[key]) this.#host.stores(key, stripe.values[key]);
   }
 }
 

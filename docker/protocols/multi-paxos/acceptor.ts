@@ -17,19 +17,22 @@ import {
 export class Acceptor {
   readonly #disk: Disk;
   readonly #reached: Host['reached'];
+  readonly #logEnds: Host['logEnds'];
   readonly #bug: Bug | undefined;
   #stored: StoredSnapshot;
   #list: DurableList<Proposal>;
   /** By slot. */
   readonly #accepted = new Map<number, Proposal>();
 
-  constructor({ disk, reached }: Pick<Host, 'disk' | 'reached'>, bug: Bug | undefined) {
+  constructor({ disk, reached, logEnds }: Pick<Host, 'disk' | 'reached' | 'logEnds'>, bug: Bug | undefined) {
     this.#disk = disk;
     this.#reached = reached;
+    this.#logEnds = logEnds;
     this.#bug = bug;
     this.#stored = disk.get<StoredSnapshot>('snapshot') ?? { slots: 0, state: null, list: 0 };
     this.#list = disk.list<Proposal>(`accepted ${this.#stored.list}`);
     for (const proposal of this.#list.items) this.#accepted.set(proposal.slot, proposal);
+    this.#publishEnd();
   }
 
   get snapshot(): Snapshot {
@@ -67,6 +70,7 @@ export class Acceptor {
       const proposal = { slot, ballot, command };
       this.#accepted.set(slot, proposal);
       this.#list.push(proposal);
+      this.#publishEnd();
     }
     await this.#sync();
     this.#reached('promised ballot', ballot);
@@ -92,6 +96,13 @@ export class Acceptor {
     this.#stored = { slots, state, list };
     this.#disk.set('snapshot', this.#stored);
     this.#list = next;
+    this.#publishEnd();
+  }
+
+  #publishEnd(): void {
+    let last = this.#stored.slots;
+    for (const slot of this.#accepted.keys()) last = Math.max(last, slot);
+    this.#logEnds(`slot ${last}`);
   }
 
   #setPromised(ballot: Ballot): void {

@@ -7,7 +7,11 @@ import { Learner } from './learner.ts';
 const newLearner = (): Learner =>
   new Learner(
     new Acceptor(
-      { disk: openJournal({ records: [], write: () => {}, sync: async () => {} }), reached: () => {} },
+      {
+        disk: openJournal({ records: [], write: () => {}, sync: async () => {} }),
+        reached: () => {},
+        logEnds: () => {},
+      },
       undefined,
     ),
     {

@@ -63,6 +63,7 @@ class MultiPaxos implements Node<MultiPaxosMessages, StateMachineOperations> {
     this.#bug = bug;
     this.#acceptor = new Acceptor(host, bug);
     this.#learner = new Learner(this.#acceptor, host);
+    this.#learner.stateMachine.publishTo(host.stores);
   }
 
   start(): void {

@@ -40,7 +40,7 @@ function makeNode(
 ): Node<QuorumMessages, QuorumOperations> {
   const all = [host.id, ...host.peers].toSorted();
   const versions = usesClocks ? vectorClocks(bug) : lastWriteWins;
-  const replica = new Replica(host.id, host.disk, versions, bug);
+  const replica = new Replica(host.id, host.disk, versions, bug, host.stores);
   const sloppyQuorum = new SloppyQuorum(host.clock);
   let boot = 0;
   let writes = 0;

@@ -1,4 +1,4 @@
-import type { Disk, Key } from '../../kit/index.ts';
+import type { Disk, Host, Key } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
 import { EMPTY, type Clock, type Content, type Copy, type VersionScheme } from './copy.ts';
 import { addVersion } from './vector-clocks.ts';
@@ -15,19 +15,29 @@ export class Replica {
   readonly #disk: Disk;
   readonly #versions: VersionScheme;
   readonly #bug: Bug | undefined;
+  readonly #stores: Host['stores'] | undefined;
   #hints: readonly Hint[] = [];
 
-  constructor(id: string, disk: Disk, versions: VersionScheme, bug: Bug | undefined) {
+  constructor(
+    id: string,
+    disk: Disk,
+    versions: VersionScheme,
+    bug: Bug | undefined,
+    stores?: Host['stores'],
+  ) {
     this.#id = id;
     this.#disk = disk;
     this.#versions = versions;
     this.#bug = bug;
+    this.#stores = stores;
     if (bug !== 'hints-in-memory') this.#hints = disk.get<readonly Hint[]>('hints') ?? [];
   }
 
   /** Syncs the disk first, because a crash must not lose what has been read. */
   async get(key: Key): Promise<Copy> {
     const copy = this.#copy(key);
+    // After a restart, this is the first that the report learns of the key.
+    this.#publish(key, copy);
     await this.#disk.sync();
     return copy;
   }
@@ -76,5 +86,14 @@ export class Replica {
 
   #store(key: Key, copy: Copy): void {
     this.#disk.set(`copy ${key}`, copy);
+    this.#publish(key, copy);
+  }
+
+  #publish(key: Key, { siblings }: Copy): void {
+    const versions = siblings.map(({ dot, content }) => {
+      const value = typeof content === 'number' ? content : `a set of ${content.length}`;
+      return `${value} (version ${dot[0]})`;
+    });
+    this.#stores?.(key, versions.join(', ') || null);
   }
 }

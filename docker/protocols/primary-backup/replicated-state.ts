@@ -9,16 +9,20 @@ export class ReplicatedState {
   readonly stateMachine = new StateMachine();
   readonly #disk: Disk;
   readonly #onApplied: Host['applied'];
+  readonly #publishEnd: () => void;
   #snapshot: StoredSnapshot;
   #commands: DurableList<Command>;
 
-  constructor({ disk, applied }: Pick<Host, 'disk' | 'applied'>) {
+  constructor({ disk, applied, logEnds, stores }: Pick<Host, 'disk' | 'applied' | 'logEnds' | 'stores'>) {
     this.#disk = disk;
     this.#onApplied = applied;
     this.#snapshot = disk.get<StoredSnapshot>('snapshot') ?? { epoch: 0, length: 0, state: null, list: 0 };
     this.#commands = disk.list<Command>(`commands ${this.#snapshot.list}`);
     this.stateMachine.load(this.#snapshot.state);
     for (const command of this.#commands.items) this.stateMachine.apply(command);
+    this.stateMachine.publishTo(stores);
+    this.#publishEnd = () => logEnds(`${this.position.length} of epoch ${this.position.epoch}`);
+    this.#publishEnd();
   }
 
   get position(): Position {
@@ -34,6 +38,7 @@ export class ReplicatedState {
 
   apply(command: Command): unknown {
     this.#commands.push(command);
+    this.#publishEnd();
     const result = this.stateMachine.apply(command);
     const { epoch, length } = this.position;
     this.#onApplied(`${epoch}.${length}`, {
@@ -55,6 +60,7 @@ export class ReplicatedState {
     this.#disk.set('snapshot', this.#snapshot);
     this.#commands = next;
     this.stateMachine.load(state);
+    this.#publishEnd();
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Disk, DurableList } from '../../kit/index.ts';
+import type { Disk, DurableList, Host } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
 import { UNKNOWN, type Configuration } from './configuration.ts';
 import type { Entry, Snapshot } from './messages.ts';
@@ -17,14 +17,16 @@ import type { Entry, Snapshot } from './messages.ts';
 export class Log {
   readonly #disk: Disk;
   readonly #bug: Bug | undefined;
+  readonly #logEnds: Host['logEnds'] | undefined;
   #stored: StoredSnapshot;
   #list: DurableList<Entry>;
   #latestConfiguration: ConfigurationEntry;
 
   /** `initial` is the configuration until the log contains one. */
-  constructor(disk: Disk, initial: Configuration, bug: Bug | undefined) {
+  constructor(disk: Disk, initial: Configuration, bug: Bug | undefined, logEnds?: Host['logEnds']) {
     this.#disk = disk;
     this.#bug = bug;
+    this.#logEnds = logEnds;
     this.#stored = disk.get<StoredSnapshot>('snapshot') ?? {
       index: 0,
       term: 0,
@@ -35,6 +37,7 @@ export class Log {
     };
     this.#list = disk.list(`log ${this.#stored.list}`);
     this.#latestConfiguration = this.configurationAt(this.lastIndex);
+    this.#publishEnd();
   }
 
   get snapshot(): Snapshot {
@@ -91,6 +94,7 @@ export class Log {
     const { command } = entry;
     if (command.f === 'configure')
       this.#latestConfiguration = { index: this.lastIndex, configuration: command.configuration };
+    this.#publishEnd();
     return this.lastIndex;
   }
 
@@ -151,6 +155,11 @@ export class Log {
     this.#list.truncate(0);
     this.#list = next;
     this.#latestConfiguration = this.configurationAt(this.lastIndex);
+    this.#publishEnd();
+  }
+
+  #publishEnd(): void {
+    this.#logEnds?.(`${this.lastIndex} of term ${this.termAt(this.lastIndex)}`);
   }
 }
 

@@ -114,8 +114,9 @@ class Raft implements Node<RaftMessages, RaftOperations> {
     this.#bug = bug;
     this.#slowdown = Math.max(1, (host.peers.length + 1) / SERVERS);
     this.#term = new Term(host.disk, bug);
-    this.#log = new Log(host.disk, initialConfiguration([host.id, ...host.peers]), bug);
+    this.#log = new Log(host.disk, initialConfiguration([host.id, ...host.peers]), bug, host.logEnds);
     this.#replica = new Replica(this.#log, bug, host.applied);
+    this.#replica.stateMachine.publishTo(host.stores);
   }
 
   start(): void {
@@ -247,7 +248,9 @@ class Raft implements Node<RaftMessages, RaftOperations> {
     // After a crash in between, it still knows its vote.
     this.#log.reset(id);
     this.#term.set(0, null);
+    this.#replica.stateMachine.withdraw();
     this.#replica = new Replica(this.#log, this.#bug, this.#host.applied);
+    this.#replica.stateMachine.publishTo(this.#host.stores);
     this.#become('follower', undefined);
   }
 

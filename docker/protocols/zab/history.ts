@@ -1,4 +1,4 @@
-import type { Disk, DurableList } from '../../kit/index.ts';
+import type { Disk, DurableList, Host } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
 import {
   isSame,
@@ -25,14 +25,17 @@ import {
 export class History implements AcceptedHistory {
   readonly #disk: Disk;
   readonly #bug: Bug | undefined;
+  readonly #publishEnd: () => void;
   #stored: StoredBase;
   #list: DurableList<Txn>;
 
-  constructor(disk: Disk, bug: Bug | undefined) {
+  constructor(disk: Disk, bug: Bug | undefined, logEnds?: Host['logEnds']) {
     this.#disk = disk;
     this.#bug = bug;
     this.#stored = disk.get<StoredBase>('base') ?? { zxid: ZERO_ZXID, state: null, list: 0 };
     this.#list = disk.list(`history ${this.#stored.list}`);
+    this.#publishEnd = () => logEnds?.(`zxid ${this.last.join('.')}`);
+    this.#publishEnd();
   }
 
   get base(): Snapshot {
@@ -49,6 +52,7 @@ export class History implements AcceptedHistory {
 
   append(txn: Txn): void {
     this.#list.push(txn);
+    this.#publishEnd();
   }
 
   /**
@@ -60,6 +64,7 @@ export class History implements AcceptedHistory {
     if (length === undefined) throw new RangeError(`the history does not contain ${sync.after.join()}`);
     if (this.#bug !== 'no-truncate') this.#list.truncate(length);
     this.#list.push(...sync.txns);
+    this.#publishEnd();
   }
 
   /** Replace the transactions up to `zxid` by the state after them. */
@@ -76,6 +81,7 @@ export class History implements AcceptedHistory {
     this.#disk.set('base', this.#stored);
     this.#list.truncate(0);
     this.#list = next;
+    this.#publishEnd();
   }
 }
 

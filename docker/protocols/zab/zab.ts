@@ -94,7 +94,7 @@ class Zab implements Node<ZabMessages, StateMachineOperations> {
     const { bug, observe } = settings;
     this.#host = host;
     this.#settings = settings;
-    this.#history = new History(disk, bug);
+    this.#history = new History(disk, bug, host.logEnds);
     this.#epochs = new Epochs(disk, bug);
     const boot = 1 + (disk.get<number>('boots') ?? 0);
     disk.set('boots', boot);
@@ -107,6 +107,7 @@ class Zab implements Node<ZabMessages, StateMachineOperations> {
         });
       observe(event);
     });
+    this.#replica.stateMachine.publishTo(host.stores);
   }
 
   async start(): Promise<void> {
