@@ -7,7 +7,7 @@ import type { Skew } from '../clock.ts';
 import { seeded } from '../random.ts';
 import { openMessageLog, type MessageRecord } from '../record/message-log.ts';
 import { traceMessages, type Message } from '../report/message-trace.ts';
-import { readMessages } from '../report/read-messages.ts';
+import { readTrace } from '../report/read-messages.ts';
 import { defineSystem, type MessageEvent } from '../system.ts';
 import type { Time } from '../time.ts';
 import { registerCluster } from './testing/register-cluster.ts';
@@ -148,13 +148,23 @@ test('events are matched to messages, replies to their requests, and malformed l
     join(folder.path, 'messages.jsonl'),
     'null\n7\n{"node":"n1","events":[]}\n{"from":"a","to":"b","name":"c","sent":1}\n{"sent":"x"}\n{"torn',
   );
+  const after = (cause: string) => ({ cause, causeInferred: true });
   const messages = [
     { from: 'a', to: 'b', name: 'c', sent: 1 },
-    { from: 'n1', to: 'n2', name: 'tell', sent: 10 },
-    { from: 'n2', to: 'n1', name: 'ask', term: 3, sent: 20, arrived: 30 },
-    { from: 'n1', to: 'n2', name: 'ask reply', sent: 35, arrived: 40 },
+    { from: 'n1', to: 'n2', name: 'tell', sent: 10, id: 'n1/1', ...after('n2/1') },
+    { from: 'n2', to: 'n1', name: 'ask', term: 3, sent: 20, arrived: 30, id: 'n2/1' },
+    {
+      from: 'n1',
+      to: 'n2',
+      name: 'ask reply',
+      sent: 35,
+      arrived: 40,
+      id: 'n2/1/reply',
+      replyTo: 'n2/1',
+      ...after('n2/1'),
+    },
   ];
-  expect(await readMessages(folder.path)).toEqual(messages);
+  expect((await readTrace(folder.path)).messages).toEqual(messages);
 });
 
 test('malformed events of a node are ignored', () => {

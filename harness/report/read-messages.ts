@@ -1,14 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { traceMessages, type Message } from './message-trace.ts';
+import { traceStates, type NodeState } from './node-states.ts';
 
 /**
- * The messages of a run, in the order in which they were sent. A simulated run records whole messages; real nodes report
- * events, from which messages are put together.
+ * The messages of a run, in the order in which they were sent, and the states of its nodes. A simulated run records whole
+ * messages; real nodes report events, from which messages are put together.
  */
-export async function readMessages(folder: string): Promise<readonly Message[]> {
-  const messages = await lines(join(folder, 'messages.jsonl'));
-  return [...messages.filter(isMessage), ...traceMessages(messages)].toSorted((a, b) => a.sent - b.sent);
+export async function readTrace(
+  folder: string,
+): Promise<{ readonly messages: readonly Message[]; readonly states: readonly NodeState[] }> {
+  const all = await lines(join(folder, 'messages.jsonl'));
+  const messages = [...all.filter(isMessage), ...traceMessages(all)].toSorted((a, b) => a.sent - b.sent);
+  return { messages, states: traceStates(all) };
 }
 
 function isMessage(line: object): line is Message {

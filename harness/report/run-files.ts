@@ -7,7 +7,8 @@ import type { Plan } from '../plan/plan.ts';
 import { Result } from '../record/result.ts';
 import { parse } from '../schema.ts';
 import type { Message } from './message-trace.ts';
-import { readMessages } from './read-messages.ts';
+import { readTrace } from './read-messages.ts';
+import type { NodeState } from './node-states.ts';
 import { readNodeLogs, type LogEntry } from './node-logs.ts';
 
 /** The files of a run's folder that the report needs. All but `plan` and `result` may be missing. */
@@ -19,6 +20,7 @@ export interface RunFiles {
   /** The lines of the nodes' logs. */
   readonly logs?: readonly LogEntry[];
   readonly messages?: readonly Message[];
+  readonly states?: readonly NodeState[];
   /** The history file that was checked, if another tool recorded it. Then `plan` has only what the file tells. */
   readonly file?: { readonly path: string; readonly format: string };
   /** Since when the test has had this result, compared with its earlier runs. */
@@ -38,14 +40,14 @@ export async function readRun(folder: string, read?: ReadHistory): Promise<RunFi
   try {
     const { history, marks, torn } = read ?? readJsonl(piecesOf(path), 'history.jsonl');
     const historyProblem = torn && `The history’s last line, ${torn.line}, is incomplete and was ignored.`;
-    const [logs, messages] = await Promise.all([readNodeLogs(folder, plan.nodes), readMessages(folder)]);
+    const [logs, trace] = await Promise.all([readNodeLogs(folder, plan.nodes), readTrace(folder)]);
     return {
       plan,
       result,
       history,
       marks,
       logs,
-      messages,
+      ...trace,
       ...(historyProblem !== undefined && { historyProblem }),
     };
   } catch (error) {

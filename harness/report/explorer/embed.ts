@@ -49,10 +49,10 @@ export function embed(
       operations.map((id) => (run.history.callTime[id] as number) / 1e9),
     ),
   ];
-  const context = packContext(run.plan.nodes, run.logs ?? [], run.messages ?? [], times);
+  const context = packContext(run.plan.nodes, run.logs ?? [], run.messages ?? [], times, run.states);
   const manifest: Manifest = { ...manifestOf(run, faults, seconds, words), context: context.context };
   return html`<template name="manifest">${asciiJson(JSON.stringify(manifest))}</template
-    >${columnNames.map((column) => template(column, packed[column]))}${template('messages', context.messages)}${template('logs', JSON.stringify(context.logLines))}`;
+    >${columnNames.map((column) => template(column, packed[column]))}${template('messages', context.messages)}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
 }
 
 /** An element with content as raw deflate data (RFC 1951), in Base64. */

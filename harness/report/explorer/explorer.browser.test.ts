@@ -112,7 +112,9 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
     expect(await page.locator('run-explorer [aria-pressed=true]').innerText()).toBe('by key');
     await press('Copy link');
     expect(page.url()).toMatch(
-      new RegExp(`#explore\\?t=9\\.200000\\.\\.9\\.600000&by=key&op=${row}&filter=f%3Awrite$`),
+      new RegExp(
+        `#explore\\?t=9\\.200000\\.\\.9\\.600000&by=key&op=${row}&at=${((history.returnTime[row] as number) / 1e9).toFixed(6)}&filter=f%3Awrite$`,
+      ),
     );
   });
 

@@ -43,11 +43,25 @@ export interface ExplorerContext {
   /** The nodes that logs and messages refer to by index. */
   readonly nodes: readonly string[];
   readonly messageNames: readonly string[];
+  /** Those of them that only messages from and to clients have. */
+  readonly clientNames: readonly string[];
   /** The number of messages. */
   readonly messageCount: number;
   /** Whether the page has only the log lines near anomalies and faults. */
   readonly logsTruncated: boolean;
+  /** The same for messages. */
+  readonly messagesTruncated: boolean;
+  /** Whether the causes of messages are inferred from their order, and not recorded. */
+  readonly causesInferred: boolean;
 }
+
+/** The states of one kind and key that a node had, in order. Each begins `gap` after the end of the one before. In microseconds. */
+export type StateSeries = readonly [
+  node: number,
+  kind: 'role' | 'term' | 'log' | 'value',
+  key: string,
+  states: (readonly [gap: number, length: number, text: string])[],
+];
 
 /** A line of a node's log. The time is in microseconds since the run began. */
 export type LogLine = readonly [node: number, time: number, text: string];

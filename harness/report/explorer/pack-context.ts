@@ -1,13 +1,16 @@
 import { lowerBound } from '../lower-bound.ts';
 import type { Message } from '../message-trace.ts';
 import type { LogEntry } from '../node-logs.ts';
-import { formatName } from '../format.ts';
+import type { NodeState } from '../node-states.ts';
+import { CLIENTS } from '../../runtime.ts';
+import { formatKey, formatName } from '../format.ts';
 import { packMessages } from './pack-messages.ts';
-import type { LogLine, ExplorerContext } from './manifest.ts';
+import type { LogLine, ExplorerContext, StateSeries } from './manifest.ts';
 
-/** The most log lines and messages that the page contains. */
+/** The most log lines, messages and states that the page contains. */
 const MOST_LINES = 20_000;
 const MOST_MESSAGES = 200_000;
+const MOST_STATES = 100_000;
 /** Names are stored as bytes. */
 const MOST_NAMES = 255;
 
@@ -15,10 +18,11 @@ export interface PackedContext {
   readonly context: ExplorerContext;
   readonly messages: Uint8Array;
   readonly logLines: readonly LogLine[];
+  readonly states: readonly StateSeries[];
 }
 
 /**
- * Packs the nodes' logs and messages for the page. If there are too many, those nearest to `times` are kept.
+ * Packs the nodes' logs, messages and states for the page. If there are too many, those nearest to `times` are kept.
  *
  * @param times the times of anomalies and faults, in seconds.
  */
@@ -27,37 +31,57 @@ export function packContext(
   logs: readonly LogEntry[],
   allMessages: readonly Message[],
   times: readonly number[],
+  allStates: readonly NodeState[] = [],
 ): PackedContext {
-  const lines = nearest(logs, ({ at }) => at, times, MOST_LINES);
-  const near = nearest(allMessages, ({ sent }) => sent / 1e9, times, MOST_MESSAGES);
+  const lines = nearest(logs, ({ at }) => [at, at], times, MOST_LINES);
+  const near = nearest(allMessages, ({ sent }) => [sent / 1e9, sent / 1e9], times, MOST_MESSAGES);
+  const states = nearest(allStates, ({ from, to }) => [from / 1e9, to / 1e9], times, MOST_STATES);
   const nodes = [
     ...new Set([
       ...allNodes,
       ...lines.map(({ node }) => node),
       ...near.flatMap(({ from, to }) => [from, to]),
     ]),
-  ].slice(0, MOST_NAMES);
+  ]
+    .filter((node) => node !== CLIENTS)
+    .slice(0, MOST_NAMES);
   const names = [...new Set(near.map((message) => message.name))].slice(0, MOST_NAMES - 1);
   const nodeIndex = new Map(nodes.map((node, i) => [node, i]));
   const nameIndex = new Map(names.map((one, i) => [one, i]));
-  const messages = near.filter(({ from, to }) => nodeIndex.has(from) && nodeIndex.has(to));
+  const messages = near.filter(({ from, to }) =>
+    [from, to].every((end) => end === CLIENTS || nodeIndex.has(end)),
+  );
+  const ofNodes = new Set(messages.filter(({ client }) => client === undefined).map(({ name }) => name));
+  const indexOf = new Map(messages.map(({ id }, i) => [id, i]));
+  const earlier = (link: 'cause' | 'replyTo') =>
+    Int32Array.from(messages, (message, i) => {
+      const index = message[link] === undefined ? i : (indexOf.get(message[link]) ?? i);
+      return index < i ? index : -1;
+    });
   return {
     context: {
       nodes: nodes.map((node) => formatName(node)),
       messageNames: [...names.map((one) => formatName(one, 40)), '…'],
+      clientNames: names.filter((name) => !ofNodes.has(name)).map((name) => formatName(name, 40)),
       messageCount: messages.length,
       logsTruncated: lines.length < logs.length,
+      messagesTruncated: messages.length < allMessages.length,
+      causesInferred: messages.some(({ causeInferred }) => causeInferred),
     },
     messages: packMessages({
       sent: Float64Array.from(messages, ({ sent }) => Math.round(sent / 1000)),
       arrived: Float64Array.from(messages, ({ sent, arrived }) =>
         arrived === undefined ? Infinity : Math.max(Math.round(arrived / 1000), Math.round(sent / 1000)),
       ),
-      from: Uint8Array.from(messages, ({ from }) => nodeIndex.get(from) ?? 0),
-      to: Uint8Array.from(messages, ({ to }) => nodeIndex.get(to) ?? 0),
+      from: Uint8Array.from(messages, ({ from }) => nodeIndex.get(from) ?? MOST_NAMES),
+      to: Uint8Array.from(messages, ({ to }) => nodeIndex.get(to) ?? MOST_NAMES),
       name: Uint8Array.from(messages, (message) => nameIndex.get(message.name) ?? names.length),
       term: Int32Array.from(messages, ({ term }) => term ?? -1),
+      client: Int32Array.from(messages, ({ client }) => client ?? -1),
+      cause: earlier('cause'),
+      replyTo: earlier('replyTo'),
     }),
+    states: seriesOf(states, nodeIndex),
     logLines: lines.flatMap(({ node, at, text }): LogLine[] => {
       const index = nodeIndex.get(node);
       return index === undefined ? [] : [[index, Math.round(at * 1e6), text]];
@@ -65,24 +89,38 @@ export function packContext(
   };
 }
 
-/** At most `most` items, those nearest to one of `times`. Keeps their order. */
+function seriesOf(states: readonly NodeState[], nodeIndex: ReadonlyMap<string, number>): StateSeries[] {
+  const groups = Map.groupBy(states, ({ node, kind, key }) => `${nodeIndex.get(node)} ${kind} ${key}`);
+  return [...groups.values()].map((group) => {
+    const { node, kind, key } = group[0] as NodeState;
+    let before = 0;
+    const packed = group.map(({ from, to, text }) => {
+      const [gap, length] = [
+        Math.round(from / 1000) - before,
+        Math.round(to / 1000) - Math.round(from / 1000),
+      ];
+      before += gap + length;
+      return [gap, length, formatName(text, 120)] as const;
+    });
+    return [nodeIndex.get(node) ?? -1, kind, formatKey(key), packed];
+  });
+}
+
+/** At most `most` items, those whose intervals are nearest to one of `times`. Keeps their order. */
 function nearest<T>(
   items: readonly T[],
-  timeOf: (item: T) => number,
+  intervalOf: (item: T) => readonly [from: number, to: number],
   times: readonly number[],
   most: number,
 ): readonly T[] {
   if (items.length <= most) return items;
   const sorted = times.toSorted((a, b) => a - b);
-  const distances = items.map((item) => distance(timeOf(item), sorted));
+  const distances = items.map((item) => distance(...intervalOf(item), sorted));
   const limit = distances.toSorted((a, b) => a - b)[most - 1] as number;
   return items.filter((_, i) => (distances[i] as number) <= limit).slice(0, most);
 }
 
-function distance(time: number, sorted: readonly number[]): number {
-  const next = lowerBound(0, sorted.length, (i) => (sorted[i] as number) < time);
-  return Math.min(
-    Math.abs(time - (sorted[next - 1] ?? Infinity)),
-    Math.abs((sorted[next] ?? Infinity) - time),
-  );
+function distance(from: number, to: number, sorted: readonly number[]): number {
+  const next = lowerBound(0, sorted.length, (i) => (sorted[i] as number) < from);
+  return Math.min(from - (sorted[next - 1] ?? -Infinity), Math.max(0, (sorted[next] ?? Infinity) - to));
 }

@@ -10,6 +10,9 @@ test('unpacked messages equal the packed ones', () => {
     to: fc.nat(63),
     name: fc.nat(40),
     term: fc.integer({ min: -1, max: 1_000_000 }),
+    client: fc.integer({ min: -1, max: 100_000 }),
+    cause: fc.nat(),
+    replyTo: fc.nat(),
   });
   fc.assert(
     fc.property(fc.array(message, { maxLength: 60 }), (all) => {
@@ -22,6 +25,9 @@ test('unpacked messages equal the packed ones', () => {
         to: Uint8Array.from(all, ({ to }) => to),
         name: Uint8Array.from(all, ({ name }) => name),
         term: Int32Array.from(all, ({ term }) => term),
+        client: Int32Array.from(all, ({ client }) => client),
+        cause: Int32Array.from(all, ({ cause }, i) => (cause % (i + 1)) - 1),
+        replyTo: Int32Array.from(all, ({ replyTo }, i) => (replyTo % (i + 1)) - 1),
       };
       expect(unpackMessages(packMessages(messages), all.length)).toEqual(messages);
     }),

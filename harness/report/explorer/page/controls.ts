@@ -49,6 +49,8 @@ function key(timeline: Timeline, pressed: string, next: (by: number) => void): b
     '=': () => timeline.zoom(0.7, centre),
     '-': () => timeline.zoom(1.4, centre),
     '0': () => timeline.animateTo(0, timeline.run.duration),
+    ',': () => timeline.showMoment((timeline.moment ?? centre) - range / 100),
+    '.': () => timeline.showMoment((timeline.moment ?? centre) + range / 100),
     n: () => next(1),
     p: () => next(-1),
     f: () => timeline.clearFocus(),
@@ -95,7 +97,10 @@ function drag(timeline: Timeline, hover: (row: number, x: number, y: number) => 
   });
   canvas.addEventListener('pointerup', (event) => {
     const { x, y } = point(canvas, event);
-    if (start !== undefined && start.moved < 5 && !start.minimap) timeline.select(timeline.operationAt(x, y));
+    if (start !== undefined && start.moved < 5 && !start.minimap) {
+      timeline.select(timeline.operationAt(x, y));
+      if (timeline.selected < 0 && x >= timeline.layout.gutter) timeline.showMoment(timeline.timeAt(x));
+    }
     start = undefined;
   });
   canvas.addEventListener('pointerleave', () => hover(-1, 0, 0));

@@ -27,7 +27,7 @@ function help(timeline: Timeline): Node[] {
     createElement(
       'p',
       {},
-      'Click an operation for details. Drag to move. Click the timeline, then scroll to zoom.',
+      'Click an operation for details, or any moment for the state of the nodes. Drag to move. Click the timeline, then scroll to zoom.',
     ),
     ...(anomalies.length === 0 ? [createElement('h3', {}, 'No anomalies')] : []),
     ...[...Map.groupBy(anomalies.keys(), (i) => anomalies[i]?.kind ?? '')].flatMap(([kind, ofKind]) =>

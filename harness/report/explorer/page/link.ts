@@ -17,6 +17,7 @@ export function createLink(timeline: Timeline, filter: string, table: boolean): 
     ...(ruler ? [`dt=${(ruler.from / 1e6).toFixed(6)}..${(ruler.to / 1e6).toFixed(6)}`] : []),
     ...(table ? ['table=1'] : []),
     ...(selected < 0 ? [] : [`op=${selected}`]),
+    ...(timeline.moment === undefined ? [] : [`at=${(timeline.moment / 1e6).toFixed(6)}`]),
     ...(filter === '' ? [] : [`filter=${encodeURIComponent(filter)}`]),
   ];
   return parameters.length === 0 ? '' : `#explore?${parameters.join('&')}`;
@@ -38,6 +39,7 @@ export function applyLink(timeline: Timeline, hash: string, table: HTMLDetailsEl
   if (anomaly > 0) timeline.focusAnomaly(anomaly - 1);
   const row = Number(parameters.get('op') ?? Number.NaN);
   if (Number.isInteger(row) && row >= 0 && row < timeline.run.start.length) timeline.select(row);
+  if (parameters.has('at')) timeline.showMoment(Number(parameters.get('at')) * 1e6);
   // `focusAnomaly` has started an animation, which `animateTo` replaces.
   if (from !== undefined && to !== undefined && from < to)
     timeline[anomaly > 0 ? 'animateTo' : 'showRange'](from, to);

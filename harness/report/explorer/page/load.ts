@@ -7,7 +7,7 @@ import {
   type Values,
 } from '../pack-columns.ts';
 import { unpackMessages, type PackedMessages } from '../pack-messages.ts';
-import type { LogLine, Manifest } from '../manifest.ts';
+import type { LogLine, Manifest, StateSeries } from '../manifest.ts';
 
 /** A run's data in the browser. */
 export interface Run extends Omit<Columns, keyof Values> {
@@ -21,6 +21,8 @@ export interface Run extends Omit<Columns, keyof Values> {
   readonly longestDelay: number;
   /** In order of time. */
   readonly logLines: readonly LogLine[];
+  /** Parses the states of the nodes on first use. */
+  readonly states: () => readonly StateSeries[];
 }
 
 /** Unpacks the templates in `host` and removes them, because they take megabytes of memory. */
@@ -38,6 +40,8 @@ export async function load(host: HTMLElement): Promise<Run> {
   const logLines = JSON.parse(
     new TextDecoder().decode(await inflate(decode(template('logs')))),
   ) as readonly LogLine[];
+  const stateBytes = await inflate(decode(template('states')));
+  let states: readonly StateSeries[] | undefined;
   const duration = Math.max(1, manifest.seconds * 1e6);
   const { end } = columns;
   for (let i = 0; i < end.length; i++) if ((end[i] as number) > duration) end[i] = duration;
@@ -51,6 +55,7 @@ export async function load(host: HTMLElement): Promise<Run> {
     messages,
     longestDelay: longestDelayOf(messages),
     logLines,
+    states: () => (states ??= JSON.parse(new TextDecoder().decode(stateBytes)) as readonly StateSeries[]),
   };
 }
 

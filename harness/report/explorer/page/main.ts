@@ -7,6 +7,7 @@ import type { Grouping } from './lanes.ts';
 import { applyLink, createLink } from './link.ts';
 import { load, type Run } from './load.ts';
 import { detailPanel } from './detail-panel.ts';
+import { MomentPanel } from './moment-panel.ts';
 import { OperationTable } from './table.ts';
 import { Timeline } from './timeline.ts';
 import { formatMicros, nodeOf, outcomes, formatOperation, formatLatency } from './format-operation.ts';
@@ -22,7 +23,7 @@ let lastView = '';
 async function start(host: HTMLElement, signal: AbortSignal): Promise<void> {
   const run = await load(host);
   const { anomalies } = run.manifest;
-  const label = `Timeline of ${formatCount(run.manifest.length)} operations with ${anomalies.length} anomalies. Arrow keys move, plus and minus zoom, n shows the next anomaly, 0 the whole run.`;
+  const label = `Timeline of ${formatCount(run.manifest.length)} operations with ${anomalies.length} anomalies. Arrow keys move, plus and minus zoom, comma and full stop move the selected moment, n shows the next anomaly, 0 the whole run.`;
   const canvas = createElement('canvas', { tabindex: '0', role: 'application', 'aria-label': label });
   const hint = createElement('div', { class: 'hint', hidden: '' });
   const side = createElement('aside', { class: 'detail', 'aria-live': 'polite' });
@@ -33,7 +34,8 @@ async function start(host: HTMLElement, signal: AbortSignal): Promise<void> {
 
   const timeline = new Timeline(run, canvas);
   const table = new OperationTable(timeline);
-  host.append(table.element);
+  const moment = new MomentPanel(timeline);
+  host.append(moment.element, table.element);
   let focusedAnomaly = -1;
   const next = (by: number): void => {
     if (anomalies.length === 0) return;
@@ -55,7 +57,8 @@ async function start(host: HTMLElement, signal: AbortSignal): Promise<void> {
     tools.update();
     host.toggleAttribute('data-messages', timeline.messagesShown);
     table.update();
-    if (selected !== timeline.selected) side.replaceChildren(...detailPanel(timeline));
+    moment.update();
+    if (selected !== timeline.selected) side.replaceChildren(moment.summary, ...detailPanel(timeline));
     selected = timeline.selected;
   };
   control(timeline, (row, x, y) => hover(timeline, hint, row, x, y), next);
@@ -96,7 +99,7 @@ function legend(run: Run): HTMLElement {
     createElement(
       'li',
       { class: 'keys' },
-      'drag or ← → to move, scroll or + − to zoom, shift and drag to measure, n next anomaly, l hide lanes, m messages, 0 whole run, / filter',
+      'drag or ← → to move, scroll or + − to zoom, shift and drag to measure, click or comma and full stop to choose a moment, n next anomaly, l hide lanes, m messages, 0 whole run, / filter',
     ),
   );
 }

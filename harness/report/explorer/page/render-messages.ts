@@ -15,7 +15,8 @@ const tokens: readonly Token[] = ['write', 'read', 'cas', 'partition', 'good', '
 
 /** The colour of each kind of request. Replies have the colour of their request, and dashed lines. */
 export function messageColours({ manifest }: Run): ReadonlyMap<string, Token> {
-  const requests = new Set(manifest.context.messageNames.map(requestOf));
+  const { messageNames, clientNames } = manifest.context;
+  const requests = new Set(messageNames.filter((name) => !clientNames.includes(name)).map(requestOf));
   return new Map([...requests].map((name, i) => [name, tokens[i % tokens.length] as Token]));
 }
 
@@ -25,7 +26,7 @@ function requestOf(name: string): string {
 
 /** A space-time diagram: each message is an arrow from its sender's row to its receiver's. */
 export function renderMessages(scene: Scene): void {
-  const { ctx, colours, run, layout, from, to } = scene;
+  const { ctx, colours, run, layout, from, to, path } = scene;
   const { nodeNames, nodes, nodeHeight } = layout;
   const visible = visibleMessages(run, from, to);
   within(scene, nodes, nodeNames.length * nodeHeight, () => {
@@ -34,7 +35,7 @@ export function renderMessages(scene: Scene): void {
       ctx.fillStyle = colours.muted;
       const text = `More than ${formatCount(MOST)} messages: zoom in to see them`;
       ctx.fillText(text, layout.gutter + 8, nodes + nodeHeight);
-      return;
+      visible.length = 0;
     }
     const tokenOf = messageColours(run);
     const style: Style = {
@@ -44,8 +45,14 @@ export function renderMessages(scene: Scene): void {
       ),
       opacity: Math.max(0.35, Math.min(1, MOST_OPAQUE / visible.length)),
     };
-    const labels = visible.length <= MOST_LABELLED ? new Labels() : undefined;
-    for (const message of visible) renderMessage(scene, message, style, labels);
+    // The messages of the selected operation stand out.
+    const own = new Set(path.filter((i) => run.messages.client[i] === -1).slice(0, MOST_LABELLED));
+    const labels = new Labels();
+    const others = own.size > 0 ? { ...style, opacity: 0.15 } : style;
+    const labelsOfOthers = own.size === 0 && visible.length <= MOST_LABELLED ? labels : undefined;
+    for (const message of visible)
+      if (!own.has(message)) renderMessage(scene, message, others, labelsOfOthers);
+    for (const message of own) renderMessage(scene, message, { ...style, opacity: 1 }, labels);
   });
 }
 
@@ -63,7 +70,7 @@ function visibleMessages({ messages, longestDelay }: Run, from: number, to: numb
   const first = lowerBound(0, sent.length, (i) => (sent[i] as number) < from - longestDelay);
   const visible: number[] = [];
   for (let i = first; i < sent.length && (sent[i] as number) <= to && visible.length <= MOST; i++)
-    if ((arrived[i] as number) >= from) visible.push(i);
+    if ((arrived[i] as number) >= from && messages.client[i] === -1) visible.push(i);
   return visible;
 }
 

@@ -22,6 +22,7 @@ export interface Scene {
   readonly focusedAnomaly: number;
   readonly focusedKey: number;
   readonly selected: number;
+  readonly path: readonly number[];
   readonly from: number;
   readonly to: number;
   readonly width: number;

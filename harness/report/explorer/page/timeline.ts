@@ -10,7 +10,8 @@ import { renderTime } from './render-time.ts';
 import { firstFrom, onlyLanes, lanesOf, type Grouping, type Lanes } from './lanes.ts';
 import type { Run } from './load.ts';
 import { LaneBins } from './lane-bins.ts';
-import { isDetailed, layOut, timeAt, within, type Layout, type Scene } from './scene.ts';
+import { pathOf } from './request-path.ts';
+import { isDetailed, layOut, timeAt, within, x as xOf, type Layout, type Scene } from './scene.ts';
 import { hatching, readColours, type Colours } from './theme.ts';
 import { totalsOf, type Totals } from './totals.ts';
 
@@ -28,6 +29,10 @@ export class Timeline {
   to: number;
   /** The selected row, −1 for none. */
   selected = -1;
+  /** The messages of the selected operation, see {@link pathOf}. */
+  path: readonly number[] = [];
+  /** The time at which the state of the nodes is shown, in microseconds. */
+  moment: number | undefined;
   /** The index of the key or anomaly in focus, −1 for none. Other operations are faded. */
   focusedKey = -1;
   focusedAnomaly = -1;
@@ -215,9 +220,22 @@ export class Timeline {
     step();
   }
 
+  /** Selects an operation and the moment of its answer, or of its call if it has none. */
   select(row: number): void {
+    const { messages, start, end, outcome } = this.run;
     this.selected = row;
+    this.path = row < 0 ? [] : pathOf(this.run, row);
+    const answer = this.path.findLast((i) => messages.client[i] !== -1 && messages.replyTo[i] !== -1);
+    this.moment = outcome[row] === 2 ? start[row] : (messages.sent[answer ?? -1] ?? end[row]);
     if (row >= 0) this.#reveal(row);
+    this.redraw();
+  }
+
+  /** Selects a moment, and pans to it if necessary. NaN selects none. */
+  showMoment(time: number): void {
+    const moment = Math.round(Math.max(0, Math.min(this.run.duration, time)));
+    this.moment = Number.isNaN(moment) ? undefined : moment;
+    if (moment < this.from || moment > this.to) this.pan(moment - (this.from + this.to) / 2);
     this.redraw();
   }
 
@@ -329,6 +347,7 @@ export class Timeline {
     renderAnomalies(scene);
     renderMinimap(scene);
     this.#drawSelected(scene);
+    this.#drawMoment(scene);
     if (this.ruler) renderRuler(scene, this.ruler);
   }
 
@@ -341,6 +360,16 @@ export class Timeline {
       ctx.lineWidth = 2;
       ctx.strokeRect(left - 5, top - 5, width + 10, height + 10);
     });
+  }
+
+  #drawMoment(scene: Scene): void {
+    const { moment } = this;
+    if (moment === undefined) return;
+    const { ctx, colours, layout } = scene;
+    ctx.fillStyle = colours.accent;
+    within(scene, 0, layout.minimap - 6, () =>
+      ctx.fillRect(xOf(scene, moment) - 0.75, layout.faults, 1.5, layout.minimap),
+    );
   }
 
   #scene(): Scene {
@@ -358,6 +387,7 @@ export class Timeline {
       focusedKey: this.focusedKey,
       focusedAnomaly: this.focusedAnomaly,
       selected: this.selected,
+      path: this.path,
       from: this.from,
       to: this.to,
       width: this.#width,

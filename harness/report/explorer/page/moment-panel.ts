@@ -1,0 +1,215 @@
+import { formatCount, formatDuration } from '../../format.ts';
+import { lowerBound } from '../../lower-bound.ts';
+import type { LogLine } from '../manifest.ts';
+import { button, createElement } from './dom.ts';
+import { formatMicros, formatOperation, keyOf, valueOf } from './format-operation.ts';
+import type { Run } from './load.ts';
+import { reportedAt, roleAt, valueAt, type Known } from './replica-state.ts';
+import type { Timeline } from './timeline.ts';
+
+/** The most log lines of each node, messages of an operation, and nodes in the overview. */
+const [LINES, MESSAGES, NODES] = [4, 40, 7];
+const HELP = 'Click the timeline or enter a time to see the state of each node.';
+
+/**
+ * The cluster at the selected moment: the state and the last log lines of each node, and the messages of the selected
+ * operation. Its controls stay in place while the moment changes, so that they keep the focus.
+ */
+export class MomentPanel {
+  readonly element: HTMLElement;
+  /** A short form for beside the timeline, where it is visible without scrolling. */
+  readonly summary: HTMLElement = createElement('div', { class: 'summary' });
+  readonly #timeline: Timeline;
+  readonly #time = createElement('input', { type: 'number', min: '0', step: 'any' });
+  readonly #keys = createElement('input', { spellcheck: 'false' });
+  readonly #faults = createElement('span', { class: 'quiet' }, HELP);
+  readonly #nodes = createElement('ul', { class: 'replicas' });
+  readonly #path = createElement('div', { class: 'path' });
+  #selected = -1;
+  #shown = '';
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline;
+    this.#time.addEventListener('change', () => timeline.showMoment(this.#time.valueAsNumber * 1e6));
+    this.#keys.addEventListener('input', () => this.update());
+    const controls = createElement(
+      'div',
+      { class: 'controls' },
+      createElement('h3', {}, 'One moment'),
+      createElement('label', {}, 'seconds ', this.#time),
+      createElement('label', {}, 'keys ', this.#keys),
+      this.#faults,
+    );
+    this.element = createElement(
+      'div',
+      { class: 'moment', tabindex: '-1' },
+      controls,
+      this.#nodes,
+      this.#path,
+    );
+  }
+
+  update(): void {
+    const { run, moment, selected } = this.#timeline;
+    if (selected !== this.#selected) {
+      this.#selected = selected;
+      this.#path.replaceChildren(...(selected < 0 ? [] : messageList(this.#timeline)));
+      if (selected >= 0) this.#keys.value = keysOf(run, selected).join(', ');
+    }
+    if (this.#shown === '' && moment === undefined) return;
+    // The first moment without an operation begins with the key of the first anomaly.
+    if (this.#shown === '' && selected < 0 && this.#keys.value === '')
+      this.#keys.value = keysOf(run, run.manifest.anomalies[0]?.operations[0] ?? 0).join(', ');
+    const shown = `${moment} ${selected} ${this.#keys.value}`;
+    if (shown === this.#shown) return;
+    this.#shown = shown;
+    this.#time.value = moment === undefined ? '' : (moment / 1e6).toFixed(6);
+    for (const step of this.#path.querySelectorAll('button'))
+      step.setAttribute('aria-pressed', String(step.value === String(moment)));
+    if (moment === undefined) {
+      this.#faults.textContent = HELP;
+      this.summary.replaceChildren();
+      return this.#nodes.replaceChildren();
+    }
+    const faults = run.manifest.faults.filter(({ from, to }) => from * 1e6 <= moment && moment < to * 1e6);
+    this.#faults.textContent = faults.map(({ what }) => what).join(', ') || 'no fault';
+    const keys = this.#keys.value.split(',').map((key) => key.trim());
+    // The only key of a workload may have no name.
+    const named = keys.filter((key) => key !== '' || run.manifest.keys.length === 0);
+    const { nodes } = run.manifest.context;
+    const facts = nodes.map((_, node) => factsOf(run, node, named, moment));
+    this.#nodes.replaceChildren(...facts.map((ofNode, node) => replica(run, node, ofNode, moment)));
+    const reveal = (): void => {
+      this.element.scrollIntoView({ block: 'nearest' });
+      this.element.focus({ preventScroll: true });
+    };
+    this.summary.replaceChildren(
+      createElement('h3', {}, `The nodes at ${formatMicros(moment, 6)}`),
+      overview(nodes, facts),
+      button('All nodes, their logs and messages ↓', reveal, { class: 'text' }),
+    );
+  }
+}
+
+/** The key of an operation, or those of the steps of a transaction: `append x 1, read y`. */
+function keysOf(run: Run, row: number): string[] {
+  if (keyOf(run, row) !== '') return [keyOf(run, row)];
+  const input = valueOf(run, run.values().input[row] as number);
+  return [
+    ...new Set([...input.matchAll(/(?:^|, )\w+ ([^ ,…]+)(?=[ ,]|$)/g)].map(([, key]) => key as string)),
+  ];
+}
+
+type Facts = readonly (readonly [name: string, known: Known])[];
+
+function factsOf(run: Run, node: number, keys: readonly string[], time: number): Facts {
+  const { role, term } = roleAt(run, node, time);
+  return [
+    ['role', role],
+    ['term', term],
+    ['end of log', reportedAt(run, node, 'log', '', time)],
+    ...keys.map((key) => [key === '' ? 'value' : `value of ${key}`, valueAt(run, node, key, time)] as const),
+  ];
+}
+
+function textOf({ text, inferred }: Known): Node[] {
+  if (text === undefined) return [createElement('i', {}, 'unknown')];
+  return [createElement('b', {}, text), ...(inferred ? [createElement('i', {}, ' inferred')] : [])];
+}
+
+function replica(run: Run, node: number, facts: Facts, time: number): HTMLElement {
+  const rows = facts.flatMap(([name, known]) => [
+    createElement('dt', {}, name),
+    createElement('dd', {}, ...textOf(known), known.note && createElement('small', {}, ` ${known.note}`)),
+  ]);
+  const name = createElement('h4', {}, run.manifest.context.nodes[node]);
+  return createElement(
+    'li',
+    {},
+    name,
+    createElement('dl', { class: 'kv' }, ...rows),
+    lastLines(run, node, time),
+  );
+}
+
+/** A row for each node, with its first four facts. */
+function overview(names: readonly string[], nodes: readonly Facts[]): HTMLElement {
+  const heads = ['node', ...(nodes[0] ?? []).slice(0, 4).map(([name]) => name)];
+  const rows = nodes.slice(0, NODES).map((facts, node) => {
+    const cells = facts.slice(0, 4).map(([, known]) => createElement('td', {}, ...textOf(known)));
+    return createElement('tr', {}, createElement('th', { scope: 'row' }, names[node]), ...cells);
+  });
+  const head = createElement('tr', {}, ...heads.map((name) => createElement('th', { scope: 'col' }, name)));
+  return createElement('table', {}, head, ...rows);
+}
+
+function lastLines({ logLines, manifest }: Run, node: number, time: number): HTMLElement {
+  const lines: string[] = [];
+  const after = lowerBound(0, logLines.length, (i) => (logLines[i] as LogLine)[1] <= time);
+  for (let i = after - 1; i >= 0 && lines.length < LINES; i--) {
+    const [writer, at, text] = logLines[i] as LogLine;
+    if (writer === node) lines.unshift(`${formatMicros(at)} ${text}`);
+  }
+  if (manifest.context.logsTruncated)
+    lines.push('Later lines may be missing. The run’s folder has the full log.');
+  else if (lines.length === 0) lines.push('No log lines before this moment.');
+  return createElement('ol', { class: 'near' }, ...lines.map((line) => createElement('li', {}, line)));
+}
+
+/** The messages of the selected operation. Each time is a button that shows that moment. */
+function messageList(timeline: Timeline): Node[] {
+  const { run, selected: row, path } = timeline;
+  const { messages, manifest } = run;
+  const { nodes, messageNames } = manifest.context;
+  const step = (time: number, label: string) =>
+    button(`${label} ${formatMicros(time, 6)}`, () => timeline.showMoment(time), {
+      class: 'text',
+      value: String(time),
+    });
+  const item = (...children: readonly (Node | string)[]) => createElement('li', {}, ...children);
+  const items = path.slice(0, MESSAGES).map((i) => {
+    const [sent, arrived, term] = [messages.sent[i], messages.arrived[i], messages.term[i]] as [
+      number,
+      number,
+      number,
+    ];
+    const [from, to] = [messages.from, messages.to].map(
+      (column) => nodes[column[i] as number] ?? `client ${messages.client[i]}`,
+    );
+    const what = `${from} → ${to} ${messageNames[messages.name[i] as number]}${term < 0 ? '' : `, term ${term}`}`;
+    const title = createElement(messages.client[i] === -1 ? 'span' : 'b', {}, what);
+    // A real node knows only its own end of a client's message.
+    if (arrived === sent) return item(title, step(sent, 'at'));
+    if (arrived === Infinity)
+      return item(title, step(sent, 'sent'), createElement('span', { class: 'bad' }, 'no arrival recorded'));
+    return item(title, step(sent, 'sent'), step(arrived, 'arrived'), formatDuration((arrived - sent) / 1e6));
+  });
+  return [
+    createElement('h3', {}, `Messages of ${formatOperation(run, row)}`),
+    createElement('p', { class: 'quiet' }, sourceOf(timeline)),
+    createElement(
+      'ol',
+      { class: 'near' },
+      item(createElement('span', {}, 'operation called'), step(run.start[row] as number, 'at')),
+      ...items,
+      path.length > MESSAGES && item(`and ${formatCount(path.length - MESSAGES)} more`),
+      run.outcome[row] !== 2 &&
+        item(createElement('span', {}, 'operation returned'), step(run.end[row] as number, 'at')),
+    ),
+  ];
+}
+
+/** How far the list of messages can be trusted. */
+function sourceOf({ run, path }: Timeline): string {
+  const { messageCount, messagesTruncated, causesInferred } = run.manifest.context;
+  if (messageCount === 0) return 'Unknown: the nodes reported no messages.';
+  const missing = messagesTruncated ? ' This page has only the messages near anomalies and faults.' : '';
+  if (path.length === 0) return `Unknown: no node’s record of this request is available.${missing}`;
+  if (path.every((i) => run.messages.client[i] === -1))
+    return `Inferred from times only: all messages of its node during the operation, which may belong to others.${missing}`;
+  const source = causesInferred
+    ? 'Inferred from the order of events on each node, so messages of other requests may be among them, and some may be missing.'
+    : 'Traced by the simulation: what the request caused, and what led to its answer. A message can serve several requests.';
+  const isAlone = path.every((i) => run.messages.client[i] !== -1);
+  return `${isAlone ? 'No message between nodes was found. ' : ''}${source}${missing}`;
+}

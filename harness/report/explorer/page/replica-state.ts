@@ -1,0 +1,76 @@
+import type { StateSeries } from '../manifest.ts';
+import type { Run } from './load.ts';
+import { formatMicros, formatOperation, keyOf, nodeOf } from './format-operation.ts';
+
+/** What is known about one part of a node's state. Without `text` it is unknown. `note` says since when, or from what source. */
+export interface Known {
+  readonly text?: string;
+  readonly note?: string;
+  readonly inferred?: true;
+}
+
+/** What a node had reported about itself at `time`, in microseconds. Takes O(n) time for n states. */
+export function reportedAt(run: Run, node: number, kind: StateSeries[1], key: string, time: number): Known {
+  const series = run.states().find((one) => one[0] === node && one[1] === kind && one[2] === key);
+  let known: Known = {};
+  let to = 0;
+  for (const [gap, length, text] of series?.[3] ?? []) {
+    const from = to + gap;
+    to = from + length;
+    if (from > time) break;
+    if (time < to) return { text, note: `since ${formatMicros(from)}` };
+    known = { note: `last known: ${text}, at ${formatMicros(to)}` };
+  }
+  return known;
+}
+
+/** The role and the term of a node: as it reported them, or else as the harness observed them. */
+export function roleAt(run: Run, node: number, time: number): { readonly role: Known; readonly term: Known } {
+  const [role, term] = [reportedAt(run, node, 'role', '', time), reportedAt(run, node, 'term', '', time)];
+  const intervals = run.manifest.nodeIntervals.filter(
+    ({ node: name, from, to }) =>
+      name === run.manifest.context.nodes[node] && from * 1e6 <= time && time < to * 1e6,
+  );
+  const notes = intervals
+    .filter(({ kind }) => kind === 'paused' || kind === 'deposed')
+    .map(({ kind }) => (kind === 'paused' ? 'paused by a fault' : 'another node leads in a later term'));
+  const noted = (known: Known): Known => ({
+    ...known,
+    note: [known.note, ...notes].filter(Boolean).join('; '),
+  });
+  if (role.text !== undefined) return { role: noted(role), term };
+  const down = intervals.find(({ kind }) => kind === 'down' || kind === 'died');
+  if (down) {
+    const note = down.kind === 'down' ? 'from the fault' : `found dead at ${formatMicros(down.from * 1e6)}`;
+    return { role: { text: 'down', note, inferred: true }, term };
+  }
+  const seen = intervals.find(({ kind }) => kind !== 'paused');
+  if (seen === undefined || role.note !== undefined) return { role: noted(role), term };
+  const note = 'from the last poll';
+  const number = /term (\d+)$/.exec(seen.label)?.[1];
+  return {
+    role: noted({
+      text: seen.kind === 'role' ? (seen.label.split(' · ')[0] ?? '') : 'leader',
+      note,
+      inferred: true,
+    }),
+    term: number === undefined ? term : { text: number, note, inferred: true },
+  };
+}
+
+/** A node's value of a key. If it reported none, the note has the last successful operation of its clients on that key. */
+export function valueAt(run: Run, node: number, key: string, time: number): Known {
+  const reported = reportedAt(run, node, 'value', key, time);
+  if (reported.note !== undefined) return reported;
+  const name = run.manifest.context.nodes[node];
+  let last = -1;
+  for (let row = 0; row < run.start.length && (run.start[row] as number) < time; row++) {
+    const end = run.end[row] as number;
+    if (run.outcome[row] !== 0 || end > time || end < (run.end[last] ?? 0)) continue;
+    if (keyOf(run, row) === key && nodeOf(run, row) === name) last = row;
+  }
+  if (last < 0) return {};
+  return {
+    note: `its clients’ last operation: ${formatOperation(run, last)} at ${formatMicros(run.end[last] as number)}`,
+  };
+}

@@ -1,0 +1,50 @@
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { prepare } from '../../harness/cli/prepare.ts';
+import { simulateTest } from '../../harness/cli/simulate.ts';
+import { readTrace } from '../../harness/report/read-messages.ts';
+
+test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
+  '%s: the recorded value of a node is what it answers to reads, and its answers to writes follow messages of peers',
+  async (system) => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
+    const options = { workload: 'register', nemesis: 'kill', runtime: 'sim', time: '5s', seed: '1' } as const;
+    const { history } = await simulateTest(await prepare(system, options), folder.path);
+    const { messages, states } = await readTrace(folder.path);
+    const byId = new Map(messages.map((message) => [message.id, message]));
+    const answers = Map.groupBy(
+      messages.filter(({ name }) => name === 'answer'),
+      ({ client }) => client,
+    );
+    const counts = { reads: 0, writes: 0 };
+    for (const { id, process, f, key, output, outcome } of history) {
+      if (outcome !== 'ok') continue;
+      const answer = answers.get(process)?.find(({ sent }) => sent > (history.callTime[id] as number));
+      if (answer === undefined) throw new Error(`the answer to operation ${id} was not recorded`);
+      const held = states.filter(
+        ({ node, from, to }) => node === answer.from && from <= answer.sent && answer.sent <= to,
+      );
+      expect(held.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['role', 'log']));
+      if (f === 'read') {
+        counts.reads++;
+        // A node may read the value at any time between the request and the answer.
+        const asked = byId.get(answer.replyTo)?.arrived as number;
+        const values = states.filter(
+          (state) =>
+            state.node === answer.from && state.key === key && state.from <= answer.sent && asked <= state.to,
+        );
+        if (output !== null) expect(values.map(({ text }) => text)).toContain(JSON.stringify(output));
+        else
+          expect(
+            values.filter(({ from, to, text }) => text !== 'nothing' && from < asked && answer.sent < to),
+          ).toEqual([]);
+      }
+      const cause = byId.get(answer.cause);
+      if (f === 'write' && cause?.client === undefined && cause?.to === answer.from) counts.writes++;
+    }
+    expect(counts.reads).toBeGreaterThan(100);
+    expect(counts.writes).toBeGreaterThan(20);
+  },
+);
