@@ -45,7 +45,7 @@ export function traceStates(lines: readonly object[]): readonly NodeState[] {
     known.until = toRunTime(at);
   }
   for (const node of nodes.keys()) endAll(node);
-  return states.filter(({ from, to }) => from < to);
+  return states;
 }
 
 function isStateEvent(event: unknown): event is StateEvent {

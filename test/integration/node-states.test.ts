@@ -35,11 +35,9 @@ test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
           (state) =>
             state.node === answer.from && state.key === key && state.from <= answer.sent && asked <= state.to,
         );
-        if (output !== null) expect(values.map(({ text }) => text)).toContain(JSON.stringify(output));
-        else
-          expect(
-            values.filter(({ from, to, text }) => text !== 'nothing' && from < asked && answer.sent < to),
-          ).toEqual([]);
+        expect(values.map(({ text }) => text)).toContain(
+          output === null ? 'nothing' : JSON.stringify(output),
+        );
       }
       const cause = byId.get(answer.cause);
       if (f === 'write' && cause?.client === undefined && cause?.to === answer.from) counts.writes++;

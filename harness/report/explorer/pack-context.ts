@@ -35,7 +35,9 @@ export function packContext(
 ): PackedContext {
   const lines = nearest(logs, ({ at }) => [at, at], times, MOST_LINES);
   const near = nearest(allMessages, ({ sent }) => [sent / 1e9, sent / 1e9], times, MOST_MESSAGES);
-  const states = nearest(allStates, ({ from, to }) => [from / 1e9, to / 1e9], times, MOST_STATES);
+  // Of the states of one instant, a moment shows the last.
+  const lasting = allStates.filter(({ from, to }) => from < to);
+  const states = nearest(lasting, ({ from, to }) => [from / 1e9, to / 1e9], times, MOST_STATES);
   const nodes = [
     ...new Set([
       ...allNodes,
