@@ -63,7 +63,7 @@ describe.skipIf(noFirefox)(`in Firefox${unlessFirefox}`, () => {
       ),
     ).toBe('read x246 → 14');
     const filtered = await firefox.evaluate(`(() => {
-      const input = document.querySelector('run-explorer input');
+      const input = document.querySelector('run-explorer .bar input');
       input.value = 'key:x246';
       input.dispatchEvent(new Event('input'));
       return document.querySelector('run-explorer output').textContent;

@@ -1,4 +1,3 @@
-import type { MessageRecord } from '../../../harness/record/message-log.ts';
 import type { StateEvent } from '../../../harness/system.ts';
 import { termOf } from '../term.ts';
 import type { Timeline } from './timeline.ts';
@@ -89,8 +88,9 @@ export class MessageLog {
       sent: nanoseconds(message.sent),
       arrived: message.arrived === undefined ? undefined : nanoseconds(message.arrived),
     }));
+    // In the form of a real node's answers, with a clock that has no offset.
     const states = this.#incarnations.map(
-      ({ node, events, until: at = nanoseconds(this.#timeline.now) }): MessageRecord => ({
+      ({ node, events, until: at = nanoseconds(this.#timeline.now) }) => ({
         node,
         asked: at,
         answered: at,

@@ -15,6 +15,7 @@ function makeOwner(): {
   const sent: SlotTransfer[] = [];
   const host = {
     id: 'n1',
+    stores: () => {},
     disk: openJournal({ records: [], write: () => {}, sync: async () => {} }),
     call: (_to: string, _name: string, transfer: SlotTransfer) => {
       sent.push(transfer);

@@ -77,12 +77,12 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
   });
 
   test('the filter matches the same operations as the history has', async () => {
-    await page.fill('run-explorer input', 'is:info f:write');
+    await page.fill('run-explorer .bar input', 'is:info f:write');
     const write = history.names.indexOf('write');
     const kept = history.outcome.filter((outcome, row) => outcome === 2 && history.f[row] === write).length;
     expect(kept).toBeGreaterThan(0);
     await expect(page.locator('run-explorer output').innerText()).resolves.toBe(`${kept} match`);
-    await page.fill('run-explorer input', 'colour:red');
+    await page.fill('run-explorer .bar input', 'colour:red');
     await expect(page.locator('run-explorer output').innerText()).resolves.toBe('invalid filter: colour:red');
   });
 
@@ -108,8 +108,8 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
     await open(`#explore?t=9.2..9.6&by=key&op=${row}&filter=${encodeURIComponent('f:write')}`);
     expect(await view()).toBe('9.200 s – 9.600 s · 400 ms');
     expect(await detail()).toContain('write x246 14');
-    await expect(page.locator('run-explorer input').inputValue()).resolves.toBe('f:write');
-    expect(await page.locator('run-explorer [aria-pressed=true]').innerText()).toBe('by key');
+    await expect(page.locator('run-explorer .bar input').inputValue()).resolves.toBe('f:write');
+    expect(await page.locator('run-explorer .bar [aria-pressed=true]').innerText()).toBe('by key');
     await press('Copy link');
     expect(page.url()).toMatch(
       new RegExp(
@@ -239,7 +239,7 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
       String(history.length + 1),
     );
     expect(await page.locator('run-explorer .rows tbody tr').count()).toBeLessThan(60);
-    await page.fill('run-explorer input', 'key:x246');
+    await page.fill('run-explorer .bar input', 'key:x246');
     const kept = history.key.filter((key) => history.keys[key] === 'x246').length;
     await summary.filter({ hasText: `: ${kept}` }).waitFor();
     await page.locator('run-explorer .rows').getByRole('button', { name: 'read x246 → 14' }).click();

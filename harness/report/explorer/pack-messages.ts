@@ -29,7 +29,8 @@ export function packMessages(messages: PackedMessages): Uint8Array {
     before = sent;
     writer.natural(arrived === Infinity ? 0 : arrived - sent + 1);
     for (const column of ['from', 'to', 'name'] as const) writer.natural(messages[column][i] as number);
-    for (const column of ['term', 'client'] as const) writer.natural((messages[column][i] as number) + 1);
+    for (const column of ['term', 'client'] as const)
+      writer.natural(Math.max(0, (messages[column][i] as number) + 1));
     for (const earlier of [messages.cause[i], messages.replyTo[i]] as number[])
       writer.natural(earlier < 0 ? 0 : i - earlier);
   }
