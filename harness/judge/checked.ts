@@ -1,6 +1,7 @@
-import type { History, Mark, Verdict } from 'knossos-js';
+import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
 import type { Counterexample } from '../record/result.ts';
 import { mostTelling, operationsOf } from './counterexample.ts';
+import { lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 
 /**
@@ -16,8 +17,10 @@ export interface Checked {
 const MAX_ANOMALIES = 100;
 
 /** A verdict with the operations to show, and without the parts that are as long as the history. */
-export function checkedOf(verdict: Verdict, history: History, marks: readonly Mark[]): Checked {
-  const anomaly = verdict.valid === false ? mostTelling(verdict, history, recordedFaults(marks)) : undefined;
+export function checkedOf(found: Verdict, history: History, marks: readonly Mark[]): Checked {
+  const [verdict, loss] = withLostWrites(found, history, marks);
+  const anomaly =
+    verdict.valid === false ? (loss ?? mostTelling(verdict, history, recordedFaults(marks))) : undefined;
   // The order that proves a valid history is as long as the history, and can be computed again.
   const { proof: _, order: __, anomalies, ...rest } = verdict as Verdict & { readonly order?: unknown };
   const reported = anomalies.slice(0, MAX_ANOMALIES);
@@ -31,4 +34,21 @@ export function checkedOf(verdict: Verdict, history: History, marks: readonly Ma
       shown: { anomaly, ...operationsOf(anomaly, history) },
     }),
   };
+}
+
+/**
+ * If registers returned outdated values because writes are gone for good, that is the worst extent. Returns an example of it, too.
+ * Checkers cannot tell, because they do not know when the faults were healed.
+ */
+function withLostWrites(
+  verdict: Verdict,
+  history: History,
+  marks: readonly Mark[],
+): readonly [verdict: Verdict, example?: Anomaly] {
+  const { extents = [] } = verdict;
+  if (!extents.some(({ kinds }) => kinds?.includes('lost write'))) return [verdict];
+  const { lost, acknowledged, example } = lostWrites(history, marks);
+  if (example === undefined) return [verdict];
+  const loss = { affected: lost.length, total: acknowledged, of: 'acknowledged writes', effect: 'were lost' };
+  return [{ ...verdict, extents: [{ ...loss, atLeast: true, kinds: [example.kind] }, ...extents] }, example];
 }

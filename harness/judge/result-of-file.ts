@@ -1,7 +1,8 @@
 import type { History, MapLine, Mark, Verdict } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import type { Result } from '../record/result.ts';
-import { faultsAround, mostTelling, operationsOf } from './counterexample.ts';
+import { checkedOf, type Checked } from './checked.ts';
+import { faultsAround } from './counterexample.ts';
 import { violatedPart } from './result-of.ts';
 import { summarize } from './sentence.ts';
 import { emptySurvey, surveyFile } from './survey.ts';
@@ -30,7 +31,10 @@ export function resultOfFile({
   recheck,
   checkMs,
 }: CheckedFile): Result {
-  const { checker, valid, reason, anomalies, facts, extents, histograms, parts, map } = checked;
+  const { checker, valid, reason, anomalies, facts, histograms, parts, map } = checked;
+  const examined: Checked = history ? checkedOf(checked, history, marks) : { verdict: checked };
+  const { shown } = examined;
+  const { extents } = examined.verdict;
   const verdict = valid === true ? 'pass' : valid === false ? 'violation' : 'undecided';
   const checks: Verdict[] = [
     {
@@ -45,8 +49,6 @@ export function resultOfFile({
     },
   ];
   const surveyed = history ? surveyFile(history, marks) : emptySurvey;
-  const anomaly = valid === false && history ? mostTelling(checked, history, surveyed.faults) : undefined;
-  const shown = anomaly && history && { anomaly, ...operationsOf(anomaly, history) };
   return {
     schema: 'labrys/result@2',
     run,

@@ -1,0 +1,119 @@
+import fc from 'fast-check';
+import {
+  casRegister,
+  linearizable,
+  tabulate,
+  type HistoryEvent,
+  type Mark,
+  type Operation,
+} from 'knossos-js';
+import { expect, test } from 'vitest';
+import { checkedOf } from './checked.ts';
+import { checkContext } from './examine.ts';
+import { lostWrites } from './lost-writes.ts';
+
+interface Step {
+  readonly f: 'read' | 'write' | 'cas' | 'refused cas';
+  readonly value: number | null;
+  readonly node?: string;
+  readonly outcome?: 'ok' | 'fail' | 'info';
+  /** The number of later steps that begin before it ends. */
+  readonly overlaps?: number;
+}
+
+/** A history of one register: these steps, then a final phase with these reads, each as its node and its value. */
+function recorded(steps: readonly Step[], finalReads: readonly (readonly [string, number | null])[]) {
+  const all = [...steps, ...finalReads.map(([node, value]): Step => ({ f: 'read', node, value }))];
+  const events = all.flatMap(({ f, value, node = 'n1', outcome = 'ok', overlaps = 0 }, process) => {
+    const common = { process, node, key: 'x', f: f === 'refused cas' ? 'cas' : f };
+    const input = f === 'read' ? undefined : f === 'write' ? value : [1, value];
+    const output = f === 'read' ? value : f === 'write' ? undefined : f === 'cas';
+    return [
+      { ...common, type: 'invoke', value: input, time: process * 1e9 },
+      { ...common, type: outcome, value: output, time: (process + overlaps + 0.5) * 1e9 },
+    ];
+  });
+  const mark = { type: 'mark', name: 'phase', what: 'final', time: (steps.length - 0.25) * 1e9 };
+  const lines = [...events, mark]
+    .toSorted((a, b) => a.time - b.time)
+    .map((line, index) => ({ ...line, index }));
+  return {
+    history: tabulate(lines.filter(({ type }) => type !== 'mark') as HistoryEvent[]).history,
+    marks: lines.filter(({ type }) => type === 'mark') as Mark[],
+  };
+}
+
+const write = (value: number): Step => ({ f: 'write', value });
+const through = (...values: (number | null)[]) => values.map((value, i) => [`n${i + 1}`, value] as const);
+
+async function checked({ history, marks }: ReturnType<typeof recorded>) {
+  const context = checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 });
+  return checkedOf(await linearizable(casRegister).check(history as never, context), history, marks);
+}
+
+test('lost writes come before outdated reads, and the example is the read from which on one was gone', async () => {
+  const reads = [49, 51, 49].map((value): Step => ({ f: 'read', value }));
+  const { verdict, shown } = await checked(
+    recorded([write(49), write(50), write(51), ...reads], through(49, 49)),
+  );
+  expect(verdict.extents?.slice(0, 2)).toMatchObject([
+    { affected: 2, total: 3, of: 'acknowledged writes', effect: 'were lost', atLeast: true },
+    { effect: 'returned outdated values' },
+  ]);
+  expect(shown?.operations.map(({ id }) => id)).toEqual([0, 1, 5]);
+  expect(shown?.anomaly.explanation).toBe(
+    'The write of 50 to x was acknowledged at 1.500 s, but client 5 got 49 at 5.000 s, and 2 later reads also got older values. In the end no node returned it or anything newer.',
+  );
+});
+
+test.each([
+  ['one node has it', recorded([write(1), write(2)], through(1, 2))],
+  ['a node was not read in the end', recorded([write(1), { ...write(2), node: 'n3' }], through(1, 1))],
+  ['the run has no final phase', { ...recorded([write(1), write(2)], through(1, 1)), marks: [] }],
+])('reads are outdated, but no write is called lost if %s', async (_, run) => {
+  expect((await checked(run)).verdict.extents?.[0]?.effect).toBe('returned outdated values');
+});
+
+/** All orders of the writes that respect real time. */
+function* ordersOf(writes: readonly Operation[]): Generator<Operation[]> {
+  if (writes.length === 0) yield [];
+  for (const first of writes)
+    if (!writes.some((other) => other.return < first.call))
+      for (const rest of ordersOf(writes.filter((other) => other !== first))) yield [first, ...rest];
+}
+
+test('a write is lost if and only if, in every order of the writes, all final reads returned earlier values', () => {
+  const value = fc.integer({ min: 1, max: 4 });
+  const step = fc.record({
+    f: fc.constantFrom('write', 'write', 'write', 'cas', 'refused cas', 'read'),
+    value,
+    outcome: fc.constantFrom('ok', 'ok', 'ok', 'ok', 'fail', 'info'),
+    overlaps: fc.constantFrom(0, 0, 0, 1, 2),
+  });
+  const written = ({ f, input }: Operation): unknown => (f === 'cas' ? (input as unknown[])[1] : input);
+  let losses = 0;
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 6 }), fc.option(value), fc.option(value), (steps, a, b) => {
+      const { history, marks } = recorded(steps, through(a, b));
+      const operations = [...history];
+      const began = operations[steps.length]?.call as number;
+      const writes = operations.filter(
+        ({ f, outcome, output }) => f !== 'read' && outcome !== 'fail' && output !== false,
+      );
+      const orders = [...ordersOf(writes)];
+      const isEarlier = (read: number | null, lost: Operation) => (order: Operation[]) => {
+        const last = order.findLastIndex((each) => written(each) === read);
+        return read === null || (last >= 0 && last < order.indexOf(lost));
+      };
+      const expected = writes.filter(
+        (each) => each.return < began && [a, b].every((read) => orders.every(isEarlier(read, each))),
+      );
+      const { lost, example } = lostWrites(history, marks);
+      expect(lost).toEqual(expected.map(({ id }) => id));
+      expect(example === undefined).toBe(lost.length === 0);
+      losses += lost.length;
+    }),
+    { numRuns: 1000 },
+  );
+  expect(losses).toBeGreaterThan(0);
+});

@@ -1,0 +1,102 @@
+import type { Anomaly, History, Mark, Operation } from 'knossos-js';
+import { atTime, clientName, keyPhrase, print, rowsByKey } from 'knossos-js/authoring';
+import { plural } from './operation-phrases.ts';
+
+export interface LostWrites {
+  /** The ids of the writes and compare-and-sets that are lost. */
+  readonly lost: readonly number[];
+  /** The number of acknowledged ones. */
+  readonly acknowledged: number;
+  /** One of the lost writes, with the read from which on it was gone. Absent if none is lost. */
+  readonly example: Anomaly | undefined;
+}
+
+/**
+ * The acknowledged writes to registers that are gone for good.
+ *
+ * ```
+ *   write 49  |──|                         final phase
+ *   write 50        |──|                   │ n1  |─ read → 49 ─|
+ *   write 51              |──|             │ n2  |─ read → 49 ─|     50 and 51 are lost
+ * ```
+ *
+ * A write is lost if, after all faults were healed, its key was read through every node, and each of these reads returned a value
+ * that is certainly older: the initial one, or one whose writes had all returned before this write was invoked. One outdated node
+ * proves no loss, and neither does a history without a final phase. A write that was lost and then overwritten cannot be told from
+ * stale reads, so the number is a lower bound.
+ *
+ * Linear in the history, plus the operations of one key for each key with a loss and each compare-and-set of its example.
+ */
+export function lostWrites(history: History, marks: readonly Mark[]): LostWrites {
+  const finalPhase = marks.find(({ name, what }) => name === 'phase' && what === 'final')?.index ?? Infinity;
+  const nodes = new Set<number>();
+  for (let id = 0; id < history.length; id++)
+    if (history.outcome[id] === 0) nodes.add(history.node[id] as number);
+  const lost: number[] = [];
+  const examples: Anomaly[] = [];
+  let acknowledged = 0;
+  for (const { rows } of rowsByKey(history)) {
+    const operations = Array.from(rows, (row) => history.operation(row));
+    const reads = operations.filter(({ f, outcome }) => f === 'read' && outcome === 'ok');
+    const writes = operations.filter(mayHaveWritten);
+    acknowledged += writes.filter(({ outcome }) => outcome === 'ok').length;
+    const finalReads = reads.filter(({ call }) => call > finalPhase);
+    if (new Set(finalReads.map(({ node }) => node)).size < nodes.size) continue;
+    const writtenUntil = lastReturns(writes);
+    const newest = finalReads.reduce((latest, read) => Math.max(latest, writtenUntil(read)), -1);
+    const gone = writes.filter((write) => write.call > newest && write.return < (finalReads[0]?.call ?? 0));
+    if (gone[0] === undefined) continue;
+    for (const { id } of gone) lost.push(id);
+    examples.push(exampleOf(gone[0], reads, writes, writtenUntil));
+  }
+  // The shorter it lasts, the fewer faults can be its cause.
+  const span = ({ operations: ids }: Anomaly): number => (ids.at(-1) as number) - (ids[0] as number);
+  const [example] = examples.toSorted(
+    (a, b) => a.operations.length - b.operations.length || span(a) - span(b),
+  );
+  return { lost, acknowledged, example };
+}
+
+const mayHaveWritten = ({ f, outcome, output }: Operation): boolean =>
+  outcome !== 'fail' && (f === 'write' || (f === 'cas' && output !== false));
+
+const operands = ({ input }: Operation): readonly unknown[] => (Array.isArray(input) ? input : []);
+const valueOf = (write: Operation): string => print(write.f === 'cas' ? operands(write)[1] : write.input);
+
+/**
+ * For a read: the position of the last return among the writes of its value. −1 for the initial value, and `Infinity` if one of the
+ * writes has no answer, or if there is none.
+ */
+function lastReturns(writes: readonly Operation[]): (read: Operation) => number {
+  const returns = new Map([[print(null), -1]]);
+  for (const write of writes)
+    returns.set(valueOf(write), Math.max(returns.get(valueOf(write)) ?? -1, write.return));
+  return ({ output }) => returns.get(print(output ?? null)) ?? Infinity;
+}
+
+/** The lost write, the first read from which on all returned older values, and the writes that these two depend on. */
+function exampleOf(
+  lost: Operation,
+  reads: readonly Operation[],
+  writes: readonly Operation[],
+  writtenUntil: (read: Operation) => number,
+): Anomaly {
+  const first = reads.findLastIndex((read) => read.call < lost.return || writtenUntil(read) > lost.call) + 1;
+  const read = reads[first] as Operation;
+  const shown = new Set([lost, read]);
+  // Iterating over a Set includes the entries that are added meanwhile.
+  for (const operation of shown) {
+    if (operation.f === 'write') continue;
+    const seen = print(operation.f === 'cas' ? operands(operation)[0] : (operation.output ?? null));
+    const source = writes.findLast((write) => write.call < operation.return && valueOf(write) === seen);
+    if (source) shown.add(source);
+  }
+  const others = reads.length - first - 1;
+  const later = others === 0 ? 'no read followed' : `${plural(others, 'later read')} also got older values`;
+  return {
+    kind: 'lost write',
+    ...(lost.key !== undefined && { key: lost.key }),
+    operations: [...shown].map(({ id }) => id).toSorted((a, b) => a - b),
+    explanation: `The ${lost.f} of ${valueOf(lost)}${keyPhrase(lost, 'to')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
+  };
+}
