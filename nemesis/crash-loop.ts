@@ -23,6 +23,7 @@ const crashLoop: Fault = {
     const targets = await randomTargets(context, variant);
     if ('none' in targets) return nothing(targets.none);
     const { nodes } = targets;
+    const names = nodes.map(({ name }) => name);
     const random = context.random.fork('pauses');
     const refused = await forEachNode(nodes, (node) => node.kill());
     const evidence =
@@ -33,9 +34,9 @@ const crashLoop: Fault = {
       await pause(50 + random.below(150));
       await forEachNode(nodes, (node) => node.start());
       await pause(20 + random.below(600));
+      context.note(`kill ${names.join(' ')}`, names);
       await forEachNode(nodes, (node) => node.kill());
     });
-    const names = nodes.map(({ name }) => name);
     return {
       what: `${names.join(' ')} crash and restart`,
       nodes: names,

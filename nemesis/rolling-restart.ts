@@ -42,6 +42,7 @@ const rollingRestart: Fault = {
       await (variant === 'eager' ? down.start() : context.restart(down));
       await pause(variant === 'eager' ? 20 : 300);
       at++;
+      context.note(`kill ${next.name}`, [next.name]);
       await next.kill();
     });
     return {

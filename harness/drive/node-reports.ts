@@ -1,3 +1,4 @@
+import { NODE_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Node } from '../runtime.ts';
 import type { Level, NodeReport } from '../system.ts';
@@ -142,7 +143,7 @@ export async function collectReports(collection: ReportCollection, signal: Abort
     if (count > MAX_PER_KIND) return;
     recorder.mark('violation', explanation, {
       nodes,
-      details: { check: 'reports of the nodes', kind, ...(details !== undefined && { details }) },
+      details: { check: NODE_REPORTS, kind, ...(details !== undefined && { details }) },
     });
   };
   await collectBatches(

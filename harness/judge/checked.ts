@@ -19,16 +19,19 @@ const MAX_ANOMALIES = 100;
 /** A verdict with the operations to show, and without the parts that are as long as the history. */
 export function checkedOf(found: Verdict, history: History, marks: readonly Mark[]): Checked {
   const [verdict, loss] = withLostWrites(found, history, marks);
+  const reported = marks.flatMap(({ name, what }) => (name === 'violation' ? what : []));
   const anomaly =
-    verdict.valid === false ? (loss ?? mostTelling(verdict, history, recordedFaults(marks))) : undefined;
+    verdict.valid === false
+      ? (loss ?? mostTelling(verdict, history, recordedFaults(marks), reported))
+      : undefined;
   // The order that proves a valid history is as long as the history, and can be computed again.
   const { proof: _, order: __, anomalies, ...rest } = verdict as Verdict & { readonly order?: unknown };
-  const reported = anomalies.slice(0, MAX_ANOMALIES);
+  const kept = anomalies.slice(0, MAX_ANOMALIES);
   return {
     verdict: {
       ...rest,
-      anomalies: reported,
-      ...(reported.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
+      anomalies: kept,
+      ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
     ...(anomaly && {
       shown: { anomaly, ...operationsOf(anomaly, history) },

@@ -1,6 +1,6 @@
 import { tabulate, type Anomaly } from 'knossos-js';
 import { expect, test } from 'vitest';
-import { faultsAround, mostTelling, operationsOf } from './counterexample.ts';
+import { faultsOf, mostTelling, operationsOf } from './counterexample.ts';
 import type { RecordedFault } from '../record/recorded-faults.ts';
 
 const anomaly = (...operations: number[]): Anomaly => ({ kind: 'stale read', operations, explanation: '' });
@@ -10,6 +10,7 @@ const times = {
   callTime: Float64Array.from({ length: 20 }, (_, id) => id * 1e9),
   returnTime: Float64Array.from({ length: 20 }, (_, id) => (id + 0.5) * 1e9),
 };
+const faultsAround = (...given: Parameters<typeof faultsOf>) => faultsOf(...given).faults;
 const simplestAnomaly = (anomalies: readonly Anomaly[]) => mostTelling({ anomalies }, times, []);
 
 test('the anomaly with the fewest operations is shown, the earliest of several', () => {
@@ -79,6 +80,16 @@ test('the last restart of the node that answered is shown, too, because it may h
     fault('partition', 'n2', 19, 22),
   ];
   expect(faultsAround([write, read], faults).map(({ from }) => from)).toEqual([5, 19]);
+  const outages = [0, 3, 5, 7, 30].map((from) => fault('outage', 'n2', from, from + 0.5));
+  expect(faultsOf([write, read], outages)).toMatchObject({
+    faults: [{ from: 0 }, { from: 7 }],
+    otherFaults: [{ from: 3 }, { from: 5 }],
+  });
+});
+
+test('an anomaly is preferred whose key a node has named', () => {
+  const anomalies = ['x1', 'x12'].map((key, i) => ({ ...anomaly(i, i + 1), key }));
+  expect(mostTelling({ anomalies }, times, [], ['n2 carried out charge x12 again'])?.key).toBe('x12');
 });
 
 test('an anomaly that the model allows is not shown as the violation', () => {

@@ -1,7 +1,7 @@
 import type { Anomaly, History, Operation, Verdict } from 'knossos-js';
 import { describeExtent } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
-import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
+import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { count, plural } from './operation-phrases.ts';
 
 /** Faults that ended earlier than this before the operations are not shown. */
@@ -15,7 +15,8 @@ const MAX_ON_CYCLE = 200;
 
 /**
  * Choose the anomaly that explains a violation best: an example of what the verdict counts first, with few
- * operations, during a fault, and with the shortest time between the operations that contradict each other. A single
+ * operations, on a key that a node's report names, during a fault, and with the shortest time between the operations that contradict
+ * each other. A single
  * operation does not show the operation it contradicts, so it ranks after four. Anomalies that the consistency model
  * allows are a last resort.
  */
@@ -23,10 +24,12 @@ export function mostTelling(
   { anomalies, extents = [] }: Pick<Verdict, 'anomalies' | 'extents'>,
   { callTime, returnTime }: Pick<History, 'callTime' | 'returnTime'>,
   faults: readonly RecordedFault[],
+  reported: readonly string[] = [],
 ): Anomaly | undefined {
+  const named = new Set<unknown>(reported.flatMap((sentence) => sentence.split(/[\s,]/)));
   const counted = extents.find((extent) => describeExtent(extent) !== undefined)?.kinds ?? [];
   const injected = injectedFaults(faults);
-  const rank = ({ allowed, kind, operations }: Anomaly): readonly number[] => {
+  const rank = ({ allowed, kind, key, operations }: Anomaly): readonly number[] => {
     const { length } = operations;
     const last = Math.max(...operations.map((id) => callTime[id] ?? 0));
     const earlier = operations.map((id) => returnTime[id] ?? Infinity).filter((time) => time < last);
@@ -35,6 +38,7 @@ export function mostTelling(
       allowed === true ? 1 : 0,
       counted.length === 0 || counted.includes(kind) ? 0 : 1,
       length > 1 ? length : length === 1 ? 4.5 : Infinity,
+      named.has(key) ? 0 : 1,
       duringFault ? 0 : 1,
       earlier.length === 0 ? Infinity : last - Math.max(...earlier),
       operations[0] ?? 0,
@@ -95,7 +99,15 @@ function shownOperation(operation: Operation): ShownOperation {
 }
 
 /** Faults that end the processes of nodes, which may lose what they had acknowledged. */
-const endsProcess: ReadonlySet<string> = new Set(['kill', 'power-failure', 'oom-kill', 'restart']);
+const endsProcess: ReadonlySet<string> = new Set([
+  'kill',
+  'outage',
+  'crash-loop',
+  'rolling-restart',
+  'power-failure',
+  'oom-kill',
+  'restart',
+]);
 
 /** The last fault between the operations after which the node that answered last had been started again. */
 function lastRestart(
@@ -120,10 +132,10 @@ function lastRestart(
  * faults that began after the last invocation, unless they are the only ones. If there are many, those that were active
  * at the last invocation are preferred, then the latest.
  */
-export function faultsAround(
+function faultsAround(
   operations: Counterexample['operations'],
   faults: readonly RecordedFault[],
-): FaultInterval[] {
+): RecordedFault[] {
   const injected = injectedFaults(faults);
   const last = Math.max(...operations.map(({ call }) => call));
   const upTo = (secondsBefore: number) =>
@@ -143,6 +155,23 @@ export function faultsAround(
   const restart = lastRestart(operations, injected);
   return [...new Set([...(restart ? [restart] : []), ...shown])]
     .slice(0, MAX_FAULTS)
-    .toSorted((a, b) => a.from - b.from)
-    .map(({ name, what, nodes, from, to }) => ({ name, what, nodes, from, ...(to !== undefined && { to }) }));
+    .toSorted((a, b) => a.from - b.from);
+}
+
+/** The few faults to draw behind these operations, and all others between the first call and the last return. */
+export function faultsOf(
+  operations: Counterexample['operations'],
+  all: readonly RecordedFault[],
+): Pick<Counterexample, 'faults' | 'otherFaults'> {
+  const drawn = faultsAround(operations, all);
+  const start = Math.min(...operations.map(({ call }) => call));
+  const end = Math.max(...operations.map(({ call, return: returned = call }) => returned));
+  const others = disturbingFaults(all).filter(
+    (fault) => !drawn.includes(fault) && fault.from <= end && (fault.to ?? Infinity) >= start,
+  );
+  return { faults: drawn.map(intervalOf), ...(others.length > 0 && { otherFaults: others.map(intervalOf) }) };
+}
+
+function intervalOf({ name, what, nodes, from, to }: RecordedFault): FaultInterval {
+  return { name, what, nodes, from, ...(to !== undefined && { to }) };
 }

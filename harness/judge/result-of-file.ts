@@ -2,7 +2,7 @@ import type { History, MapLine, Mark, Verdict } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import type { Result } from '../record/result.ts';
 import { checkedOf, type Checked } from './checked.ts';
-import { faultsAround } from './counterexample.ts';
+import { faultsOf } from './counterexample.ts';
 import { violatedPart } from './result-of.ts';
 import { summarize } from './sentence.ts';
 import { emptySurvey, surveyFile } from './survey.ts';
@@ -67,7 +67,7 @@ export function resultOfFile({
       counterexample: {
         checker: violatedPart(checked, shown.anomaly),
         ...shown,
-        faults: faultsAround(shown.operations, surveyed.faults),
+        ...faultsOf(shown.operations, surveyed.faults),
       },
     }),
     checks,

@@ -6,7 +6,7 @@ import type { Plan } from '../plan/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../source-location.ts';
-import { faultsAround } from './counterexample.ts';
+import { faultsOf } from './counterexample.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, unseenLosses } from './evidence.ts';
 import type { Finding } from './finding.ts';
@@ -62,7 +62,7 @@ export function resultOf(judged: JudgedRun): Result {
         counterexample: {
           checker: violatedPart(violated.verdict, shown.anomaly),
           ...shown,
-          faults: faultsAround(shown.operations, survey.faults),
+          ...faultsOf(shown.operations, survey.faults),
         },
       }),
     checks: verdicts,

@@ -57,6 +57,8 @@ export const Counterexample = record({
   omitted: v.optional(string),
   /** The faults that were active during the operations, or shortly before. */
   faults: list(FaultInterval),
+  /** All other faults between the first operation and the last. Absent if there are none. */
+  otherFaults: v.optional(list(FaultInterval)),
 });
 export type Counterexample = TypeOf<typeof Counterexample>;
 

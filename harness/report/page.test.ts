@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { checkListAppend, tabulate, transactionsOf, type HistoryEvent, type Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
 import type { Plan } from '../plan/plan.ts';
-import type { ShownOperation } from '../record/result.ts';
+import type { Counterexample, ShownOperation } from '../record/result.ts';
 import { operationsInFigure, elementsOf, textOf } from './testing/parse.ts';
 import {
   sampleNames as names,
@@ -12,6 +12,8 @@ import {
   type SampleRun,
 } from './testing/runs.ts';
 import { replay, type SequentialSpec } from './replay.ts';
+import { reportPage } from './page.ts';
+import { verdictBlock } from './terminal.ts';
 import { renderRun } from './report.ts';
 import { sequentialSpecOf } from './sequential-specs.ts';
 import { NO_PROOF } from './verdict-sentence.ts';
@@ -224,3 +226,48 @@ async function pageWith(events: readonly (HistoryEvent | Mark)[], plan: Partial<
   const run = { ...base, events, plan: { ...base.plan, ...plan } };
   return rendered(run);
 }
+
+test('what the nodes reported is below the verdict, in the terminal, and among the steps at its time', async () => {
+  const base = runs.staleRead();
+  const snapshot = JSON.stringify(Array.from({ length: 200 }, (_, i) => i));
+  const reports = [
+    ['broken rule', 'n2 answered <write> before entry 7 was durable', 1],
+    ['broken rule', 'n2 answered <write> before entry 8 was durable', 2],
+    ['different entries', `n1 applied ${snapshot} at position 3, and later nothing`, 12.2],
+  ] as const;
+  const check = 'reports of the nodes';
+  const anomalies = reports.map(([kind, explanation]) => ({ kind, explanation, operations: [] }));
+  const result = {
+    ...base.result,
+    checks: [...base.result.checks, { checker: check, valid: false, anomalies, facts: {} }],
+  };
+  const marks = reports.map(([kind, what, at], i) =>
+    mark(i, at, 'violation', { what, details: { check, kind } }),
+  );
+  const page = reportPage({ plan: base.plan, result, marks });
+  const [verdict = '', steps = ''] = page.split('id="why"').map(textOf);
+  for (const [, sentence] of reports) expect(verdict).toContain(sentence);
+  expect(steps).toMatch(
+    /1\.000 Reported: n2 answered <write> before entry 7 .*write 15.* 12\.200 Reported: n1 applied \S{70}… at position 3, and later nothing\. 12\.343/,
+  );
+  expect(steps).not.toContain('entry 8');
+  expect(verdictBlock(base.plan, result, { colour: false, width: 100 })).toContain(
+    '  - n2 answered <write> before entry 7 was durable\n',
+  );
+});
+
+test('every fault between the operations is among the steps, and the verdict does not deny them', () => {
+  const { plan, result } = runs.staleRead();
+  const otherFaults = Array.from({ length: 20 }, (_, i) => ({
+    name: 'outage',
+    what: 'n1',
+    nodes: ['n1'],
+    from: 10 + i / 10,
+    to: 10.05 + i / 10,
+  }));
+  const counterexample = { ...(result.counterexample as Counterexample), faults: [], otherFaults };
+  const text = textOf(reportPage({ plan, result: { ...result, counterexample }, marks: [] }));
+  expect(text).toContain('n1 answered. Earlier faults: 20 × kill n1 (planned outage).');
+  expect(text.match(/Fault: kill n1 \(planned outage\) , until/g)).toHaveLength(20);
+  expect(text).toContain('14 more faults and events');
+});

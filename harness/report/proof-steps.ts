@@ -4,7 +4,7 @@ import type { ShownOperation } from '../record/result.ts';
 import { html, type Html } from './html.ts';
 import { replyOf, type Proof } from './proof.ts';
 import { omitsWrites } from './sequential-specs.ts';
-import { formatFault } from './verdict-sentence.ts';
+import { surroundings } from './surroundings.ts';
 import {
   formatInvocation,
   formatKey,
@@ -20,43 +20,15 @@ export interface ProofStep {
   /** Seconds since the run began. */
   readonly at: number;
   readonly text: Html;
-  /** See {@link Proof.impossible}. */
-  readonly impossible?: boolean;
+  /** `impossible`: see {@link Proof.impossible}. `finding`: a node reported it. `event`: the figure does not show it. */
+  readonly kind?: 'impossible' | 'finding' | 'event';
 }
 
 export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
-  const { counterexample, operations, impossible } = proof;
-  const end = impossible.return ?? impossible.call;
-  const faults = counterexample.faults.flatMap((fault): ProofStep[] => [
-    ...(fault.from <= end
-      ? [{ at: fault.from, text: html`Fault: <b>${formatFault(fault)}</b> begins.` }]
-      : []),
-    ...(fault.to !== undefined && fault.to <= end
-      ? [{ at: fault.to, text: html`Fault: <b>${formatFault(fault)}</b> is healed.` }]
-      : []),
-  ]);
   return [
-    ...faults,
-    ...rolesAndScenarioSteps(marks, operations[0]?.call ?? 0, end),
-    ...operations.map((operation) => stepOf(operation, proof)),
+    ...surroundings(proof, marks),
+    ...proof.operations.map((operation) => stepOf(operation, proof)),
   ].toSorted((a, b) => a.at - b.at);
-}
-
-/** The last role changes and scenario steps between two times. */
-function rolesAndScenarioSteps(marks: readonly Mark[], from: number, to: number): ProofStep[] {
-  const between = marks.filter(({ time }) => time >= from * 1e9 && time <= to * 1e9);
-  const last = (kind: string, most: number): Mark[] =>
-    between.filter((mark) => mark.name === kind).slice(-most);
-  return [
-    ...last('role', 4).map(({ time, what }) => ({
-      at: time / 1e9,
-      text: html`Observed: ${formatName(what, 80)}.`,
-    })),
-    ...last('step', 16).map(({ time, what }) => ({
-      at: time / 1e9,
-      text: html`Fault: ${formatName(what, 80)}.`,
-    })),
-  ];
 }
 
 /** The sentence below the steps. */
@@ -74,7 +46,7 @@ function stepOf(operation: ShownOperation, proof: Proof): ProofStep {
     return {
       at: operation.call,
       text: html`${response(operation, proof)}${origin(operation, proof)}.${delay(proof)}`,
-      impossible: true,
+      kind: 'impossible',
     };
   if (operation.outcome === 'info' || operation.return === undefined)
     return {

@@ -53,7 +53,7 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
     // seem to contradict the verdict.
     ...(explained && { object }),
     stateChanges: explained ? replayed.stateChanges : [],
-    activeFaults: counterexample.faults.filter(
+    activeFaults: [...counterexample.faults, ...(counterexample.otherFaults ?? [])].filter(
       ({ from, to }) => from <= impossible.call && (to === undefined || to > impossible.call),
     ),
     formatList: compareLists(operations),

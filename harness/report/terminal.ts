@@ -5,7 +5,8 @@ import type { Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
 import { proofOf } from './proof.ts';
-import { furtherFacts, sentenceParts } from './verdict-sentence.ts';
+import { nodeFindings } from './node-findings.ts';
+import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './text-figure.ts';
 import { truncate, formatCount, formatName, plural, formatDuration } from './format.ts';
 
@@ -24,6 +25,7 @@ export function verdictBlock(plan: Plan, result: Result, options: BlockOptions):
   const blocks = [
     title(plan, result, paint, width),
     sentence(result, paint, width),
+    findings(result, paint, width),
     figure(result, paint, width),
     checkLines(plan, result, paint, width),
     commands(result, paint, options.folder ?? `results/${result.run}`),
@@ -71,10 +73,26 @@ function title(plan: Plan, result: Result, paint: Paint, width: number): string[
 
 function sentence(result: Result, paint: Paint, width: number): string[] {
   const facts = furtherFacts(result, result.counterexample && proofOf(result.counterexample));
-  const pieces = [
+  const parts = [
     ...sentenceParts(result),
     ...(facts.length > 0 ? [{ text: ` ${facts.join(' ')}`, kind: 'plain' } as const] : []),
-  ].flatMap(({ text, kind }) => text.split(/(?<= )/).map((piece) => ({ piece, kind })));
+  ];
+  return wrapped(parts, paint, width);
+}
+
+/** What the nodes reported. */
+function findings(result: Result, paint: Paint, width: number): string[] {
+  const lines = nodeFindings(result).first.flatMap((text) =>
+    wrapped([{ text, kind: 'plain' }], paint, width - 2).map(
+      (line, i) => `${i === 0 ? '  -' : '   '}${line.slice(1)}`,
+    ),
+  );
+  return lines.length === 0 ? [] : [`  ${paint('bold', 'Reported by the nodes:')}`, ...lines];
+}
+
+/** Indented lines. */
+function wrapped(parts: readonly SentencePart[], paint: Paint, width: number): string[] {
+  const pieces = parts.flatMap(({ text, kind }) => text.split(/(?<= )/).map((piece) => ({ piece, kind })));
   const lines: string[] = [];
   // Lengths are counted apart, because styles add characters that take no columns.
   let [line, length] = ['', 0];

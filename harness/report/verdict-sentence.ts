@@ -1,10 +1,10 @@
 import type { Verdict } from 'knossos-js';
 import { describeExtent, escapeControls } from 'knossos-js/results';
-import type { Result } from '../record/result.ts';
+import type { FaultInterval, Result } from '../record/result.ts';
 import { proofOf, type Proof } from './proof.ts';
 import { leaves } from '../record/leaves.ts';
 import { capitalise, violationExtent } from './headline.ts';
-import { formatKey, formatName, formatDuration, formatValue } from './format.ts';
+import { formatKey, formatName, formatDuration, formatValue, plural } from './format.ts';
 
 /** A part of the verdict sentence. All parts joined are the sentence. */
 export interface SentencePart {
@@ -60,7 +60,7 @@ export function sentenceParts(result: Result): SentencePart[] {
 /** More would hide the example. */
 const MOST_EXTENTS = 2;
 
-/** Sentences that follow the verdict of a violation: the node and the active fault, the number of anomalies, advice. */
+/** Sentences that follow the verdict of a violation: the node and the faults, the number of anomalies, advice. */
 export function furtherFacts(result: Result, proof: Proof | undefined): string[] {
   if (proof === undefined) return [];
   const { impossible, activeFaults } = proof;
@@ -69,12 +69,17 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
     activeFaults.find(({ nodes }) => impossible.node !== undefined && nodes.includes(impossible.node)) ??
     activeFaults[0];
   const node = impossible.node === undefined ? undefined : formatName(impossible.node);
+  const { faults, otherFaults = [] } = proof.counterexample;
+  const earlier = [...faults, ...otherFaults].filter((one) => one !== fault && one.from <= impossible.call);
   if (fault !== undefined)
     sentences.push(
       `${node === undefined ? 'It was invoked' : `${node} answered,`} ${formatDuration(impossible.call - fault.from)} into ${formatFault(fault)}.`,
     );
   else if (node !== undefined)
-    sentences.push(`${node} answered${result.reproduce === '' ? '' : '; no fault was active'}.`);
+    sentences.push(
+      `${node} answered${result.reproduce === '' || earlier.length > 0 ? '' : '; no fault was active'}.`,
+    );
+  if (earlier.length > 0) sentences.push(`Earlier faults: ${faultSummary(earlier)}.`);
   const { checker } = proof.counterexample;
   const verdict = leaves(result.checks).find((one) => one.checker === checker && one.valid === false);
   sentences.push(...(verdict === undefined ? [] : otherExtents(verdict, result.extent)));
@@ -84,6 +89,24 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
       'If the operation may have taken effect after all, the client must not throw NotApplied for it.',
     );
   return sentences;
+}
+
+/** More are in the steps. */
+const MOST_FAULTS = 3;
+
+/** The latest faults: `4 × kill n1 (planned outage), partition n1 | n2 n3, and 7 more faults`. */
+function faultSummary(faults: readonly FaultInterval[]): string {
+  const alike = [
+    ...Map.groupBy(
+      faults.toSorted((a, b) => b.from - a.from),
+      formatFault,
+    ),
+  ];
+  const others = alike.slice(MOST_FAULTS).flatMap(([, each]) => each).length;
+  return [
+    ...alike.slice(0, MOST_FAULTS).map(([name, { length }]) => (length > 1 ? `${length} × ${name}` : name)),
+    ...(others > 0 ? [`and ${plural(others, 'more fault')}`] : []),
+  ].join(', ');
 }
 
 /** What else a violation affects: `38 % of keys gave contradictory answers (23 of 61).` */
@@ -105,5 +128,6 @@ export function formatFault(fault: { readonly name: string; readonly what: strin
   const kind = fault.name === 'fault' ? '' : formatName(fault.name);
   const what = formatName(fault.what, 80);
   if (what === '') return kind;
+  if (kind === 'outage') return `kill ${what} (planned outage)`;
   return what.toLowerCase().startsWith(kind.toLowerCase()) ? what : `${kind} ${what}`;
 }

@@ -44,6 +44,7 @@ export function fileFault(
         return nothing(`they have no files that match ${globs.join(' ')} and are not empty`);
       const refused = await forEachNode(nodes, async (node) => {
         const { path, size } = chosen.get(node) as { path: string; size: number };
+        context.note(`kill ${node.name}`, [node.name]);
         await node.kill();
         await diskOf(node).damage(path, draw(size, context.random.fork(`damage of ${node.name}`)));
       });
@@ -58,6 +59,7 @@ export function fileFault(
         evidence: stuck.length > 0 ? indeterminate(stuck.join('; ')) : evidence,
         heal: once(async () => {
           const left = await forEachNode(nodes, async (node) => {
+            context.note(`kill ${node.name}`, [node.name]);
             await node.kill();
             await diskOf(node).repair();
           });

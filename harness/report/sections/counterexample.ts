@@ -8,6 +8,8 @@ import { html, type Html } from '../html.ts';
 import type { Proof } from '../proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { conclusion, proofSteps } from '../proof-steps.ts';
+import { surroundings } from '../surroundings.ts';
+import { stepList } from './steps.ts';
 import { formatTime, formatName, formatDuration } from '../format.ts';
 
 /** Larger cycles do not fit into the page's width at a readable size, so they scroll. */
@@ -25,7 +27,8 @@ export function counterexampleSection(proof: Proof, run: RunFiles): Html {
 }
 
 /** A cycle in the transactions' dependency graph (Adya 1999). */
-function cycleSection(proof: Proof, cycle: readonly Precedence[], { result }: RunFiles): Html {
+function cycleSection(proof: Proof, cycle: readonly Precedence[], { result, marks }: RunFiles): Html {
+  const meanwhile = surroundings(proof, marks);
   const { counterexample, operations, decimals } = proof;
   const first = `T${cycle[0]?.from ?? ''}`;
   const { kind } = counterexample.anomaly;
@@ -75,6 +78,11 @@ function cycleSection(proof: Proof, cycle: readonly Precedence[], { result }: Ru
                 </dd>`,
           )}
         </dl>
+        ${
+          meanwhile.length > 0 &&
+          html`<h3>Faults and events</h3>
+            ${stepList(meanwhile, decimals)}`
+        }
       </div>
     </div>
   </section>`;
@@ -122,9 +130,7 @@ function operationsSection(proof: Proof, { marks, result }: RunFiles): Html {
         <div class="narrow" hidden>${figure(proof, 'narrow')}</div>
       </figure>
       <div class="story">
-        <ol>
-          ${proofSteps(proof, marks).map(({ at, text, impossible }) => html`<li${impossible && html` class="hot"`}><time>${formatTime(at, proof.decimals)}</time><span>${impossible && html`<span class="unseen">Impossible: </span>`}${text}</span></li>`)}
-        </ol>
+        ${stepList(proofSteps(proof, marks), proof.decimals)}
         <p class="so">${conclusion(proof, result.sentence)} ${inHistory}</p>
       </div>
     </div>

@@ -1,10 +1,11 @@
 import type { Result, RunVerdict } from '../../record/result.ts';
 import { capitalise, headline, checkOutcomes, verdictTones } from '../headline.ts';
 import { html, type Html } from '../html.ts';
+import { nodeFindings } from '../node-findings.ts';
 import type { Proof } from '../proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
-import { formatCount, plural, formatDuration, formatValue } from '../format.ts';
+import { formatCount, plural, formatDuration, formatName, formatValue } from '../format.ts';
 import { adaptToProject } from '../../adapt-to-project.ts';
 import { checkChip } from './check-chip.ts';
 
@@ -19,7 +20,7 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
         <span class="disc" aria-hidden="true"><span>${glyph}</span></span
         >${chip}
       </p>
-      ${sentences(result)}
+      ${sentences(result)} ${findings(result)}
       <ul class="facts">
         ${facts(run, proof).map((fact) => html`<li>${fact}</li>`)}
       </ul>
@@ -40,6 +41,29 @@ function sentences(result: Result): Html {
     ? html`<h1${long(result.sentence) && html` class="long"`}>${sentence}</h1>`
     : html`<h1>${capitalise(result.extent)}</h1>
         <p class="example">${sentence}</p>`;
+}
+
+/** What the nodes reported. */
+function findings(result: Result): Html | false {
+  const { first, all } = nodeFindings(result);
+  const list = (texts: readonly string[]): Html =>
+    html`<ul>
+      ${texts.map((text) => html`<li>${formatName(text, 2000)}</li>`)}
+    </ul>`;
+  return (
+    first.length > 0 &&
+    html`<div class="findings">
+      <h2>Reported by the nodes</h2>
+      ${list(first)}
+      ${
+        all.length > 0 &&
+        html`<details>
+          <summary>All reports in full</summary>
+          ${list(all)}
+        </details>`
+      }
+    </div>`
+  );
 }
 
 /** Long sentences get a smaller font. */

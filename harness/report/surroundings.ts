@@ -1,0 +1,53 @@
+import type { Mark } from 'knossos-js';
+import { NODE_REPORTS } from '../record/node-reports-check.ts';
+import type { FaultInterval } from '../record/result.ts';
+import { formatName, formatTime } from './format.ts';
+import { html } from './html.ts';
+import { formatFinding, oneOfEachKind } from './node-findings.ts';
+import type { Proof } from './proof.ts';
+import type { ProofStep } from './proof-steps.ts';
+import { formatFault } from './verdict-sentence.ts';
+
+/** Earlier changes of roles rarely matter. */
+const MOST_ROLES = 4;
+
+/**
+ * What else happened while the operations of a counterexample ran, and between them: every fault, every step of a fault, every
+ * crash, and the last changes of roles. What the nodes reported is included whenever it happened, because a cause may be much older.
+ */
+export function surroundings({ counterexample, operations }: Proof, marks: readonly Mark[]): ProofStep[] {
+  const { faults, otherFaults = [], anomaly } = counterexample;
+  const start = operations[0]?.call ?? 0;
+  const end = Math.max(...operations.map(({ call, return: returned = call }) => returned));
+  const between = (kind: string): Mark[] =>
+    marks.filter(({ name, time }) => name === kind && time >= start * 1e9 && time <= end * 1e9);
+  const step = (label: string) => (mark: Mark) => ({
+    at: mark.time / 1e9,
+    text: html`${label}: ${formatName(mark.what, 120)}.`,
+    kind: 'event' as const,
+  });
+  const reports = marks
+    .filter(({ details }) => details?.['check'] === NODE_REPORTS)
+    .map(({ time, what, details }) => ({ time, explanation: what, kind: String(details?.['kind']) }));
+  return [
+    ...faults.flatMap((fault) => beginAndHeal(fault, end)),
+    ...otherFaults.map((fault): ProofStep => {
+      const until = fault.to !== undefined && `, until ${formatTime(fault.to)}`;
+      return { at: fault.from, text: html`Fault: <b>${formatFault(fault)}</b>${until}.`, kind: 'event' };
+    }),
+    ...between('step').map(step('Fault')),
+    ...[...between('role').slice(-MOST_ROLES), ...between('crash')].map(step('Observed')),
+    ...oneOfEachKind(reports, anomaly.key).map(({ time, explanation }): ProofStep => ({
+      at: time / 1e9,
+      text: html`<b>Reported:</b> ${formatFinding(explanation)}.`,
+      kind: 'finding',
+    })),
+  ].toSorted((a, b) => a.at - b.at);
+}
+
+/** A fault that the figure shows. */
+function beginAndHeal(fault: FaultInterval, end: number): ProofStep[] {
+  const edge = (at: number | undefined, verb: string): ProofStep[] =>
+    at === undefined || at > end ? [] : [{ at, text: html`Fault: <b>${formatFault(fault)}</b> ${verb}.` }];
+  return [...edge(fault.from, 'begins'), ...edge(fault.to, 'is healed')];
+}
