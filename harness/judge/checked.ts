@@ -1,6 +1,7 @@
 import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
 import type { Counterexample } from '../record/result.ts';
 import { mostTelling, operationsOf } from './counterexample.ts';
+import { withDecisiveAppends } from './decisive-appends.ts';
 import { lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 
@@ -20,10 +21,11 @@ const MAX_ANOMALIES = 100;
 export function checkedOf(found: Verdict, history: History, marks: readonly Mark[]): Checked {
   const [verdict, loss] = withLostWrites(found, history, marks);
   const reported = marks.flatMap(({ name, what }) => (name === 'violation' ? what : []));
-  const anomaly =
+  const chosen =
     verdict.valid === false
       ? (loss ?? mostTelling(verdict, history, recordedFaults(marks), reported))
       : undefined;
+  const anomaly = chosen && withDecisiveAppends(chosen, history);
   // The order that proves a valid history is as long as the history, and can be computed again.
   const { proof: _, order: __, anomalies, ...rest } = verdict as Verdict & { readonly order?: unknown };
   const kept = anomalies.slice(0, MAX_ANOMALIES);

@@ -118,6 +118,10 @@ export function formatInvocation(operation: Pick<ShownOperation, 'f' | 'input'>,
   }
   if (operation.f === 'transact' && Array.isArray(input) && input.length === 2)
     return `${verb} ${formatValue(input[0], limit)}${input[1] === null ? '' : `, node ${formatValue(input[1], limit)} votes no`}`;
+  if (operation.f === 'order' && Array.isArray(input) && input.length === 3)
+    return `${verb} ${formatValue(input[2], limit)} × item ${formatValue(input[1], limit)}`;
+  if (operation.f === 'use' && typeof input === 'number') return `${verb} token ${input}`;
+  if (operation.f === 'grant' && typeof input === 'number') return `${verb} ${input} ms`;
   return input === undefined || input === null ? verb : `${verb} ${formatValue(input, limit)}`;
 }
 
@@ -142,9 +146,25 @@ export function formatResponse(
   const reads = microOperationsOf(output)?.filter(([verb]) => verb === 'r');
   if (reads !== undefined)
     return truncate(reads.map((read) => readOf(read, list)).join(', ') || 'ok', Math.max(limit, 60));
-  if (f === 'cas' && typeof output === 'boolean') return output ? 'ok' : 'refused';
-  if (f === 'outcome' || f === 'settled') return transactionState(output, limit);
-  return Array.isArray(output) ? list(output, limit, key) : formatValue(output, limit);
+  if (typeof output === 'boolean' && MAY_BE_REFUSED.has(f)) return output ? 'ok' : 'refused';
+  if (typeof output === 'number' && (f === 'grant' || f === 'renew')) return `${output} ms`;
+  if (!Array.isArray(output)) return formatValue(output, limit);
+  return namedFields(f, output, limit) ?? list(output, limit, key);
+}
+
+const MAY_BE_REFUSED: ReadonlySet<string> = new Set(['cas', 'acquire', 'use', 'release', 'renew']);
+
+/** A response whose parts have names: `token 319`, `confirmed, 2 paid, 6 shipped`, `commit 5`. */
+function namedFields(f: string, output: readonly unknown[], limit: number): string | undefined {
+  const [first, ...rest] = output.map((part) => formatValue(part, limit));
+  if (f === 'acquire' && output.length === 2) return output[0] === null ? 'ok' : `token ${first}`;
+  // After healing, several workloads ask with `settled`. Those whose answer is a set of names have no numbers in it.
+  if (typeof output[0] !== 'string' || typeof output[1] === 'string') return undefined;
+  if ((f === 'status' || f === 'settled') && output.length === 4)
+    return `${first}, ${rest[0]} paid, ${rest[1]} shipped${output[3] === 0 ? '' : `, ${rest[2]} on hold`}`;
+  return (f === 'outcome' || f === 'settled') && output.length === 2
+    ? transactionState(output, limit)
+    : undefined;
 }
 
 type LogStep = readonly [f: 'send' | 'poll', ...content: unknown[]];
@@ -174,10 +194,9 @@ function logResults([f, first, second]: LogStep, limit: number): readonly string
 }
 
 /** The state of an atomic commit at one node: `prepared`, `commit 5`, `commit without its value`. */
-function transactionState(output: unknown, limit: number): string {
-  if (!Array.isArray(output) || output.length !== 2) return formatValue(output, limit);
-  const [state, written] = output as unknown[];
-  if (written !== null) return `${formatValue(state, limit)} ${formatValue(written, limit)}`;
+function transactionState([state, written]: readonly unknown[], limit: number): string {
+  if (written !== null)
+    return `${formatValue(state, limit)} ${state === 'abort' ? 'with its value ' : ''}${formatValue(written, limit)}`;
   return state === 'commit' ? 'commit without its value' : formatValue(state, limit);
 }
 

@@ -10,6 +10,8 @@ export interface PiecewiseAxis {
   readonly breaks: readonly number[];
   /** The right end. Greater than the requested one if the labels do not fit. */
   readonly end: number;
+  /** The time at the right end. */
+  readonly last: number;
 }
 
 /** The least width between two times, for a label. */
@@ -36,6 +38,7 @@ export function piecewiseAxis(
   const largestScale = Math.min(...widths.map((width, i) => (durations[i] as number) / width));
   return {
     end: positions.at(-1) as number,
+    last: sorted.at(-1) ?? 0,
     breaks: widths.flatMap((width, i) =>
       (durations[i] as number) / width > largestScale * 40 ? [(positions[i] as number) + width / 2] : [],
     ),

@@ -3,6 +3,7 @@ import type { Counterexample, FaultInterval, ShownOperation } from '../record/re
 import { replay, type StateChange, type SequentialSpec } from './replay.ts';
 import { omitsWrites, sequentialSpecOf } from './sequential-specs.ts';
 import { compareLists } from './compared-lists.ts';
+import { holdsOf, type Hold } from './holds.ts';
 import { formatResponse, revealsState, type FormatList } from './format.ts';
 
 /** A counterexample with the reason why it is impossible. Computed from its operations alone, by {@link replay}. */
@@ -18,6 +19,8 @@ export interface Proof {
   readonly stateChanges: readonly StateChange[];
   /** The faults that were active when the impossible operation was invoked. */
   readonly activeFaults: readonly FaultInterval[];
+  /** Who held a lock or a lease when. */
+  readonly holds: readonly Hold[];
   /** Formats the lists that the operations read. */
   readonly formatList: FormatList;
   /** The number of decimals at which all times, in seconds, are distinct. */
@@ -42,7 +45,9 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const replayed = object && replay(operations, object);
   const impossible = replayed?.impossible ?? lastToReturn(operations);
   if (impossible === undefined) return undefined;
-  const contradicted = contradiction(operations, impossible);
+  const holds = holdsOf(counterexample, impossible);
+  // Two holds contradict each other by their overlap, not by their order.
+  const contradicted = holds.length > 1 ? undefined : contradiction(operations, impossible);
   const explained = replayed?.impossible !== undefined && object !== undefined;
   return {
     counterexample,
@@ -56,7 +61,8 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
     activeFaults: [...counterexample.faults, ...(counterexample.otherFaults ?? [])].filter(
       ({ from, to }) => from <= impossible.call && (to === undefined || to > impossible.call),
     ),
-    formatList: compareLists(operations),
+    formatList: compareLists(operations, counterexample.checker),
+    holds,
     decimals: decimals(operations),
   };
 }

@@ -94,7 +94,7 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
 /** More are in the steps. */
 const MOST_FAULTS = 3;
 
-/** The latest faults: `4 × kill n1 (planned outage), partition n1 | n2 n3, and 7 more faults`. */
+/** The latest faults: `4 × kill n1 (planned outage); partition n1 | n2 n3; and 7 more faults`. */
 function faultSummary(faults: readonly FaultInterval[]): string {
   const alike = [
     ...Map.groupBy(
@@ -106,7 +106,7 @@ function faultSummary(faults: readonly FaultInterval[]): string {
   return [
     ...alike.slice(0, MOST_FAULTS).map(([name, { length }]) => (length > 1 ? `${length} × ${name}` : name)),
     ...(others > 0 ? [`and ${plural(others, 'more fault')}`] : []),
-  ].join(', ');
+  ].join('; ');
 }
 
 /** What else a violation affects: `38 % of keys gave contradictory answers (23 of 61).` */

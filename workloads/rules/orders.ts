@@ -122,7 +122,7 @@ function amounts({ request, reports }: Order): Anomaly | undefined {
       return anomaly(
         'charged twice',
         [request, operation],
-        `${describe(report)}, although it is an order of ${quantity}.`,
+        `${describe(report)}, although it is an order of ${quantity}: the request to ${paid <= quantity ? 'ship' : shipped <= quantity ? 'pay' : 'pay and that to ship'} took effect more than once.`,
       );
     if (paid < 0 || shipped < 0)
       return anomaly('refunded twice', [operation], `${describe(report)}, which is less than nothing.`);

@@ -141,12 +141,17 @@ function queueRules({ broken }: ServiceHost, journal: Journal, isTransactional: 
 
 /** An account records each action in the transaction that carries it out, and carries it out only once. */
 function checkAccounts({ broken }: ServiceHost, changes: readonly Change[]): void {
-  for (const { table, id } of changes)
-    if (
-      table === 'accounts' &&
-      !changes.some((each) => each.table === 'done' && each.isFirst && isAbout(each, id))
-    )
-      broken(`changed the account of order ${id} without recording a new action in the same transaction`);
+  for (const { table, id } of changes) {
+    if (table !== 'accounts') continue;
+    const actions = changes.filter((each) => each.table === 'done' && isAbout(each, id));
+    if (actions.some(({ isFirst }) => isFirst)) continue;
+    const repeated = actions.at(-1)?.id;
+    broken(
+      repeated === undefined
+        ? `changed the account of order ${id} without recording a new action in the same transaction`
+        : `carried out the request to ${repeated} again`,
+    );
+  }
 }
 
 /** Rows about what happens to an order are named after both. */

@@ -6,6 +6,7 @@ import { bar } from './bar.ts';
 import { band } from './band.ts';
 import { layOut, type Size } from './frame.ts';
 import { gap } from './gap.ts';
+import { HOLD, holdBar } from './hold.ts';
 import { lanes } from './lane.ts';
 import { possibleStates } from './possible.ts';
 import { ticks } from './ticks.ts';
@@ -22,11 +23,12 @@ import { ticks } from './ticks.ts';
  *   x can be   14          ▒14 or 15▒   only 15        ✗
  * ```
  */
-export function figure(proof: Proof, size: Size): Html {
-  const frame = layOut(proof, size);
-  const { operations, counterexample, object } = proof;
-  const height = frame.bottom + (object === undefined ? 26 : size === 'wide' ? 58 : 74);
-  const diagram = picture(
+export function figure(proof: Proof, screen: 'wide' | 'narrow'): Html {
+  const frame = layOut(proof, screen);
+  const { size } = frame;
+  const { operations, counterexample, object, holds } = proof;
+  const height = frame.bottom + (object === undefined ? 26 + holds.length * HOLD : size === 'wide' ? 58 : 74);
+  return picture(
     frame.right + 14,
     height,
     `${operations.length} operations that no order explains. ${counterexample.anomaly.explanation}`,
@@ -37,12 +39,8 @@ export function figure(proof: Proof, size: Size): Html {
     gap(proof, frame),
     ticks(proof, frame),
     possibleStates(proof, frame),
+    holds.map((hold, i) => holdBar(hold, i, frame)),
   );
-  return frame.broad
-    ? html`<div class="broad" tabindex="0" role="group" aria-label="Counterexample, wider than the screen">
-        ${diagram}
-      </div>`
-    : diagram;
 }
 
 function arrow(size: Size): Html {

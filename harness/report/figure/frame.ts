@@ -3,8 +3,11 @@ import { replyOf, type Proof } from '../proof.ts';
 import type { ShownOperation } from '../../record/result.ts';
 import { formatInvocation, truncate, formatName, revealsState, formatDuration } from '../format.ts';
 
-/** `narrow` is for phones: each operation has a row, with its text above its bar. */
-export type Size = 'wide' | 'narrow';
+/**
+ * `narrow` is for phones: each operation has a row, with its text above its bar. `rows` is the same for wide screens, if the texts do
+ * not fit side by side.
+ */
+export type Size = 'wide' | 'rows' | 'narrow';
 
 /** The layout of the figure, in pixels. */
 export interface Frame {
@@ -12,12 +15,10 @@ export interface Frame {
   readonly left: number;
   readonly right: number;
   readonly axis: PiecewiseAxis;
-  /** The top of each operation's bar. Those of a client are in one lane, except on phones. */
+  /** The top of each operation's bar. Those of a client are in one lane, unless each has a row. */
   readonly top: ReadonlyMap<ShownOperation, number>;
   /** The height of bars. */
   readonly bar: number;
-  /** Whether it is too wide to be scaled down to the page's width, so that it scrolls instead. */
-  readonly broad: boolean;
   /** The position of the time axis below the lanes. */
   readonly bottom: number;
 }
@@ -28,14 +29,17 @@ export const MONO = 7.7;
 export const SANS = 7;
 /** The most characters of a bar's text. */
 const CHARACTERS = 44;
-/** On phones, the width of a row, and the height of a line of text in it. */
-const ROW = 340;
+/** The left and the right end of the time axis. */
+const ENDS = { wide: [136, 986], rows: [10, 890], narrow: [10, 350] } as const;
+/** A figure is scaled down to the page's width, but by no more than this. */
+const MOST_SCALED = 1.2;
+/** The height of a line of text in a row. */
 export const LINE = 17;
 
 export function layOut(proof: Proof, size: Size): Frame {
   const { operations, counterexample } = proof;
   const wide = size === 'wide';
-  const [left, right] = wide ? [136, 986] : [10, 350];
+  const [left, right] = ENDS[size];
   const unanswered = operations.some((operation) => operation.return === undefined);
   const times = timesOf(operations);
   const [first, last] = [Math.min(...times), Math.max(...times)];
@@ -48,12 +52,13 @@ export function layOut(proof: Proof, size: Size): Frame {
     left + (wide ? 26 : 4),
     right - (wide ? (unanswered ? 116 : 78) : 12),
   );
-  const { top, bottom } = (wide ? lanes : rows)(proof, 14 + counterexample.faults.length * FAULT);
+  if (wide && axis.end + 26 > right * MOST_SCALED) return layOut(proof, 'rows');
+  const start = 14 + counterexample.faults.length * FAULT;
+  const { top, bottom } = wide ? lanes(proof, start) : rows(proof, start, size);
   return {
     size,
     left,
     right: Math.max(right, axis.end + (wide ? 26 : 12)),
-    broad: axis.end + 26 > right * 1.3,
     axis,
     top,
     bar: wide ? 25 : 14,
@@ -76,11 +81,11 @@ function lanes({ operations }: Proof, start: number): Rows {
 }
 
 /** One row for each operation, so that any number of them fits on a phone. */
-function rows(proof: Proof, start: number): Rows {
+function rows(proof: Proof, start: number, size: Size): Rows {
   const top = new Map<ShownOperation, number>();
   let bottom = start;
   for (const operation of proof.operations) {
-    const y = bottom + rowText(operation, proof).length * LINE + 9;
+    const y = bottom + rowText(operation, proof, size).length * LINE + 9;
     top.set(operation, y);
     bottom = y + 23;
   }
@@ -88,9 +93,10 @@ function rows(proof: Proof, start: number): Rows {
 }
 
 /** An operation's text above its bar, in lines. The first has less room, because it begins with the client's name. */
-export function rowText(operation: ShownOperation, proof: Proof): readonly string[] {
-  const room = Math.floor(ROW / MONO);
-  const firstRoom = Math.floor((ROW - clientWidth(operation)) / MONO);
+export function rowText(operation: ShownOperation, proof: Proof, size: Size): readonly string[] {
+  const width = ENDS[size][1] - ENDS[size][0];
+  const room = Math.floor(width / MONO);
+  const firstRoom = Math.floor((width - clientWidth(operation)) / MONO);
   return barText(operation, proof, Infinity)
     .split(' ')
     .reduce<readonly string[]>(
@@ -120,11 +126,11 @@ export function timesOf(operations: readonly ShownOperation[]): number[] {
   return [...new Set(times)].toSorted((a, b) => a - b);
 }
 
-/** The width that the labels of bars, ticks and the gap need. On phones, bars have none. */
+/** The width that the labels of bars, ticks and the gap need. In rows, bars have none. */
 function demands(proof: Proof, times: readonly number[], size: Size): WidthDemand[] {
   const { operations, contradicted, decimals } = proof;
   const bars = operations.flatMap((operation) =>
-    operation.return === undefined || size === 'narrow'
+    operation.return === undefined || size !== 'wide'
       ? []
       : [
           {
@@ -137,7 +143,7 @@ function demands(proof: Proof, times: readonly number[], size: Size): WidthDeman
   const label = (decimals + 4) * SANS + 8;
   // With many times, labels of ticks that do not fit are omitted instead.
   const labels =
-    times.length > (size === 'wide' ? 16 : 4)
+    times.length > { wide: 16, rows: 8, narrow: 4 }[size]
       ? []
       : times.slice(1).map((to, i) => ({ from: times[i] as number, to, width: label }));
   const gap = contradicted && {

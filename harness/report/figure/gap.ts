@@ -14,7 +14,7 @@ export function gap(proof: Proof, { axis, top, bar, size }: Frame): Html | '' {
   if (contradicted === undefined) return '';
   const { from, to, operation, relation } = contradicted;
   const isFree = ({ process }: ShownOperation): boolean =>
-    size === 'narrow' ||
+    size !== 'wide' ||
     !operations.some((one) => one.process === process && one.call < to && (one.return ?? Infinity) > from);
   const home = [impossible, operation].find(isFree);
   if (home === undefined) return '';

@@ -10,7 +10,7 @@ const strong = { 'font-size': 12.5, 'font-weight': 600, fill: colour('text') };
 /** The clients' lines, with their names and nodes. On phones, a line for each operation, below its text. */
 export function lanes(proof: Proof, frame: Frame): readonly Html[] {
   const { operations } = proof;
-  if (frame.size === 'narrow') return operations.map((operation) => row(operation, proof, frame));
+  if (frame.size !== 'wide') return operations.map((operation) => row(operation, proof, frame));
   return [...Map.groupBy(operations, ({ process }) => process).values()].map((own) => lane(own, frame));
 }
 
@@ -21,9 +21,9 @@ function lane(own: readonly ShownOperation[], { left, right, top, bar }: Frame):
   return html`${rule(left, right, y + bar / 2)}${text(left - 14, y + 10, `client ${first.process}`, { ...strong, ...end })}${text(left - 14, y + 25, nodeText(own), { ...end, 'font-size': 11, fill: colour('muted') })}`;
 }
 
-function row(operation: ShownOperation, proof: Proof, { left, right, top, bar }: Frame): Html {
+function row(operation: ShownOperation, proof: Proof, { size, left, right, top, bar }: Frame): Html {
   const y = top.get(operation) as number;
-  const lines = rowText(operation, proof);
+  const lines = rowText(operation, proof, size);
   const fill = colour(operation === proof.impossible ? 'bad' : 'text');
   const client = [element('tspan', strong, `client ${operation.process}`), ` ${nodeText([operation])}`];
   const first = y - 9 - (lines.length - 1) * LINE;

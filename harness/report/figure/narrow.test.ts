@@ -35,7 +35,7 @@ test('on a phone, any number of operations fits, with their whole text', () => {
   );
   const anomaly = { kind: '', operations: operations.map(({ id }) => id), explanation: '' };
   const proof = proofOf({ checker: 'bank', anomaly, operations, faults: [] }) as Proof;
-  expect(layOut(proof, 'narrow')).toMatchObject({ right: 350, broad: false });
+  expect(layOut(proof, 'narrow')).toMatchObject({ right: 350 });
   for (const each of operations)
-    expect(rowText(each, proof).join(' ')).toBe(`read → ${replyOf(proof, each)}`);
+    expect(rowText(each, proof, 'narrow').join(' ')).toBe(`read → ${replyOf(proof, each)}`);
 });

@@ -9,6 +9,8 @@ import type { Proof } from '../proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { conclusion, proofSteps } from '../proof-steps.ts';
 import { surroundings } from '../surroundings.ts';
+import { comparisonOf } from '../comparison.ts';
+import { comparisonTable } from './comparison.ts';
 import { stepList } from './steps.ts';
 import { formatTime, formatName, formatDuration } from '../format.ts';
 
@@ -118,7 +120,8 @@ function common(kind: string): string {
   return commonName === undefined ? '' : `, ${commonName}`;
 }
 
-function operationsSection(proof: Proof, { marks, result }: RunFiles): Html {
+function operationsSection(proof: Proof, { marks, result, history }: RunFiles): Html {
+  const comparison = comparisonOf(proof, history);
   return html`<section class="card" id="why">
     <h2>
       Minimal counterexample
@@ -128,6 +131,7 @@ function operationsSection(proof: Proof, { marks, result }: RunFiles): Html {
       <figure>
         <div class="wide">${figure(proof, 'wide')}</div>
         <div class="narrow" hidden>${figure(proof, 'narrow')}</div>
+        ${comparison && comparisonTable(comparison)}
       </figure>
       <div class="story">
         ${stepList(proofSteps(proof, marks), proof.decimals)}

@@ -54,9 +54,9 @@ test.each([
   ['T2=? n3:prepared/5', false, [{ kind: 'commit against a no vote', operations: [0, 1] }]],
   ['T=! n3:commit/5', false, [{ kind: 'commit of a failed request', operations: [0, 1] }]],
   ['n3:commit/5', false, [{ kind: 'decision without a request', operations: [0] }]],
-  ['T=commit n1:commit', false, [{ kind: 'lost effect', operations: [1] }]],
+  ['T=commit n1:commit', false, [{ kind: 'lost effect', operations: [0, 1] }]],
   ['T=commit n1:commit/6', false, [{ kind: 'wrong effect', operations: [0, 1] }]],
-  ['T=abort n1:abort/5', false, [{ kind: 'effect of an aborted transaction', operations: [1] }]],
+  ['T=abort n1:abort/5', false, [{ kind: 'effect of an aborted transaction', operations: [0, 1] }]],
   ['T=abort n1:prepared/5', false, [{ kind: 'effect of an aborted transaction', operations: [0, 1] }]],
   ['T=? n1~prepared n9:unknown n9:unknown n9:unknown n1~prepared', true, []],
   [

@@ -86,6 +86,7 @@ export function effects(transaction: TransactionRecord): Anomaly | undefined {
       transaction,
       [lost],
       `${describeReport(lost)} for ${key}, but does not have the value that ${key} writes.`,
+      transaction.requestId,
     );
   const wrong = reports.find(
     (report) => hasValue(report.value) && value !== undefined && report.value !== value,
@@ -108,6 +109,7 @@ export function effects(transaction: TransactionRecord): Anomaly | undefined {
       transaction,
       [kept],
       `${describeReport(kept)} for ${key}, but still has its value ${kept.value}.`,
+      transaction.requestId,
     );
   return withValue.state === 'commit'
     ? undefined
@@ -116,6 +118,7 @@ export function effects(transaction: TransactionRecord): Anomaly | undefined {
         transaction,
         [withValue, abort],
         `${withValue.node} has the value ${withValue.value} of ${key}, but ${describeReport(abort)}.`,
+        transaction.requestId,
       );
 }
 

@@ -1,0 +1,98 @@
+import type { Anomaly, History, Operation } from 'knossos-js';
+import { atTime, clientName, keyPhrase, print, subject, timeApart } from 'knossos-js/authoring';
+
+/** A read of a list, with its entries as text. */
+interface ListRead {
+  readonly read: Operation;
+  readonly entries: readonly string[];
+}
+
+/** The appends of each entry. */
+type Appends = ReadonlyMap<string, readonly Operation[]>;
+
+interface Contradiction {
+  readonly operations: readonly Operation[];
+  readonly explanation: string;
+}
+
+/**
+ * Reduces a violation of linearizability on an append-only list to the one or two entries that decide it.
+ *
+ * A checker's counterexample has the append of every entry that its reads returned. But a linearizable list stays linearizable if an
+ * entry is removed from all operations, so a contradiction about two entries is a proof by itself. Any other anomaly is returned as it
+ * is. O(reads² × entries).
+ */
+export function withDecisiveAppends(anomaly: Anomaly, history: History): Anomaly {
+  if (anomaly.kind !== 'not linearizable') return anomaly;
+  const operations = anomaly.operations.map((id) => history.operation(id));
+  if (operations.some(({ f }) => f !== 'append' && f !== 'read')) return anomaly;
+  const reads = operations.flatMap((read) =>
+    read.f === 'read' && Array.isArray(read.output) ? { read, entries: read.output.map(print) } : [],
+  );
+  const appended = operations.filter(({ f, outcome }) => f === 'append' && outcome !== 'fail');
+  const appends = Map.groupBy(appended, ({ input }) => print(input));
+  const [found] = [
+    ...reads.flatMap((one) => repeatedEntry(one, appends) ?? []),
+    ...reads.flatMap((one) => reads.flatMap((other) => disagreement(one, other, appends) ?? [])),
+    ...reads.flatMap((one) => againstRealTime(one, appends) ?? []),
+  ];
+  if (found === undefined || found.operations.length >= operations.length) return anomaly;
+  const { summary: _, ...rest } = anomaly;
+  const ids = found.operations.map(({ id }) => id).toSorted((a, b) => a - b);
+  return { ...rest, operations: ids, explanation: found.explanation };
+}
+
+const readPhrase = (read: Operation): string =>
+  `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)}`;
+
+function repeatedEntry({ read, entries }: ListRead, appends: Appends): Contradiction | undefined {
+  const positions = new Map<string, number>();
+  for (const [position, entry] of entries.entries()) {
+    const own = appends.get(entry) ?? [];
+    if (positions.has(entry) && own.length === 1)
+      return {
+        operations: [...own, read],
+        explanation: `${readPhrase(read)} and found ${entry} twice, at positions ${positions.get(entry)} and ${position}, although it was appended once.`,
+      };
+    positions.set(entry, position);
+  }
+  return undefined;
+}
+
+/** The second read has another entry at some position, or it began later and ends before that position. */
+function disagreement(one: ListRead, other: ListRead, appends: Appends): Contradiction | undefined {
+  const position = one.entries.findIndex((entry, i) => entry !== other.entries[i]);
+  const [had, found] = [one.entries[position], other.entries[position]];
+  if (had === undefined || one.read.call >= other.read.call) return undefined;
+  if (found === undefined && one.read.return > other.read.call) return undefined;
+  const what = found === undefined ? `no entry` : found;
+  return {
+    operations: [one.read, other.read, ...[had, found].flatMap((entry) => appends.get(entry ?? '') ?? [])],
+    explanation: `${readPhrase(other.read)} and found ${what} at position ${position}, where ${clientName(one.read)} found ${had}${atTime(one.read.callTime)}.`,
+  };
+}
+
+/** An acknowledged entry is missing, or it is not before one whose append began later. */
+function againstRealTime({ read, entries }: ListRead, appends: Appends): Contradiction | undefined {
+  const positions = new Map(entries.map((entry, position) => [entry, position] as const).toReversed());
+  const once = [...appends].flatMap(([entry, [append, ...others]]) =>
+    append && others.length === 0 ? { entry, append, position: positions.get(entry) ?? Infinity } : [],
+  );
+  const missing = once.findLast(({ append, position }) => position === Infinity && append.return < read.call);
+  if (missing)
+    return {
+      operations: [missing.append, read],
+      explanation: `${readPhrase(read)} without ${missing.entry}, although ${clientName(missing.append)} had appended it ${timeApart(read.callTime - missing.append.returnTime, 'earlier')}.`,
+    };
+  // From the end of the list: of the entries after this one, and those that the read lacks, the one that was acknowledged first.
+  let first: (typeof once)[number] | undefined;
+  for (const later of once.toSorted((a, b) => (a.position === b.position ? 0 : b.position - a.position))) {
+    if (first && later.position < Infinity && first.append.return < later.append.call)
+      return {
+        operations: [first.append, later.append, read],
+        explanation: `${readPhrase(read)} and found ${later.entry} ${first.position < Infinity ? 'before' : 'without'} ${first.entry}, although the append of ${first.entry} had completed before that of ${later.entry} began.`,
+      };
+    if (first === undefined || later.append.return < first.append.return) first = later;
+  }
+  return undefined;
+}

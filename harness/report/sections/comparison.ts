@@ -1,0 +1,29 @@
+import type { Comparison } from '../comparison.ts';
+import { html, type Html } from '../html.ts';
+import { scroll } from './scroll.ts';
+
+/** What several reads returned, side by side, with the difference marked. */
+export function comparisonTable({ caption, headings, rows }: Comparison): Html {
+  return scroll(
+    caption,
+    html`<table class="tbl compared">
+      <caption>
+        ${caption}
+      </caption>
+      <thead>
+        <tr>
+          ${headings.map((heading) => html`<th scope="col">${heading}</th>`)}
+        </tr>
+      </thead>
+      <tbody>
+        ${rows.map(
+          ({ heading, cells }) =>
+            html`<tr>
+              <th scope="row">${heading}</th>
+              ${cells.map(({ text, isMarked }) => html`<td>${isMarked ? html`<mark>${text}</mark>` : text}</td>`)}
+            </tr>`,
+        )}
+      </tbody>
+    </table>`,
+  );
+}
