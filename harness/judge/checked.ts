@@ -1,6 +1,6 @@
 import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
 import type { Counterexample } from '../record/result.ts';
-import { mostTelling, operationsOf } from './counterexample.ts';
+import { mostTelling, operationsOf, withRejectedWrite } from './counterexample.ts';
 import { withDecisiveAppends } from './decisive-appends.ts';
 import { lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
@@ -25,7 +25,7 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
     verdict.valid === false
       ? (loss ?? mostTelling(verdict, history, recordedFaults(marks), reported))
       : undefined;
-  const anomaly = chosen && withDecisiveAppends(chosen, history);
+  const anomaly = chosen && withRejectedWrite(withDecisiveAppends(chosen, history), history);
   // The order that proves a valid history is as long as the history, and can be computed again.
   const { proof: _, order: __, anomalies, ...rest } = verdict as Verdict & { readonly order?: unknown };
   const kept = anomalies.slice(0, MAX_ANOMALIES);

@@ -1,4 +1,5 @@
 import type { Anomaly, History, Operation, Verdict } from 'knossos-js';
+import { print } from 'knossos-js/authoring';
 import { describeExtent } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
 import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
@@ -51,6 +52,31 @@ export function mostTelling(
 function compareRanks(a: readonly number[], b: readonly number[]): number {
   const i = a.findIndex((value, place) => value !== b[place]);
   return i < 0 ? 0 : (a[i] as number) < (b[i] as number) ? -1 : 1;
+}
+
+/** An anomaly about a value that should not exist, together with the rejected operation that wrote it. */
+export function withRejectedWrite(anomaly: Anomaly, history: History): Anomaly {
+  if (anomaly.kind !== 'aborted read' && anomaly.kind !== 'rejected, and taken') return anomaly;
+  const operand = ({ f, input }: Operation, i: number): unknown =>
+    f === 'cas' && Array.isArray(input) ? input[i] : input;
+  const operations = anomaly.operations.map((id) => history.operation(id));
+  const seen = new Set(
+    operations.map((each) => print((each.f === 'cas' ? operand(each, 0) : each.output) ?? null)),
+  );
+  for (const other of history) {
+    const isRejected = other.outcome === 'fail' || (other.f === 'cas' && other.output === false);
+    if (
+      isRejected &&
+      other.key === anomaly.key &&
+      other.input !== undefined &&
+      seen.has(print(operand(other, 1)))
+    )
+      return {
+        ...anomaly,
+        operations: [...new Set([...anomaly.operations, other.id])].toSorted((a, b) => a - b),
+      };
+  }
+  return anomaly;
 }
 
 /**

@@ -45,7 +45,8 @@ export function comparisonOf(proof: Proof, history?: History): Comparison | unde
   const lists = reads.map(({ items }) => items);
   const suspects = reads.filter(({ operation }) => replicas.length > 0 || operation === impossible);
   const rows = found.isSet ? setRows(lists, suspects, found.added) : listRows(lists, found.added);
-  if (rows.length === 0) return undefined;
+  // The figure shows a single short list in full.
+  if (rows.length === 0 || (lists.length === 1 && lists.flat().length < 3)) return undefined;
   const lengths = { heading: 'in all', cells: lists.map(({ length }) => ({ text: formatCount(length) })) };
   const of = key === undefined ? '' : ` of ${formatKey(key)}`;
   return {

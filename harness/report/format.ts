@@ -158,6 +158,9 @@ const MAY_BE_REFUSED: ReadonlySet<string> = new Set(['cas', 'acquire', 'use', 'r
 function namedFields(f: string, output: readonly unknown[], limit: number): string | undefined {
   const [first, ...rest] = output.map((part) => formatValue(part, limit));
   if (f === 'acquire' && output.length === 2) return output[0] === null ? 'ok' : `token ${first}`;
+  if (f === 'owned' && Array.isArray(output[2]))
+    return `${plural(output[2].length, 'key')} in epoch ${first}`;
+  if (f === 'resize' && output.length === 4) return `${rest[0]} members, ${rest[1]} of ${rest[2]} keys moved`;
   // After healing, several workloads ask with `settled`. Those whose answer is a set of names have no numbers in it.
   if (typeof output[0] !== 'string' || typeof output[1] === 'string') return undefined;
   if ((f === 'status' || f === 'settled') && output.length === 4)

@@ -32,13 +32,17 @@ export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
 }
 
 /** The sentence below the steps. */
-export function conclusion({ operations, counterexample }: Proof, sentence: string): Html {
+export function conclusion({ operations, counterexample, object }: Proof, sentence: string): Html {
   const { anomaly, omitted } = counterexample;
   const { explanation } = anomaly;
   const length = omitted === undefined ? operations.length : anomaly.operations.length;
-  const subject = length === 1 ? 'this operation' : `these ${plural(length, 'operation')}`;
-  return html`${omitted !== undefined && `${omitted} `}No order of ${subject} explains all
-  responses.${!sentence.includes(explanation) && ` ${explanation}`}`;
+  const subject = length === 1 ? 'This operation shows' : `These ${plural(length, 'operation')} show`;
+  // Not every anomaly is about the order of operations: a transaction may stay in doubt, say.
+  const claim =
+    object !== undefined && length > 1
+      ? `No order of these ${plural(length, 'operation')} explains all responses.`
+      : `${subject} the anomaly “${formatName(anomaly.kind, 80)}”.`;
+  return html`${omitted !== undefined && `${omitted} `}${claim}${!sentence.includes(explanation) && ` ${explanation}`}`;
 }
 
 function stepOf(operation: ShownOperation, proof: Proof): ProofStep {
@@ -83,8 +87,8 @@ function origin(operation: ShownOperation, { operations, decimals }: Proof): Htm
     ${invocation(source)}`;
   if (source.return === undefined)
     return html`, the value of client ${source.process}’s unanswered ${formatName(source.f)}`;
-  return html`, the value of client ${source.process}’s ${formatName(source.f)} that completed at
-  ${formatTime(source.return, decimals)}`;
+  return html`, the value of client ${source.process}’s ${formatName(source.f)} that
+  ${source.outcome === 'fail' ? 'failed' : 'completed'} at ${formatTime(source.return, decimals)}`;
 }
 
 /** The value that an operation writes: of a compare-and-set, the new one, unless it was refused. */

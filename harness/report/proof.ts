@@ -43,7 +43,8 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const isComplete = counterexample.omitted === undefined && !omitsWrites(operations);
   const object = isComplete ? sequentialSpecOf(operations) : undefined;
   const replayed = object && replay(operations, object);
-  const impossible = replayed?.impossible ?? lastToReturn(operations);
+  const impossible =
+    replayed?.impossible ?? tooEarly(counterexample.anomaly.kind, operations) ?? lastToReturn(operations);
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   // Two holds contradict each other by their overlap, not by their order.
@@ -70,6 +71,13 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
 /** The response, in the short form of its object if there is one. */
 export function replyOf({ object, formatList }: Proof, operation: ShownOperation): string {
   return object?.formatResponse?.(operation) ?? formatResponse(operation, 24, formatList);
+}
+
+/** In these anomalies the first response is wrong. Later operations only show where the element was at that time. */
+function tooEarly(kind: string, operations: readonly ShownOperation[]): ShownOperation | undefined {
+  return ['not empty', 'out of order', 'read from the future'].includes(kind)
+    ? operations.find(revealsState)
+    : undefined;
 }
 
 /**

@@ -1,7 +1,14 @@
 import { piecewiseAxis, type WidthDemand, type PiecewiseAxis } from '../piecewise-axis.ts';
 import { replyOf, type Proof } from '../proof.ts';
 import type { ShownOperation } from '../../record/result.ts';
-import { formatInvocation, truncate, formatName, revealsState, formatDuration } from '../format.ts';
+import {
+  formatInvocation,
+  formatKey,
+  truncate,
+  formatName,
+  revealsState,
+  formatDuration,
+} from '../format.ts';
 
 /**
  * `narrow` is for phones: each operation has a row, with its text above its bar. `rows` is the same for wide screens, if the texts do
@@ -154,10 +161,12 @@ function demands(proof: Proof, times: readonly number[], size: Size): WidthDeman
   return [...bars, ...labels, ...(gap ? [gap] : [])];
 }
 
-/** `read → 14`, `write 15 ok`, `cas 3 → 4 refused`. */
+/** `read → 14`, `write 15 ok`, `cas 3 → 4 refused`. With its key, `x: read → 14`, if other operations have another. */
 export function barText(operation: ShownOperation, proof: Proof, characters = CHARACTERS): string {
   const separator = revealsState(operation) && operation.f !== 'cas' ? ' → ' : ' ';
-  return truncate(`${formatInvocation(operation)}${separator}${replyOf(proof, operation)}`, characters);
+  const hasOthers = operation.key !== undefined && proof.operations.some(({ key }) => key !== operation.key);
+  const key = hasOthers ? `${formatKey(operation.key)}: ` : '';
+  return truncate(`${key}${formatInvocation(operation)}${separator}${replyOf(proof, operation)}`, characters);
 }
 
 /** `196 ms later`, `12 ms before that write`. */
