@@ -122,10 +122,10 @@ test('diverged replicas are a table of all nodes and of the elements that some l
     ['n2', 'read → [1,4]'],
     ['n3', 'read → [2,3,4]'],
   );
-  expect(table?.[0]).toBe('element | n1 | n2 | n3');
+  expect(table?.[0]).toBe('has element | n1 | n2 | n3');
   expect(table?.slice(1).toSorted()).toEqual([
-    '1 | ✓ | ✓ | missing*',
-    '2 and 1 more | ✓ | missing* | ✓',
+    '1 | yes | yes | no*',
+    '2 and 1 more | yes | no* | yes',
     'in all | 4 | 2 | 3',
   ]);
 });

@@ -9,9 +9,9 @@ import type { Proof } from './proof.ts';
  * The lists or sets that the reads of a counterexample returned, side by side, and only where they decide it.
  *
  * ```
- *   position   client 3   client 8        element            n1   n2        n3
- *   56         171        171             993 and 28 more    ✓    missing   ✓
- *   57         174 ✗      175 ✗           1204               ✓    ✓         missing
+ *   position   client 3   client 8        has element       n1    n2     n3
+ *   56         171        171             993 and 28 more   yes   [no]   yes
+ *   57         [174]      [175]           1204              yes   yes    [no]
  * ```
  */
 export interface Comparison {
@@ -55,7 +55,7 @@ export function comparisonOf(proof: Proof, history?: History): Comparison | unde
         ? `The last read${of} on each node`
         : `The ${reads.length > 1 ? 'reads' : 'read'}${of}`,
     headings: [
-      found.isSet ? 'element' : 'position',
+      found.isSet ? 'has element' : 'position',
       ...reads.map(({ operation: { process, node } }) =>
         replicas.length > 0
           ? formatName(node ?? '')
@@ -132,7 +132,7 @@ function setRows(sets: Lists, suspects: readonly ListRead[], added: readonly unk
       heading: `${formatValue(element)}${others.length > 0 ? ` and ${formatCount(others.length)} more` : ''}`,
       cells: sets
         .map(copies(element))
-        .map((n) => ({ text: ['missing', '✓'][n] ?? `${n} times`, isMarked: n !== 1 })),
+        .map((n) => ({ text: ['no', 'yes'][n] ?? `${n} times`, isMarked: n !== 1 })),
     })),
     ...(rest > 0 ? [{ heading: `${formatCount(rest)} more`, cells: sets.map(() => ({ text: '…' })) }] : []),
   ];
