@@ -97,6 +97,6 @@ function exampleOf(
     kind: 'lost write',
     ...(lost.key !== undefined && { key: lost.key }),
     operations: [...shown].map(({ id }) => id).toSorted((a, b) => a - b),
-    explanation: `The ${lost.f} of ${valueOf(lost)}${keyPhrase(lost, 'to')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
+    explanation: `The ${lost.f} of ${valueOf(lost)}${keyPhrase(lost, 'on')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
   };
 }
