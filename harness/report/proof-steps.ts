@@ -4,7 +4,7 @@ import type { ShownOperation } from '../record/result.ts';
 import { html, type Html } from './html.ts';
 import { replyOf, type Proof } from './proof.ts';
 import { omitsWrites } from './sequential-specs.ts';
-import { surroundings } from './surroundings.ts';
+import { surroundings, type ProofStep } from './surroundings.ts';
 import {
   formatInvocation,
   formatKey,
@@ -14,15 +14,6 @@ import {
   plural,
   formatDuration,
 } from './format.ts';
-
-/** One step of the textual description of a counterexample, shown beside its figure. */
-export interface ProofStep {
-  /** Seconds since the run began. */
-  readonly at: number;
-  readonly text: Html;
-  /** `impossible`: see {@link Proof.impossible}. `finding`: a node reported it. `event`: the figure does not show it. */
-  readonly kind?: 'impossible' | 'finding' | 'event';
-}
 
 export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
   return [

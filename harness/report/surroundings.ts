@@ -2,11 +2,19 @@ import type { Mark } from 'knossos-js';
 import { NODE_REPORTS } from '../record/node-reports-check.ts';
 import type { FaultInterval } from '../record/result.ts';
 import { formatName, formatTime } from './format.ts';
-import { html } from './html.ts';
+import { html, type Html } from './html.ts';
 import { formatFinding, oneOfEachKind } from './node-findings.ts';
 import type { Proof } from './proof.ts';
-import type { ProofStep } from './proof-steps.ts';
 import { formatFault } from './verdict-sentence.ts';
+
+/** One step of the textual description of a counterexample, shown beside its figure. */
+export interface ProofStep {
+  /** Seconds since the run began. */
+  readonly at: number;
+  readonly text: Html;
+  /** `impossible`: see {@link Proof.impossible}. `finding`: a node reported it. `event`: the figure does not show it. */
+  readonly kind?: 'impossible' | 'finding' | 'event';
+}
 
 /** Earlier changes of roles rarely matter. */
 const MOST_ROLES = 4;
