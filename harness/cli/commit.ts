@@ -1,23 +1,45 @@
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { root } from './plugins.ts';
+import { dirname, join, resolve } from 'node:path';
+import { isPath, root } from './plugins.ts';
 
-let commit: { readonly name: string | undefined } | undefined;
-
-/**
- * The commit that this process runs, with `-dirty` if files had changed. Absent outside a git checkout of Labrys.
- */
-export function commitOf(): string | undefined {
-  return (commit ??= { name: describe() }).name;
+/** The output of a git command in a folder. `undefined` if it fails, or if there is no git. */
+export function git(folder: string, ...words: readonly string[]): string | undefined {
+  const { status, stdout } = spawnSync('git', ['-C', folder, ...words], {
+    encoding: 'utf8',
+    maxBuffer: 2 ** 28,
+  });
+  return status === 0 ? stdout.trim() : undefined;
 }
 
-function describe(): string | undefined {
-  if (!existsSync(join(root, '.git'))) return undefined;
-  const { status, stdout } = spawnSync(
-    'git',
-    ['-C', root, 'describe', '--always', '--dirty', '--exclude=*'],
-    { encoding: 'utf8' },
-  );
-  return status === 0 ? stdout.trim() : undefined;
+/** A folder of the tested project: that of the system's file, or the current one if the system is given by name. */
+export const projectOf = (system: string): string =>
+  isPath(system) ? dirname(resolve(system)) : process.cwd();
+
+/**
+ * The commit of the tested project, and that of Labrys if it runs from another checkout. Without git, the first one is what the
+ * CI server names. Each is absent if it is unknown.
+ */
+export function commitsOf(system: string): Readonly<Record<string, string>> {
+  const { GITHUB_SHA, CI_COMMIT_SHA, GIT_COMMIT } = process.env;
+  const commit = commitIn(projectOf(system)) ?? (GITHUB_SHA || CI_COMMIT_SHA || GIT_COMMIT)?.slice(0, 12);
+  const own = existsSync(join(root, '.git')) ? commitIn(root) : undefined;
+  return { ...(commit && { commit }), ...(own !== undefined && own !== commit && { labrysCommit: own }) };
+}
+
+/** Shrinking prepares hundreds of tests in one process. */
+const commits = new Map<string, string | undefined>();
+
+/** `8c41e07a93bd`, or `8c41e07a93bd-dirty-5f02` if tracked files have changed. The last part is a hash of the changes. */
+function commitIn(folder: string): string | undefined {
+  const path = resolve(folder);
+  if (!commits.has(path)) {
+    const head = git(path, 'rev-parse', 'HEAD')?.slice(0, 12);
+    // A project may keep the trend in git, and each run changes it.
+    const changes = head && git(path, 'diff', '--no-ext-diff', 'HEAD', '--', ':/', ':/!*trend.jsonl');
+    const hash = changes && createHash('sha256').update(changes).digest('hex').slice(0, 4);
+    commits.set(path, hash ? `${head}-dirty-${hash}` : head);
+  }
+  return commits.get(path);
 }

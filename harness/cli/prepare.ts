@@ -18,7 +18,7 @@ import { drawTest } from './draw-test.ts';
 import { availableNames, parsePairs, systemOptions, parseInteger, workloadOptions } from './options.ts';
 import { loadFault, loadSystem, loadWorkload, workloadFile } from './plugins.ts';
 import { requirePackages } from '../required-packages.ts';
-import { commitOf } from './commit.ts';
+import { commitsOf } from './commit.ts';
 import { reproduceCommand } from './reproduce-command.ts';
 import { versionOf } from './version.ts';
 import type { TestOptions } from './test-command.ts';
@@ -146,7 +146,7 @@ export async function prepare(
       nemesis: everyFault ?? (possible.map(nameOf).join(',') || undefined),
       outages: options.outages && possible.length > 0,
     }),
-    versions: versions(),
+    versions: versions(specifier),
   });
   checkSize(plan.nodes.length, system, settings);
   checkRecipes(plan, system, settings);
@@ -330,11 +330,10 @@ async function loadFaults(
   return { faults, possible, everyFault, unavailable };
 }
 
-function versions(): Record<string, string> {
-  const commit = commitOf();
+function versions(system: string): Record<string, string> {
   return {
     labrys: versionOf(),
-    ...(commit === undefined ? {} : { commit }),
+    ...commitsOf(system),
     node: process.version,
     kernel: release(),
   };

@@ -68,6 +68,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--deadline <duration>', 'for tests without a --deadline of their own (default: 3s)')
     .option('--seed <n>', 'determines the seeds of all runs (default: the date)')
     .option('--keep <n>', 'keep only the last n passing runs')
+    .option('--shrink <duration>', 'time limit for shrinking each simulated violation, or 0 (default: 1m)')
     .option('--shard <i/n>', 'run only part i of n, divided by duration; `labrys merge` joins the results')
     .option('--on-new <command>', ON_NEW)
     .action(
@@ -91,9 +92,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     .command('shrink')
     .description('Find the fewest faults, clients and operations that still show a run’s violation.')
     .argument('<run>', 'a folder in results/')
-    .option('--budget <duration>', 'time limit with real nodes, whose runs are repeated', '30m')
+    .option('--budget <duration>', 'time limit (default: 30m with real nodes, none in the simulation)')
     .action(
-      action(async (run: string, options: { budget: string }) =>
+      action(async (run: string, options: object) =>
         (await import('./commands/shrink.ts')).shrink(run, options),
       ),
     );

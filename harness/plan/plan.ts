@@ -129,8 +129,11 @@ export const Plan = record({
   system: text,
   /** The system's name. Absent in old plans. */
   name: v.optional(text),
-  /** The night of `labrys nightly` that the run is part of, and the test's command line there, without the seed. */
-  night: v.optional(record({ name: text, test: text })),
+  /**
+   * The night of `labrys nightly` that the run is part of, and the test's command line and seed there. A simulated swarm
+   * derives the seed of the run from that seed.
+   */
+  night: v.optional(record({ name: text, test: text, seed: v.optional(seed) })),
   options: mapOf(string),
   bug: v.optional(text),
   workload: record({ name: text, options: mapOf(v.unknown()) }),
@@ -156,7 +159,7 @@ export const Plan = record({
   check: record({ seconds: positive, memoryBytes: positive }),
   /** The command that repeats the run. */
   reproduce: command,
-  /** The versions of labrys, node and the kernel, the commit if there is one, and the tested system's as `system`. */
+  /** The versions of labrys, node and the kernel, the tested project's `commit`, and the tested system's version as `system`. */
   versions: mapOf(text),
 });
 export type Plan = TypeOf<typeof Plan>;

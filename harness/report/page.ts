@@ -12,6 +12,7 @@ import { explorer } from './sections/explorer.ts';
 import { faultList } from './sections/faults.ts';
 import { histograms } from './sections/histograms.ts';
 import { incidents } from './sections/incidents.ts';
+import { origin } from './sections/origin.ts';
 import { consistency } from './sections/consistency.ts';
 import { header } from './sections/header.ts';
 import { verdict } from './sections/verdict.ts';
@@ -49,8 +50,8 @@ export function reportPage(run: RunFiles): string {
     },
     html`${header(run, sections)}
       <main class="wrap">
-        ${verdict(run, proof)} ${proof && counterexampleSection(proof, run)} ${explorer(run, faults)}
-        ${faultList(faults, run)} ${consistency(result)}
+        ${verdict(run, proof)} ${proof && counterexampleSection(proof, run)} ${origin(run)}
+        ${explorer(run, faults)} ${faultList(faults, run)} ${consistency(result)}
         <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
         ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}
       </main>`,

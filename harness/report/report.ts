@@ -1,10 +1,12 @@
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import type { ReadHistory } from 'knossos-js';
 import { reportPage } from './page.ts';
 import { replaceFile } from './replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
+import { factsOf, regressionOf, SHRUNK } from './nights/regression.ts';
 import { sinceWhen } from './nights/since.ts';
-import { readTrend, trendLine } from './nights/trend.ts';
+import { isFolderName, readTrend, trendLine, type TrendLine } from './nights/trend.ts';
 
 /**
  * Writes the report of a run, `index.html`, from the files in its folder. Returns the report's path.
@@ -14,16 +16,41 @@ import { readTrend, trendLine } from './nights/trend.ts';
  */
 export async function renderRun(folder: string, read?: ReadHistory): Promise<string> {
   const run = await readRun(folder, read);
-  const since = await sinceOf(run, dirname(folder));
+  const since = await sinceOf(run, folder);
   const path = join(folder, 'index.html');
-  await replaceFile(path, reportPage({ ...run, ...(since !== undefined && { since }) }));
+  await replaceFile(path, reportPage({ ...run, ...since }));
   return path;
 }
 
 /** Compares the run with earlier ones of the same test in its results folder. */
-async function sinceOf({ plan, result }: RunFiles, results: string): Promise<string | undefined> {
-  const line = trendLine(plan, result);
+async function sinceOf(
+  { plan, result }: RunFiles,
+  folder: string,
+): Promise<Pick<RunFiles, 'since' | 'origin'>> {
+  const results = dirname(folder);
+  const line = { ...trendLine(plan, result), run: basename(folder) };
   const ofTest = (await readTrend(results)).filter(({ test }) => test === line.test);
   const index = ofTest.findIndex(({ run }) => run === line.run);
-  return sinceWhen([...ofTest.slice(0, index < 0 ? ofTest.length : index), line]);
+  const since = sinceWhen([...ofTest.slice(0, index < 0 ? ofTest.length : index), line]);
+  return { ...(since !== undefined && { since }), origin: originOf(folder, ofTest, ofTest[index] ?? line) };
+}
+
+function originOf(
+  folder: string,
+  lines: readonly TrendLine[],
+  line: TrendLine,
+): NonNullable<RunFiles['origin']> {
+  const regression = regressionOf(lines, line);
+  if (regression === undefined && line.shrunk === undefined) return [];
+  const other = (run = ''): string | undefined =>
+    isFolderName(run) && run !== line.run ? `../${run}/index.html` : undefined;
+  const links: Readonly<Record<string, string | undefined>> = {
+    shrunk: `./${SHRUNK}/index.html`,
+    passed: other(regression?.passed.run),
+    failed: other(regression?.failed.run),
+  };
+  return factsOf(line, regression).map(([label, text]) => {
+    const href = links[label];
+    return { label, text, ...(href !== undefined && existsSync(join(folder, href)) && { href }) };
+  });
 }

@@ -25,6 +25,8 @@ export interface RunFiles {
   readonly file?: { readonly path: string; readonly format: string };
   /** Since when the test has had this result, compared with its earlier runs. */
   readonly since?: string;
+  /** What is known about the origin of a violation, with links to other reports. */
+  readonly origin?: readonly { readonly label: string; readonly text: string; readonly href?: string }[];
   /** Why the history is missing or incomplete. */
   readonly historyProblem?: string;
 }

@@ -11,16 +11,18 @@ import type { RunVerdict } from '../../record/result.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
 import { isKnown, PASSES } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
+import { regressionOf } from '../../report/nights/regression.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
 import { readTrend, trendLine, type Replays, type TrendLine } from '../../report/nights/trend.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { readConfig } from '../config.ts';
 import { interrupts, type Interrupts } from '../interrupt.ts';
+import { investigate } from '../nights/investigate.ts';
 import { NightRecord } from '../nights/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
 import { removeIfFull, removePassingRuns } from '../nights/room.ts';
-import { runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
+import { labrys, runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
 import { assignShards, parseShard } from '../nights/shards.ts';
 import { sideBySide } from '../nights/side-by-side.ts';
 import { timeLeft, USUAL_SECONDS } from '../nights/time-left.ts';
@@ -31,6 +33,7 @@ export interface NightlyOptions extends EndOptions {
   readonly deadline?: string;
   readonly seed?: string;
   readonly keep?: string;
+  readonly shrink?: string;
   readonly shard?: string;
   readonly results?: string;
   readonly config?: string;
@@ -59,6 +62,7 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   if (options.deadline !== undefined) parseDuration(options.deadline, '--deadline');
   const budgetMs = options.budget === undefined ? 0 : parseDuration(options.budget, '--budget');
   const keep = options.keep === undefined ? undefined : parseInteger('--keep', options.keep, 0, 1_000_000);
+  const shrinkMs = options.shrink === '0' ? 0 : parseDuration(options.shrink ?? '1m', '--shrink');
   const shard = options.shard === undefined ? undefined : parseShard(options.shard);
   const began = new Date().toISOString();
   // By default the date, so that a repetition on the same day runs the same tests.
@@ -87,7 +91,7 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   const record = await NightRecord.begin(results, name, planned, print);
 
   using interrupted = interrupts(print);
-  const night = new NightRun({ record, seed, seconds, budgetMs, keep, print, interrupted });
+  const night = new NightRun({ record, seed, seconds, budgetMs, shrinkMs, keep, print, interrupted });
   await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
   const exitCode = await endNight(record, await night.end(), options);
   return interrupted.stop.aborted && exitCode !== 1 ? 130 : exitCode;
@@ -110,6 +114,7 @@ interface NightRequest {
   /** How long each test took, and is updated. */
   readonly seconds: Map<string, number>;
   readonly budgetMs: number;
+  readonly shrinkMs: number;
   /** The number of passing runs to keep. */
   readonly keep: number | undefined;
   readonly print: (line: string) => void;
@@ -129,6 +134,8 @@ class NightRun {
   readonly #ended = new Set<string>();
   /** The runs that have ended. */
   readonly #runs = new Set<string>();
+  /** Each test with each signature whose origin has been looked for. */
+  readonly #investigated = new Set<string>();
 
   constructor(request: NightRequest) {
     this.#request = request;
@@ -224,6 +231,9 @@ class NightRun {
     if (line.verdict === 'violation' && !isExpected && !interrupted.stop.aborted) {
       const replays = await this.#replay(line, job).catch(() => undefined);
       if (replays) record.add((line = { ...line, replays }));
+      await this.#investigate(line).catch((error: Error) =>
+        print(escapeControls(`The origin of the violation could not be looked for: ${error.message}`)),
+      );
       await this.#reports.write();
     }
     this.#ended.add(test);
@@ -242,7 +252,7 @@ class NightRun {
       const ended = await runTest({
         ...this.#requestOf({ test, seed }),
         results,
-        night: { name: plan.night, test: test.test },
+        night: { name: plan.night, test: test.test, seed },
       });
       if (ended.run !== undefined) this.#runs.add(ended.run);
       if (ended.run !== undefined && couldNotRun(ended)) removeIfFull(results, ended.run);
@@ -325,6 +335,22 @@ class NightRun {
         violations++;
     }
     return of === 0 ? undefined : { violations, of };
+  }
+
+  /** Look for the origin of a violation, once a night for each test and signature, and add it to the run's report. */
+  async #investigate(line: TrendLine): Promise<void> {
+    const { record, interrupted: interrupts, shrinkMs } = this.#request;
+    const keys = (line.signatures ?? []).map((signature) => `${line.test} ${signature}`);
+    if (interrupts.stop.aborted || keys.every((key) => this.#investigated.has(key))) return;
+    for (const key of keys) this.#investigated.add(key);
+    const { results } = record;
+    const regression = regressionOf(await record.read(), line);
+    let isChanged = false;
+    for await (const found of investigate({ results, line, regression, shrinkMs, interrupts })) {
+      record.add({ ...line, ...found });
+      isChanged = true;
+    }
+    if (isChanged) await labrys({ interrupts }, ['report', join(results, line.run), '--results', results]);
   }
 
   /** `  (3 of 12, about 14 min left)`, if the other tests are as fast as those that have ended. */

@@ -8,11 +8,12 @@ import { formatCount, plural } from '../../report/format.ts';
 import { interrupts } from '../interrupt.ts';
 import { parseTest } from '../nights/read-tests.ts';
 import { requireOwnFiles } from '../own-files.ts';
+import { NIGHT_VARIABLE } from '../run.ts';
 import { reduce, repeatedShows, simulatedShows, wordsOf, type Reduced } from '../shrink/shrink.ts';
 import { folderOf } from './report.ts';
 
 interface ShrinkOptions {
-  readonly budget: string;
+  readonly budget?: string;
   readonly results?: string;
   readonly json?: boolean;
   readonly quiet?: boolean;
@@ -31,21 +32,23 @@ export async function shrink(run: string, options: ShrinkOptions): Promise<numbe
   const shown = result.counterexample;
   if (result.verdict !== 'violation' || shown === undefined || history === undefined)
     throw new UsageError(`${folder} has no violation to shrink: its verdict is ${result.verdict}`);
-  const budgetMs = parseDuration(options.budget, '--budget');
+  // By default, a simulated run is shrunk completely, so that the result does not depend on the machine.
+  const budget = options.budget ?? (plan.runtime === 'sim' ? undefined : '30m');
+  const budgetMs = budget === undefined ? Infinity : parseDuration(budget, '--budget');
   const words = withoutReductions(argumentsOf(plan.reproduce).slice(3));
   const parsed = await parseTest(words);
-  requireOwnFiles(
-    folder,
-    filesOf(parsed),
-    'Shrinking would execute it. Read it first; if you trust it, copy it into this project, and repeat the run with it.',
-  );
+  // A night shrinks only runs that it has started itself.
+  if (process.env[NIGHT_VARIABLE] === undefined)
+    requireOwnFiles(
+      folder,
+      filesOf(parsed),
+      'Shrinking would execute it. Read it first; if you trust it, copy it into this project, and repeat the run with it.',
+    );
   const test = { ...parsed, words, seed: plan.seed, checker: shown.checker };
   const print = (line: string): void => void (options.quiet || process.stderr.write(`${line}\n`));
   using interrupted = interrupts(print);
   const end = performance.now() + budgetMs;
-  // A simulated run is always shrunk completely, so that the result does not depend on the machine.
-  const isOver = (): boolean =>
-    interrupted.stop.aborted || (plan.runtime !== 'sim' && performance.now() > end);
+  const isOver = (): boolean => interrupted.stop.aborted || performance.now() > end;
 
   const mainEnd = marks.find(({ name, what }) => name === 'phase' && what === 'healing')?.time ?? Infinity;
   const invoked = history.callTime.filter((time) => time < mainEnd).length;

@@ -16,6 +16,7 @@ import {
   type Night,
   type Test,
 } from '../../report/nights/nights.ts';
+import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/nights/regression.ts';
 import { noteOf, sentenceOf } from '../../report/nights/sentences.ts';
 import { EXPECTED, headlineOf } from '../../report/nights/summary.ts';
 import { writeFromTrend } from '../../report/nights/write-from-trend.ts';
@@ -153,14 +154,21 @@ export async function endNight(
   return exitCode;
 }
 
-/** How to repeat a new violation, and its signature for the configuration's `known`. */
+/** How to repeat a new violation, its origin, and its signature for the configuration's `known`. */
 function reproduction({ nights }: Test, results: string): string[] {
   const { worst } = nights.at(-1) as Night;
-  const { replays, signatures = [], test, seed, run } = worst;
+  const { replays, signatures = [], run, shrunk } = worst;
+  const regression = regressionOf(
+    nights.flatMap(({ runs }) => runs),
+    worst,
+  );
   const shown = replays === undefined ? '' : `  (${replays.violations} of ${replays.of} times)`;
   return [
-    `  reproduce  ${test} --seed ${seed}${shown}`,
-    `  shrink     npx labrys shrink ${shellPath(join(results, run))}`,
+    `  reproduce  ${reproduceOf(worst)}${shown}`,
+    shrunk === undefined
+      ? `  shrink     npx labrys shrink ${shellPath(join(results, run))}`
+      : `  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`,
+    ...factsOf(worst, regression).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
     ...signatures.map((signature) => `  signature  ${signature}`),
   ];
 }

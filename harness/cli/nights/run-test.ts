@@ -50,7 +50,9 @@ export async function runTest(request: TestRequest): Promise<Ended> {
       ? `labrys test ${ended.how} before it had a verdict${ended.last === undefined ? '' : `: ${ended.last}`}`
       : asOneLine(ended.result.sentence, hint);
   const plans = readdirSync(results).map((name) => (before.has(name) ? undefined : tryToRead(name, results)));
-  const run = plans.find((plan) => plan?.seed === seed && plan.night?.test === night?.test)?.run;
+  const run = plans.find(
+    (plan) => (plan?.night?.seed ?? plan?.seed) === seed && plan?.night?.test === night?.test,
+  )?.run;
   if (run === undefined) return { sentence, isWrong: ended.code === 64 };
   removeMessagesIfFull(results, run);
   await labrys(request, ['clean', run, '--results', results, '--json']);
@@ -86,7 +88,11 @@ interface Process {
   readonly last: string | undefined;
 }
 
-async function labrys({ interrupts, night }: TestRequest, argv: readonly string[]): Promise<Process> {
+/** Run a command of Labrys as a process of its own. */
+export async function labrys(
+  { interrupts, night }: Pick<TestRequest, 'interrupts' | 'night'>,
+  argv: readonly string[],
+): Promise<Process> {
   const child = spawn(process.execPath, [...process.execArgv, MAIN, ...argv], {
     stdio: ['ignore', 'pipe', 'pipe'],
     // The terminal's signals reach only this process, which sends each one on once.

@@ -3,6 +3,7 @@ import type { RunFiles } from '../run-files.ts';
 import { brand, themeChoice } from '../sections/header.ts';
 import { renderDocument } from '../document.ts';
 import { explorerScript } from '../explorer/embed.ts';
+import { code } from './code.ts';
 import { histories } from './histories.ts';
 import { metrics, checks, errors } from './tables.ts';
 import { settings } from './settings.ts';
@@ -24,7 +25,7 @@ export function comparePage(a: RunFiles, b: RunFiles, reports?: Reports): string
         ${themeChoice}
       </header>
       <main class="wrap">
-        ${verdicts(a, b, reports)} ${settings(a.plan, b.plan)} ${histories(a, b)}
+        ${verdicts(a, b, reports)} ${code(a, b)} ${settings(a.plan, b.plan)} ${histories(a, b)}
         <div class="pair">${metrics(a, b)}${checks(a.result, b.result)}</div>
         ${errors(a.history, b.history)}
       </main>`,
@@ -33,6 +34,7 @@ export function comparePage(a: RunFiles, b: RunFiles, reports?: Reports): string
 
 const sections: readonly (readonly [id: string, name: string])[] = [
   ['verdicts', 'Verdicts'],
+  ['code', 'Code'],
   ['settings', 'Settings'],
   ['explore', 'Histories'],
   ['metrics', 'Metrics'],

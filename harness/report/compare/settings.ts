@@ -44,7 +44,7 @@ export function settings(a: Plan, b: Plan): Html {
 /** Flattens a plan: `workload.options.keys` → `256`. */
 function flat(plan: Plan): ReadonlyMap<string, string> {
   // These either differ between any two runs, or are summarised below.
-  const { format: _, run: __, reproduce: ___, faults, phases, ...rest } = plan;
+  const { format: _, run: __, reproduce: ___, night: ____, faults, phases, ...rest } = plan;
   const settings = new Map<string, string>();
   const open: (readonly [path: string, content: unknown])[] = Object.entries(rest);
   for (let next = open.pop(); next !== undefined; next = open.pop()) {

@@ -4,6 +4,8 @@ import { formatName } from '../format.ts';
 import type { Campaign, Night, Test } from './nights.ts';
 import { changeLabel, detailOf, nightLabel, subjectOf } from './labels.ts';
 import { linkTo } from './link.ts';
+import { SHRUNK } from './regression.ts';
+import { isFolderName, type TrendLine } from './trend.ts';
 import { noteOf, sentenceOf } from './sentences.ts';
 
 /** The tests whose result changed since the last night, and those that still fail. */
@@ -42,7 +44,13 @@ function row(test: Test, campaign: Campaign, folders: ReadonlySet<string>): Html
       ${linkTo(worst, folders, html`<b>${subjectOf(worst)}</b>`)}
       <small class="quiet">${detailOf(worst)}</small>
     </td>
-    <td>${formatName(sentenceOf(test, campaign), 400)}</td>
+    <td>${formatName(sentenceOf(test, campaign), 400)}${smallRun(worst, folders)}</td>
     <td class="mono right">seed ${String(worst.seed)}</td>
   </tr>`;
+}
+
+function smallRun({ run, shrunk }: TrendLine, folders: ReadonlySet<string>): Html | '' {
+  if (shrunk === undefined || !isFolderName(run) || !folders.has(run)) return '';
+  return html`<br /><a href="./${run}/${SHRUNK}/index.html">Shrunk to ${formatName(shrunk.size, 60)}</a>:
+    ${formatName(shrunk.sentence, 300)}`;
 }

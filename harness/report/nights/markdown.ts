@@ -2,6 +2,7 @@ import { escapeControls } from 'knossos-js/results';
 import type { Campaign, Night } from './nights.ts';
 import { headlineOf } from './summary.ts';
 import { changeLabel, detailOf, outcomeLabels, subjectOf } from './labels.ts';
+import { reproduceOf } from './regression.ts';
 import { noteOf, sentenceOf } from './sentences.ts';
 
 /** The most rows. GitHub discards a summary of more than 1 MiB. */
@@ -18,7 +19,7 @@ export function nightInMarkdown(campaign: Campaign): string {
       `${subjectOf(worst)} (${detailOf(worst)})`,
       sentenceOf(test, campaign),
     ];
-    return `| ${cells.map(plain).join(' | ')} | ${code(`${worst.test} --seed ${worst.seed}`)} |`;
+    return `| ${cells.map(plain).join(' | ')} | ${code(reproduceOf(worst))} |`;
   });
   return [
     `## ${tone === 'good' ? '✓' : tone === 'bad' ? '✗' : '?'} ${plain(text)}`,

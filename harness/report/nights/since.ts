@@ -18,7 +18,7 @@ export function sinceWhen(lines: readonly TrendLine[]): string | undefined {
     const time = nightLabel(line.night);
     if (before.version !== first.version && line.version !== undefined) return `${line.version} (${time})`;
     return before.commit !== first.commit && line.commit !== undefined
-      ? `commit ${line.commit.slice(0, 12)} (${time})`
+      ? `commit ${line.commit} (${time})`
       : time;
   };
   return last.verdict === 'violation'

@@ -40,6 +40,14 @@ export const TrendLine = record({
   known: v.optional(flag),
   /** How many repetitions with the same seed showed a violation again. */
   replays: v.optional(Replays),
+  /** The command that repeats a violation, with all that the night and the seed have chosen. */
+  reproduce: v.optional(command),
+  /** The commits since the test passed, the last one first: `8c41e07 Cache reads (Ada)`. */
+  commits: v.optional(list(string)),
+  /** How the same simulated run went with the code that passed, and the first event that differs. */
+  difference: v.optional(string),
+  /** The smallest run that the night has found to show the violation. Its files are in `shrunk` in the run's folder. */
+  shrunk: v.optional(record({ size: string, sentence: string, reproduce: command })),
   /** How long `labrys test` took, from its start to its end. */
   tookSeconds: v.optional(number),
   operations: number,
@@ -49,6 +57,7 @@ export const TrendLine = record({
   p99Ms: number,
   seconds: number,
   checkMs: number,
+  /** The commit of the tested project. */
   commit: v.optional(string),
   /** The version of the tested system, or the digest of its image. */
   version: v.optional(string),
@@ -76,10 +85,11 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     workload: plan.workload.name,
     faults: faultNamesOf(plan).toSorted(),
     ...(plan.bug !== undefined && { bug: plan.bug }),
-    seed: plan.seed,
+    seed: plan.night?.seed ?? plan.seed,
     verdict: result.verdict,
     sentence: result.sentence,
     signatures: signaturesOf(plan, result),
+    ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
     operations: metrics.operations,
     operationsPerSecond: metrics.operationsPerSecond,
     unknownRatio: metrics.operations === 0 ? 0 : metrics.unknown / metrics.operations,

@@ -1,0 +1,27 @@
+import { html, type Html } from '../html.ts';
+import type { RunFiles } from '../run-files.ts';
+import { scroll } from './scroll.ts';
+
+/** The shrunk run, the last run that passed, and what has changed since then. */
+export function origin({ origin: rows = [] }: RunFiles): Html | false {
+  return (
+    rows.length > 0 &&
+    html`<section class="card" id="origin">
+      <h2>Origin <small>the smallest run that shows it, and the changes since the test passed</small></h2>
+      ${scroll(
+        'Origin',
+        html`<table class="tbl env">
+          <tbody>
+            ${rows.map(
+              ({ label, text, href }) =>
+                html`<tr>
+                  ${label === '' ? html`<td></td>` : html`<th scope="row">${label}</th>`}
+                  <td>${href === undefined ? text : html`<a href="${href}">${text}</a>`}</td>
+                </tr>`,
+            )}
+          </tbody>
+        </table>`,
+      )}
+    </section>`
+  );
+}
