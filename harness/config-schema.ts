@@ -1,7 +1,17 @@
 /** The check of `labrys.config.ts`. The types in config.ts describe the fields. */
 import * as v from 'valibot';
 import type * as config from './config.ts';
-import { flag, list, number, strictRecordOf, string, text, type FieldsOf, type Schema } from './schema.ts';
+import {
+  flag,
+  list,
+  mapOf,
+  number,
+  strictRecordOf,
+  string,
+  text,
+  type FieldsOf,
+  type Schema,
+} from './schema.ts';
 
 export const KnownViolation = strictRecordOf<config.KnownViolation>({
   signature: v.message(v.pipe(v.string(), v.nonEmpty()), 'a signature, as `labrys nightly` prints it'),
@@ -49,9 +59,15 @@ export const SshConfig = strictRecordOf<config.SshConfig>({
   hosts: list(nameOr(SshHost)),
 });
 
+const owner = v.message(
+  v.pipe(v.string(), v.regex(/^[\w.-]+(\/[\w.-]+)?$/)),
+  "a name without @, like 'ada' or 'my-org/storage'",
+);
+
 export const Config = strictRecordOf<config.Config>({
   ssh: v.optional(SshConfig),
   kubernetes: v.optional(KubernetesConfig),
   nightly: v.optional(list(string, "a list of strings, like 'raft --nemesis kill'")),
   known: v.optional(list(KnownViolation)),
+  owners: v.optional(mapOf(list(owner, "a list of names, like ['ada']"))),
 });

@@ -11,6 +11,11 @@ export interface Config {
   readonly nightly?: readonly string[];
   /** Violations that do not fail a night, until they expire or are fixed. */
   readonly known?: readonly KnownViolation[];
+  /**
+   * Who is responsible for violations: users or teams of GitHub for each beginning of a signature, and for `*`, which stands for
+   * everything else: `{ 'mykv/set': ['ada'], '*': ['my-org/storage'] }`.
+   */
+  readonly owners?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** A violation that the team knows. `labrys nightly` prints the signature of each violation. */

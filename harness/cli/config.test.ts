@@ -8,7 +8,7 @@ test('all errors of a configuration are reported at once', () => {
   expect(problemsOfConfig(undefined)).toEqual([expect.stringContaining('no default export')]);
   expect(problemsOfConfig({ shh: {}, nightly: 'raft' })).toEqual([
     `nightly: should be a list of strings, like 'raft --nemesis kill', but is "raft"`,
-    'shh: unknown key; expected one of ssh, kubernetes, nightly, known',
+    'shh: unknown key; expected one of ssh, kubernetes, nightly, known, owners',
   ]);
   expect(
     problemsOfConfig({

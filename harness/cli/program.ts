@@ -6,7 +6,10 @@ import type { ExportOptions } from './commands/export.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
 import { versionOf } from './version.ts';
 
-const ON_NEW = 'after new violations, run this shell command with a summary in Markdown on stdin';
+const NOTIFY =
+  'report new, returned and fixed violations, and tests that could not run: github, slack, email';
+const ON_CHANGE = 'in the same cases, run this shell command with a summary in Markdown on stdin';
+const REPORT_URL = 'where the results folder is published, for links (default: the CI job)';
 
 /**
  * The command line. Each command is loaded when it is used, which saves `check` more than 50 ms. Results go to
@@ -70,7 +73,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--keep <n>', 'keep only the last n passing runs')
     .option('--shrink <duration>', 'time limit for shrinking each simulated violation, or 0 (default: 1m)')
     .option('--shard <i/n>', 'run only part i of n, divided by duration; `labrys merge` joins the results')
-    .option('--on-new <command>', ON_NEW)
+    .option('--notify <services>', NOTIFY)
+    .option('--on-change <command>', ON_CHANGE)
+    .option('--report-url <url>', REPORT_URL)
     .action(
       action(async (tests: string[], options: object) =>
         (await import('./commands/nightly.ts')).nightly(tests, options),
@@ -81,7 +86,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     .command('merge')
     .description('Join the results of `labrys nightly --shard`, and report the whole night.')
     .argument('<folders...>', 'the results folders of all shards')
-    .option('--on-new <command>', ON_NEW)
+    .option('--notify <services>', NOTIFY)
+    .option('--on-change <command>', ON_CHANGE)
+    .option('--report-url <url>', REPORT_URL)
     .action(
       action(async (folders: string[], options: object) =>
         (await import('./commands/merge.ts')).merge(folders, options),

@@ -81,7 +81,7 @@ const all = (numbers: readonly number[]): Readonly<Record<string, readonly numbe
 const options = (folder: string, name = 'notification.md'): readonly string[] => [
   '--results',
   join(folder, 'results'),
-  '--on-new',
+  '--on-change',
   `cat > '${join(folder, name)}'`,
 ];
 

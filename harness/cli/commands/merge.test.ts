@@ -95,3 +95,21 @@ test.each([
   const lines = await readTrend(merged);
   expect(lines.map(({ verdict }) => verdict).toSorted()).toEqual(['pass', 'violation']);
 });
+
+test.each<readonly [first: RunVerdict, exitCode: number]>([
+  ['could-not-run', 0],
+  ['violation', 1],
+])('a shard that passes when it is run again after "%s": exit code %i', async (first, exitCode) => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
+  const attempts = ['1', '2', 'never-began'].map((name) => join(folder.path, name));
+  for (const attempt of attempts) await mkdir(attempt);
+  const shards = await fourShards(attempts[0]!, (i) => (i === 0 ? first : 'pass'));
+  const [again] = await fourShards(attempts[1]!, () => 'pass');
+  const stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  try {
+    const results = join(folder.path, 'merged');
+    expect(await merge([...shards, again!, attempts[2]!], { results, json: true })).toBe(exitCode);
+  } finally {
+    stdout.mockRestore();
+  }
+});

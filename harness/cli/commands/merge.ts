@@ -6,6 +6,7 @@ import { joinNights, readNightPlans, type NightPlan } from '../../report/nights/
 import { isFolderName, readTrend, type TrendLine } from '../../report/nights/trend.ts';
 import { NightRecord } from '../nights/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
+import { withNotifications, type Notify } from '../notify/notify.ts';
 
 /** A results folder of one shard. */
 interface Part {
@@ -18,13 +19,18 @@ interface Part {
  * `labrys merge`: join the results folders of a night's shards into one, and report the whole night. The exit code is that
  * of the night. A test that no shard has run counts as one that could not run.
  */
-export async function merge(
-  folders: readonly string[],
-  options: EndOptions & { readonly results?: string },
-): Promise<number> {
+export const merge = (folders: readonly string[], options: EndOptions): Promise<number> =>
+  withNotifications(options, (notify) => mergeNight(folders, options, notify));
+
+async function mergeNight(folders: readonly string[], options: EndOptions, notify: Notify): Promise<number> {
   const results = resolve(options.results ?? 'results');
   const print = (problem: string): void => void process.stderr.write(`${escapeControls(problem)}\n`);
-  const parts = await Promise.all(folders.map((folder) => readPart(folder, print)));
+  const read = await Promise.all(folders.map((folder) => readPart(folder, print)));
+  const parts = read.filter((part) => part !== undefined);
+  if (parts.length === 0)
+    throw new UsageError('none of the folders is the results folder of a night', {
+      hint: 'Give the folders that `labrys nightly --shard 1/4 --results DIR` and the others have written.',
+    });
   const plans = parts.map(({ plan }) => plan).toSorted((a, b) => (a.night < b.night ? -1 : 1));
   const { plan } = joinNights(plans as [NightPlan, ...NightPlan[]], []);
   mkdirSync(results, { recursive: true });
@@ -50,21 +56,26 @@ export async function merge(
     const run = freeName(line, present);
     if (!present.has(run)) add({ ...line, run });
   }
-  for (const { folder, line } of tonight) {
+  // A job that was run again replaces tests that could not run, but never a verdict.
+  const isReplaced = ({ test, verdict, seed }: TrendLine): boolean =>
+    verdict === 'could-not-run' &&
+    tonight.some(({ line }) => line.test === test && line.seed === seed && line.verdict !== verdict);
+  for (const { folder, line } of tonight.filter((one) => !isReplaced(one.line))) {
     const run = freeName(line, present);
     add({ ...line, run, night: record.plan.night, unreported: line.verdict === 'violation' });
     if (isFolderName(line.run)) copyRun(join(folder, line.run), join(results, run), print);
   }
   const reports = new NightReports(record, print);
-  return endNight(record, await reports.write(), options);
+  return endNight(record, await reports.write(), options, notify);
 }
 
-async function readPart(folder: string, print: (problem: string) => void): Promise<Part> {
+async function readPart(folder: string, print: (problem: string) => void): Promise<Part | undefined> {
   const [first, ...others] = await readNightPlans(folder);
-  if (first === undefined)
-    throw new UsageError(`${folder}: has no valid plan of a night, so it is not the results folder of one`, {
-      hint: 'Give the folders that `labrys nightly --shard 1/4 --results DIR` and the others have written.',
-    });
+  if (first === undefined) {
+    // Its job may have failed before the night began. That must not hide the results of the others.
+    print(`${folder}: has no valid plan of a night, and is ignored`);
+    return undefined;
+  }
   // The tests of all shards count, because one of them may be missing.
   const plans = [first, ...others].map(({ format, night, tests, known }) => ({
     format,

@@ -7,8 +7,8 @@ import { readPlan } from '../../plan/files.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import type { RunVerdict } from '../../record/result.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
+import { findingsOf } from '../../report/nights/findings.ts';
 import { isKnown, PASSES } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
 import { regressionOf } from '../../report/nights/regression.ts';
@@ -19,13 +19,14 @@ import { readConfig } from '../config.ts';
 import { interrupts, type Interrupts } from '../interrupt.ts';
 import { investigate } from '../nights/investigate.ts';
 import { NightRecord } from '../nights/night-record.ts';
-import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
+import { allNights, endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
 import { removeIfFull, removePassingRuns } from '../nights/room.ts';
 import { labrys, runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
 import { assignShards, parseShard } from '../nights/shards.ts';
 import { sideBySide } from '../nights/side-by-side.ts';
 import { timeLeft, USUAL_SECONDS } from '../nights/time-left.ts';
+import { withNotifications, type Notify } from '../notify/notify.ts';
 import { parseInteger } from '../options.ts';
 
 export interface NightlyOptions extends EndOptions {
@@ -52,7 +53,10 @@ const TEST_BYTES = 2 ** 30;
  * new seeds for as long as another run fits. The reports are written after each test, and whatever happens to one test does
  * not affect the others.
  */
-export async function nightly(named: readonly string[], options: NightlyOptions): Promise<number> {
+export const nightly = (named: readonly string[], options: NightlyOptions): Promise<number> =>
+  withNotifications(options, (notify) => runNight(named, options, notify));
+
+async function runNight(named: readonly string[], options: NightlyOptions, notify: Notify): Promise<number> {
   const config = await readConfig(options.config);
   const lines = named.length > 0 ? named : (config.nightly ?? []);
   if (lines.length === 0)
@@ -93,7 +97,7 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   using interrupted = interrupts(print);
   const night = new NightRun({ record, seed, seconds, budgetMs, shrinkMs, keep, print, interrupted });
   await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
-  const exitCode = await endNight(record, await night.end(), options);
+  const exitCode = await endNight(record, await night.end(), options, notify);
   return interrupted.stop.aborted && exitCode !== 1 ? 130 : exitCode;
 }
 
@@ -124,6 +128,8 @@ interface NightRequest {
 interface Job {
   readonly test: NightTest;
   readonly seed: number;
+  /** It is run to find out whether an earlier violation is fixed. */
+  readonly isRepetition?: boolean;
 }
 
 class NightRun {
@@ -192,16 +198,29 @@ class NightRun {
     }
   }
 
-  /** Repeat the seeds that have shown known violations which did not appear, to find out whether they are fixed. */
+  /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
   async #repeatAbsent(): Promise<void> {
-    const { known } = await this.#reports.write();
-    const last = known.flatMap((status) => (status.state === 'absent' ? status.last : []));
+    const campaign = await allNights(this.#request.record);
+    const absent = findingsOf(campaign).filter(({ last }) => last.night !== this.#request.record.plan.night);
+    const last = [
+      ...campaign.known.flatMap((status) => (status.state === 'absent' ? status.last : [])),
+      ...absent.flatMap(({ open }) => open),
+    ];
+    // Another violation does not end the repetitions, unless all absent ones have appeared.
+    const isOpen = (line: TrendLine): boolean =>
+      absent.some(
+        ({ signature, open }) =>
+          open.some(({ test, seed }) => test === line.test && seed === line.seed) &&
+          !line.signatures?.includes(signature),
+      );
     for (const { test: name, seed } of new Map(
       last.map((line) => [`${line.test} ${line.seed}`, line]),
     ).values()) {
       const test = this.#tests.find((one) => one.test === name);
-      for (let n = 0; n < PASSES && test !== undefined && !this.#request.interrupted.stop.aborted; n++)
-        if ((await this.#runJob({ test, seed })) !== 'pass') break;
+      for (let n = 0; n < PASSES && test !== undefined && !this.#request.interrupted.stop.aborted; n++) {
+        const line = await this.#runJob({ test, seed, isRepetition: true });
+        if (line?.verdict !== 'pass' && !(line?.verdict === 'violation' && isOpen(line))) break;
+      }
     }
   }
 
@@ -214,7 +233,7 @@ class NightRun {
   }
 
   /** Run a test and record its result. Whatever fails costs only this test. */
-  async #runJob(job: Job): Promise<RunVerdict | undefined> {
+  async #runJob(job: Job): Promise<TrendLine | undefined> {
     const { record, interrupted, print } = this.#request;
     const { test } = job.test;
     const isFirst = !this.#ended.has(test);
@@ -229,7 +248,7 @@ class NightRun {
     await this.#reports.write();
     const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
     if (line.verdict === 'violation' && !isExpected && !interrupted.stop.aborted) {
-      const replays = await this.#replay(line, job).catch(() => undefined);
+      const replays = job.isRepetition ? undefined : await this.#replay(line, job).catch(() => undefined);
       if (replays) record.add((line = { ...line, replays }));
       await this.#investigate(line).catch((error: Error) =>
         print(escapeControls(`The origin of the violation could not be looked for: ${error.message}`)),
@@ -238,7 +257,7 @@ class NightRun {
     }
     this.#ended.add(test);
     print(`${describe({ ...line, known: isKnown(line, record.plan) })}${isFirst ? this.#progress() : ''}`);
-    return line.verdict;
+    return line;
   }
 
   /** Run a test, and return its line in the trend. `undefined` if it was interrupted before it began. */

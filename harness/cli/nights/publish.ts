@@ -19,9 +19,12 @@ import {
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/nights/regression.ts';
 import { noteOf, sentenceOf } from '../../report/nights/sentences.ts';
 import { EXPECTED, headlineOf } from '../../report/nights/summary.ts';
+import { latestOfEachRun, readTrend } from '../../report/nights/trend.ts';
 import { writeFromTrend } from '../../report/nights/write-from-trend.ts';
 import { renderResults } from '../../report/results-page.ts';
 import { displayPath, shellPath } from '../../source-location.ts';
+import { codeBlock } from '../notify/messages.ts';
+import type { Notify, NotifyOptions } from '../notify/notify.ts';
 import type { NightRecord } from './night-record.ts';
 
 /**
@@ -67,7 +70,7 @@ export class NightReports {
     const summary = this.#summary;
     if (summary)
       await this.#try(summary.path, () =>
-        writeFile(summary.path, `${summary.before}${nightInMarkdown(campaign)}\n`),
+        writeFile(summary.path, `${summary.before}${summaryOf(campaign, results)}\n`),
       );
     return campaign;
   }
@@ -82,6 +85,13 @@ export class NightReports {
   }
 }
 
+/** The night in Markdown, and how to reproduce its first new violations. */
+function summaryOf(campaign: Campaign, results: string): string {
+  const fresh = campaign.tests.filter(({ change }) => change?.kind === 'new').slice(0, MAX_ANNOTATIONS);
+  const details = fresh.map((test) => codeBlock(reproduction(test, results).map(escapeControls).join('\n')));
+  return [nightInMarkdown(campaign), ...details].join('\n\n');
+}
+
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8');
@@ -90,19 +100,34 @@ function read(path: string): string {
   }
 }
 
-export interface EndOptions {
-  readonly json?: boolean;
-  readonly onNew?: string;
+/**
+ * A night with all earlier ones, however old, and without those that run at the same time. The state of a signature depends on
+ * all of them.
+ */
+export async function allNights(record: NightRecord): Promise<Campaign> {
+  const { plan, results } = record;
+  const others = new Set((await readNightPlans(results)).map(({ night }) => night));
+  const lines = latestOfEachRun([...(await readTrend(results)), ...(await record.read())]);
+  return campaignOf(
+    lines.filter(({ night }) => night === plan.night || !others.has(night)),
+    plan,
+  );
 }
 
-/** Print the result of a night, report new violations, and return the exit code. */
+export interface EndOptions extends NotifyOptions {
+  readonly json?: boolean;
+}
+
+/** Print the result of a night, notify people, and return the exit code. It is not 0 if they could not be notified. */
 export async function endNight(
   record: NightRecord,
   campaign: Campaign,
-  { json, onNew }: EndOptions,
+  { json }: EndOptions,
+  notify: Notify,
 ): Promise<number> {
   const { results, plan } = record;
-  const exitCode = exitCodeOf(campaign);
+  const isSent = await notify(await allNights(record));
+  const exitCode = exitCodeOf(campaign) || (isSent ? 0 : 3);
   const tonight = ranLast(campaign);
   const isExpected = ({ change }: Test): boolean =>
     !/^(new|still|missed|undecided|could-not-run)$/.test(change?.kind ?? '');
@@ -148,8 +173,6 @@ export async function endNight(
     );
   }
   if (process.env['GITHUB_ACTIONS'] === 'true') writeSync(2, annotations(tonight, campaign));
-  const isNew = tonight.some(({ change }) => change?.kind === 'new' || change?.kind === 'missed');
-  if (onNew !== undefined && isNew) await report(onNew, text, nightInMarkdown(campaign));
   await record.end();
   return exitCode;
 }
@@ -165,9 +188,8 @@ function reproduction({ nights }: Test, results: string): string[] {
   const shown = replays === undefined ? '' : `  (${replays.violations} of ${replays.of} times)`;
   return [
     `  reproduce  ${reproduceOf(worst)}${shown}`,
-    shrunk === undefined
-      ? `  shrink     npx labrys shrink ${shellPath(join(results, run))}`
-      : `  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`,
+    `  shrink     npx labrys shrink ${shellPath(join(results, run))}`,
+    ...(shrunk ? [`  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`] : []),
     ...factsOf(worst, regression).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
     ...signatures.map((signature) => `  signature  ${signature}`),
   ];
@@ -199,18 +221,3 @@ function annotations(tests: readonly Test[], campaign: Campaign): string {
 
 const escapeData = (text: string): string =>
   escapeControls(text).replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
-
-/** Run the user's command. Texts from nodes reach it as data: on stdin and in a variable. */
-async function report(command: string, headline: string, summary: string): Promise<void> {
-  const { execa } = await import('execa');
-  const { exitCode, signal } = await execa(command, {
-    shell: true,
-    input: summary,
-    stdout: 2,
-    stderr: 2,
-    env: { LABRYS_HEADLINE: headline },
-    reject: false,
-  });
-  if (exitCode !== 0)
-    process.stderr.write(`--on-new ended with ${signal ?? `exit code ${exitCode}`}: ${command}\n`);
-}

@@ -37,3 +37,24 @@ test('hostile text adds no element', async () => {
   expect([...elementsOf(page)].filter((name) => !known.has(name))).toEqual([]);
   expect(page.replaceAll('\n', '')).not.toMatch(/[\p{Cc}\p{Cf}]/u);
 });
+
+test('the page says whether the code changed, and in the simulation which event differs first', async () => {
+  await using folder = await writeRun(sampleRuns.pass());
+  const run = await readRun(folder.path);
+  const message = { from: 'n1', to: 'n2', name: 'vote', term: 2, sent: 1.5e9, arrived: 1.6e9 };
+  const simulated = (commit: string | undefined, messages = [message], seed = 1) => ({
+    ...run,
+    plan: { ...run.plan, seed, runtime: 'sim' as const, versions: commit === undefined ? {} : { commit } },
+    messages,
+  });
+  const text = (...runs: Parameters<typeof comparePage>) => textOf(comparePage(...runs));
+  const other = [message, { ...message, to: 'n3', sent: 1.6e9, arrived: 1.7e9 }];
+  expect(text(simulated('aaa'), simulated('aaa'))).toContain('Both runs tested commit aaa. All events');
+  expect(text(simulated('aaa'), simulated('bbb', other))).toContain(
+    'The code changed: commit aaa in A, bbb in B. The first event that differs is at 1.600 s, only in B: n1 sends vote of term 2 to n3.',
+  );
+  expect(text(simulated(undefined), simulated(undefined, other))).toContain('The code changed, or');
+  const withOtherSeed = text(simulated(undefined), simulated(undefined, other, 2));
+  expect(withOtherSeed).toContain('The code may have changed');
+  expect(withOtherSeed).not.toContain('first event');
+});

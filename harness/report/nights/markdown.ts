@@ -35,9 +35,15 @@ export function nightInMarkdown(campaign: Campaign): string {
   ].join('\n\n');
 }
 
-/** Escapes Markdown and HTML. */
-const plain = (text: string): string =>
-  escapeControls(text).replace(/[&<>|\\`*_[\]#~!@]/g, (character) => `&#${character.charCodeAt(0)};`);
+/** Escapes Markdown and HTML, and what would make a URL a link. */
+const escaped = (text: string): string =>
+  escapeControls(text).replace(
+    /[&<>|\\`*_[\]#~!@$]|:(?=\/\/)|(?<=www)\./gi,
+    (character) => `&#${character.charCodeAt(0)};`,
+  );
+
+/** GitHub finds `@name` and `#12` even if they are escaped, but not with a zero-width space, and not in code. */
+const plain = (text: string): string => escaped(text).replace(/&#(64|35);/g, '$&&#8203;');
 
 /** Not in backticks, because the text may contain backticks and vertical bars. */
-const code = (text: string): string => `<code>${plain(text)}</code>`;
+const code = (text: string): string => `<code>${escaped(text)}</code>`;

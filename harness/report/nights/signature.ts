@@ -30,5 +30,5 @@ export function signaturesOf(plan: Plan, { checks, verdict }: Result): readonly 
 }
 
 /** Whether an entry of the configuration covers a signature. */
-export const covers = ({ signature }: KnownViolation, found: string): boolean =>
+export const covers = ({ signature }: Pick<KnownViolation, 'signature'>, found: string): boolean =>
   found === signature || found.startsWith(`${signature.replace(/\/$/, '')}/`);

@@ -1,0 +1,147 @@
+import type { Config } from '../../config.ts';
+import { formatName, plural } from '../../report/format.ts';
+import { findingsOf, type Finding } from '../../report/nights/findings.ts';
+import { nightLabel } from '../../report/nights/labels.ts';
+import { ranLast, type Campaign, type Night } from '../../report/nights/nights.ts';
+import {
+  factsOf,
+  rangeOf,
+  regressionOf,
+  reproduceOf,
+  SHRUNK,
+  type Fact,
+} from '../../report/nights/regression.ts';
+import { covers } from '../../report/nights/signature.ts';
+import type { TrendLine } from '../../report/nights/trend.ts';
+
+/** What people are told about one signature. All texts are single lines without control characters, but are not escaped. */
+export interface Notice {
+  readonly kind: Finding['kind'] | 'could-not-run' | 'missed';
+  /** False if it was seen again, or fixed in an earlier night. Only an issue tracker needs to know. */
+  readonly isChange: boolean;
+  /** A signature, {@link NOT_RUN} or {@link MISSED}. */
+  readonly signature: string;
+  /** The run or night that it is about. With the same one, it is the same notice. */
+  readonly run: string;
+  readonly owners: readonly string[];
+  /** What happened in this night. */
+  readonly facts: readonly Fact[];
+  /** The shrunk run, and what changed since the test passed. */
+  readonly origin: readonly Fact[];
+  /** The commits that caused or fixed it: `8c41e07..93bd5f0`. */
+  readonly range?: string | undefined;
+  readonly reproduce?: string;
+  /** A URL, or a path. */
+  readonly report: string;
+}
+
+/** These stand in for a signature. */
+const NOT_RUN = 'Tests could not run';
+const MISSED = 'Seeded bugs were not found';
+
+export interface Addresses {
+  readonly owners: NonNullable<Config['owners']>;
+  /** The URL or path of a file in the results folder. */
+  readonly locate: (path: string) => string;
+}
+
+/** The command of a shrunk run lists its operations. If it is longer than this, that of the original run is given. */
+const LONGEST_COMMAND = 600;
+const MOST_TESTS = 10;
+
+/** The notices after a night. Violations that are listed as known have none, until they are fixed. */
+export function noticesOf(campaign: Campaign, addresses: Addresses): readonly Notice[] {
+  const tonight = campaign.nights.at(-1) ?? '';
+  const isKnown = (signature: string): boolean =>
+    campaign.known.some(({ entry, state }) => state === 'shown' && covers(entry, signature));
+  const findings = findingsOf(campaign).filter(
+    ({ kind, line, signature }) => kind === 'fixed' || (line.night === tonight && !isKnown(signature)),
+  );
+  const testsWith = (outcome: Night['outcome']): string[] =>
+    ranLast(campaign).flatMap(({ test, nights }) => {
+      const last = nights.at(-1) as Night;
+      return last.outcome === outcome ? [`${test}: ${last.worst.sentence}`] : [];
+    });
+  const missing = campaign.missing.map((test) => `${test}: The night ended before it had run.`);
+  return [
+    ...findings.map((finding) => noticeOf(finding, campaign, addresses)),
+    aboutTests('could-not-run', [...testsWith('could-not-run'), ...missing], tonight, addresses),
+    aboutTests('missed', testsWith('missed'), tonight, addresses),
+  ];
+}
+
+function noticeOf(
+  { signature, kind, line, last }: Finding,
+  campaign: Campaign,
+  addresses: Addresses,
+): Notice {
+  const runs = campaign.tests.find(({ test }) => test === line.test)?.nights.flatMap((night) => night.runs);
+  const regression = regressionOf(runs ?? [], line);
+  const { replays, shrunk } = line;
+  const when = ({ night, commit }: TrendLine): string =>
+    `${nightLabel(night)}${commit ? `, commit ${commit}` : ''}`;
+  const range =
+    kind === 'fixed' ? rangeOf({ passed: last, failed: line }) : regression && rangeOf(regression);
+  const facts: readonly Fact[] =
+    kind === 'fixed'
+      ? [
+          ['fixed', `${when(line)}: the seed that showed it no longer does`],
+          ['last seen', when(last)],
+          ...(range === undefined ? [] : [['commits', `git log ${range}`] as const]),
+        ]
+      : [
+          ['violation', line.sentence],
+          [
+            'seen',
+            `${when(line)}${replays ? `, and in ${replays.violations} of ${replays.of} repetitions` : ''}`,
+          ],
+        ];
+  const isShort = shrunk !== undefined && shrunk.reproduce.length <= LONGEST_COMMAND;
+  return {
+    kind,
+    isChange: kind !== 'again' && line.night === campaign.nights.at(-1),
+    signature: formatName(signature, 1000),
+    run: line.run,
+    owners: ownersOf(signature, addresses),
+    facts: facts.map(([label, text]) => [label, formatName(text, 500)]),
+    origin: kind === 'fixed' ? [] : factsOf(line, regression),
+    range,
+    reproduce: formatName(isShort ? shrunk.reproduce : reproduceOf(kind === 'fixed' ? last : line), 2000),
+    // The folder of a passing run may have been removed.
+    report: addresses.locate(
+      kind === 'fixed' ? 'index.html' : `${line.run}/${shrunk ? `${SHRUNK}/` : ''}index.html`,
+    ),
+  };
+}
+
+/** One notice for all tests with a problem of this kind. Without any, it is `fixed`. */
+export function aboutTests(
+  kind: 'could-not-run' | 'missed',
+  problems: readonly string[],
+  night: string,
+  addresses: Addresses,
+): Notice {
+  const more = problems.length - MOST_TESTS;
+  const lines = [
+    ...problems.slice(0, MOST_TESTS),
+    ...(more > 0 ? [`and ${plural(more, 'other test')}`] : []),
+  ];
+  return {
+    kind: problems.length > 0 ? kind : 'fixed',
+    isChange: problems.length > 0,
+    signature: kind === 'missed' ? MISSED : NOT_RUN,
+    run: night,
+    owners: ownersOf('', addresses),
+    facts: [['night', nightLabel(night)], ...lines.map((text): Fact => ['', formatName(text, 500)])],
+    origin: [],
+    report: addresses.locate('index.html'),
+  };
+}
+
+/** The owners of the longest entry that covers a signature, or else those of `*`. */
+function ownersOf(found: string, { owners }: Addresses): readonly string[] {
+  const [longest = '*'] = Object.keys(owners)
+    .filter((signature) => covers({ signature }, found))
+    .toSorted((a, b) => b.length - a.length);
+  return owners[longest] ?? [];
+}

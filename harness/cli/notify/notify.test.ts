@@ -1,0 +1,278 @@
+import { mkdtempDisposable, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterEach, expect, test, vi } from 'vitest';
+import type { NightPlan } from '../../report/nights/night-plan.ts';
+import { nightInMarkdown } from '../../report/nights/markdown.ts';
+import { campaignOf } from '../../report/nights/nights.ts';
+import { trendLine, type TrendLine } from '../../report/nights/trend.ts';
+import * as samples from '../../report/testing/runs.ts';
+import { email } from './email.ts';
+import { github } from './github.ts';
+import { codeBlock } from './messages.ts';
+import { noticesOf } from './notices.ts';
+import { withNotifications } from './notify.ts';
+import { slack } from './slack.ts';
+import { githubServer, mailServer, slackServer, type Issue } from './testing/servers.ts';
+
+afterEach(() => void vi.unstubAllEnvs());
+
+const base = trendLine(samples.pass().plan, samples.pass().result);
+const STALE = 'kv/register/linearizable/stale read';
+const addresses = {
+  owners: { kv: ['nobody'], 'kv/register': ['ada', 'left', 'acme/storage'], '*': ['ada'] },
+  locate: (path: string) => `https://reports.example/${path}`,
+};
+const nightOf = (n: number): string =>
+  `${new Date(Date.UTC(2026, 9, 1 + n)).toISOString().slice(0, 10)}T02-00-00`;
+
+/** A night for each letter: `v` shows the violation, `p` passes, also with the seed that showed it, `c` could not run. */
+function linesOf(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
+  return [...letters].flatMap((letter, n) => {
+    const line = { ...base, run: `run-${n}`, night: nightOf(n), commit: `c0ffee${1000 + n}`, seed: 1 };
+    if (letter === 'p') return [0, 1, 2].map((i) => ({ ...line, run: `run-${n}-${i}` }));
+    if (letter === 'c') return { ...line, verdict: 'could-not-run', sentence: 'etcd is not installed' };
+    return { ...line, verdict: 'violation', sentence: 'Client 1 read 3.', signatures: [STALE], ...more };
+  });
+}
+
+const notices = (letters: string, more?: Partial<TrendLine>) =>
+  noticesOf(campaignOf(linesOf(letters, more)), addresses);
+const ignore = (): void => {};
+/** The first words of an issue and of each comment. */
+const historyOf = ({ body, comments }: Issue): string[] =>
+  [body, ...comments].map((text) => /\*\*(.*)\.\*\*/.exec(text)?.[1] ?? '');
+
+test('sixty nights: one issue for the signature, and a message for each change', async () => {
+  using hub = await githubServer();
+  using chat = await slackServer();
+  using mail = await mailServer();
+  const letters = `${'p'.repeat(10)}vvv${'p'.repeat(20)}vcv${'p'.repeat(24)}`;
+  const services = [github(hub.env, ignore), slack(chat.env), email(mail.env)];
+  const states: string[] = [];
+  for (let n = 1; n <= 60; n++) {
+    for (const send of services) await send(notices(letters.slice(0, n)));
+    // A job that is run again.
+    await services[0]?.(notices(letters.slice(0, n)));
+    states.push(hub.issues[0]?.state.charAt(0) ?? '-');
+  }
+  expect(states.join('')).toBe(`${'-'.repeat(10)}ooo${'c'.repeat(20)}ooo${'c'.repeat(24)}`);
+  expect(hub.issues.map((issue) => [issue.title, issue.state, issue.assignees, historyOf(issue)])).toEqual([
+    [
+      STALE,
+      'closed',
+      ['ada'],
+      ['New violation', 'Seen again', 'Seen again', 'Fixed', 'Returned after a fix', 'Seen again', 'Fixed'],
+    ],
+    ['Tests could not run', 'closed', ['ada'], ['Could not run', 'Fixed']],
+  ]);
+  for (const part of [
+    'Owner: @ada, @left, @acme/storage',
+    'Client 1 read 3.',
+    'commit c0ffee1009, run run-9-2',
+    '(https://github.example/acme/kv/compare/c0ffee1009...c0ffee1010)',
+    '<https://reports.example/run-10/index.html>',
+    `${base.test} --seed 1`,
+  ])
+    expect(hub.issues[0]?.body).toContain(part);
+  const headlines = [
+    '1 new violation',
+    '1 fixed violation',
+    '1 returned violation',
+    'tests could not run',
+    '1 fixed violation',
+  ].map((text) => `Labrys: ${text}`);
+  expect(chat.messages.map(({ text }) => text)).toEqual(headlines);
+  expect(mail.mails.map((one) => one.mail.subject)).toEqual(headlines);
+  expect([mail.mails[0]?.to, mail.mails[0]?.mail.from?.text]).toEqual([
+    ['team@example.org', 'ada@example.org'],
+    'ci@example.org',
+  ]);
+  for (const text of [JSON.stringify(chat.messages[0]), mail.mails[0]?.mail.text])
+    for (const part of [
+      STALE,
+      'ada, left',
+      'git log c0ffee1009..c0ffee1010',
+      '--seed 1',
+      'https://reports.example/run-10/',
+    ])
+      expect(text).toContain(part);
+});
+
+test('GitHub: the next night sends what could not be sent, and finds its issue among hundreds', async () => {
+  using hub = await githubServer();
+  const send = github(hub.env, ignore);
+  hub.failures.push([502, 'Bad Gateway']);
+  await expect(send(notices('v'))).rejects.toThrow('502');
+  hub.failures.push([403, { message: 'secondary rate limit' }, { 'retry-after': '0' }]);
+  await send(notices('vv'));
+  const [issue] = hub.issues as [Issue];
+  for (let number = 2; number <= 200; number++)
+    hub.issues.push({ ...issue, number, body: `> ${issue.body}`, comments: [] });
+  await send(notices('vvpp'));
+  expect([hub.issues.length, issue.state, historyOf(issue)]).toEqual([
+    200,
+    'closed',
+    ['Seen again', 'Fixed'],
+  ]);
+});
+
+test('GitHub: what people have done to an issue is respected, unless they closed it too early', async () => {
+  using hub = await githubServer();
+  const send = github(hub.env, ignore);
+  await send(notices('v'));
+  const [issue] = hub.issues as [Issue];
+  Object.assign(issue, {
+    title: 'renamed',
+    body: `${issue.body}\nA note.`,
+    state: 'closed',
+    state_reason: 'completed',
+  });
+  await send(notices('vv'));
+  expect([issue.state, issue.body.endsWith('A note.')]).toEqual(['open', true]);
+  await send(notices('vvp'));
+  issue.state = 'open';
+  await send(notices('vvpp'));
+  expect(issue.state).toBe('open');
+  Object.assign(issue, { state: 'closed', state_reason: 'not_planned' });
+  await send(notices('vvppv'));
+  expect([hub.issues.length, issue.state, issue.comments.length]).toEqual([1, 'closed', 2]);
+});
+
+test('GitHub: a token that cannot set the label is an error, because each night would open another issue', async () => {
+  using hub = await githubServer();
+  await expect(github({ ...hub.env, GITHUB_TOKEN: 'reader' }, ignore)(notices('v'))).rejects.toThrow(
+    'may not set the label',
+  );
+});
+
+test('a known violation is reported when its entry expires, and a test that no shard has run at once', () => {
+  const kinds = (until: string, tests: NightPlan['tests'] = []) => {
+    const known = [{ signature: 'kv', reason: 'by design', until }];
+    const campaign = campaignOf(linesOf('vv', { known: true }), {
+      format: 'labrys/night@1',
+      night: nightOf(1),
+      tests,
+      known,
+    });
+    return noticesOf(campaign, addresses).flatMap(({ kind }) => (kind === 'fixed' ? [] : kind));
+  };
+  expect([
+    kinds('2026-10-02'),
+    kinds('2026-10-01'),
+    kinds('2027-01-01', [{ test: 'other', shard: 2 }]),
+  ]).toEqual([[], ['new'], ['could-not-run']]);
+});
+
+const EVIL =
+  'EVIL @everyone #1 <!channel> <img src=x> [a](https://evil.example) $(touch evil)\r\nBcc: x@evil.example\r\n.\r\n```\n@all ````';
+const hostile = {
+  sentence: EVIL,
+  signatures: [EVIL],
+  commits: [EVIL],
+  difference: EVIL,
+  version: EVIL,
+  shrunk: { size: EVIL, sentence: EVIL.repeat(100), reproduce: EVIL },
+};
+
+/** Markdown without its fenced code blocks, as CommonMark defines them. */
+const outsideCode = (markdown: string): string => markdown.replaceAll(/^(`{3,})\n[^]*?\n {0,3}\1`* *$/gm, '');
+
+test('text from nodes becomes no markup, mention, header or shell word', async () => {
+  using hub = await githubServer();
+  using chat = await slackServer();
+  using mail = await mailServer();
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
+  for (const [name, value] of Object.entries({ ...hub.env, ...chat.env, ...mail.env }))
+    vi.stubEnv(name, value);
+  const onChange = `cd '${folder.path}' && cat > stdin && eval "echo $LABRYS_HEADLINE" > headline && cp "$LABRYS_NOTICES" notices`;
+  const campaign = campaignOf(linesOf('pv', hostile));
+  expect(
+    await withNotifications({ notify: 'github,slack,email', onChange }, async (notify) =>
+      Number(await notify(campaign)),
+    ),
+  ).toBe(1);
+
+  const [{ title, body }] = hub.issues as [Issue];
+  expect(body).toContain('EVIL @everyone');
+  expect(outsideCode(body)).not.toMatch(/EVIL|@/);
+  expect(title).not.toMatch(/[@#]\w|\n/);
+  const [posted] = chat.messages;
+  const texts = (type: string) => posted?.blocks.flatMap(({ text }) => (text.type === type ? text.text : []));
+  expect(texts('plain_text')?.join()).toContain('EVIL');
+  expect([posted?.text, texts('mrkdwn')].join()).not.toContain('EVIL');
+  const [sent] = mail.mails;
+  expect([mail.mails.length, sent?.to.length, sent?.mail.html]).toEqual([1, 2, false]);
+  expect(sent?.mail.text).toContain('EVIL');
+  expect(JSON.stringify(sent?.mail.headerLines)).not.toMatch(/evil/i);
+
+  const read = (name: string) => readFile(join(folder.path, name), 'utf8');
+  expect(await read('headline')).toBe('1 new violation\n');
+  expect(JSON.parse(await read('notices'))).toContainEqual(
+    expect.objectContaining({ kind: 'new', run: 'run-1' }),
+  );
+  expect(await read('stdin')).toContain(nightInMarkdown(campaign));
+  // GitHub looks for mentions after it has decoded the character references.
+  const decoded = outsideCode(await read('stdin')).replaceAll(/&#(\d+);/g, (_, code) =>
+    String.fromCodePoint(Number(code)),
+  );
+  expect(decoded).not.toMatch(/[@#]\w/);
+  expect(outsideCode(await read('stdin'))).not.toMatch(/<img|<!|https:\/\/evil/);
+});
+
+test('no text ends its code block', () => {
+  const text = fc.string({ unit: fc.constantFrom('`', '```', '\n', ' ', 'x') });
+  fc.assert(
+    fc.property(text, (one) => {
+      expect(outsideCode(codeBlock(one))).toBe('');
+    }),
+  );
+});
+
+test('Slack accepts the message of a night with a hundred long violations', async () => {
+  using chat = await slackServer();
+  const lines = Array.from({ length: 100 }, (_, i) =>
+    linesOf('v', { ...hostile, run: `r${i}`, test: `t${i}`, signatures: [`s${i}`] }),
+  );
+  await slack(chat.env)(noticesOf(campaignOf(lines.flat()), addresses));
+  expect(chat.messages[0]?.blocks.at(-1)?.text.text).toBe('And 92 more.');
+});
+
+test('the password for e-mail is not sent to another machine without TLS', async () => {
+  // Another spelling of 127.0.0.1.
+  using mail = await mailServer('[::ffff:127.0.0.1]');
+  await expect(email(mail.env)(notices('v'))).rejects.toThrow('STARTTLS');
+  expect(mail.logins).toEqual([]);
+});
+
+test('a service that fails does not prevent the others, and a night that throws is reported', async () => {
+  using chat = await slackServer();
+  using hub = await githubServer();
+  for (const [name, value] of Object.entries({ ...hub.env, ...chat.env, GITHUB_TOKEN: 'wrong' }))
+    vi.stubEnv(name, value);
+  const options = { notify: 'github,slack' };
+  expect(
+    await withNotifications(options, async (notify) => Number(await notify(campaignOf(linesOf('v'))))),
+  ).toBe(0);
+  await expect(withNotifications(options, () => Promise.reject(new Error('no tests')))).rejects.toThrow(
+    'no tests',
+  );
+  expect(chat.messages.map(({ text }) => text)).toEqual([
+    'Labrys: 1 new violation',
+    'Labrys: tests could not run',
+  ]);
+  expect(JSON.stringify(chat.messages[1])).toContain('no tests');
+});
+
+test.each([
+  [{ notify: 'teams' }, 'no such service'],
+  [{ notify: 'slack' }, /^--notify: the variable SLACK_WEBHOOK_URL is not valid$/],
+  [{ notify: 'github' }, 'GITHUB_TOKEN is not set'],
+  [{ onChange: 'true', shard: '1/2' }, 'a shard cannot notify'],
+  [{ onChange: 'true', reportUrl: 'reports' }, 'should begin with https://'],
+])('%j is refused before the night begins', async (options, message) => {
+  vi.stubEnv('SLACK_WEBHOOK_URL', 'secret');
+  vi.stubEnv('GITHUB_TOKEN', '');
+  await expect(withNotifications(options, async () => 0)).rejects.toThrow(message);
+});

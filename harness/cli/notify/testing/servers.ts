@@ -1,0 +1,159 @@
+/** Small servers on 127.0.0.1 with the documented behaviour of GitHub's issues, of Slack's incoming webhooks, and of SMTP. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { simpleParser, type ParsedMail } from 'mailparser';
+import { SMTPServer } from 'smtp-server';
+
+type Answer = readonly [status: number, body: unknown, headers?: Readonly<Record<string, string>>];
+
+async function serve(answer: (request: IncomingMessage, body: string) => Answer) {
+  const server = createServer((request, response) => {
+    void text(request).then((given) => {
+      const [status, body, headers] = answer(request, given);
+      response.writeHead(status, headers).end(typeof body === 'string' ? body : JSON.stringify(body));
+    });
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    [Symbol.dispose]: () => server.close().closeAllConnections(),
+  };
+}
+
+export interface Issue {
+  number: number;
+  title: string;
+  body: string;
+  state: string;
+  state_reason: string | null;
+  labels: { name: string }[];
+  assignees: string[];
+  comments: string[];
+}
+
+/** The repository `acme/kv`, whose only member is `ada`. See https://docs.github.com/rest/issues. */
+export async function githubServer() {
+  const issues: Issue[] = [];
+  /** The next requests get these answers instead. */
+  const failures: Answer[] = [];
+  const server = await serve(({ method, url = '', headers }, given): Answer => {
+    if (failures.length > 0) return failures.shift() as Answer;
+    if (headers['user-agent'] === undefined)
+      return [403, 'Please make sure your request has a User-Agent header'];
+    const token = /^Bearer (secret|reader)$/.exec(headers.authorization ?? '')?.[1];
+    if (token === undefined) return [401, { message: 'Bad credentials' }];
+    const { pathname, searchParams: query } = new URL(url, 'http://host');
+    const [, number, part = ''] = /^\/repos\/acme\/kv\/issues(?:\/(\d+)(\/\w+)?)?$/.exec(pathname) ?? [];
+    const issue = issues[Number(number) - 1];
+    const body = JSON.parse(given || '{}') as Partial<Omit<Issue, 'labels'>> & { labels?: string[] };
+    if ((body.title ?? '').length > 256 || (body.body ?? '').length > 65_536)
+      return [422, { message: 'Validation Failed' }];
+    switch (`${method} ${issue ? `issue${part}` : pathname}`) {
+      case 'GET /repos/acme/kv/issues': {
+        const size = Math.min(100, Number(query.get('per_page') ?? 30));
+        const page = Number(query.get('page') ?? 1);
+        const found = issues
+          .filter(({ state }) => ['all', state].includes(query.get('state') ?? 'open'))
+          .filter(
+            ({ labels }) => !query.has('labels') || labels.some(({ name }) => name === query.get('labels')),
+          );
+        return [200, found.toReversed().slice((page - 1) * size, page * size)];
+      }
+      case 'POST /repos/acme/kv/issues':
+        if (!body.title || body.assignees?.some((name) => name !== 'ada'))
+          return [422, { message: 'Validation Failed' }];
+        issues.push({
+          number: issues.length + 1,
+          title: body.title,
+          body: body.body ?? '',
+          state: 'open',
+          state_reason: null,
+          // Without push access, they are silently dropped.
+          labels: token === 'reader' ? [] : (body.labels ?? []).map((name) => ({ name })),
+          assignees: body.assignees ?? [],
+          comments: [],
+        });
+        return [201, issues.at(-1)];
+      case 'PATCH issue':
+        if (body.state !== undefined && body.state !== issue?.state)
+          body.state_reason ??= body.state === 'open' ? 'reopened' : 'completed';
+        return [200, Object.assign(issue as Issue, body)];
+      case 'POST issue/comments':
+        return body.body
+          ? [201, { id: issue?.comments.push(body.body) }]
+          : [422, { message: 'Validation Failed' }];
+      case 'POST issue/assignees':
+        issue?.assignees.push(...(body.assignees ?? []).filter((name) => name === 'ada'));
+        return [201, issue];
+      default:
+        return [404, { message: 'Not Found' }];
+    }
+  });
+  const env = {
+    GITHUB_API_URL: server.url,
+    GITHUB_SERVER_URL: 'https://github.example',
+    GITHUB_REPOSITORY: 'acme/kv',
+    GITHUB_TOKEN: 'secret',
+  };
+  return { ...server, env, issues, failures };
+}
+
+interface SlackMessage {
+  readonly text: string;
+  readonly blocks: readonly {
+    readonly type: string;
+    readonly text: { readonly type: string; readonly text: string };
+  }[];
+}
+
+/** See https://api.slack.com/messaging/webhooks, and the limits of blocks. */
+export async function slackServer() {
+  const messages: SlackMessage[] = [];
+  const server = await serve(({ method, url, headers }, given): Answer => {
+    if (url !== '/services/T0/B0/secret') return [403, 'invalid_token'];
+    if (method !== 'POST' || headers['content-type'] !== 'application/json') return [400, 'invalid_payload'];
+    const message = JSON.parse(given) as SlackMessage;
+    const isValid = message.blocks.every(
+      ({ type, text: { type: format, text: content } }) =>
+        type === 'section' &&
+        ['plain_text', 'mrkdwn'].includes(format) &&
+        content !== '' &&
+        content.length <= 3000,
+    );
+    if (!isValid || message.blocks.length > 50) return [400, 'invalid_blocks'];
+    messages.push(message);
+    return [200, 'ok'];
+  });
+  return { ...server, env: { SLACK_WEBHOOK_URL: `${server.url}/services/T0/B0/secret` }, messages };
+}
+
+/** It accepts the user `ci@example.org` with the password `se/cret`, and has no TLS. */
+export async function mailServer(host = '127.0.0.1') {
+  const mails: { readonly to: readonly string[]; readonly mail: ParsedMail }[] = [];
+  const logins: unknown[] = [];
+  const server = new SMTPServer({
+    disabledCommands: ['STARTTLS'],
+    disableReverseLookup: true,
+    allowInsecureAuth: true,
+    closeTimeout: 1,
+    onAuth: ({ username, password }, _, done) => {
+      logins.push(username);
+      if (username === 'ci@example.org' && password === 'se/cret') done(null, { user: username });
+      else done(new Error('Invalid username or password'));
+    },
+    onData: (stream, { envelope }, done) =>
+      void simpleParser(stream).then((mail) => {
+        mails.push({ to: envelope.rcptTo.map(({ address }) => address), mail });
+        done();
+      }),
+  });
+  const listening = server.listen(0, '127.0.0.1');
+  await once(listening, 'listening');
+  const env = {
+    SMTP_URL: `smtp://ci%40example.org:se%2Fcret@${host}:${(listening.address() as AddressInfo).port}`,
+    MAIL_TO: 'team@example.org, ada@example.org',
+  };
+  return { env, mails, logins, [Symbol.dispose]: () => server.close(() => {}) };
+}
