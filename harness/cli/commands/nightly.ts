@@ -206,7 +206,7 @@ class NightRun {
       ...campaign.known.flatMap((status) => (status.state === 'absent' ? status.last : [])),
       ...absent.flatMap(({ open }) => open),
     ];
-    // Another violation does not end the repetitions, unless all absent ones have appeared.
+    /** Whether a violation that this seed has shown is still absent. */
     const isOpen = (line: TrendLine): boolean =>
       absent.some(
         ({ signature, open }) =>
@@ -219,7 +219,8 @@ class NightRun {
       const test = this.#tests.find((one) => one.test === name);
       for (let n = 0; n < PASSES && test !== undefined && !this.#request.interrupted.stop.aborted; n++) {
         const line = await this.#runJob({ test, seed, isRepetition: true });
-        if (line?.verdict !== 'pass' && !(line?.verdict === 'violation' && isOpen(line))) break;
+        if (line === undefined || line.verdict === 'could-not-run') break;
+        if (line.verdict !== 'pass' && !isOpen(line)) break;
       }
     }
   }

@@ -7,10 +7,11 @@ import { rangeOf, regressionOf } from './regression.ts';
 import { trendLine, type TrendLine } from './trend.ts';
 
 const base = trendLine(samples.pass().plan, samples.pass().result);
+const VERDICTS: Readonly<Record<string, TrendLine['verdict']>> = { p: 'pass', u: 'undecided' };
 
 /**
- * Nights, each with runs such as `A1`: a seed after its signatures, or after `p` for a pass or `c` if it could not run. `'` marks a
- * second test. The commit of night 2 is `2222222`.
+ * Nights, each with runs such as `A1`: a seed after its signatures, or after `p` (pass), `u` (undecided) or `c` (could not run).
+ * `'` marks a second test. The commit of night 2 is `2222222`.
  */
 const linesOf = (nights: readonly string[]): TrendLine[] =>
   nights.flatMap((runs, n) =>
@@ -22,7 +23,7 @@ const linesOf = (nights: readonly string[]): TrendLine[] =>
         night: `2026-10-01T00-00-${n}`,
         test: run.endsWith("'") ? 'second' : 'first',
         seed: Number(/\d+/.exec(run)?.[0]),
-        verdict: signatures.length > 0 ? 'violation' : run.startsWith('p') ? 'pass' : 'could-not-run',
+        verdict: signatures.length > 0 ? 'violation' : (VERDICTS[run.charAt(0)] ?? 'could-not-run'),
         signatures,
         commit: String(n).repeat(7),
       };
@@ -42,6 +43,8 @@ test.each([
   // Other seeds, and runs without a verdict, show nothing.
   [['A1', 'p2 p3 p4 c1 c1 c1', 'A5'], 'A again 2-0'],
   [['A1', 'p2 p1 p1 p1', 'p3'], 'A fixed 1-3'],
+  [['A1', 'u2 u1 u1 u1'], 'A new 0-0'],
+  [['A1', 'p2 u1 u1 u1'], 'A fixed 1-3'],
   [['AB1', 'B2 B1 B1 B1'], 'A fixed 1-3, B again 1-0'],
   [['A1', 'p1 p1 p1', 'A2'], 'A returned 2-0'],
   [['A1', 'p1 p1 p1 A2'], 'A again 1-3'],

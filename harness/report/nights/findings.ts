@@ -54,7 +54,7 @@ function follow(signature: string, nights: readonly (readonly TrendLine[])[]): F
     for (const line of runs) {
       const evidence = open.get(line.test);
       if (shows(line)) open.set(line.test, withRun(evidence, line));
-      else if (evidence !== undefined && (line.verdict === 'pass' || line.verdict === 'violation')) {
+      else if (evidence !== undefined && isEvidence(line, runs)) {
         evidence.later++;
         if (line.seed === evidence.last.seed) evidence.passes++;
         if (evidence.passes * evidence.shown < PASSES * evidence.runs) continue;
@@ -75,6 +75,12 @@ function follow(signature: string, nights: readonly (readonly TrendLine[])[]): F
   }
   return state && { signature, ...state, open: [...open.values()].map(({ last }) => last) };
 }
+
+/** After a fix, the seed may be undecided for good, because a fault no longer applies. Then another seed must have passed. */
+const isEvidence = ({ test, verdict }: TrendLine, night: readonly TrendLine[]): boolean =>
+  verdict === 'undecided'
+    ? night.some((line) => line.test === test && line.verdict === 'pass')
+    : verdict !== 'could-not-run';
 
 function withRun(before: Evidence | undefined, line: TrendLine): Evidence {
   const { runs = 0, shown = 0, later = 0 } = before ?? {};
