@@ -44,7 +44,12 @@ test('the page says whether the code changed, and in the simulation which event 
   const message = { from: 'n1', to: 'n2', name: 'vote', term: 2, sent: 1.5e9, arrived: 1.6e9 };
   const simulated = (commit: string | undefined, messages = [message], seed = 1) => ({
     ...run,
-    plan: { ...run.plan, seed, runtime: 'sim' as const, versions: commit === undefined ? {} : { commit } },
+    plan: {
+      ...run.plan,
+      seed,
+      runtime: 'sim' as const,
+      versions: { ...(commit !== undefined && { commit }) },
+    },
     messages,
   });
   const text = (...runs: Parameters<typeof comparePage>) => textOf(comparePage(...runs));
