@@ -27,6 +27,12 @@ export function formatDuration(seconds: number): string {
   return `${Math.floor(whole / 60)} min ${whole % 60} s`;
 }
 
+/** When a run began, from its name: `2026-11-21T02:14:07Z`. `undefined` if its folder has another name. */
+export function startOf(run: string): string | undefined {
+  const [, hour, minute, second] = /^(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d)/.exec(run) ?? [];
+  return hour && `${hour}:${minute}:${second}Z`;
+}
+
 /** `1 key`, `3 keys`. */
 export function plural(n: number, one: string, many = `${one}s`): string {
   return `${formatCount(n)} ${n === 1 ? one : many}`;

@@ -8,7 +8,7 @@ import { render, trusted, type Content, type Html } from './html.ts';
 import { proofOf } from './proof.ts';
 import { element } from './svg.ts';
 import { textFigure } from './text-figure.ts';
-import { nameOfSystem } from './format.ts';
+import { nameOfSystem, startOf } from './format.ts';
 
 /** A run with its verdict. */
 export interface JudgedRun {
@@ -21,6 +21,9 @@ export interface TestCase {
   readonly system: string;
   readonly name: string;
   readonly seconds: number;
+  /** The name of its run, which tells when it began. */
+  readonly run?: string;
+  /** Written as its output, one `name: value` on each line. */
   readonly properties?: Readonly<Record<string, string | number | undefined>>;
   /** Absent if the result is as expected. */
   readonly problem?: {
@@ -31,46 +34,56 @@ export interface TestCase {
     readonly element: 'failure' | 'error' | 'skipped';
     readonly type: string;
     readonly message: string;
-    readonly text: Content;
+    readonly details?: Content;
   };
   /** The path of the report, as a link in Jenkins and GitLab. */
   readonly report?: string;
 }
 
-/** JUnit XML with one suite for each system. */
+/**
+ * JUnit XML with one suite for each system. It is valid by `junit-10.xsd` of Jenkins' xUnit plugin, which allows neither `file`
+ * nor `<properties>` in a test case.
+ */
 export function junitXml(cases: readonly TestCase[]): string {
-  const suites = [...Map.groupBy(cases, ({ system }) => system)].map(([system, ofSystem]) =>
-    element('testsuite', { name: system, ...totals(ofSystem) }, ofSystem.map(testcase)),
-  );
+  const suites = [...Map.groupBy(cases, ({ system }) => system)].map(([system, ofSystem]) => {
+    const [timestamp] = ofSystem.flatMap(({ run = '' }) => startOf(run) ?? []).toSorted();
+    const skipped = countOf(ofSystem, 'skipped');
+    return element('testsuite', { name: system, ...totals(ofSystem), skipped, timestamp }, ofSystem.map(testcase));
+  });
   const text = render(element('testsuites', { name: 'labrys', ...totals(cases) }, suites));
   // XML 1.0 does not allow these two characters.
   return `<?xml version="1.0" encoding="UTF-8"?>\n${text.replace(/[\ufffe\uffff]/g, '\ufffd')}\n`;
 }
 
+const countOf = (cases: readonly TestCase[], kind: string): string =>
+  String(cases.filter(({ problem }) => problem?.element === kind).length);
+
 function totals(cases: readonly TestCase[]): Record<string, string> {
-  const countOf = (kind: string) => String(cases.filter(({ problem }) => problem?.element === kind).length);
   return {
     tests: String(cases.length),
-    failures: countOf('failure'),
-    errors: countOf('error'),
-    skipped: countOf('skipped'),
+    failures: countOf(cases, 'failure'),
+    errors: countOf(cases, 'error'),
     time: cases.reduce((sum, { seconds }) => sum + seconds, 0).toFixed(3),
   };
 }
 
 function testcase({ system, name, seconds, properties = {}, problem, report }: TestCase): Html {
+  const output = [
+    ...Object.entries(properties).flatMap(([key, value]) => (value === undefined ? [] : `${key}: ${value}`)),
+    ...(report === undefined ? [] : [`[[ATTACHMENT|${report}]]`]),
+  ].map((line) => [line, trusted('\n')]);
   return element(
     'testcase',
     { classname: `labrys.${system}`, name, time: seconds.toFixed(3) },
-    element(
-      'properties',
-      {},
-      Object.entries(properties).flatMap(([key, value]) =>
-        value === undefined ? [] : [element('property', { name: key, value: String(value) })],
+    problem &&
+      element(
+        problem.element,
+        { type: problem.type, message: problem.message },
+        // GitLab shows the content, and not the attribute.
+        problem.message,
+        problem.details !== undefined && [trusted('\n'), problem.details],
       ),
-    ),
-    problem && element(problem.element, { type: problem.type, message: problem.message }, problem.text),
-    report !== undefined && element('system-out', {}, `[[ATTACHMENT|${report}]]`),
+    output.length > 0 && element('system-out', {}, output),
   );
 }
 
@@ -84,6 +97,7 @@ export function caseOfRun({ plan, result }: JudgedRun, folder: string): TestCase
     system: nameOfSystem(plan),
     name: caseName(plan.reproduce),
     seconds: result.metrics.seconds,
+    run: plan.run,
     properties: {
       verdict,
       seed: plan.seed,
@@ -96,8 +110,8 @@ export function caseOfRun({ plan, result }: JudgedRun, folder: string): TestCase
     ...(verdict !== 'pass' && {
       problem:
         verdict === 'violation'
-          ? { element: 'failure', type, message: sentence, text: [sentence, figure(result)] }
-          : { element: 'error', type, message: sentence, text: reason ?? sentence },
+          ? { element: 'failure', type, message: sentence, details: figure(result) }
+          : { element: 'error', type, message: sentence, details: reason === sentence ? undefined : reason },
     }),
     ...(files['report'] !== undefined && { report: attachment(join(folder, files['report'])) }),
   };

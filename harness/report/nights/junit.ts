@@ -23,7 +23,7 @@ export async function casesOfNight(results: string, campaign: Campaign): Promise
         system: 'known violations',
         name: status.entry.signature,
         seconds: 0,
-        problem: { element: 'failure', type: 'fixed', message, text: message },
+        problem: { element: 'failure', type: 'fixed', message },
       };
     }),
   ];
@@ -36,7 +36,7 @@ function notRun(test: string, { tests }: Campaign): TestCase {
     system: systemName(earlier ?? argumentsOf(caseName(test))[0] ?? ''),
     name: caseName(test),
     seconds: 0,
-    problem: { element: 'error', type: 'not-run', message, text: message },
+    problem: { element: 'error', type: 'not-run', message },
   };
 }
 
@@ -48,6 +48,7 @@ async function caseOf(results: string, test: Test, campaign: Campaign): Promise<
     system: systemName(worst.system),
     name: caseName(test.test),
     seconds: runs.reduce((sum, { seconds }) => sum + seconds, 0),
+    run: worst.run,
     properties: {
       verdict: worst.verdict,
       seed: worst.seed,
@@ -68,10 +69,10 @@ async function caseOf(results: string, test: Test, campaign: Campaign): Promise<
       return common;
     case 'missed': {
       const message = `the seeded bug ${worst.bug ?? ''} was not found`;
-      return { ...common, problem: { element: 'failure', type: 'missed', message, text: worst.sentence } };
+      return { ...common, problem: { element: 'failure', type: 'missed', message, details: worst.sentence } };
     }
     case 'known':
-      return { ...common, problem: { element: 'skipped', type: 'known', message: sentence, text: sentence } };
+      return { ...common, problem: { element: 'skipped', type: 'known', message: sentence } };
     case 'violation':
     case 'undecided':
     case 'could-not-run': {
@@ -81,7 +82,7 @@ async function caseOf(results: string, test: Test, campaign: Campaign): Promise<
       const problem = run && caseOfRun(run, folder).problem;
       return {
         ...common,
-        problem: { element, type: outcome, text: sentence, ...problem, message: sentence },
+        problem: { element, type: outcome, ...problem, message: sentence },
       };
     }
   }
