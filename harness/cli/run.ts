@@ -10,6 +10,7 @@ import { recordVersion } from '../plan/files.ts';
 import { SOCKETS } from '../in-tests/protocol.ts';
 import { serveCluster } from '../in-tests/serve-cluster.ts';
 import type { Plan } from '../plan/plan.ts';
+import { shortenLogs } from '../provision/log-limit.ts';
 import { noJournal, openHealJournal } from '../record/heal-journal.ts';
 import { followLogs } from '../record/log-times.ts';
 import { openMessageLog } from '../record/message-log.ts';
@@ -92,6 +93,11 @@ export async function runTest(
   const isDataWanted = keepData === 'always' || (keepData === 'violation' && result.verdict === 'violation');
   if (isDataWanted && !interrupts.abandon.aborted) await teardown.keepData();
   await teardown.takeDown();
+  try {
+    shortenLogs(folder);
+  } catch (error) {
+    view.print(`The nodes’ logs could not be shortened: ${(error as Error).message}`);
+  }
   await writeReport(folder, { plan, result, read }, view);
   view.clear();
   return { plan, folder, result, interrupted: interrupts.stop.aborted };

@@ -1,8 +1,17 @@
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { shortenLogs } from './log-limit.ts';
 import { lastLinesIn, recordOutput } from './output.ts';
 
 let folder: string;
@@ -22,6 +31,31 @@ test('output is appended across restarts, each stream to its own file', async ()
   }
   expect(readFileSync(join(folder, 'nodes/n1/stdout.log'), 'utf8')).toBe('out one\nout two\n');
   expect(readFileSync(join(folder, 'nodes/n1/stderr.log'), 'utf8')).toBe('err one\nerr two\n');
+});
+
+test('endless output takes no more room than twice the limit, and keeps its beginning and its end', async () => {
+  vi.stubEnv('LABRYS_MAX_LOG', '100kB');
+  const path = join(folder, 'nodes/n1/stdout.log');
+  const lines = Array.from({ length: 20_000 }, (_, i) => `${String(i).padStart(99)}\n`);
+  // The node is restarted more often than it fills the limit.
+  for (let start = 0; start < lines.length; start += 500) {
+    const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+    const recorded = recordOutput(join(folder, 'nodes/n1'), { stdout, stderr });
+    for (const line of lines.slice(start, start + 500)) stdout.write(line);
+    for (const stream of [stdout, stderr]) stream.end();
+    await recorded;
+    expect(statSync(path).blocks * 512).toBeLessThan(200_000);
+  }
+  expect(lastLinesIn(join(folder, 'nodes/n1'), 1)).toEqual([lines.at(-1)?.trimEnd()]);
+  shortenLogs(folder);
+  vi.unstubAllEnvs();
+  expect(readFileSync(path, 'utf8')).toBe(
+    [
+      ...lines.slice(0, 200),
+      '[labrys: 1,900,300 of 2,000,000 bytes are left out here. LABRYS_MAX_LOG sets the limit.]\n',
+      ...lines.slice(-797),
+    ].join(''),
+  );
 });
 
 test('the lines of the stream that was written last come last', () => {

@@ -1,5 +1,6 @@
 import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { freeMiddle, logLimit } from './log-limit.ts';
 import type { RemoteProcess } from './machine.ts';
 
 const streams = ['stdout', 'stderr'] as const;
@@ -9,21 +10,27 @@ const TAIL_BYTES = 64 * 1024;
 /** The folder of a node in the run's record. What the node writes is appended to `stdout.log` and `stderr.log` there. */
 export const nodeFolder = (run: string, node: string): string => join(run, 'nodes', node);
 
-/** Append the output of a process to the logs in a node's folder. Resolves when it has ended. */
+/** Append the output of a process to the logs in a node's folder. Resolves when it has ended. See `log-limit.ts` for long logs. */
 export async function recordOutput(
   folder: string,
   process: Pick<RemoteProcess, 'stdout' | 'stderr'>,
 ): Promise<void> {
   mkdirSync(folder, { recursive: true });
+  const limit = logLimit();
   await Promise.all(
     streams.map(async (name) => {
-      const file = openSync(join(folder, `${name}.log`), 'a');
+      const file = openSync(join(folder, `${name}.log`), 'a+');
+      // Freeing copies the end of the log, so it waits until as much is new.
+      let added = fstatSync(file).size;
       const stream = process[name];
       const { promise: ended, resolve } = Promise.withResolvers<void>();
       stream.once('close', resolve);
       stream.on('data', (chunk: Buffer) => {
         try {
-          writeSync(file, chunk);
+          added += writeSync(file, chunk);
+          if (added < limit.tail) return;
+          added = 0;
+          freeMiddle(file, limit);
         } catch {
           // The disk is full. That ends the run elsewhere, and must not block the node.
         }

@@ -23,7 +23,12 @@ test('a violation is a failure with its counterexample; undecided and failed run
 });
 
 test('GitLab shows only the content of a problem, so that begins with the message', () => {
-  const problem = { element: 'failure', type: 'missed', message: 'not found', details: 'All is well.' } as const;
+  const problem = {
+    element: 'failure',
+    type: 'missed',
+    message: 'not found',
+    details: 'All is well.',
+  } as const;
   expect(junitXml([{ system: 'raft', name: 'raft', seconds: 1, problem }])).toContain(
     '<testcase classname="labrys.raft" name="raft" time="1.000"><failure type="missed" message="not found">not found\nAll is well.</failure></testcase>',
   );

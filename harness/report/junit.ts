@@ -48,7 +48,11 @@ export function junitXml(cases: readonly TestCase[]): string {
   const suites = [...Map.groupBy(cases, ({ system }) => system)].map(([system, ofSystem]) => {
     const [timestamp] = ofSystem.flatMap(({ run = '' }) => startOf(run) ?? []).toSorted();
     const skipped = countOf(ofSystem, 'skipped');
-    return element('testsuite', { name: system, ...totals(ofSystem), skipped, timestamp }, ofSystem.map(testcase));
+    return element(
+      'testsuite',
+      { name: system, ...totals(ofSystem), skipped, timestamp },
+      ofSystem.map(testcase),
+    );
   });
   const text = render(element('testsuites', { name: 'labrys', ...totals(cases) }, suites));
   // XML 1.0 does not allow these two characters.

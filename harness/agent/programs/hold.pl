@@ -1,9 +1,11 @@
 #!/usr/bin/perl
 # What hold.c does in containers, for nodes that run directly on a machine:
 #
-#     hold.pl FOLDER UID GID [LOGS] print its process id, and wait for signals. SIGUSR1 starts the node that FOLDER/node
+#     hold.pl FOLDER UID GID [LOGS HEAD TAIL]
+#                                   print its process id, and wait for signals. SIGUSR1 starts the node that FOLDER/node
 #                                   describes, as this user. SIGUSR2 sends SIGTERM to it, and SIGTERM ends everything.
-#                                   All further output goes to files in the folder LOGS, if that is given.
+#                                   All further output goes to files in the folder LOGS, if that is given. All but
+#                                   the first HEAD and the last TAIL bytes of each become a hole, which takes no room.
 #     hold.pl FOLDER -- COMMAND...  run a command in the node's folder, with the node's environment
 #
 # Both enter the network namespace FOLDER/network, if there is one. The formats of FOLDER/node and FOLDER/state are in hold.c. All
@@ -14,12 +16,13 @@ use warnings;
 use Config;
 
 my ($folder, @arguments) = @ARGV;
-my ($PRCTL, $SETNS, $SIGPROCMASK, $SIGWAIT) = $Config{archname} =~ /^x86_64/ ? (157, 308, 14, 128) : (167, 268, 135, 137);
-my ($SUBREAPER, $NEWNET, $WNOHANG, $SETMASK, $USR1, $USR2, $TERM) = (36, 0x40000000, 1, 2, 10, 12, 15);
+my ($PRCTL, $SETNS, $SIGPROCMASK, $SIGWAIT, $FALLOCATE) =
+    $Config{archname} =~ /^x86_64/ ? (157, 308, 14, 128, 285) : (167, 268, 135, 137, 47);
+my ($SUBREAPER, $NEWNET, $WNOHANG, $SETMASK, $USR1, $USR2, $TERM, $PUNCH_HOLE) = (36, 0x40000000, 1, 2, 10, 12, 15, 3);
 
 if (open(my $network, '<', "$folder/network")) { syscall($SETNS, fileno $network, $NEWNET) == 0 or die "setns: $!\n" }
 if ($arguments[0] eq '--') { execute(@arguments[1 .. $#arguments]); die "$arguments[1]: $!\n" }
-my ($uid, $gid, $logs) = @arguments;
+my ($uid, $gid, $logs, $head, $tail) = @arguments;
 open(STDIN, '<', '/dev/null');
 open(my $harness, '>&', STDOUT) or die "stdout: $!\n";
 if (defined $logs) { open(STDOUT, '>>', "$logs/stdout.log") && open(STDERR, '>>', "$logs/stderr.log") or die "$logs: $!\n" }
@@ -29,8 +32,10 @@ syscall($SIGPROCMASK, $SETMASK, $all_signals, 0, 8);
 print $harness "$$\n";
 close $harness;
 
+my $timeout = defined $logs ? pack('q2', 0, 100_000_000) : 0;
+my %freed_at;
 for (;;) {
-    my $signal = syscall($SIGWAIT, $all_signals, 0, 0, 8);
+    my $signal = syscall($SIGWAIT, $all_signals, 0, $timeout, 8);
     # First of all, because a pending SIGUSR1 is received before SIGCHLD.
     while ((my $ended = waitpid(-1, $WNOHANG)) > 0) {
         next if !$node || $ended != $node;
@@ -42,6 +47,16 @@ for (;;) {
     start() if $signal == $USR1 && !$node;
     kill(TERM => $node) if $signal == $USR2 && $node;
     if ($signal == $TERM) { kill_all(); exit 0 }
+    if (defined $logs) { free_middle($_) for \*STDOUT, \*STDERR }
+}
+
+# The node can append at the same time. If the file system has no holes, the log is shortened only after the run.
+sub free_middle {
+    my ($log) = @_;
+    my $size = -s $log || 0;
+    return if $size <= ($freed_at{$log} // $head) + $tail;
+    syscall($FALLOCATE, fileno $log, $PUNCH_HOLE, $head + 0, $size - $tail - $head);
+    $freed_at{$log} = $size;
 }
 
 sub start {

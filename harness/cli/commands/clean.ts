@@ -1,5 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
+import { shortenLogs } from '../../provision/log-limit.ts';
 import type { Leftover } from '../../runtime.ts';
 import { readConfig } from '../config.ts';
 import { allMaintenance } from '../select-runtime.ts';
@@ -29,6 +30,13 @@ export async function clean(run: string | undefined, options: CleanOptions): Pro
       failed.push(`${leftover.what}: ${(error as Error).message}`);
     }
   }
+  // A run that was killed has not shortened its logs.
+  for (const name of new Set(selected.map((leftover) => leftover.run)))
+    try {
+      shortenLogs(join(options.results ?? 'results', name));
+    } catch (error) {
+      failed.push(`the middle of the logs of ${name}: ${(error as Error).message}`);
+    }
   if (options.json) {
     process.stdout.write(
       `${JSON.stringify({ removed, failed, kept: [...inUse, ...elsewhere].map(({ what }) => what) })}\n`,

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
+import { logLimit } from '../../provision/log-limit.ts';
 import { writePlan } from '../../plan/files.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
@@ -38,6 +39,8 @@ async function selectTest(system: string, options: TestOptions): Promise<TestOpt
 
 /** Run a prepared test. Shows its progress on stderr, with the command that repeats it. */
 export async function runWithProgress(prepared: PreparedTest, options: TestOptions): Promise<TestRun> {
+  // An invalid one is refused before the run has a folder.
+  logLimit();
   await using view = await openProgressView({ quiet: options.quiet === true });
   using interrupted = interrupts((line) => view.print(line));
   const night = process.env[NIGHT_VARIABLE];

@@ -6,6 +6,7 @@ import { EnvironmentError, UsageError } from '../../errors.ts';
 import { missingCommand } from '../../missing-command.ts';
 import type { Capability, Recipe, Runtime } from '../../runtime.ts';
 import { eachOf, placedRuntime, type FindPlaces } from '../cluster.ts';
+import { logLimit } from '../log-limit.ts';
 import type { Start } from '../machine.ts';
 import { nodeFolder } from '../output.ts';
 import type { Place } from '../place.ts';
@@ -50,6 +51,7 @@ const findPlaces: FindPlaces = async ({ run, folder, nodes, log }, resources) =>
   const machine = resources.use(await thisMachine(log));
   const network = resources.use(await createLocalNetwork(machine, nodes));
   const program = agentScript('programs/hold.pl');
+  const { head, tail } = logLimit();
   const places = await eachOf(network.nodes, async (node): Promise<Place> => {
     const hold = folderOf(node.name);
     const data = join(hold, 'data');
@@ -58,7 +60,7 @@ const findPlaces: FindPlaces = async ({ run, folder, nodes, log }, resources) =>
     // Its output, and the node's, goes to files without a detour through this process.
     const [pid = '', started] = await machine.agent.request(
       'hold',
-      ...[program, hold, '0', '0', dirname(hold)].map(encode),
+      ...[program, hold, '0', '0', dirname(hold), `${head}`, `${tail}`].map(encode),
     );
     const container = { id: pid, pid: Number(pid), started: Number(started) };
     const start: Start = (command) => machine.start(['perl', program, hold, '--', ...command]);
