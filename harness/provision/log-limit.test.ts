@@ -30,10 +30,15 @@ test('a log keeps its beginning and its end, counts the rest, and its lines keep
       const beginning = head.replace(/(?<=^.{100})\n$/, '');
       expect([all.startsWith(beginning), all.endsWith(tail)]).toEqual([true, true]);
       expect(beginning.length + Number(missing.replaceAll(',', '')) + tail.length).toBe(all.length);
-      for (const [time, line] of readFileSync(join(node, 'times.jsonl'), 'utf8').split('\n').entries()) {
-        const stderr = kept.includes(`<${time}>\n`) ? endOf(kept, time) : undefined;
-        expect(JSON.parse(line)).toMatchObject({ time, stdout: 999, ...(stderr && { stderr }) });
-      }
+      const recorded = readFileSync(join(node, 'times.jsonl'), 'utf8').split('\n');
+      const remaining = [...lines.keys()].filter((i) => kept.includes(`<${i}>\n`));
+      expect(recorded).toEqual(
+        expect.arrayContaining(
+          remaining.map((time) => JSON.stringify({ time, stdout: 999, stderr: endOf(kept, time) })),
+        ),
+      );
+      // One more for the line that says what is missing, and one for a line that is cut.
+      expect(recorded.length).toBeLessThanOrEqual(remaining.length + 2);
     }),
   );
 });

@@ -86,9 +86,14 @@ function shorten(path: string, { head, tail }: LogLimit): void {
   const moved = (length: number): number =>
     length <= from ? length : from + note.length + Math.max(0, length - to);
   const lengths = new RegExp(`(?<="${basename(path, '.log')}":)\\d+`, 'g');
+  const lines = readFileSync(times, 'utf8')
+    .replace(lengths, (length) => String(moved(Number(length))))
+    .split('\n');
+  // A simulation has a line here for each line of the log. Those of the middle now have the same lengths.
+  const lengthsIn = (line = ''): string => line.slice(line.indexOf(','));
   writeFileSync(
     times,
-    readFileSync(times, 'utf8').replace(lengths, (length) => String(moved(Number(length)))),
+    lines.filter((line, i) => i === 0 || lengthsIn(line) !== lengthsIn(lines[i - 1])).join('\n'),
   );
 }
 
