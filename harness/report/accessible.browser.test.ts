@@ -7,6 +7,8 @@ import { executablePath, noChromium, ReusedPages, unlessChromium } from './testi
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { comparePage } from './compare/compare.ts';
 import { sampleNames, sampleRuns, writeRun } from './testing/runs.ts';
+import { addToTrend } from './nights/trend.ts';
+import { madeNights } from './testing/nights.ts';
 import { renderRun } from './report.ts';
 import { readRun } from './run-files.ts';
 import { renderResults } from './results-page.ts';
@@ -43,7 +45,8 @@ describe.skipIf(noChromium)(`WCAG A and AA, by axe${unlessChromium}`, () => {
   });
 
   test('the results page and the comparison of two runs', async () => {
-    expect(await findings(await renderResults(results.path))).toEqual([]);
+    addToTrend(results.path, ...madeNights(10, 4));
+    expect(await findings(await renderResults(results.path), [1440, 390])).toEqual([]);
     const [a, b] = [
       await readRun(join(results.path, 'pass')),
       await readRun(join(results.path, 'staleRead')),

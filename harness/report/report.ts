@@ -4,7 +4,7 @@ import { reportPage } from './page.ts';
 import { replaceFile } from './replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
 import { sinceWhen } from './nights/since.ts';
-import { readTrend, trendLine } from './nights/trend.ts';
+import { readUpTo, trendLine } from './nights/trend.ts';
 
 /**
  * Writes the report of a run, `index.html`, from the files in its folder. Returns the report's path.
@@ -23,7 +23,7 @@ export async function renderRun(folder: string, read?: ReadHistory): Promise<str
 /** Compares the run with earlier ones of the same test in its results folder. */
 async function sinceOf({ plan, result }: RunFiles, results: string): Promise<string | undefined> {
   const line = trendLine(plan, result);
-  const ofTest = (await readTrend(results)).filter(({ test }) => test === line.test);
+  const ofTest = (await readUpTo(results, line)).filter(({ test }) => test === line.test);
   const index = ofTest.findIndex(({ run }) => run === line.run);
   return sinceWhen([...ofTest.slice(0, index < 0 ? ofTest.length : index), line]);
 }

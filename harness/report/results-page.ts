@@ -1,18 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bySeverity } from './headline.ts';
 import { html, type Html } from './html.ts';
 import { allTests } from './nights/all-tests.ts';
 import { changes } from './nights/changes.ts';
 import { nightLabel } from './nights/labels.ts';
 import { readNightPlans } from './nights/night-plan.ts';
 import { lastNightOf, type Campaign } from './nights/nights.ts';
+import { readRecent } from './nights/recent.ts';
+import { runList } from './nights/run-list.ts';
 import { headlineOf, nightSummary } from './nights/summary.ts';
-import { readTrend, trendLine } from './nights/trend.ts';
+import { trendLine, type TrendLine } from './nights/trend.ts';
 import { writeFromTrend } from './nights/write-from-trend.ts';
 import { readVerdict } from './run-files.ts';
-import { runList, type ListedRun } from './sections/run-list.ts';
 import { brand, themeChoice } from './sections/header.ts';
 import { progressLinks } from './serve/progress-links.ts';
 import type { RunInProgress } from './serve/runs-in-progress.ts';
@@ -20,13 +20,14 @@ import { renderDocument } from './document.ts';
 
 const scripts = [
   new URL('./nights/filter.js', import.meta.url),
+  new URL('./nights/squares.js', import.meta.url),
   new URL('./nights/select-runs.js', import.meta.url),
 ];
 /** Each script is wrapped in a block, so that their names do not conflict. */
 const resultsScript: string = scripts.map((url) => `{\n${readFileSync(url, 'utf8')}}\n`).join('');
 
 /**
- * Writes `index.html` of a results folder: the last night's summary and changes, every test over the nights, and every run.
+ * Writes `index.html` of a results folder: the last night's summary and changes, every test over the nights, and the runs.
  * Returns the page's path. Invalid files are skipped and listed. `trend.jsonl` has the runs whose folders were
  * deleted.
  */
@@ -41,49 +42,56 @@ export async function resultsPage(
 ): Promise<string> {
   const problems: string[] = [];
   const onProblem = (problem: string): void => void problems.push(problem);
-  const [runs, trend, plans] = await Promise.all([
-    readRuns(results, onProblem),
-    readTrend(results, onProblem),
-    readNightPlans(results),
-  ]);
+  const plans = await readNightPlans(results);
+  const trend = await readRecent(
+    results,
+    plans.flatMap(({ known }) => known),
+    onProblem,
+  );
+  // A run in progress has no verdict yet, and a killed one never gets one.
+  const folders = new Set(
+    (await readdir(results, { withFileTypes: true }))
+      .filter((entry) => entry.isDirectory() && existsSync(join(results, entry.name, 'result.json')))
+      .map(({ name }) => name),
+  );
   const listed = new Set(trend.map(({ run }) => run));
-  const unlisted = runs
-    .filter(({ folder }) => !listed.has(folder))
-    .toSorted((a, b) => (a.plan.run < b.plan.run ? -1 : 1))
-    .map(({ folder, plan, result }) => ({ ...trendLine(plan, result), run: folder }));
-  return pageOf(runs, lastNightOf([...unlisted, ...trend], plans), inProgress, problems);
+  const unlisted = await linesOf(
+    results,
+    [...folders].filter((name) => !listed.has(name)),
+    onProblem,
+  );
+  const lines = [...unlisted, ...trend];
+  return pageOf(lines, folders, lastNightOf(lines, plans), inProgress, problems);
 }
 
-async function readRuns(
+/** The lines that the trend would have for these folders, oldest first. */
+async function linesOf(
   results: string,
+  folders: readonly string[],
   onProblem: (problem: string) => void,
-): Promise<readonly ListedRun[]> {
-  const folders = await readdir(results, { withFileTypes: true });
+): Promise<readonly TrendLine[]> {
   const runs = await Promise.all(
-    folders
-      .filter((entry) => entry.isDirectory())
-      .map(async ({ name: folder }): Promise<ListedRun | undefined> => {
-        // A run in progress has no verdict yet, and a killed one never gets one.
-        if (!existsSync(join(results, folder, 'result.json'))) return undefined;
-        const verdict = await readVerdict(join(results, folder)).catch((error: Error) =>
-          onProblem(error.message),
-        );
-        return verdict ? { folder, ...verdict } : undefined;
-      }),
+    folders.map(async (folder) => {
+      const verdict = await readVerdict(join(results, folder)).catch((error: Error) =>
+        onProblem(error.message),
+      );
+      return verdict ? [{ folder, ...verdict }] : [];
+    }),
   );
-  return runs.filter((run) => run !== undefined);
+  return runs
+    .flat()
+    .toSorted((a, b) => (a.plan.run < b.plan.run ? -1 : 1))
+    .map(({ folder, plan, result }) => ({ ...trendLine(plan, result), run: folder }));
 }
 
 function pageOf(
-  runs: readonly ListedRun[],
+  lines: readonly TrendLine[],
+  folders: ReadonlySet<string>,
   campaign: Campaign,
   inProgress: readonly RunInProgress[],
   problems: readonly string[],
 ): string {
-  const folders = new Set(runs.map(({ folder }) => folder));
-  const { text } = headlineOf(campaign);
-  const worst =
-    bySeverity.find((verdict) => runs.some(({ result }) => result.verdict === verdict)) ?? 'undecided';
+  const { text, tone } = headlineOf(campaign);
   const sections = [
     ['tonight', 'Tonight'],
     ['tests', 'Tests'],
@@ -93,7 +101,7 @@ function pageOf(
     {
       title: `Labrys: ${text}`,
       description: text,
-      verdict: worst,
+      verdict: ({ good: 'pass', bad: 'violation', warn: 'undecided' } as const)[tone],
       script: resultsScript,
       ...(inProgress.length > 0 && { reloadSeconds: 5 }),
     },
@@ -104,7 +112,8 @@ function pageOf(
       </header>
       <main class="wrap">
         ${progressLinks(inProgress)} ${nightSummary(campaign)} ${changes(campaign, folders)}
-        ${allTests(campaign, folders)} ${runs.length > 0 && runList(runs)} ${invalidFiles(problems)}
+        ${allTests(campaign, folders)} ${lines.length > 0 && runList(lines, campaign, folders)}
+        ${invalidFiles(problems)}
       </main>`,
   );
 }

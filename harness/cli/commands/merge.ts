@@ -34,7 +34,7 @@ export async function merge(
     { tests: plan.tests, known: plan.known },
     print,
   );
-  const present = new Map((await record.read()).map((line) => [line.run, line]));
+  const present = new Map((await readTrend(results)).map((line) => [line.run, line]));
   const add = (line: TrendLine): void => {
     present.set(line.run, line);
     record.add(line);

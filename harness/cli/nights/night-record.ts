@@ -12,6 +12,7 @@ import { writeFailure } from '../../errors.ts';
 import { isAlive, thisHarness } from '../../provision/docker/engine/owner.ts';
 import { isKnown } from '../../report/nights/known.ts';
 import { nightFile, readNightPlans, type NightPlan } from '../../report/nights/night-plan.ts';
+import { readRecent } from '../../report/nights/recent.ts';
 import {
   addToTrend,
   latestOfEachRun,
@@ -53,7 +54,8 @@ export class NightRecord {
     print: (line: string) => void,
   ): Promise<NightRecord> {
     const others = await readNightPlans(results);
-    const names = new Set([...(await readTrend(results)), ...others].map(({ night }) => night));
+    const same = await readTrend(results, undefined, (text) => text.findBeginnings([name]));
+    const names = new Set([...same, ...others].map(({ night }) => night));
     for (let number = 1; ; number++) {
       const night = number === 1 ? name : `${name}-${number}`;
       if (names.has(night)) continue;
@@ -73,9 +75,9 @@ export class NightRecord {
     }
   }
 
-  /** One line for each run of all nights. */
+  /** One line for each run that the reports depend on, see {@link readRecent}. */
   async read(): Promise<readonly TrendLine[]> {
-    return latestOfEachRun([...(await readTrend(this.results)), ...this.#unwritten]);
+    return latestOfEachRun([...(await readRecent(this.results, this.plan.known)), ...this.#unwritten]);
   }
 
   add(...lines: readonly TrendLine[]): void {

@@ -2,15 +2,12 @@ import { html, type Html } from '../html.ts';
 import type { Tone } from '../headline.ts';
 import { colour } from '../palette.ts';
 import { scroll } from '../sections/scroll.ts';
-import { element, picture, px, rect, text } from '../svg.ts';
+import { element, picture, px } from '../svg.ts';
 import { formatCount, plural, formatDuration } from '../format.ts';
-import { linkTo } from './link.ts';
+import { linkTo, reportOf, rowOf } from './link.ts';
+import { NIGHTS } from './recent.ts';
 import type { Campaign, Night, Test } from './nights.ts';
-import { changeLabel, detailOf, nightLabel, outcomeLabels, subjectOf } from './labels.ts';
-
-/** The number of nights shown. */
-const NIGHTS = 28;
-const CELL = 13;
+import { changeLabel, detailOf, filterData, nightLabel, outcomeLabels, subjectOf } from './labels.ts';
 
 /** All tests, with a square for each night: green for the expected result, otherwise coloured and with a symbol. */
 export function allTests({ tests, nights }: Campaign, folders: ReadonlySet<string>): Html | '' {
@@ -20,7 +17,8 @@ export function allTests({ tests, nights }: Campaign, folders: ReadonlySet<strin
   if (shown.length === 0) return '';
   return html`<section class="card" id="tests">
     <h2>
-      Tests <small>${plural(shown.length, 'test')} · each square is one night, the newest at the right</small>
+      Tests
+      <small>${plural(shown.length, 'test')} · each square opens a night, the newest at the right</small>
     </h2>
     ${scroll(
       'Tests',
@@ -47,16 +45,15 @@ function row(test: Test, nights: readonly string[], folders: ReadonlySet<string>
   const last = test.nights.at(-1) as Night;
   const { worst } = last;
   const { tone, label } = tonightLabel(test, nights);
-  const searchText = `${subjectOf(worst)} ${detailOf(worst)} is:${last.outcome} ${label}`;
   const latencies = test.nights.slice(-NIGHTS).map((night) => night.worst.p99Ms);
-  return html`<tr data-words="${searchText.toLowerCase()}">
+  return html`<tr ${filterData(worst, last.outcome)}>
     <td>
       ${linkTo(worst, folders, html`<b>${subjectOf(worst)}</b>`)}<br /><small class="quiet"
         >${detailOf(worst)}</small
       >
     </td>
     <td><span class="pill ${tone}">${label}</span></td>
-    <td>${squares(test, nights)}</td>
+    <td>${squares(test, nights, folders)}</td>
     <td class="num">${formatCount(worst.operations)}</td>
     <td class="num">${formatCount(worst.operationsPerSecond)}</td>
     <td class="num">
@@ -77,22 +74,21 @@ function tonightLabel(
   return changeLabel(test) ?? outcomeLabels[last.outcome];
 }
 
-function squares(test: Test, nights: readonly string[]): Html {
-  const byDay = new Map(test.nights.map((night) => [night.night, night]));
-  const unexpected = nights.flatMap((day) => {
-    const night = byDay.get(day);
-    return night === undefined || outcomeLabels[night.outcome].tone === 'good'
-      ? []
-      : [`${nightLabel(day)} ${outcomeLabels[night.outcome].label}`];
-  });
-  return picture(
-    nights.length * CELL,
-    16,
-    unexpected.length === 0
-      ? 'The expected result every night.'
-      : `Unexpected results: ${unexpected.join(', ')}.`,
-    nights.map((day, i) => square(byDay.get(day), day, i * CELL)),
-  );
+function squares(test: Test, nights: readonly string[], folders: ReadonlySet<string>): Html {
+  const byName = new Map(test.nights.map((night) => [night.night, night]));
+  return html`<div class="squares">${nights.map((name) => square(byName.get(name), folders))}</div>`;
+}
+
+/** A link to the report of the run that decides the night, or to its row among the runs if its folder is gone. */
+function square(night: Night | undefined, folders: ReadonlySet<string>): Html {
+  if (night === undefined) return html`<i></i>`;
+  const { glyph, tone, label } = outcomeLabels[night.outcome];
+  const href = reportOf(night.worst, folders) ?? `#${rowOf(night.worst)}`;
+  const title = `${nightLabel(night.night)}: ${label}`;
+  // The title would not be the name of a link that has text.
+  return tone === 'good'
+    ? html`<a href="${href}" title="${title}"></a>`
+    : html`<a href="${href}" title="${title}" aria-label="${title}" class="${tone}">${glyph}</a>`;
 }
 
 /** A line chart from 0 to the largest value, with a dot at the last. */
@@ -109,24 +105,5 @@ function sparkline(values: readonly number[], label: string): Html {
     label,
     element('path', { d, fill: 'none', stroke: colour('muted'), 'stroke-width': 1.6 }),
     element('circle', { ...last, r: 2.6, fill: colour('accent') }),
-  );
-}
-
-function square(night: Night | undefined, day: string, x: number): Html {
-  if (night === undefined) return rect(x + 1, 1, CELL - 2, 14, { rx: 2, fill: colour('line2') });
-  const { glyph, tone, label } = outcomeLabels[night.outcome];
-  const fill = colour(tone === 'good' ? 'ok' : tone === 'bad' ? 'bad-fill' : 'unknown');
-  return element(
-    'g',
-    {},
-    element('title', {}, `${nightLabel(day)}: ${label}`),
-    rect(x + 1, 1, CELL - 2, 14, { rx: 2, fill, ...(tone === 'good' && { opacity: 0.55 }) }),
-    tone !== 'good' &&
-      text(x + CELL / 2, 11.8, glyph, {
-        'font-size': 10,
-        'font-weight': 700,
-        'text-anchor': 'middle',
-        fill: tone === 'bad' ? '#ffffff' : '#1a1300',
-      }),
   );
 }

@@ -1,5 +1,6 @@
 import { argumentsOf } from '../../shell-words.ts';
 import type { Tone } from '../headline.ts';
+import { html, type Html } from '../html.ts';
 import type { Outcome, Test } from './nights.ts';
 import type { TrendLine } from './trend.ts';
 import { formatName, systemName } from '../format.ts';
@@ -20,6 +21,12 @@ export const outcomeLabels: Readonly<
 /** `toykv · register`. */
 export function subjectOf({ system, workload }: TrendLine): string {
   return `${systemName(system)} · ${systemName(workload)}`;
+}
+
+/** The attributes of a table's row by which `filter.js` selects it. */
+export function filterData({ system, workload }: TrendLine, outcome: Outcome): Html {
+  return html`data-system="${systemName(system)}" data-workload="${systemName(workload)}"
+  data-verdict="${outcomeLabels[outcome].label}"`;
 }
 
 /** How the options of a test are shown. Others, such as `--runtime docker`, are shown by their value. */
@@ -51,8 +58,9 @@ export function detailOf({ test }: Pick<TrendLine, 'test'>): string {
     .join(', ');
 }
 
-/** `2026-11-21 02:14`, or the day. */
-export const nightLabel = (night: string): string => night.replace(/^(\S{10})T(\d\d)-(\d\d).*$/, '$1 $2:$3');
+/** `2026-11-21 02:14 UTC`, or the day. */
+export const nightLabel = (night: string): string =>
+  night.replace(/^(\S{10})T(\d\d)-(\d\d).*$/, '$1 $2:$3 UTC');
 
 /** A short label for a test's change. */
 export function changeLabel({ change }: Test): { readonly label: string; readonly tone: Tone } | undefined {

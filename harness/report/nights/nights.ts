@@ -120,7 +120,7 @@ function nightOf(night: string, runs: readonly TrendLine[]): Night {
 }
 
 /** With a seeded bug, a violation is the expected result. */
-function outcomeOf({ bug, verdict, known }: TrendLine): Outcome {
+export function outcomeOf({ bug, verdict, known }: TrendLine): Outcome {
   if (verdict === 'violation' && known) return 'known';
   if (bug === undefined || verdict === 'could-not-run') return verdict;
   return verdict === 'violation' ? 'found' : 'missed';

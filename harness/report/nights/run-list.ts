@@ -1,31 +1,54 @@
-import type { Plan } from '../../plan/plan.ts';
-import type { Result } from '../../record/result.ts';
-import { bySeverity, headline, verdictTones } from '../headline.ts';
+import { formatCount, formatName, plural, startOf } from '../format.ts';
 import { html, type Html } from '../html.ts';
+import { scroll } from '../sections/scroll.ts';
 import { NO_PROOF } from '../verdict-sentence.ts';
-import { formatCount, formatName, plural, faultNamesOf, nameOfSystem, systemName } from '../format.ts';
-import { scroll } from './scroll.ts';
+import { detailOf, filterData, nightLabel, outcomeLabels, subjectOf } from './labels.ts';
+import { linkTo, reportOf, rowOf } from './link.ts';
+import { outcomeOf, type Campaign, type Night, type Outcome } from './nights.ts';
+import { NIGHTS, RECENT_LINES } from './recent.ts';
+import type { TrendLine } from './trend.ts';
 
-/** A run in the results folder. */
-export interface ListedRun {
-  readonly folder: string;
-  readonly plan: Plan;
-  readonly result: Result;
+interface Listed {
+  readonly line: TrendLine;
+  readonly outcome: Outcome;
 }
 
-/** More would make the page slow. `labrys list runs` lists all runs. */
-const MOST_RUNS = 500;
+/** The order of the runs of one day. */
+const ORDER: readonly Outcome[] = [
+  'violation',
+  'missed',
+  'could-not-run',
+  'undecided',
+  'known',
+  'found',
+  'pass',
+];
 
-/** All runs with their verdicts, failures first, then newest first. */
-export function runList(runs: readonly ListedRun[]): Html {
-  const sorted = runs.toSorted(
-    (a, b) =>
-      bySeverity.indexOf(a.result.verdict) - bySeverity.indexOf(b.result.verdict) ||
-      (a.folder < b.folder ? 1 : -1),
+/**
+ * The runs by day, newest first, and those of a day with unexpected results first. Of more than {@link RECENT_LINES} runs, the older
+ * ones are listed only if they have a folder or a square leads to them.
+ */
+export function runList(lines: readonly TrendLine[], campaign: Campaign, folders: ReadonlySet<string>): Html {
+  const nights = campaign.tests.flatMap((test) => test.nights);
+  const latest = new Set(campaign.nights.slice(-NIGHTS));
+  const linked = new Set(nights.filter(({ night }) => latest.has(night)).map(({ worst }) => worst.run));
+  // These lines know whether the last night accepts a violation.
+  const ofNights = new Map(
+    nights.flatMap((night) => night.runs.map((line) => [line.run, listed(line, night)] as const)),
   );
-  const rest = sorted.length - MOST_RUNS;
+  const day = ({ line }: Listed): string => line.night.slice(0, 10);
+  const runs = lines
+    .filter(({ run }, i) => i >= lines.length - RECENT_LINES || folders.has(run) || linked.has(run))
+    .map((line) => ofNights.get(line.run) ?? listed(line))
+    .toReversed()
+    .toSorted((a, b) =>
+      day(a) === day(b) ? ORDER.indexOf(a.outcome) - ORDER.indexOf(b.outcome) : day(a) < day(b) ? 1 : -1,
+    );
   return html`<section class="card" id="runs">
-    <h2>Runs <small>failures first, then newest first</small></h2>
+    <h2>
+      Runs
+      <small>${plural(runs.length, 'run')} · the newest day first, with its unexpected results on top</small>
+    </h2>
     ${scroll(
       'Runs',
       html`<table class="tbl broad stack">
@@ -36,38 +59,48 @@ export function runList(runs: readonly ListedRun[]): Html {
             <th>Result</th>
             <th class="num">Operations</th>
             <th class="num">Seed</th>
-            <th>Date</th>
+            <th class="num">Began</th>
           </tr>
         </thead>
         <tbody>
-          ${sorted.slice(0, MOST_RUNS).map(row)}
+          ${runs.map((run) => row(run, folders))}
         </tbody>
       </table>`,
     )}
-    ${rest > 0 && html`<p class="empty">and ${plural(rest, 'other run')}; “labrys list runs” lists all</p>`}
+    <p class="empty">Of a long trend.jsonl, old runs without a folder are not listed.</p>
   </section>`;
 }
 
-function row({ folder, plan, result }: ListedRun): Html {
-  const { glyph, chip } = headline(plan, result);
-  const faults = faultNamesOf(plan).join(' + ') || 'no faults';
-  const test = `${nameOfSystem(plan)} · ${systemName(plan.workload.name)} · ${formatName(faults, 60)}${plan.bug === undefined ? '' : ` · bug ${formatName(plan.bug)}`}`;
-  const safe = /^[\w][\w.-]*$/.test(folder);
-  return html`<tr
-    data-words="${`${test} ${chip} is:${result.verdict}`.toLowerCase()}"
-    ${safe && html`data-run="${folder}"`}
-  >
-    <td><span class="${verdictTones[result.verdict]}">${glyph} ${chip}</span></td>
-    <td>${safe ? html`<a href="./${folder}/index.html">${test}</a>` : test}</td>
-    <td>${formatName(result.sentence.replace(NO_PROOF, '').trim(), 240)}</td>
-    <td class="num">${formatCount(result.metrics.operations)}</td>
-    <td class="num">${String(plan.seed)}</td>
-    <td class="num">${when(plan.run)}</td>
-  </tr>`;
+/** A run with a seeded bug has missed it only if no other seed of its night has found it. */
+function listed(line: TrendLine, night?: Night): Listed {
+  const isMiss = line.verdict !== 'violation' && night?.outcome === 'found';
+  return { line, outcome: isMiss ? line.verdict : outcomeOf(line) };
 }
 
-/** The start time in a run's name: `2026-11-21 02:14`. */
-function when(run: string): string {
-  const [, day, hour, minute] = /^(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)/.exec(run) ?? [];
-  return day === undefined ? '–' : `${day} ${hour}:${minute}`;
+function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
+  const { glyph, tone, label } = outcomeLabels[outcome];
+  const { run, signatures = [] } = line;
+  const hasReport = reportOf(line, folders) !== undefined;
+  const cells = [
+    html`<td><span class="${tone}">${glyph} ${label}</span></td>`,
+    html`<td>${linkTo(line, folders, subjectOf(line))} <small>${detailOf(line)}</small></td>`,
+    html`<td>
+      ${[
+        formatName(line.sentence.replace(NO_PROOF, '').trim(), 240),
+        signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
+        !hasReport &&
+          html`<small>No report here. To repeat it:</small><code>${line.test} --seed ${line.seed}</code>`,
+      ]}
+    </td>`,
+    html`<td class="num">${formatCount(line.operations)}</td>`,
+    html`<td class="num">${line.seed}</td>`,
+    html`<td class="num" data-label="began">
+      ${nightLabel(startOf(run) === undefined ? line.night : run)}
+    </td>`,
+  ];
+  const night = html`data-night="${nightLabel(line.night)}"`;
+  const attributes = [html`id="${rowOf(line)}" `, filterData(line, outcome), ' ', night];
+  return html`<tr ${attributes} ${hasReport && html`data-run="${run}"`}>
+    ${cells}
+  </tr>`;
 }

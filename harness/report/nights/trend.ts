@@ -1,5 +1,4 @@
-import { appendFileSync, closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Plan } from '../../plan/plan.ts';
@@ -8,6 +7,7 @@ import { RunVerdict, type Result } from '../../record/result.ts';
 import { command, flag, list, number, oneOf, parse, record, string, type TypeOf } from '../../schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
+import { TrendText } from './trend-text.ts';
 
 export const Replays = record({ violations: number, of: number });
 export type Replays = TypeOf<typeof Replays>;
@@ -106,7 +106,9 @@ export function addToTrend(results: string, ...lines: readonly TrendLine[]): voi
 
 /** Adds the line of a run. If the run was checked before, it stays part of its night. Rejects if the file cannot be written. */
 export async function recordVerdict(results: string, line: TrendLine): Promise<void> {
-  const earlier = (await readTrend(results)).find(({ run }) => run === line.run);
+  // Only a run that has just ended says how long it took, and that has no line yet.
+  if (line.tookSeconds !== undefined) return addToTrend(results, line);
+  const [earlier] = await readTrend(results, undefined, (text) => text.find('run', [line.run]));
   if (earlier === undefined) return addToTrend(results, line);
   const { night, test, unreported = false } = earlier;
   addToTrend(results, { ...line, night, test, unreported });
@@ -126,45 +128,72 @@ function endsInLine(path: string): boolean {
   }
 }
 
-async function readRegularFile(path: string): Promise<string> {
-  requireRegularFile(path);
-  return existsSync(path) ? readFile(path, 'utf8') : '';
-}
-
 /**
  * One line for each run, in the order in which they were first written. Invalid lines are skipped.
  *
  * @param onInvalid called for each of them, with its position and the problem.
+ * @param select returns the lines that are needed, in order. Parsing all of a year takes a second.
  */
 export async function readTrend(
   results: string,
-  onInvalid: (problem: string) => void = () => {},
+  onInvalid?: (problem: string) => void,
+  select: (text: TrendText) => readonly number[] = (text) => text.last(Infinity),
 ): Promise<readonly TrendLine[]> {
   const path = join(results, TREND);
-  const content = await readRegularFile(path).catch((error: Error) => {
-    onInvalid(error.message);
-    return '';
-  });
-  const lines = content.split('\n').flatMap((line, i): TrendLine[] => {
-    if (line.trim() === '') return [];
-    let problem: string | undefined;
-    try {
-      const { value, problems } = parse(TrendLine, JSON.parse(line));
-      if (problems === undefined) return [value];
-      [problem] = problems;
-    } catch (error) {
-      problem = (error as Error).message;
-    }
-    onInvalid(`${path}: line ${i + 1} was ignored: ${problem}`);
+  let text: TrendText;
+  try {
+    text = TrendText.read(path);
+  } catch (error) {
+    onInvalid?.((error as Error).message);
+    return [];
+  }
+  return linesAt(text, select(text), onInvalid && ((problem) => onInvalid(`${path}: ${problem}`)));
+}
+
+/** The lines that this process has parsed, or their first problems. */
+const parsed = new Map<string, TrendLine | string>();
+
+/** Parses some lines, and merges those of each run. */
+export function linesAt(
+  text: TrendText,
+  offsets: readonly number[],
+  onInvalid?: (problem: string) => void,
+): readonly TrendLine[] {
+  const lines = offsets.flatMap((offset) => {
+    const json = text.line(offset);
+    if (json.trim() === '') return [];
+    const line = parsed.get(json) ?? parseLine(json);
+    parsed.set(json, line);
+    if (typeof line !== 'string') return [line];
+    onInvalid?.(`line ${text.numberOf(offset)} was ignored: ${line}`);
     return [];
   });
   return latestOfEachRun(lines);
 }
 
+function parseLine(json: string): TrendLine | string {
+  try {
+    const { value, problems } = parse(TrendLine, JSON.parse(json));
+    return value ?? String(problems[0]);
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** The lines of a run, after the last thousand earlier ones of its test. */
+export function readUpTo(results: string, { run, test }: TrendLine): Promise<readonly TrendLine[]> {
+  return readTrend(results, undefined, (text) => {
+    const own = text.find('run', [run]);
+    const earlier = text.find('test', [test]).filter((offset) => offset < (own[0] ?? Infinity));
+    return [...earlier.slice(-1000), ...own];
+  });
+}
+
 /** Merges the lines of each run: later values replace earlier ones. In the order of their first lines. */
 export function latestOfEachRun(lines: readonly TrendLine[]): readonly TrendLine[] {
   const runs = new Map<string, TrendLine>();
-  for (const line of lines) runs.set(line.run, { ...runs.get(line.run), ...line });
+  for (const line of lines)
+    runs.set(line.run, runs.has(line.run) ? { ...runs.get(line.run), ...line } : line);
   return [...runs.values()];
 }
 
