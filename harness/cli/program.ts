@@ -67,7 +67,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--budget <duration>', 'repeat the tests with new seeds for this long (default: run each once)')
     .option('--deadline <duration>', 'for tests without a --deadline of their own (default: 3s)')
     .option('--seed <n>', 'determines the seeds of all runs (default: the date)')
-    .option('--keep <n>', 'keep only the last n passing runs')
+    .option('--keep <limits>', 'remove old runs beyond a number, an age or a size: 200,30d,5GB')
     .option('--shard <i/n>', 'run only part i of n, divided by duration; `labrys merge` joins the results')
     .option('--on-new <command>', ON_NEW)
     .action(

@@ -11,15 +11,17 @@ import type { RunVerdict } from '../../record/result.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
 import { isKnown, PASSES } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
+import { selectRecent } from '../../report/nights/recent.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
 import { readTrend, trendLine, type Replays, type TrendLine } from '../../report/nights/trend.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { readConfig } from '../config.ts';
 import { interrupts, type Interrupts } from '../interrupt.ts';
+import { KeptRuns, parseKeep } from '../nights/keep.ts';
 import { NightRecord } from '../nights/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
-import { removeIfFull, removePassingRuns } from '../nights/room.ts';
+import { removeIfFull } from '../nights/room.ts';
 import { runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
 import { assignShards, parseShard } from '../nights/shards.ts';
 import { sideBySide } from '../nights/side-by-side.ts';
@@ -58,7 +60,7 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
     });
   if (options.deadline !== undefined) parseDuration(options.deadline, '--deadline');
   const budgetMs = options.budget === undefined ? 0 : parseDuration(options.budget, '--budget');
-  const keep = options.keep === undefined ? undefined : parseInteger('--keep', options.keep, 0, 1_000_000);
+  const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
   const shard = options.shard === undefined ? undefined : parseShard(options.shard);
   const began = new Date().toISOString();
   // By default the date, so that a repetition on the same day runs the same tests.
@@ -72,7 +74,9 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   if (wrong.length === all.length) throw new UsageError(wrong.join('\n'));
   for (const line of wrong) print(`✗ ${escapeControls(line)}`);
   makeFolder(results);
-  const seconds = durations(await readTrend(results, (problem) => print(escapeControls(problem))));
+  const seconds = durations(
+    await readTrend(results, (problem) => print(escapeControls(problem)), selectRecent),
+  );
   const shards = assignShards(
     all.map(({ test }) => test),
     (test) => seconds.get(test) ?? USUAL_SECONDS,
@@ -85,6 +89,7 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   };
   const name = began.slice(0, 19).replaceAll(':', '-');
   const record = await NightRecord.begin(results, name, planned, print);
+  const keep = limits && new KeptRuns(record, limits, (line) => print(escapeControls(line)));
 
   using interrupted = interrupts(print);
   const night = new NightRun({ record, seed, seconds, budgetMs, keep, print, interrupted });
@@ -110,8 +115,7 @@ interface NightRequest {
   /** How long each test took, and is updated. */
   readonly seconds: Map<string, number>;
   readonly budgetMs: number;
-  /** The number of passing runs to keep. */
-  readonly keep: number | undefined;
+  readonly keep: KeptRuns | undefined;
   readonly print: (line: string) => void;
   readonly interrupted: Interrupts;
 }
@@ -273,13 +277,8 @@ class NightRun {
 
   async #makeRoom(): Promise<void> {
     const { record, keep } = this.#request;
+    await keep?.makeRoom(this.#runs);
     record.reserve();
-    if (keep === undefined) return;
-    // A run writes its report after its line.
-    const ended = (await record.read()).filter(
-      ({ night, run }) => night !== record.plan.night || this.#runs.has(run),
-    );
-    removePassingRuns(record.results, ended, keep);
   }
 
   /** Add a line for a test without a result. */

@@ -1,18 +1,5 @@
-import { existsSync, rmSync, statfsSync } from 'node:fs';
+import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isFolderName, type TrendLine } from '../../report/nights/trend.ts';
-
-/**
- * Remove the folders of all but the last `keep` passing runs. Their lines in trend.jsonl remain, and so do all other runs.
- *
- * @param lines those of runs that have ended.
- */
-export function removePassingRuns(results: string, lines: readonly TrendLine[], keep: number): void {
-  const passed = lines.filter(
-    ({ run, verdict }) => verdict === 'pass' && isFolderName(run) && existsSync(join(results, run)),
-  );
-  for (const { run } of passed.slice(0, Math.max(0, passed.length - keep))) remove(results, run);
-}
 
 /** With less free space, not even a short simulated run can be recorded. */
 const FULL_BYTES = 2 ** 20;
