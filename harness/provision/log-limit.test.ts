@@ -22,7 +22,10 @@ test('a log keeps its beginning and its end, counts the rest, and its lines keep
 
       for (const _ of ['once', 'again']) shortenLogs(run.path, limit);
       const kept = readFileSync(join(node, 'stderr.log'), 'utf8');
-      if (all.length <= 500) return void expect(kept).toBe(all);
+      if (all.length <= 500) {
+        expect(kept).toBe(all);
+        return;
+      }
       expect(kept.length).toBeLessThanOrEqual(500);
       const [, head = '', missing = '', tail = ''] =
         /^([^]+)\[labrys: ([\d,]+) of .*\]\n([^]+)$/.exec(kept) ?? [];
@@ -40,6 +43,7 @@ test('a log keeps its beginning and its end, counts the rest, and its lines keep
       // One more for the line that says what is missing, and one for a line that is cut.
       expect(recorded.length).toBeLessThanOrEqual(remaining.length + 2);
     }),
+    { numRuns: Number(process.env['FC_RUNS'] ?? 100) },
   );
 });
 

@@ -102,7 +102,9 @@ test('however often all else is removed, the first and the last run of each sign
         ...base,
         ...fields,
         ...(isSeeded && { bug: 'one' }),
-        ...{ run: `${i}`, night: `${i >> 2}`, verdict: fields.signatures.length > 0 ? 'violation' : 'pass' },
+        run: `${i}`,
+        night: `${i >> 2}`,
+        verdict: fields.signatures.length > 0 ? 'violation' : 'pass',
       }));
       let left: TrendLine[] = [];
       for (const line of lines) {

@@ -35,7 +35,10 @@ test('the last night has the same reports with the recent lines as with all', ()
             .flatMap((verdicts, ago) =>
               verdicts.map((verdict, seed): TrendLine => ({
                 ...base,
-                ...{ verdict, seed, night: nightOf(ago), run: `r${number}-${ago}-${seed}` },
+                verdict,
+                seed,
+                night: nightOf(ago),
+                run: `r${number}-${ago}-${seed}`,
                 test: `npx labrys test './ü (${number}) "x".ts'`,
                 signatures: verdict === 'violation' ? [`${kind}/é${number}/lost`] : [],
                 ...(kind === 'seeded' && { bug: 'one' }),
@@ -61,6 +64,7 @@ test('the last night has the same reports with the recent lines as with all', ()
       const runs = folders.map(({ run }) => run);
       expect(reports(selectRecent(text, known, runs, 2))).toEqual(reports(text.last(Infinity)));
     }),
+    { numRuns: Number(process.env['FC_RUNS'] ?? 100) },
   );
 });
 

@@ -26,7 +26,9 @@ export function madeNights(nights: number, tests: number): TrendLine[] {
       run: `${timeAfter(60 * number)}-${system}-${workload}-${seed}`,
       night: timeAfter(0),
       test: `npx labrys test ${system} -w ${workload} --nemesis partition,kill --clients ${5 + number}${number === 0 ? ' --bug stale-read' : ''}`,
-      ...{ system, workload, seed },
+      system,
+      workload,
+      seed,
       ...(number === 0 && { bug: 'stale-read' }),
       signatures: isViolation ? [`${system}/${workload}/linearizable/stale read`] : [],
       ...(number === 3 &&
