@@ -6,7 +6,7 @@ import { replaceFile } from './replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
 import { factsOf, regressionOf, SHRUNK } from './nights/regression.ts';
 import { sinceWhen } from './nights/since.ts';
-import { isFolderName, readTrend, trendLine, type TrendLine } from './nights/trend.ts';
+import { isFolderName, readUpTo, trendLine, type TrendLine } from './nights/trend.ts';
 
 /**
  * Writes the report of a run, `index.html`, from the files in its folder. Returns the report's path.
@@ -29,7 +29,7 @@ async function sinceOf(
 ): Promise<Pick<RunFiles, 'since' | 'origin'>> {
   const results = dirname(folder);
   const line = { ...trendLine(plan, result), run: basename(folder) };
-  const ofTest = (await readTrend(results)).filter(({ test }) => test === line.test);
+  const ofTest = (await readUpTo(results, line)).filter(({ test }) => test === line.test);
   const index = ofTest.findIndex(({ run }) => run === line.run);
   const since = sinceWhen([...ofTest.slice(0, index < 0 ? ofTest.length : index), line]);
   return { ...(since !== undefined && { since }), origin: originOf(folder, ofTest, ofTest[index] ?? line) };

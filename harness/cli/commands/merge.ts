@@ -40,7 +40,7 @@ async function mergeNight(folders: readonly string[], options: EndOptions, notif
     { tests: plan.tests, known: plan.known },
     print,
   );
-  const present = new Map((await record.read()).map((line) => [line.run, line]));
+  const present = new Map((await readTrend(results)).map((line) => [line.run, line]));
   const add = (line: TrendLine): void => {
     present.set(line.run, line);
     record.add(line);
