@@ -6,7 +6,10 @@ import type { ExportOptions } from './commands/export.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
 import { versionOf } from './version.ts';
 
-const ON_NEW = 'after new violations, run this shell command with a summary in Markdown on stdin';
+const NOTIFY =
+  'report new, returned and fixed violations, and tests that could not run: github, slack, email';
+const ON_CHANGE = 'in the same cases, run this shell command with a summary in Markdown on stdin';
+const REPORT_URL = 'where the results folder is published, for links (default: the CI job)';
 
 /**
  * The command line. Each command is loaded when it is used, which saves `check` more than 50 ms. Results go to
@@ -67,9 +70,12 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--budget <duration>', 'repeat the tests with new seeds for this long (default: run each once)')
     .option('--deadline <duration>', 'for tests without a --deadline of their own (default: 3s)')
     .option('--seed <n>', 'determines the seeds of all runs (default: the date)')
-    .option('--keep <n>', 'keep only the last n passing runs')
+    .option('--keep <limits>', 'remove old runs beyond a number, an age or a size: 200,30d,5GB')
+    .option('--shrink <duration>', 'time limit for shrinking each simulated violation, or 0 (default: 1m)')
     .option('--shard <i/n>', 'run only part i of n, divided by duration; `labrys merge` joins the results')
-    .option('--on-new <command>', ON_NEW)
+    .option('--notify <services>', NOTIFY)
+    .option('--on-change <command>', ON_CHANGE)
+    .option('--report-url <url>', REPORT_URL)
     .action(
       action(async (tests: string[], options: object) =>
         (await import('./commands/nightly.ts')).nightly(tests, options),
@@ -80,7 +86,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     .command('merge')
     .description('Join the results of `labrys nightly --shard`, and report the whole night.')
     .argument('<folders...>', 'the results folders of all shards')
-    .option('--on-new <command>', ON_NEW)
+    .option('--notify <services>', NOTIFY)
+    .option('--on-change <command>', ON_CHANGE)
+    .option('--report-url <url>', REPORT_URL)
     .action(
       action(async (folders: string[], options: object) =>
         (await import('./commands/merge.ts')).merge(folders, options),
@@ -91,9 +99,9 @@ export async function run(argv: readonly string[]): Promise<number> {
     .command('shrink')
     .description('Find the fewest faults, clients and operations that still show a run’s violation.')
     .argument('<run>', 'a folder in results/')
-    .option('--budget <duration>', 'time limit with real nodes, whose runs are repeated', '30m')
+    .option('--budget <duration>', 'time limit (default: 30m with real nodes, none in the simulation)')
     .action(
-      action(async (run: string, options: { budget: string }) =>
+      action(async (run: string, options: object) =>
         (await import('./commands/shrink.ts')).shrink(run, options),
       ),
     );

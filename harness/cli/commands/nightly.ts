@@ -7,23 +7,28 @@ import { readPlan } from '../../plan/files.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import type { RunVerdict } from '../../record/result.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
+import { findingsOf } from '../../report/nights/findings.ts';
 import { isKnown, PASSES } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
+import { selectRecent } from '../../report/nights/recent.ts';
+import { regressionOf } from '../../report/nights/regression.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
 import { readTrend, trendLine, type Replays, type TrendLine } from '../../report/nights/trend.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { readConfig } from '../config.ts';
 import { interrupts, type Interrupts } from '../interrupt.ts';
+import { investigate } from '../nights/investigate.ts';
+import { KeptRuns, parseKeep } from '../nights/keep.ts';
 import { NightRecord } from '../nights/night-record.ts';
-import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
+import { allNights, endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
-import { removeIfFull, removePassingRuns } from '../nights/room.ts';
-import { runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
+import { removeIfFull } from '../nights/room.ts';
+import { labrys, runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
 import { assignShards, parseShard } from '../nights/shards.ts';
 import { sideBySide } from '../nights/side-by-side.ts';
 import { timeLeft, USUAL_SECONDS } from '../nights/time-left.ts';
+import { withNotifications, type Notify } from '../notify/notify.ts';
 import { parseInteger } from '../options.ts';
 
 export interface NightlyOptions extends EndOptions {
@@ -31,6 +36,7 @@ export interface NightlyOptions extends EndOptions {
   readonly deadline?: string;
   readonly seed?: string;
   readonly keep?: string;
+  readonly shrink?: string;
   readonly shard?: string;
   readonly results?: string;
   readonly config?: string;
@@ -49,7 +55,10 @@ const TEST_BYTES = 2 ** 30;
  * new seeds for as long as another run fits. The reports are written after each test, and whatever happens to one test does
  * not affect the others.
  */
-export async function nightly(named: readonly string[], options: NightlyOptions): Promise<number> {
+export const nightly = (named: readonly string[], options: NightlyOptions): Promise<number> =>
+  withNotifications(options, (notify) => runNight(named, options, notify));
+
+async function runNight(named: readonly string[], options: NightlyOptions, notify: Notify): Promise<number> {
   const config = await readConfig(options.config);
   const lines = named.length > 0 ? named : (config.nightly ?? []);
   if (lines.length === 0)
@@ -58,7 +67,8 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
     });
   if (options.deadline !== undefined) parseDuration(options.deadline, '--deadline');
   const budgetMs = options.budget === undefined ? 0 : parseDuration(options.budget, '--budget');
-  const keep = options.keep === undefined ? undefined : parseInteger('--keep', options.keep, 0, 1_000_000);
+  const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
+  const shrinkMs = options.shrink === '0' ? 0 : parseDuration(options.shrink ?? '1m', '--shrink');
   const shard = options.shard === undefined ? undefined : parseShard(options.shard);
   const began = new Date().toISOString();
   // By default the date, so that a repetition on the same day runs the same tests.
@@ -72,7 +82,9 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   if (wrong.length === all.length) throw new UsageError(wrong.join('\n'));
   for (const line of wrong) print(`✗ ${escapeControls(line)}`);
   makeFolder(results);
-  const seconds = durations(await readTrend(results, (problem) => print(escapeControls(problem))));
+  const seconds = durations(
+    await readTrend(results, (problem) => print(escapeControls(problem)), selectRecent),
+  );
   const shards = assignShards(
     all.map(({ test }) => test),
     (test) => seconds.get(test) ?? USUAL_SECONDS,
@@ -85,11 +97,12 @@ export async function nightly(named: readonly string[], options: NightlyOptions)
   };
   const name = began.slice(0, 19).replaceAll(':', '-');
   const record = await NightRecord.begin(results, name, planned, print);
+  const keep = limits && new KeptRuns(record, limits, (line) => print(escapeControls(line)));
 
   using interrupted = interrupts(print);
-  const night = new NightRun({ record, seed, seconds, budgetMs, keep, print, interrupted });
+  const night = new NightRun({ record, seed, seconds, budgetMs, shrinkMs, keep, print, interrupted });
   await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
-  const exitCode = await endNight(record, await night.end(), options);
+  const exitCode = await endNight(record, await night.end(), options, notify);
   return interrupted.stop.aborted && exitCode !== 1 ? 130 : exitCode;
 }
 
@@ -110,8 +123,8 @@ interface NightRequest {
   /** How long each test took, and is updated. */
   readonly seconds: Map<string, number>;
   readonly budgetMs: number;
-  /** The number of passing runs to keep. */
-  readonly keep: number | undefined;
+  readonly shrinkMs: number;
+  readonly keep: KeptRuns | undefined;
   readonly print: (line: string) => void;
   readonly interrupted: Interrupts;
 }
@@ -119,6 +132,8 @@ interface NightRequest {
 interface Job {
   readonly test: NightTest;
   readonly seed: number;
+  /** It is run to find out whether an earlier violation is fixed. */
+  readonly isRepetition?: boolean;
 }
 
 class NightRun {
@@ -129,6 +144,8 @@ class NightRun {
   readonly #ended = new Set<string>();
   /** The runs that have ended. */
   readonly #runs = new Set<string>();
+  /** Each test with each signature whose origin has been looked for. */
+  readonly #investigated = new Set<string>();
 
   constructor(request: NightRequest) {
     this.#request = request;
@@ -185,16 +202,30 @@ class NightRun {
     }
   }
 
-  /** Repeat the seeds that have shown known violations which did not appear, to find out whether they are fixed. */
+  /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
   async #repeatAbsent(): Promise<void> {
-    const { known } = await this.#reports.write();
-    const last = known.flatMap((status) => (status.state === 'absent' ? status.last : []));
+    const campaign = await allNights(this.#request.record);
+    const absent = findingsOf(campaign).filter(({ last }) => last.night !== this.#request.record.plan.night);
+    const last = [
+      ...campaign.known.flatMap((status) => (status.state === 'absent' ? status.last : [])),
+      ...absent.flatMap(({ open }) => open),
+    ];
+    /** Whether a violation that this seed has shown is still absent. */
+    const isOpen = (line: TrendLine): boolean =>
+      absent.some(
+        ({ signature, open }) =>
+          open.some(({ test, seed }) => test === line.test && seed === line.seed) &&
+          !line.signatures?.includes(signature),
+      );
     for (const { test: name, seed } of new Map(
       last.map((line) => [`${line.test} ${line.seed}`, line]),
     ).values()) {
       const test = this.#tests.find((one) => one.test === name);
-      for (let n = 0; n < PASSES && test !== undefined && !this.#request.interrupted.stop.aborted; n++)
-        if ((await this.#runJob({ test, seed })) !== 'pass') break;
+      for (let n = 0; n < PASSES && test !== undefined && !this.#request.interrupted.stop.aborted; n++) {
+        const line = await this.#runJob({ test, seed, isRepetition: true });
+        if (line === undefined || line.verdict === 'could-not-run') break;
+        if (line.verdict !== 'pass' && !isOpen(line)) break;
+      }
     }
   }
 
@@ -207,7 +238,7 @@ class NightRun {
   }
 
   /** Run a test and record its result. Whatever fails costs only this test. */
-  async #runJob(job: Job): Promise<RunVerdict | undefined> {
+  async #runJob(job: Job): Promise<TrendLine | undefined> {
     const { record, interrupted, print } = this.#request;
     const { test } = job.test;
     const isFirst = !this.#ended.has(test);
@@ -222,13 +253,16 @@ class NightRun {
     await this.#reports.write();
     const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
     if (line.verdict === 'violation' && !isExpected && !interrupted.stop.aborted) {
-      const replays = await this.#replay(line, job).catch(() => undefined);
+      const replays = job.isRepetition ? undefined : await this.#replay(line, job).catch(() => undefined);
       if (replays) record.add((line = { ...line, replays }));
+      await this.#investigate(line).catch((error: Error) =>
+        print(escapeControls(`The origin of the violation could not be looked for: ${error.message}`)),
+      );
       await this.#reports.write();
     }
     this.#ended.add(test);
     print(`${describe({ ...line, known: isKnown(line, record.plan) })}${isFirst ? this.#progress() : ''}`);
-    return line.verdict;
+    return line;
   }
 
   /** Run a test, and return its line in the trend. `undefined` if it was interrupted before it began. */
@@ -242,7 +276,7 @@ class NightRun {
       const ended = await runTest({
         ...this.#requestOf({ test, seed }),
         results,
-        night: { name: plan.night, test: test.test },
+        night: { name: plan.night, test: test.test, seed },
       });
       if (ended.run !== undefined) this.#runs.add(ended.run);
       if (ended.run !== undefined && couldNotRun(ended)) removeIfFull(results, ended.run);
@@ -273,13 +307,8 @@ class NightRun {
 
   async #makeRoom(): Promise<void> {
     const { record, keep } = this.#request;
+    await keep?.makeRoom(this.#runs);
     record.reserve();
-    if (keep === undefined) return;
-    // A run writes its report after its line.
-    const ended = (await record.read()).filter(
-      ({ night, run }) => night !== record.plan.night || this.#runs.has(run),
-    );
-    removePassingRuns(record.results, ended, keep);
   }
 
   /** Add a line for a test without a result. */
@@ -325,6 +354,22 @@ class NightRun {
         violations++;
     }
     return of === 0 ? undefined : { violations, of };
+  }
+
+  /** Look for the origin of a violation, once a night for each test and signature, and add it to the run's report. */
+  async #investigate(line: TrendLine): Promise<void> {
+    const { record, interrupted: interrupts, shrinkMs } = this.#request;
+    const keys = (line.signatures ?? []).map((signature) => `${line.test} ${signature}`);
+    if (interrupts.stop.aborted || keys.every((key) => this.#investigated.has(key))) return;
+    for (const key of keys) this.#investigated.add(key);
+    const { results } = record;
+    const regression = regressionOf(await record.read(), line);
+    let isChanged = false;
+    for await (const found of investigate({ results, line, regression, shrinkMs, interrupts })) {
+      record.add({ ...line, ...found });
+      isChanged = true;
+    }
+    if (isChanged) await labrys({ interrupts }, ['report', join(results, line.run), '--results', results]);
   }
 
   /** `  (3 of 12, about 14 min left)`, if the other tests are as fast as those that have ended. */
