@@ -34,7 +34,7 @@ test('a log keeps its beginning and its end, counts the rest, and its lines keep
       expect([all.startsWith(beginning), all.endsWith(tail)]).toEqual([true, true]);
       expect(beginning.length + Number(missing.replaceAll(',', '')) + tail.length).toBe(all.length);
       const recorded = readFileSync(join(node, 'times.jsonl'), 'utf8').split('\n');
-      const remaining = [...lines.keys()].filter((i) => kept.includes(`<${i}>\n`));
+      const remaining = [...lines.keys()].filter((i) => `${beginning} ${tail}`.includes(`<${i}>\n`));
       expect(recorded).toEqual(
         expect.arrayContaining(
           remaining.map((time) => JSON.stringify({ time, stdout: 999, stderr: endOf(kept, time) })),
