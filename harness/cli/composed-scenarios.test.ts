@@ -86,3 +86,9 @@ test('lost-vote waits for the election, and then hits the new leader', async () 
   }
   expect(seen).toBeGreaterThan(10);
 });
+
+test('the only scenario of a run leaves the system time to recover before it is repeated', async () => {
+  const { marks, faults } = await simulated('primary-backup', 'unasked-leader', { seed: '2' });
+  expect(marks.filter(({ name }) => name === 'skipped')).toEqual([]);
+  expect(faults.length).toBeGreaterThan(15);
+});

@@ -144,7 +144,8 @@ export function withoutLeaderVariant(fault: PossibleFault): PossibleFault {
  * Returns a function that fills a window with scenarios. None is repeated before all have been scheduled.
  *
  * {@link PossibleFault.injectionMs} is the duration on slow systems, and others need at least 40 % of it. If a scenario takes longer
- * than planned, the next one waits for it, so that no time is lost between them.
+ * than planned, the next one waits for it, so that no time is lost between them. The only scenario of a run gets its full time:
+ * without a pause, it can prevent the same step of the recovery again and again, and then finds nothing to attack.
  */
 function scenariosInTurn(
   scenarios: readonly PossibleFault[],
@@ -167,7 +168,8 @@ function scenariosInTurn(
           ? { durationMs: Math.ceil(until - at), parts }
           : { durationMs: injectionMs, exclusive: true }),
       });
-      at += isSlow ? injectionMs + recoveryMs : 0.4 * injectionMs + recoveryMs / 2;
+      const needsPause = isSlow || (scenarios.length === 1 && !parts);
+      at += needsPause ? injectionMs + recoveryMs : 0.4 * injectionMs + recoveryMs / 2;
     }
   };
 }

@@ -158,9 +158,10 @@ test('scenarios that are made of the selected faults alternate with mixes, in wh
       const { faults: schedule } = plan;
       expect(new Set(schedule.map(({ fault }) => fault)).size).toBe(3);
       const scenarios = schedule.filter(({ fault }) => fault === 'failover');
-      // A fault that occurs once may have taken the place of a scenario.
+      // A fault that occurs once may have taken the place of a scenario. The failover of slow systems was added later.
+      const drawn = schedule.slice(asked.system.electionMs === undefined ? 0 : 1);
       const others = schedule.filter(
-        (it) => !it.parts && schedule.some((other) => other !== it && other.fault === it.fault),
+        (it) => !it.parts && drawn.some((other) => other !== it && other.fault === it.fault),
       );
       for (const { atMs, durationMs, ...scenario } of scenarios) {
         expect(scenario.parts).toEqual(parts);
