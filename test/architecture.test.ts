@@ -41,13 +41,16 @@ const mayImport: Record<string, readonly string[]> = {
  */
 const maxLines: Readonly<Record<string, number>> = {
   checkers: 30_000,
-  harness: 41_380,
+  // 3,100 are for the morning after a night: lost writes, the nodes' state at each moment, the commits since the last pass,
+  // notifications, and limits of folders and logs.
+  harness: 44_500,
   // Five orders of faults, which were in harness/plan, are scenarios.
   nemesis: 4_150,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines.
   workloads: 4_950,
-  // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported.
-  'docker/kit': 4_250,
+  // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
+  // state and the causes of messages for the report.
+  'docker/kit': 4_400,
   'docker/{maelstrom,products,protocols}': 19_600,
 };
 
