@@ -8,8 +8,8 @@ import { parseDuration } from '../../plan/parse.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
-import { findingsOf } from '../../report/nights/findings.ts';
-import { isKnown, PASSES } from '../../report/nights/known.ts';
+import { PASSES } from '../../report/nights/findings.ts';
+import { isKnown } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
 import { selectRecent } from '../../report/nights/recent.ts';
 import { regressionOf } from '../../report/nights/regression.ts';
@@ -204,12 +204,9 @@ class NightRun {
 
   /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
   async #repeatAbsent(): Promise<void> {
-    const campaign = await allNights(this.#request.record);
-    const absent = findingsOf(campaign).filter(({ last }) => last.night !== this.#request.record.plan.night);
-    const last = [
-      ...campaign.known.flatMap((status) => (status.state === 'absent' ? status.last : [])),
-      ...absent.flatMap(({ open }) => open),
-    ];
+    const { findings } = await allNights(this.#request.record);
+    const absent = findings.filter(({ last }) => last.night !== this.#request.record.plan.night);
+    const last = absent.flatMap(({ open }) => open);
     /** Whether a violation that this seed has shown is still absent. */
     const isOpen = (line: TrendLine): boolean =>
       absent.some(

@@ -10,6 +10,7 @@ import { nightInMarkdown } from '../../report/nights/markdown.ts';
 import { readNightPlans } from '../../report/nights/night-plan.ts';
 import {
   campaignOf,
+  isFresh,
   lastNightOf,
   ranLast,
   type Campaign,
@@ -87,7 +88,7 @@ export class NightReports {
 
 /** The night in Markdown, and how to reproduce its first new violations. */
 function summaryOf(campaign: Campaign, results: string): string {
-  const fresh = campaign.tests.filter(({ change }) => change?.kind === 'new').slice(0, MAX_ANNOTATIONS);
+  const fresh = campaign.tests.filter(({ change }) => isFresh(change)).slice(0, MAX_ANNOTATIONS);
   const details = fresh.map((test) => codeBlock(reproduction(test, results).map(escapeControls).join('\n')));
   return [nightInMarkdown(campaign), ...details].join('\n\n');
 }
@@ -130,7 +131,7 @@ export async function endNight(
   const exitCode = exitCodeOf(campaign) || (isSent ? 0 : 3);
   const tonight = ranLast(campaign);
   const isExpected = ({ change }: Test): boolean =>
-    !/^(new|still|missed|undecided|could-not-run)$/.test(change?.kind ?? '');
+    !/^(new|returned|still|missed|undecided|could-not-run)$/.test(change?.kind ?? '');
   const { text, detail } = headlineOf(campaign);
   if (json) {
     const runs = tonight.map((test) => {
@@ -155,9 +156,7 @@ export async function endNight(
     const lines = [
       text,
       ...(detail === undefined ? [] : [`  ${detail}`]),
-      ...tonight
-        .filter(({ change }) => change?.kind === 'new')
-        .flatMap((test) => reproduction(test, results)),
+      ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
       ...(text.endsWith(EXPECTED)
         ? []
         : [
@@ -210,7 +209,9 @@ const MAX_ANNOTATIONS = 9;
 
 /** Annotations for GitHub, which it reads from the output of a step: the new violations first. */
 function annotations(tests: readonly Test[], campaign: Campaign): string {
-  const failed = tests.filter(({ change }) => /^(new|missed|still|could-not-run)$/.test(change?.kind ?? ''));
+  const failed = tests.filter(({ change }) =>
+    /^(new|returned|missed|still|could-not-run)$/.test(change?.kind ?? ''),
+  );
   const lines = failed.slice(0, MAX_ANNOTATIONS).map((test) => {
     const title = `${test.change?.kind}: ${test.test.replace(/^npx labrys test /, '')}`;
     return `::error title=${escapeData(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escapeData(sentenceOf(test, campaign))}\n`;

@@ -1,6 +1,7 @@
 import type { Config } from '../../config.ts';
 import { formatName, plural } from '../../report/format.ts';
-import { findingsOf, type Finding } from '../../report/nights/findings.ts';
+import type { Finding } from '../../report/nights/findings.ts';
+import { isAccepted } from '../../report/nights/known.ts';
 import { nightLabel } from '../../report/nights/labels.ts';
 import { ranLast, type Campaign, type Night } from '../../report/nights/nights.ts';
 import {
@@ -52,10 +53,9 @@ const MOST_TESTS = 10;
 /** The notices after a night. Violations that are listed as known have none, until they are fixed. */
 export function noticesOf(campaign: Campaign, addresses: Addresses): readonly Notice[] {
   const tonight = campaign.nights.at(-1) ?? '';
-  const isKnown = (signature: string): boolean =>
-    campaign.known.some(({ entry, state }) => state === 'shown' && covers(entry, signature));
-  const findings = findingsOf(campaign).filter(
-    ({ kind, line, signature }) => kind === 'fixed' || (line.night === tonight && !isKnown(signature)),
+  const findings = campaign.findings.filter(
+    ({ kind, line, signature }) =>
+      kind === 'fixed' || (line.night === tonight && !isAccepted(campaign.known, signature)),
   );
   const testsWith = (outcome: Night['outcome']): string[] =>
     ranLast(campaign).flatMap(({ test, nights }) => {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as samples from '../testing/runs.ts';
-import { findingsOf } from './findings.ts';
 import { campaignOf } from './nights.ts';
 import { rangeOf, regressionOf } from './regression.ts';
+import { headlineOf } from './summary.ts';
 import { trendLine, type TrendLine } from './trend.ts';
 
 const base = trendLine(samples.pass().plan, samples.pass().result);
@@ -31,8 +31,8 @@ const linesOf = (nights: readonly string[]): TrendLine[] =>
   );
 
 const kinds = (lines: readonly TrendLine[]): string =>
-  findingsOf(campaignOf(lines))
-    .map(({ signature, kind, line }) => `${signature} ${kind} ${line.run}`)
+  campaignOf(lines)
+    .findings.map(({ signature, kind, line }) => `${signature} ${kind} ${line.run}`)
     .join(', ');
 
 test.each([
@@ -61,6 +61,23 @@ test.each([
   expect(kinds(linesOf(nights))).toBe(expected);
 });
 
+test.each([
+  [['A1', 'p2'], /^1 violation not seen, but not yet fixed/],
+  [['A1', 'p2', 'p3 p1'], /^1 violation not seen/],
+  [['A1', 'p2 p1 p1 p1'], /^1 violation fixed/],
+  [['A1', 'p2', 'A3'], /^No new violation, 1 unfixed/],
+  [['A1', 'c2', 'A3'], /^No new violation, 1 unfixed/],
+  [['A1', 'p1 p1 p1', 'A2'], /^1 returned violation/],
+  [['A1', 'p1 p1 p1', "A2 B2'"], /^1 new violation, 1 returned violation$/],
+  [['A1', 'A2 B3'], /^1 new violation/],
+])('after the nights %j the headline is %s', (nights, headline) => {
+  expect(headlineOf(campaignOf(linesOf(nights))).text).toMatch(headline);
+});
+
+test('the run with the new signature is shown, not an earlier one with an old signature', () => {
+  expect(campaignOf(linesOf(['A1', 'A2 B3'])).tests[0]?.nights[1]?.worst.signatures).toEqual(['B']);
+});
+
 test('a violation that its repetitions did not show needs more passes, and a seeded bug is no finding', () => {
   const [first, ...others] = linesOf(['A1', 'p1 p1 p1']) as [TrendLine, ...TrendLine[]];
   expect(kinds([{ ...first, replays: { violations: 0, of: 3 } }, ...others])).toBe('A new 0-0');
@@ -76,7 +93,7 @@ test('whatever share of the seeds shows a bug, it is fixed only after it is gone
         isLucky: false,
       }));
       const nights: string[] = [];
-      const finding = () => findingsOf(campaignOf(linesOf(nights)))[0];
+      const finding = () => campaignOf(linesOf(nights)).findings[0];
       for (const [seed, { isBroken, isLucky }] of [...drawn, ...healthy].entries()) {
         const [open] = finding()?.open ?? [];
         const repeated = open === undefined ? '' : isBroken ? ` A${open.seed}` : ` p${open.seed}`.repeat(3);

@@ -1,14 +1,17 @@
-import { PASSES } from './known.ts';
-import type { Campaign } from './nights.ts';
 import type { TrendLine } from './trend.ts';
 
-/** What last happened to a signature. */
+/** How often the seed that last showed a violation must run without it, at least, before the violation counts as fixed. */
+export const PASSES = 3;
+
+/** What last happened to a signature. All reports and notifications take "new", "returned" and "fixed" from here. */
 export interface Finding {
   readonly signature: string;
   /** `returned`: it was fixed before. `again`: it was not. It is also `new` when it is no longer listed as known. */
   readonly kind: 'new' | 'again' | 'returned' | 'fixed';
   /** The first run that showed it in its last night, or the run that confirmed the fix. */
   readonly line: TrendLine;
+  /** The number of nights that have shown it since it was new, or returned. */
+  readonly nights: number;
   /** The last run that showed it. */
   readonly last: TrendLine;
   /** Of each test in which it is not fixed, the last run that showed it. */
@@ -33,12 +36,11 @@ interface Evidence {
  * run {@link PASSES} times without it, in each test that showed it and still runs. If only one of n runs had shown it, the seed
  * must run n times as often.
  */
-export function findingsOf({ nights, tests }: Campaign): readonly Finding[] {
-  // By name, so that the result for a night does not depend on later ones.
-  const lines = tests
-    .toSorted((a, b) => (a.test < b.test ? -1 : 1))
-    .flatMap((test) => test.nights.flatMap(({ runs }) => runs))
-    .filter(({ bug }) => bug === undefined);
+export function findingsOf(all: readonly TrendLine[], nights: readonly string[]): readonly Finding[] {
+  // By name, so that the result does not depend on the order in which shards or parallel tests end.
+  const lines = all
+    .filter(({ bug }) => bug === undefined)
+    .toSorted((a, b) => Number(a.test > b.test) - Number(a.test < b.test));
   const byNight = Map.groupBy(lines, ({ night }) => night);
   const ordered = nights.map((night) => byNight.get(night) ?? []);
   const signatures = new Set(lines.flatMap((line) => line.signatures ?? []));
@@ -67,9 +69,10 @@ function follow(signature: string, nights: readonly (readonly TrendLine[])[]): F
       // It is not fixed in a night that has shown it.
       if (!open.has(line.test)) open.set(line.test, withRun(undefined, line));
       const isNew = state === undefined || (state.last.known === true && line.known !== true);
-      state = { kind: state?.kind === 'fixed' ? 'returned' : isNew ? 'new' : 'again', line, last: line };
+      const kind = state?.kind === 'fixed' ? 'returned' : isNew ? 'new' : 'again';
+      state = { kind, nights: kind === 'again' ? (state?.nights ?? 0) + 1 : 1, line, last: line };
     } else if (state !== undefined && confirmed !== undefined && !runs.some(({ test }) => open.has(test))) {
-      state = { kind: 'fixed', line: confirmed, last: state.last };
+      state = { ...state, kind: 'fixed', line: confirmed };
       open.clear();
     }
   }

@@ -5,6 +5,7 @@ import { readVerdict } from '../run-files.ts';
 import { systemName } from '../format.ts';
 import { argumentsOf } from '../../shell-words.ts';
 import { ranLast, type Campaign, type Night, type Test } from './nights.ts';
+import { reproduceOf } from './regression.ts';
 import { noteOf, sentenceOf } from './sentences.ts';
 
 /**
@@ -53,7 +54,7 @@ async function caseOf(results: string, test: Test, campaign: Campaign): Promise<
       verdict: worst.verdict,
       seed: worst.seed,
       operations: worst.operations,
-      reproduce: `${worst.test} --seed ${worst.seed}`,
+      reproduce: reproduceOf(worst),
       commit: worst.commit,
       version: worst.version,
       signature: signatures.join('; ') || undefined,

@@ -54,20 +54,21 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
   ['p p', undefined, 'not run'],
   ['p l', 'known', 'shown'],
   ['p b', 'new', 'shown'],
-  ['l n', 'still', 'absent'],
-  ['l p', 'fixed', 'absent'],
-  // Whatever happens on other nights, it is fixed only if its seed passes three times in one.
+  ['l n', 'new', 'absent'],
+  ['l p', undefined, 'absent'],
+  // Whatever happens on other nights, it is fixed only if its seed passes three times.
   ['l p p p p', undefined, 'absent'],
-  ['l pPP', 'fixed', 'absent'],
+  ['l pPP', undefined, 'absent'],
   ['l pPPP', 'fixed', 'fixed'],
-  ['l pPPP p', undefined, 'absent'],
+  ['l pPPP p', undefined, 'fixed'],
   // Two of three runs showed it, so three passes may be chance.
-  ['l p l pPPP', 'fixed', 'absent'],
-  ['l p l pPPP pPPP', undefined, 'fixed'],
+  ['l p l pPPP', undefined, 'absent'],
+  ['l p l pPPP pPPP', 'fixed', 'fixed'],
   ['l pPPC', 'could-not-run', 'absent'],
-  ['l pPPN', 'still', 'absent'],
+  ['l pPPN', 'new', 'fixed'],
+  ['l b l b', 'still', 'shown'],
   ['l pPPL', 'known', 'shown'],
-  [Array(21).fill('l').join(' '), 'still', 'expired'],
+  [Array(21).fill('l').join(' '), 'new', 'expired'],
 ])('after the nights %s, the change is %s and the known violation is %s', (nights, change, state) => {
   const { tests, known } = campaign(nights);
   expect([tests[0]?.change?.kind, known[0]?.state]).toEqual([change, state]);

@@ -1,13 +1,8 @@
 import type { KnownViolation } from '../../config.ts';
+import type { Finding } from './findings.ts';
 import type { NightPlan } from './night-plan.ts';
 import { covers } from './signature.ts';
 import type { TrendLine } from './trend.ts';
-
-/**
- * How often the last seed that showed a known violation must pass before it counts as fixed. If only some runs of the test
- * show it, the seed must pass as many times more often, in several nights.
- */
-export const PASSES = 3;
 
 export interface KnownStatus {
   readonly entry: KnownViolation;
@@ -15,12 +10,10 @@ export interface KnownStatus {
    * - `shown`: found in the last night, and accepted.
    * - `expired`: found in the last night, and no longer accepted.
    * - `absent`: not found, which may be chance.
-   * - `fixed`: not found, although the seeds that had shown it were repeated. The entry should be removed.
+   * - `fixed`: each of its signatures is fixed, see {@link Finding}. The entry should be removed.
    * - `not run`: no test of the last night has ever shown it.
    */
   readonly state: 'shown' | 'expired' | 'absent' | 'fixed' | 'not run';
-  /** The last run of each test that showed it, apart from tests that the last night did not run. */
-  readonly last: readonly TrendLine[];
 }
 
 /** Whether a day, `2026-12-31`, is over when a night begins. */
@@ -34,33 +27,25 @@ export function isKnown({ signatures = [] }: TrendLine, { known, night }: NightP
   );
 }
 
+/** Whether the last night has shown a signature, and accepts it. */
+export const isAccepted = (known: readonly KnownStatus[], signature: string): boolean =>
+  known.some(({ entry, state }) => state === 'shown' && covers(entry, signature));
+
 /** The state of each known violation after the night of `plan`. */
-export function knownStatus({ known, night }: NightPlan, lines: readonly TrendLine[]): KnownStatus[] {
-  const tonight = Map.groupBy(
-    lines.filter((line) => line.night === night),
-    ({ test }) => test,
-  );
+export function knownStatus(
+  { known, night }: NightPlan,
+  lines: readonly TrendLine[],
+  findings: readonly Finding[],
+): KnownStatus[] {
+  const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
   return known.map((entry) => {
-    const shows = ({ signatures = [] }: TrendLine): boolean =>
-      signatures.some((found) => covers(entry, found));
-    const shown = lines.filter(shows);
-    const last = [...new Map(shown.map((line) => [line.test, line])).values()].filter(({ test }) =>
-      tonight.has(test),
-    );
-    const passes = ({ test, seed }: TrendLine): boolean => {
-      const repeated = (tonight.get(test) ?? []).filter((line) => line.seed === seed);
-      if (repeated.length < PASSES || repeated.some(({ verdict }) => verdict !== 'pass')) return false;
-      const runs = lines.filter((line) => line.test === test);
-      const end = runs.findLastIndex(shows) + 1;
-      const before = runs.slice(runs.findIndex(shows), end);
-      const since = runs.slice(end).filter((line) => line.seed === seed && line.verdict === 'pass');
-      return since.length * before.filter(shows).length >= PASSES * before.length;
-    };
+    const shown = lines.filter(({ signatures }) => signatures?.some((found) => covers(entry, found)));
     const stateOf = (): KnownStatus['state'] => {
-      if (last.some((line) => line.night === night)) return isOver(entry.until, night) ? 'expired' : 'shown';
-      if (last.length === 0) return 'not run';
-      return last.every(passes) ? 'fixed' : 'absent';
+      if (shown.some((line) => line.night === night)) return isOver(entry.until, night) ? 'expired' : 'shown';
+      if (!shown.some(({ test, bug }) => bug === undefined && tonight.has(test))) return 'not run';
+      const open = findings.flatMap((one) => (covers(entry, one.signature) ? one.open : []));
+      return open.some(({ test }) => tonight.has(test)) ? 'absent' : 'fixed';
     };
-    return { entry, state: stateOf(), last };
+    return { entry, state: stateOf() };
   });
 }

@@ -67,7 +67,8 @@ export function changeLabel({ change }: Test): { readonly label: string; readonl
   if (change === undefined) return undefined;
   switch (change.kind) {
     case 'new':
-      return { label: 'new', tone: 'bad' };
+    case 'returned':
+      return { label: change.kind, tone: 'bad' };
     case 'still':
       return { label: `${ordinal(change.nights)} night`, tone: 'bad' };
     case 'missed':
@@ -76,8 +77,6 @@ export function changeLabel({ change }: Test): { readonly label: string; readonl
       return { label: 'could not run', tone: 'warn' };
     case 'fixed':
       return { label: 'fixed', tone: 'good' };
-    case 'known':
-      return { label: 'known', tone: 'warn' };
     default:
       return { label: change.kind, tone: 'warn' };
   }

@@ -16,7 +16,7 @@ import { addToTrend, readTrend, TREND, trendLine, type TrendLine } from './trend
 const base = trendLine(samples.pass().plan, samples.pass().result);
 const day = (n: number) => `2026-10-${String(n).padStart(2, '0')}`;
 
-/** A test over several nights, one letter for each: pass, violation, undecided, could not run. A dot: it did not run. */
+/** A test over several nights, one letter for each: pass, violation, undecided, could not run. A dot: it did not run. The seed is always the same. */
 function nights(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
   const verdicts: Readonly<Record<string, RunVerdict>> = {
     p: 'pass',
@@ -29,7 +29,16 @@ function nights(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
     const night = day(i + 1);
     return verdict === undefined
       ? []
-      : [{ ...base, run: `${night}T02-00-00-${more.test ?? 'x'}-${i}`, night, verdict, ...more }];
+      : [
+          {
+            ...base,
+            run: `${night}T02-00-00-${more.test ?? 'x'}-${i}`,
+            night,
+            verdict,
+            signatures: letter === 'v' ? [more.test ?? 'x'] : [],
+            ...more,
+          },
+        ];
   });
 }
 
@@ -42,12 +51,15 @@ test.each<readonly [letters: string, change: Change | undefined]>([
   ['v', { kind: 'new' }],
   ['pvv', { kind: 'still', nights: 2 }],
   ['vv.v', { kind: 'still', nights: 3 }],
-  ['pvp', { kind: 'fixed' }],
+  ['pvp', { kind: 'not seen' }],
+  ['pvppp', { kind: 'fixed' }],
+  ['vpv', { kind: 'still', nights: 2 }],
+  ['vpppv', { kind: 'returned' }],
   ['pvu', { kind: 'undecided' }],
   ['vpc', { kind: 'could-not-run' }],
   ['pp.', { kind: 'not run' }],
   ['p..', undefined],
-  ['vvpp', undefined],
+  ['vvpppp', undefined],
 ])('after the nights %s the change is %o', (letters, change) => {
   const lines = [...nights(letters, { test: 'mine' }), ...others(letters.length)];
   const { tests } = campaignOf(lines.toSorted((a, b) => (a.night < b.night ? -1 : 1)));
@@ -61,7 +73,7 @@ test('nights follow each other in the order of their lines, also if the clock wa
     { ...tonight, night: '2026-10-02T02-00-00' },
   ]);
   expect(order).toEqual(['2027-10-01T02-00-00', '2026-10-02T02-00-00']);
-  expect(tests[0]?.change).toEqual({ kind: 'fixed' });
+  expect(tests[0]?.change).toEqual({ kind: 'not seen' });
 });
 
 test.each<readonly [letters: string, change: Change | undefined]>([
@@ -102,7 +114,7 @@ test('the headline is about the most urgent change', () => {
   expect(headline('pu', 'pp')).toBe('No violation, but 1 of 2 tests has no verdict');
   expect(headline('uu', 'uu')).toBe('No violation, but 2 of 2 tests have no verdict');
   expect(headline('pp', 'pp')).toBe('All 2 tests had the expected result');
-  expect(headline('vp', 'pp')).toBe(
+  expect(headline('vppp', 'pppp')).toBe(
     '1 violation fixed: toykv · register. All 2 tests had the expected result',
   );
   expect(headline()).toBe('No runs yet');

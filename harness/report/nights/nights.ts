@@ -1,6 +1,7 @@
 import type { RunVerdict } from '../../record/result.ts';
 import { bySeverity } from '../headline.ts';
-import { isKnown, knownStatus, type KnownStatus } from './known.ts';
+import { findingsOf, type Finding } from './findings.ts';
+import { isAccepted, isKnown, knownStatus, type KnownStatus } from './known.ts';
 import { joinNights, testsOf, type NightPlan } from './night-plan.ts';
 import { slower } from './slower.ts';
 import { isNight, type TrendLine } from './trend.ts';
@@ -31,20 +32,34 @@ export interface Test {
 }
 
 export type Change =
-  | { readonly kind: 'new' | 'missed' | 'undecided' | 'could-not-run' | 'fixed' | 'not run' | 'known' }
-  /** A violation that is not new, and the number of consecutive nights on which it was found. */
+  | {
+      readonly kind:
+        | 'new'
+        | 'returned'
+        | 'fixed'
+        | 'missed'
+        | 'undecided'
+        | 'could-not-run'
+        | 'not run'
+        | 'known';
+    }
+  /** A violation that did not appear, which may be chance. */
+  | { readonly kind: 'not seen' }
+  /** A violation that is not fixed, and the number of nights that have shown it. */
   | { readonly kind: 'still'; readonly nights: number }
   | { readonly kind: 'slower'; readonly what: string };
 
 /** The order in which tests are listed. */
 const URGENCY = [
   'new',
+  'returned',
   'missed',
   'still',
   'could-not-run',
   'undecided',
   'slower',
   'not run',
+  'not seen',
   'fixed',
   'known',
 ] as const;
@@ -61,6 +76,7 @@ export interface Campaign {
   readonly missing: readonly string[];
   /** The configuration's known violations. */
   readonly known: readonly KnownStatus[];
+  readonly findings: readonly Finding[];
 }
 
 /**
@@ -77,22 +93,26 @@ export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaig
   const earlier = new Set(lines.map(({ night }) => night));
   if (plan !== undefined) earlier.delete(plan.night);
   const nights = [...earlier, ...(plan === undefined ? [] : [plan.night])];
-  const tonight = nights.at(-1);
+  const findings = findingsOf(lines, nights);
+  const known = plan === undefined ? [] : knownStatus(plan, lines, findings);
+  const unexpected = findings.filter(({ signature }) => !isAccepted(known, signature));
+  const fresh = new Set(unexpected.flatMap(({ kind, line }) => (isFresh({ kind }) ? [line] : [])));
   const byTest = Map.groupBy(lines, ({ test }) => test);
   const tests = [...byTest].map(([test, linesOfTest]): Test => {
     const byNight = Map.groupBy(linesOfTest, ({ night }) => night);
     const nightsOfTest = nights.flatMap((night) => {
       const linesOfNight = byNight.get(night);
-      return linesOfNight === undefined ? [] : [nightOf(night, linesOfNight)];
+      return linesOfNight === undefined ? [] : [nightOf(night, linesOfNight, fresh)];
     });
-    const change = changeOf(nightsOfTest, tonight, nights.at(-2));
+    const change = changeOf(nightsOfTest, nights, unexpected);
     return { test, nights: nightsOfTest, ...(change && { change }) };
   });
   return {
     nights,
     tests: tests.toSorted((a, b) => urgency(a) - urgency(b) || (a.test < b.test ? -1 : 1)),
     missing: plan === undefined ? [] : missingOf(plan, lines),
-    known: plan === undefined ? [] : knownStatus(plan, lines),
+    known,
+    findings,
   };
 }
 
@@ -107,15 +127,22 @@ export function lastNightOf(lines: readonly TrendLine[], [first, ...others]: rea
 export const ranLast = ({ nights, tests }: Campaign): readonly Test[] =>
   tests.filter((test) => test.nights.at(-1)?.night === nights.at(-1));
 
+/** Whether a violation is new, or has returned after a fix. */
+export const isFresh = (change: Pick<Change | Finding, 'kind'> | undefined): boolean =>
+  change?.kind === 'new' || change?.kind === 'returned';
+
 function missingOf(plan: NightPlan, lines: readonly TrendLine[]): readonly string[] {
   const ran = new Set(lines.flatMap(({ night, test }) => (night === plan.night ? [test] : [])));
   return testsOf(plan).filter((test) => !ran.has(test));
 }
 
-function nightOf(night: string, runs: readonly TrendLine[]): Night {
+/** @param fresh the runs that showed a signature first. Of several violations, such a one is shown. */
+function nightOf(night: string, runs: readonly TrendLine[], fresh: ReadonlySet<TrendLine>): Night {
   const severity = ({ verdict, known }: TrendLine): number =>
     known ? bySeverity.length - 1.5 : bySeverity.indexOf(verdict);
-  const worst = runs.toSorted((a, b) => severity(a) - severity(b))[0] as TrendLine;
+  const [worst] = runs.toSorted(
+    (a, b) => severity(a) - severity(b) || Number(fresh.has(b)) - Number(fresh.has(a)),
+  ) as [TrendLine];
   return { night, outcome: outcomeOf(worst), worst, runs };
 }
 
@@ -126,19 +153,22 @@ export function outcomeOf({ bug, verdict, known }: TrendLine): Outcome {
   return verdict === 'violation' ? 'found' : 'missed';
 }
 
-/** `tonight` and `lastNight` are the last two nights on which any test ran. */
+/** @param all the nights on which any test ran. */
 function changeOf(
   nights: readonly Night[],
-  tonight: string | undefined,
-  lastNight: string | undefined,
+  all: readonly string[],
+  findings: readonly Finding[],
 ): Change | undefined {
   const last = nights.at(-1) as Night;
-  const previous = nights.findLast((night) => night !== last && isDecided(night));
-  if (last.night !== tonight) return last.night === lastNight ? { kind: 'not run' } : undefined;
+  if (last.night !== all.at(-1)) return last.night === all.at(-2) ? { kind: 'not run' } : undefined;
   switch (last.outcome) {
     case 'violation': {
-      const consecutive = nights.length - 1 - nights.findLastIndex((night) => !isViolation(night));
-      return consecutive === 1 ? { kind: 'new' } : { kind: 'still', nights: consecutive };
+      const shown = findings.filter(({ signature }) =>
+        last.runs.some((run) => run.signatures?.includes(signature)),
+      );
+      if (shown.length === 0 || shown.some(({ kind }) => kind === 'new')) return { kind: 'new' };
+      if (shown.some(isFresh)) return { kind: 'returned' };
+      return { kind: 'still', nights: Math.max(...shown.map((finding) => finding.nights)) };
     }
     case 'missed':
     case 'undecided':
@@ -148,12 +178,16 @@ function changeOf(
     case 'found':
       return undefined;
     case 'pass': {
-      if (previous !== undefined && isViolation(previous)) return { kind: 'fixed' };
+      if (findings.some(({ kind, line }) => kind === 'fixed' && last.runs.includes(line)))
+        return { kind: 'fixed' };
+      // Other violations may be old ones whose fix is not among the lines that were read.
+      const isPending = ({ test, night, seed, known }: TrendLine): boolean =>
+        test === last.worst.test &&
+        !known &&
+        (night === nights.at(-2)?.night || last.runs.some((run) => run.seed === seed));
+      if (findings.some(({ open }) => open.some(isPending))) return { kind: 'not seen' };
       const what = slower(nights.map(({ worst }) => worst));
       return what === undefined ? undefined : { kind: 'slower', what };
     }
   }
 }
-
-const isViolation = ({ outcome }: Night): boolean => outcome === 'violation' || outcome === 'known';
-const isDecided = ({ outcome }: Night): boolean => outcome !== 'undecided' && outcome !== 'could-not-run';

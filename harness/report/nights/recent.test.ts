@@ -11,11 +11,12 @@ const textOf = (lines: readonly TrendLine[]): TrendText =>
   new TrendText(Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join('')));
 const [, base] = madeNights(1, 2) as [TrendLine, TrendLine];
 
-/** A test's nights, as stretches in which its seeds have the same verdicts. Without any, it did not run. */
+/** A test's nights, as stretches in which its seeds have the same verdicts. Without any, it did not run. Tests share signatures. */
 const stretches = fc.array(
   fc.record({
     nights: fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 35 })),
     verdicts: fc.array(fc.constantFrom('pass', 'violation', 'undecided'), { maxLength: 2 }),
+    repeatsSeed: fc.boolean(),
   }),
   { minLength: 1, maxLength: 5 },
 );
@@ -31,16 +32,16 @@ test('the last night has the same reports with the recent lines as with all', ()
       const lines = drawn
         .flatMap(({ stretches: ofTest, kind }, number) =>
           ofTest
-            .flatMap(({ nights, verdicts }) => Array.from({ length: nights }, () => verdicts))
-            .flatMap((verdicts, ago) =>
+            .flatMap((stretch) => Array.from({ length: stretch.nights }, () => stretch))
+            .flatMap(({ verdicts, repeatsSeed }, ago) =>
               verdicts.map((verdict, seed): TrendLine => ({
                 ...base,
                 verdict,
-                seed,
+                seed: repeatsSeed ? 0 : 1 + 2 * ago + seed,
                 night: nightOf(ago),
                 run: `r${number}-${ago}-${seed}`,
                 test: `npx labrys test './ü (${number}) "x".ts'`,
-                signatures: verdict === 'violation' ? [`${kind}/é${number}/lost`] : [],
+                signatures: verdict === 'violation' ? [`${kind}/é${number % 2}/lost`] : [],
                 ...(kind === 'seeded' && { bug: 'one' }),
               })),
             ),
@@ -68,11 +69,13 @@ test('the last night has the same reports with the recent lines as with all', ()
   );
 });
 
-test('of a year, only the last 28 nights and the runs named are parsed', () => {
+test('of a year, only the last 28 nights, the tests with a violation in these, and the runs named are parsed', () => {
   const lines = madeNights(365, 4);
   const [first] = lines as [TrendLine];
   const text = textOf(lines);
-  expect(linesAt(text, selectRecent(text, [], [first.run], 10))).toEqual([first, ...lines.slice(-28 * 4)]);
+  expect(linesAt(text, selectRecent(text, [], [first.run], 10))).toEqual(
+    lines.filter((_, i) => i === 0 || i >= lines.length - 28 * 4 || [1, 2].includes(i % 4)),
+  );
 });
 
 test('a hundred thousand names can be searched for', () => {

@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import type { KnownViolation } from '../../config.ts';
+import { covers } from './signature.ts';
 import type { TrendText } from './trend-text.ts';
 import { isFolderName, isNight, linesAt, readTrend, type TrendLine } from './trend.ts';
 
@@ -33,7 +34,8 @@ let last: { readonly text: TrendText; readonly key: string; readonly offsets: re
 
 /**
  * The last {@link NIGHTS} nights, the last `least` lines, and the runs named. Also all runs of a test whose result depends on older
- * nights: one that has had no expected result in these, or that has shown a known violation.
+ * nights: one that has had no expected result in these, and each one that has ever shown a signature in question. That is a known
+ * one, one of such a test, or one whose seed has run in these nights.
  */
 export function selectRecent(
   text: TrendText,
@@ -49,8 +51,20 @@ export function selectRecent(
     const earlier = [...Map.groupBy(ofTest, ({ night }) => night).values()].slice(0, -1);
     return earlier.some(isExpected) ? [] : [test];
   });
-  const shown = text.findBeginnings(known.map(({ signature }) => signature.replace(/\/$/, '')));
-  const tests = new Set([...unsettled, ...linesAt(text, shown).map(({ test }) => test)]);
+  const unseeded = text
+    .find('verdict', ['violation'])
+    .filter((offset) => !text.line(offset).includes('"bug":'));
+  const violations = linesAt(text, unseeded);
+  const seeds = new Set(lines.map(({ test, seed }) => `${seed} ${test}`));
+  const current = new Set(
+    violations.flatMap(({ test, seed, signatures = [] }) =>
+      unsettled.includes(test) || seeds.has(`${seed} ${test}`) ? signatures : [],
+    ),
+  );
+  const isInQuestion = (found: string): boolean =>
+    current.has(found) || known.some((entry) => covers(entry, found));
+  const shown = violations.filter(({ signatures }) => signatures?.some(isInQuestion));
+  const tests = new Set([...unsettled, ...shown.map(({ test }) => test)]);
   // A line that amends an old run needs the first one, which tells the order of the nights.
   const latest = text.last(least);
   const amended = linesAt(text, latest).flatMap(({ run, night }) => (nights.includes(night) ? [] : [run]));

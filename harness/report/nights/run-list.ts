@@ -6,6 +6,7 @@ import { detailOf, filterData, nightLabel, outcomeLabels, subjectOf } from './la
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { outcomeOf, type Campaign, type Night, type Outcome } from './nights.ts';
 import { NIGHTS, RECENT_LINES } from './recent.ts';
+import { reproduceOf } from './regression.ts';
 import type { TrendLine } from './trend.ts';
 
 interface Listed {
@@ -88,8 +89,7 @@ function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
       ${[
         formatName(line.sentence.replace(NO_PROOF, '').trim(), 240),
         signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
-        !hasReport &&
-          html`<small>No report here. To repeat it:</small><code>${line.test} --seed ${line.seed}</code>`,
+        !hasReport && html`<small>No report here. To repeat it:</small><code>${reproduceOf(line)}</code>`,
       ]}
     </td>`,
     html`<td class="num">${formatCount(line.operations)}</td>`,

@@ -12,6 +12,8 @@ export function sentenceOf({ change, nights }: Test, { known }: Campaign): strin
   const { worst, night, runs } = nights.at(-1) as Night;
   if (change?.kind === 'slower') return change.what;
   if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
+  if (change?.kind === 'not seen')
+    return 'An earlier violation did not appear. It counts as fixed when its seed has passed more often.';
   const sentence = worst.sentence.replace(NO_PROOF, '').trim();
   const entries = known.flatMap(({ entry }) =>
     worst.signatures?.some((signature) => covers(entry, signature)) ? [entry] : [],

@@ -1,7 +1,7 @@
 import type { Tone } from '../headline.ts';
 import { html, type Html } from '../html.ts';
 import { formatCount, formatName, plural } from '../format.ts';
-import { ranLast, type Campaign, type Night, type Outcome, type Test } from './nights.ts';
+import { isFresh, ranLast, type Campaign, type Night, type Outcome, type Test } from './nights.ts';
 import { subjectOf } from './labels.ts';
 
 /** The headline of the last night, and the number of tests with each result. */
@@ -59,8 +59,15 @@ export const EXPECTED = 'had the expected result';
 export function headlineOf(campaign: Campaign): Headline {
   const { tests, known, missing } = campaign;
   const changed = (kind: string) => tests.filter(({ change }) => change?.kind === kind);
-  const [fresh, missed, still] = [changed('new'), changed('missed'), changed('still')];
-  if (fresh.length > 0) return failure(plural(fresh.length, 'new violation'), fresh);
+  const [fresh, missed, still] = [
+    tests.filter(({ change }) => isFresh(change)),
+    changed('missed'),
+    changed('still'),
+  ];
+  const counts = ['new', 'returned'].flatMap((kind) =>
+    changed(kind).length === 0 ? [] : [plural(changed(kind).length, `${kind} violation`)],
+  );
+  if (fresh.length > 0) return failure(counts.join(', '), fresh);
   if (missed.length > 0) return failure(`${plural(missed.length, 'seeded bug')} missed`, missed);
   const repaired = known.filter(({ state }) => state === 'fixed');
   if (repaired.length > 0)
@@ -81,9 +88,13 @@ export function headlineOf(campaign: Campaign): Headline {
     };
   const accepted = changed('known').length;
   if (accepted > 0) return { text: `No new violation, ${plural(accepted, 'known violation')}`, tone: 'good' };
-  const fixed = changed('fixed');
-  const good =
-    fixed.length === 0 ? '' : `${failure(`${plural(fixed.length, 'violation')} fixed`, fixed).text}. `;
+  const good = Object.entries({ fixed: 'fixed', 'not seen': 'not seen, but not yet fixed' })
+    .filter(([kind]) => changed(kind).length > 0)
+    .map(
+      ([kind, what]) =>
+        `${failure(`${plural(changed(kind).length, 'violation')} ${what}`, changed(kind)).text}. `,
+    )
+    .join('');
   return {
     text: `${good}${ran === 1 ? `The only test ${EXPECTED}` : `All ${formatCount(ran)} tests ${EXPECTED}`}`,
     tone: 'good',

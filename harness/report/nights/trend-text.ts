@@ -51,7 +51,7 @@ export class TrendText {
   }
 
   /** The lines that have one of the values in a field, in order. Inside a JSON string, quotes are escaped, so only fields match. */
-  find(field: 'run' | 'night' | 'test', values: Iterable<string>): number[] {
+  find(field: 'run' | 'night' | 'test' | 'verdict', values: Iterable<string>): number[] {
     const wanted = new Set([...values].map(bytesOf));
     if (wanted.size === 0) return [];
     // A pattern that lists the values is faster, but its size is limited.

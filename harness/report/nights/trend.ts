@@ -190,12 +190,15 @@ function parseLine(json: string): TrendLine | string {
   }
 }
 
-/** The lines of a run, after the last thousand earlier ones of its test. */
-export function readUpTo(results: string, { run, test }: TrendLine): Promise<readonly TrendLine[]> {
+/** The lines of a run, after the last thousand earlier ones of its test. After all of them if it has an unexpected violation. */
+export function readUpTo(
+  results: string,
+  { run, test, verdict, bug }: TrendLine,
+): Promise<readonly TrendLine[]> {
   return readTrend(results, undefined, (text) => {
     const own = text.find('run', [run]);
     const earlier = text.find('test', [test]).filter((offset) => offset < (own[0] ?? Infinity));
-    return [...earlier.slice(-1000), ...own];
+    return [...earlier.slice(verdict === 'violation' && bug === undefined ? 0 : -1000), ...own];
   });
 }
 

@@ -20,7 +20,8 @@ export function madeNights(nights: number, tests: number): TrendLine[] {
       new Date(Date.UTC(2026, 11, 20 - ago, 2, 0, seconds)).toISOString().slice(0, 19).replaceAll(':', '-');
     const [system = '', workload = ''] = [systems[number % 5], workloads[number % 4]];
     const isViolation = [true, ago % 20 >= 8 && ago % 20 < 13, ago === 0][number] === true;
-    const seed = random.below(1_000_000);
+    // With the same seed, three passes confirm a fix.
+    const seed = number === 1 ? 1 : random.below(1_000_000);
     return {
       ...(isViolation ? failed : passed),
       run: `${timeAfter(60 * number)}-${system}-${workload}-${seed}`,
