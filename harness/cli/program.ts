@@ -6,6 +6,7 @@ import type { ExportOptions } from './commands/export.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
 import { versionOf } from './version.ts';
 
+const KEEP = 'remove old runs beyond a number, an age or a size: 200,30d,5GB';
 const NOTIFY =
   'report new, returned and fixed violations, and tests that could not run: github, slack, email';
 const ON_CHANGE = 'in the same cases, run this shell command with a summary in Markdown on stdin';
@@ -70,7 +71,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--budget <duration>', 'repeat the tests with new seeds for this long (default: run each once)')
     .option('--deadline <duration>', 'for tests without a --deadline of their own (default: 3s)')
     .option('--seed <n>', 'determines the seeds of all runs (default: the date)')
-    .option('--keep <limits>', 'remove old runs beyond a number, an age or a size: 200,30d,5GB')
+    .option('--keep <limits>', KEEP)
     .option('--shrink <duration>', 'time limit for shrinking each simulated violation, or 0 (default: 1m)')
     .option('--shard <i/n>', 'run only part i of n, divided by duration; `labrys merge` joins the results')
     .option('--notify <services>', NOTIFY)
@@ -86,6 +87,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .command('merge')
     .description('Join the results of `labrys nightly --shard`, and report the whole night.')
     .argument('<folders...>', 'the results folders of all shards')
+    .option('--keep <limits>', KEEP)
     .option('--notify <services>', NOTIFY)
     .option('--on-change <command>', ON_CHANGE)
     .option('--report-url <url>', REPORT_URL)

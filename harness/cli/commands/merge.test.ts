@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -61,6 +62,22 @@ test.each<readonly [name: string, of: Readonly<Record<number, RunVerdict | undef
   expect(lines.filter(({ run }) => run === 'earlier')).toHaveLength(1);
   const junit = await readFile(join(merged, 'junit.xml'), 'utf8');
   expect(junit.match(/<testcase /g)).toHaveLength(tests.length);
+});
+
+test('--keep removes runs from the merged folder, and none from the shards', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
+  const shards = await fourShards(folder.path, (i) => (i === 4 ? 'violation' : 'pass'));
+  const [shard, results] = [shards[0]!, join(folder.path, 'merged')];
+  const runs = ['2026-10-02T02-00-01-s0', '2026-10-02T02-00-01-s4'];
+  for (const run of runs) {
+    await mkdir(join(shard, run));
+    for (const name of ['plan.json', 'result.json', 'index.html'])
+      await writeFile(join(shard, run, name), JSON.stringify({ ...samples.pass().plan, run }));
+  }
+  using _ = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  await merge(shards, { results, keep: '0' });
+  const left = (parent: string): boolean[] => runs.map((run) => existsSync(join(parent, run)));
+  expect([...left(shard), ...left(results)]).toEqual([true, true, false, true]);
 });
 
 test.each([

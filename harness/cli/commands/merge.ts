@@ -4,6 +4,7 @@ import { escapeControls } from 'knossos-js/results';
 import { UsageError, writeFailure } from '../../errors.ts';
 import { joinNights, readNightPlans, type NightPlan } from '../../report/nights/night-plan.ts';
 import { isFolderName, readTrend, type TrendLine } from '../../report/nights/trend.ts';
+import { KeptRuns, parseKeep } from '../nights/keep.ts';
 import { NightRecord } from '../nights/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { withNotifications, type Notify } from '../notify/notify.ts';
@@ -25,6 +26,7 @@ export const merge = (folders: readonly string[], options: EndOptions): Promise<
 async function mergeNight(folders: readonly string[], options: EndOptions, notify: Notify): Promise<number> {
   const results = resolve(options.results ?? 'results');
   const print = (problem: string): void => void process.stderr.write(`${escapeControls(problem)}\n`);
+  const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
   const read = await Promise.all(folders.map((folder) => readPart(folder, print)));
   const parts = read.filter((part) => part !== undefined);
   if (parts.length === 0)
@@ -65,6 +67,7 @@ async function mergeNight(folders: readonly string[], options: EndOptions, notif
     add({ ...line, run, night: record.plan.night, unreported: line.verdict === 'violation' });
     if (isFolderName(line.run)) copyRun(join(folder, line.run), join(results, run), print);
   }
+  if (limits) await new KeptRuns(record, limits, print).makeRoom(new Set());
   const reports = new NightReports(record, print);
   return endNight(record, await reports.write(), options, notify);
 }

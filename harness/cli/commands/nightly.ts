@@ -35,7 +35,6 @@ export interface NightlyOptions extends EndOptions {
   readonly budget?: string;
   readonly deadline?: string;
   readonly seed?: string;
-  readonly keep?: string;
   readonly shrink?: string;
   readonly shard?: string;
   readonly results?: string;

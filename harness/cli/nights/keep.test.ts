@@ -135,6 +135,17 @@ test('the pass before a violation stays, and the first undecided run of tonight'
   expect([...evidenceOf(lines, 'tonight')].toSorted()).toEqual(['2', '3', '5']);
 });
 
+test('the pass of the last good night stays, although other seeds have passed since', () => {
+  const lines = [...'ppvpvpv'].map((letter, i): TrendLine => ({
+    ...base,
+    verdict: letter === 'p' ? 'pass' : 'violation',
+    run: `${i}`,
+    night: `T${i >> 1}`,
+  }));
+  // The folder of run 4 is gone, but its night was not good.
+  expect([...evidenceOf(lines.toSpliced(4, 1), 'tonight', lines)].toSorted()).toEqual(['1', '2', '6']);
+});
+
 test.each(['', '-1', '1.5', '5G', '2h', '1,2', '20,'])('--keep %j is refused', (text) => {
   expect(() => parseKeep(text)).toThrow('should be a number of runs, of days or of bytes');
 });

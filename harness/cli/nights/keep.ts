@@ -5,6 +5,7 @@ import { UsageError } from '../../errors.ts';
 import { readPlan } from '../../plan/files.ts';
 import { formatCount, startOf } from '../../report/format.ts';
 import { readNightPlans } from '../../report/nights/night-plan.ts';
+import { regressionOf } from '../../report/nights/regression.ts';
 import { isFolderName, type TrendLine } from '../../report/nights/trend.ts';
 import type { NightRecord } from './night-record.ts';
 
@@ -76,6 +77,7 @@ export class KeptRuns {
     const needed = evidenceOf(
       runs.filter(({ run }) => has(run, 'result.json')),
       plan.night,
+      lines,
     );
     const sizeOf = (run: string): number => (bytes === Infinity ? 0 : this.#sizeOf(run));
     let total = runs.reduce((sum, { run }) => sum + sizeOf(run), 0);
@@ -119,28 +121,30 @@ export class KeptRuns {
 }
 
 /**
- * The runs that stay whatever the limits are: the first and the last of each signature, a test's last pass before its last
- * violation, and the first of each result tonight that is not an expected pass, to which the night's reports link.
+ * The runs that stay whatever the limits are: the first and the last of each signature, the two between which a test's last
+ * violation began, and the first of each result tonight that is not an expected pass, to which the night's reports link.
  *
  * @param runs those whose folders are complete, in order.
+ * @param lines also those without a folder.
  */
-export function evidenceOf(runs: readonly TrendLine[], tonight: string): ReadonlySet<string> {
+export function evidenceOf(runs: readonly TrendLine[], tonight: string, lines = runs): ReadonlySet<string> {
   const kept = new Map<string, string>();
-  const passed = new Map<string, string>();
   const keepFirst = (key: string, run: string): void => void kept.set(key, kept.get(key) ?? run);
   for (const { run, night, test, bug, verdict, signatures = [] } of runs) {
     if (night === tonight && (verdict !== 'pass' || bug !== undefined))
       keepFirst(`tonight ${test} ${verdict} ${signatures.join()}`, run);
-    if (verdict === 'pass' && bug === undefined) passed.set(test, run);
     if (verdict !== 'violation') continue;
     // A seeded bug has the same signature as a real one, and must not take its place.
     for (const signature of signatures.length > 0 ? signatures : [test]) {
       keepFirst(`first ${bug} ${signature}`, run);
       kept.set(`last ${bug} ${signature}`, run);
     }
-    if (passed.has(test)) kept.set(`passed ${test}`, passed.get(test) as string);
   }
-  return new Set(kept.values());
+  const failed = runs.filter(({ verdict, bug }) => verdict === 'violation' && bug === undefined);
+  const origins = [...new Map(failed.map((line) => [line.test, line])).values()].flatMap(
+    (line) => regressionOf(lines, line) ?? [],
+  );
+  return new Set([...kept.values(), ...origins.flatMap((one) => [one.passed.run, one.failed.run])]);
 }
 
 /** The room that a file or folder takes on the disk. Links are not followed, and what cannot be read counts as nothing. */

@@ -117,6 +117,7 @@ export async function allNights(record: NightRecord): Promise<Campaign> {
 
 export interface EndOptions extends NotifyOptions {
   readonly json?: boolean;
+  readonly keep?: string;
 }
 
 /** Print the result of a night, notify people, and return the exit code. It is not 0 if they could not be notified. */
