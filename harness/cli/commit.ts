@@ -6,7 +6,10 @@ import { isPath, root } from './plugins.ts';
 
 /** The output of a git command in a folder. `undefined` if it fails, or if there is no git. */
 export function git(folder: string, ...words: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync('git', ['-C', folder, ...words], {
+  // In a hook of git, these name the user's checkout, which a command for another folder would then change.
+  const unset = { GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined };
+  const { status, stdout } = spawnSync('git', ['-C', folder, '-c', 'core.hooksPath=/dev/null', ...words], {
+    env: { ...process.env, ...unset },
     encoding: 'utf8',
     maxBuffer: 2 ** 28,
   });

@@ -46,7 +46,8 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
   };
   const labrys = (...argv: string[]): Promise<Finished> =>
     new Promise((resolve) => {
-      const env = { ...process.env, ...hub.env };
+      // As in a hook of git.
+      const env = { ...process.env, ...hub.env, GIT_DIR: join(cwd, '.git'), GIT_WORK_TREE: cwd };
       const child = execFile(process.execPath, [bin, ...argv], { cwd, env }, (_, stdout, stderr) =>
         resolve({ code: child.exitCode, stdout, stderr }),
       );
@@ -70,6 +71,7 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
   const bad = commit('Explain it', 'README', 'text');
   execFileSync('mv', ['results', 'shard'], { cwd });
   await labrys('nightly', '--seed', '2', '--shard', '1/1', '--results', 'shard');
+  expect([git('rev-parse', '--short=12', 'HEAD'), git('status', '--short', '-uno')]).toEqual([bad, '']);
   const second = await labrys('merge', 'shard', ...notify);
   rmSync(join(cwd, 'shard'), { recursive: true });
   expect([second.code, hub.issues.map(({ assignees }) => assignees)], second.stderr).toEqual([1, [['ada']]]);
@@ -95,6 +97,7 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
   const fixed = commit('Keep all writes', 'store.mjs', store(false));
   const third = await labrys('nightly', '--seed', '3', ...notify);
   expect([third.code, hub.issues.map(({ state }) => state)], third.stderr).toEqual([0, ['closed']]);
+  expect(third.stdout).toContain('1 violation fixed');
   expect(hub.issues[0]?.comments).toEqual([expect.stringContaining(`git log ${bad}..${fixed}`)]);
 
   const repeated =
