@@ -26,7 +26,10 @@ const hash = (text: string): string => createHash('sha256').update(text).digest(
 export function github(env: Environment, print: (line: string) => void): Send {
   const token = variable(env, 'GITHUB_TOKEN', /^[!-~]+$/, 'a token that may write issues');
   const repository = variable(env, 'GITHUB_REPOSITORY', /^[\w.-]+\/[\w.-]+$/, 'owner/name');
-  const api = `${env['GITHUB_API_URL'] || 'https://api.github.com'}/repos/${repository}/issues`;
+  const server = env['GITHUB_API_URL']
+    ? variable(env, 'GITHUB_API_URL', /^https?:\/\/[^@]+$/, 'a URL without a password')
+    : 'https://api.github.com';
+  const api = `${server}/repos/${repository}/issues`;
   const web = `${env['GITHUB_SERVER_URL'] || 'https://github.com'}/${repository}`;
   const headers = { authorization: `Bearer ${token}`, accept: 'application/vnd.github+json' };
   const call = async <T>(method: string, path: string, body?: object): Promise<T> =>

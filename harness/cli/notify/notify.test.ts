@@ -13,6 +13,7 @@ import { github } from './github.ts';
 import { codeBlock } from './messages.ts';
 import { noticesOf } from './notices.ts';
 import { withNotifications } from './notify.ts';
+import { redacted } from './services.ts';
 import { slack } from './slack.ts';
 import { githubServer, mailServer, slackServer, type Issue } from './testing/servers.ts';
 
@@ -263,6 +264,22 @@ test('a service that fails does not prevent the others, and a night that throws 
     'Labrys: tests could not run',
   ]);
   expect(JSON.stringify(chat.messages[1])).toContain('no tests');
+});
+
+test('the tests do not inherit the token, and it is not printed if a server repeats it', async () => {
+  using hub = await githubServer();
+  for (const [name, value] of Object.entries(hub.env)) vi.stubEnv(name, value);
+  hub.failures.push([500, `Bearer ${hub.env.GITHUB_TOKEN}`]);
+  using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  await withNotifications({ notify: 'github', onChange: 'test -n "$GITHUB_TOKEN"' }, async (notify) => {
+    expect(process.env['GITHUB_TOKEN']).toBeUndefined();
+    return Number(await notify(campaignOf(linesOf('v'))));
+  });
+  expect(stderr.mock.calls.join()).toMatch(/^--notify github failed: it answered 500 "?Bearer \*\*\*"?\n$/);
+  const urls = { slack: 'https://chat.example/T0/key', email: 'smtps://ci:p%40ss@mail.example' };
+  expect(redacted('Cannot POST /T0/key to chat.example: p@ss', urls)).toBe(
+    'Cannot POST /*** to chat.example: ***',
+  );
 });
 
 test.each([

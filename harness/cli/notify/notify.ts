@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
 import { registerRun } from '../../provision/run-registry.ts';
+import { formatName } from '../../report/format.ts';
 import { nightInMarkdown } from '../../report/nights/markdown.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
 import { displayPath } from '../../source-location.ts';
@@ -12,7 +13,7 @@ import { email } from './email.ts';
 import { github } from './github.ts';
 import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } from './messages.ts';
 import { aboutTests, noticesOf, type Addresses, type Notice } from './notices.ts';
-import type { Environment, Send } from './services.ts';
+import { redacted, SECRETS, type Environment, type Send } from './services.ts';
 import { slack } from './slack.ts';
 
 export interface NotifyOptions {
@@ -49,7 +50,8 @@ export async function withNotifications(
     throw new UsageError('a shard cannot notify, because it has only a part of the results', {
       hint: 'Give --notify and --on-change to `labrys merge`.',
     });
-  const services = [...new Set(notify?.split(','))].map((name): readonly [string, Send] => {
+  const names = [...new Set(notify?.split(','))];
+  const services = names.map((name): readonly [string, Send] => {
     const service = SERVICES.get(name);
     if (service === undefined)
       throw new UsageError(`--notify ${name}: there is no such service`, {
@@ -57,17 +59,24 @@ export async function withNotifications(
       });
     return [`--notify ${name}`, service(process.env, print)];
   });
+  const secrets = Object.fromEntries(
+    names.map((name) => SECRETS[name] as string).map((name) => [name, process.env[name]]),
+  );
   const send = async (notices: readonly Notice[], summary: string): Promise<boolean> => {
+    Object.assign(process.env, secrets);
     const own = onChange === undefined ? [] : [['--on-change', command(onChange, summary)] as const];
     let isSent = true;
     for (const [name, service] of [...services, ...own])
       await service(notices).catch(({ message, cause }: Error) => {
-        print(`${name} failed: ${message}${cause instanceof Error ? `: ${cause.message}` : ''}`);
+        const problem = redacted(`${message}${cause instanceof Error ? `: ${cause.message}` : ''}`, secrets);
+        print(`${name} failed: ${formatName(problem, 400)}`);
         isSent = false;
       });
     return isSent;
   };
   let addresses: Addresses = { owners: {}, locate: locator(options) };
+  // The tests do not inherit them, because a node may write its environment to its log.
+  for (const name of Object.keys(secrets)) delete process.env[name];
   try {
     addresses = { ...addresses, owners: (await readConfig(options.config)).owners ?? {} };
     return await night((campaign) => send(noticesOf(campaign, addresses), nightInMarkdown(campaign)));

@@ -1,7 +1,7 @@
 /** What the clients of all services need. */
+import { unescape } from 'node:querystring';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../errors.ts';
-import { formatName } from '../../report/format.ts';
 import type { Notice } from './notices.ts';
 
 /** Sends the notices of a night. Rejects if the service does not accept them. */
@@ -10,6 +10,22 @@ export type Send = (notices: readonly Notice[]) => Promise<void>;
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 export const TIMEOUT_MS = 30_000;
+
+/** The variable with the secret of each service. */
+export const SECRETS: Readonly<Record<string, string>> = {
+  github: 'GITHUB_TOKEN',
+  slack: 'SLACK_WEBHOOK_URL',
+  email: 'SMTP_URL',
+};
+
+/** A text without the secrets, and without the paths and passwords of those that are URLs. A server may repeat them in an error. */
+export function redacted(text: string, secrets: Environment): string {
+  const parts = Object.values(secrets).flatMap((value = '') => {
+    const { pathname = '', password = '' } = URL.parse(value) ?? {};
+    return [value.trim(), pathname.slice(1), password, unescape(password)].filter(Boolean);
+  });
+  return parts.reduce((rest, part) => rest.replaceAll(part, '***'), text);
+}
 
 /** The value of a variable. Throws a {@link UsageError} if it is missing or invalid, without the value, which may be secret. */
 export function variable(env: Environment, name: string, form: RegExp, what: string): string {
@@ -41,7 +57,7 @@ export async function request(
     if (response.ok) return text;
     const seconds = Number(response.headers.get('retry-after') ?? Number.NaN);
     if (tries === 3 || ![403, 429].includes(response.status) || !(seconds <= 60))
-      throw new Error(`it answered ${response.status} ${formatName(text, 300)}`);
+      throw new Error(`it answered ${response.status} ${text}`);
     await sleep(seconds * 1000);
   }
 }
