@@ -130,9 +130,9 @@ export class KeptRuns {
 export function evidenceOf(runs: readonly TrendLine[], tonight: string, lines = runs): ReadonlySet<string> {
   const kept = new Map<string, string>();
   const keepFirst = (key: string, run: string): void => void kept.set(key, kept.get(key) ?? run);
-  for (const { run, night, test, bug, verdict, signatures = [] } of runs) {
+  for (const { run, night, test, bug, verdict, shrunk, signatures = [] } of runs) {
     if (night === tonight && (verdict !== 'pass' || bug !== undefined))
-      keepFirst(`tonight ${test} ${verdict} ${signatures.join()}`, run);
+      keepFirst(`tonight ${test} ${verdict} ${signatures.join()} ${shrunk?.size}`, run);
     if (verdict !== 'violation') continue;
     // A seeded bug has the same signature as a real one, and must not take its place.
     for (const signature of signatures.length > 0 ? signatures : [test]) {

@@ -78,6 +78,15 @@ test('the run with the new signature is shown, not an earlier one with an old si
   expect(campaignOf(linesOf(['A1', 'A2 B3'])).tests[0]?.nights[1]?.worst.signatures).toEqual(['B']);
 });
 
+test('the run that was shrunk is shown, not one that a killed night has left', () => {
+  const [left, own] = linesOf(['A1 A2']) as [TrendLine, TrendLine];
+  const { tests, findings } = campaignOf([
+    left,
+    { ...own, shrunk: { size: '', sentence: '', reproduce: '' } },
+  ]);
+  expect([tests[0]?.nights[0]?.worst.seed, findings[0]?.line.seed]).toEqual([2, 2]);
+});
+
 test('a violation that its repetitions did not show needs more passes, and a seeded bug is no finding', () => {
   const [first, ...others] = linesOf(['A1', 'p1 p1 p1']) as [TrendLine, ...TrendLine[]];
   expect(kinds([{ ...first, replays: { violations: 0, of: 3 } }, ...others])).toBe('A new 0-0');

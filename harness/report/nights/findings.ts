@@ -8,7 +8,7 @@ export interface Finding {
   readonly signature: string;
   /** `returned`: it was fixed before. `again`: it was not. It is also `new` when it is no longer listed as known. */
   readonly kind: 'new' | 'again' | 'returned' | 'fixed';
-  /** The first run that showed it in its last night, or the run that confirmed the fix. */
+  /** The run that was shrunk in its last night, or else the first that showed it. Or the run that confirmed the fix. */
   readonly line: TrendLine;
   /** The number of nights that have shown it since it was new, or returned. */
   readonly nights: number;
@@ -64,7 +64,8 @@ function follow(signature: string, nights: readonly (readonly TrendLine[])[]): F
         confirmed = line;
       }
     }
-    const line = runs.find(shows);
+    // An earlier one may be from a killed night.
+    const line = runs.find((run) => shows(run) && run.shrunk !== undefined) ?? runs.find(shows);
     if (line !== undefined) {
       // It is not fixed in a night that has shown it.
       if (!open.has(line.test)) open.set(line.test, withRun(undefined, line));
