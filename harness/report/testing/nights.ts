@@ -22,11 +22,12 @@ export function madeNights(nights: number, tests: number): TrendLine[] {
     const isViolation = [true, ago % 20 >= 8 && ago % 20 < 13, ago === 0][number] === true;
     // With the same seed, three passes confirm a fix.
     const seed = number === 1 ? 1 : random.below(1_000_000);
+    const test = `npx labrys test ${system} -w ${workload} --nemesis partition,kill --clients ${5 + number}${number === 0 ? ' --bug stale-read' : ''}`;
     return {
-      ...(isViolation ? failed : passed),
+      ...(isViolation ? { ...failed, reproduce: `${test} --seed ${seed}` } : passed),
       run: `${timeAfter(60 * number)}-${system}-${workload}-${seed}`,
       night: timeAfter(0),
-      test: `npx labrys test ${system} -w ${workload} --nemesis partition,kill --clients ${5 + number}${number === 0 ? ' --bug stale-read' : ''}`,
+      test,
       system,
       workload,
       seed,
