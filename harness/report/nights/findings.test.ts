@@ -120,6 +120,9 @@ test.each([
   [['p1', 'A2', 'c3', 'A4'], '0000000..1111111'],
   // A night with a violation is not good, although one of its seeds has passed.
   [['p1', 'A2 p3', 'p4 A2'], '0000000..1111111'],
+  // The violation was not fixed in between, and then it was.
+  [['p1', 'A2', 'p3 p2', 'A4'], '0000000..1111111'],
+  [['p1', 'A2', 'p2 p2 p2', 'A4'], '2222222..3333333'],
   // B may have come with any of the commits.
   [['p1', 'A2', 'AB3'], '0000000..2222222'],
   [['A1', 'A2'], undefined],

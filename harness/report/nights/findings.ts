@@ -12,6 +12,8 @@ export interface Finding {
   readonly line: TrendLine;
   /** The number of nights that have shown it since it was new, or returned. */
   readonly nights: number;
+  /** The first run that showed it, or with which it returned. */
+  readonly first: TrendLine;
   /** The last run that showed it. */
   readonly last: TrendLine;
   /** Of each test in which it is not fixed, the last run that showed it. */
@@ -71,7 +73,8 @@ function follow(signature: string, nights: readonly (readonly TrendLine[])[]): F
       if (!open.has(line.test)) open.set(line.test, withRun(undefined, line));
       const isNew = state === undefined || (state.last.known === true && line.known !== true);
       const kind = state?.kind === 'fixed' ? 'returned' : isNew ? 'new' : 'again';
-      state = { kind, nights: kind === 'again' ? (state?.nights ?? 0) + 1 : 1, line, last: line };
+      const first = state === undefined || kind === 'returned' ? line : state.first;
+      state = { kind, first, nights: kind === 'again' ? (state?.nights ?? 0) + 1 : 1, line, last: line };
     } else if (state !== undefined && confirmed !== undefined && !runs.some(({ test }) => open.has(test))) {
       state = { ...state, kind: 'fixed', line: confirmed };
       open.clear();

@@ -1,10 +1,11 @@
 import { formatName } from '../format.ts';
+import { findingsOf } from './findings.ts';
 import { nightLabel } from './labels.ts';
 import { isNight, type TrendLine } from './trend.ts';
 
 /** The runs between which a violation began. */
 export interface Regression {
-  /** The last run that passed, in the last night in which the test had no violation. */
+  /** The last run that passed, in the last night without a violation before this one appeared or returned. */
   readonly passed: TrendLine;
   /** The first later run that showed the violation. */
   readonly failed: TrendLine;
@@ -22,7 +23,12 @@ export function regressionOf(lines: readonly TrendLine[], line: TrendLine): Regr
   // Runs that are part of no night stand for themselves.
   const nightOf = ({ night, run }: TrendLine): string => (isNight(night) ? night : run);
   const bad = new Set(runs.filter(({ verdict }) => verdict === 'violation').map(nightOf));
-  const passed = runs.findLast((run) => run.verdict === 'pass' && !bad.has(nightOf(run)));
+  // A night that passed while the violation was not fixed had luck.
+  const firsts = findingsOf(runs, [...new Set(runs.map(nightOf))]).flatMap(({ signature, first }) =>
+    isNight(line.night) && line.signatures?.includes(signature) ? [runs.indexOf(first)] : [],
+  );
+  const before = firsts.length === 0 ? runs : runs.slice(0, Math.max(...firsts));
+  const passed = before.findLast((run) => run.verdict === 'pass' && !bad.has(nightOf(run)));
   if (passed === undefined || line.verdict !== 'violation') return undefined;
   const failed = runs
     .slice(runs.indexOf(passed))
