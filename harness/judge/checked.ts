@@ -2,7 +2,7 @@ import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
 import type { Counterexample } from '../record/result.ts';
 import { mostTelling, operationsOf, withRejectedWrite } from './counterexample.ts';
 import { withDecisiveAppends } from './decisive-appends.ts';
-import { lostWrites } from './lost-writes.ts';
+import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 
 /**
@@ -43,7 +43,8 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
 
 /**
  * If registers returned outdated values because writes are gone for good, that is the worst extent. Returns an example of it, too.
- * Checkers cannot tell, because they do not know when the faults were healed.
+ * Checkers cannot tell, because they do not know when the faults were healed. They call an element of a set or list lost if the last
+ * read lacks it, although another node may still have it.
  */
 function withLostWrites(
   verdict: Verdict,
@@ -51,6 +52,11 @@ function withLostWrites(
   marks: readonly Mark[],
 ): readonly [verdict: Verdict, example?: Anomaly] {
   const { extents = [] } = verdict;
+  const ofElements = extents.find(({ kinds }) => kinds?.includes('lost'));
+  if (ofElements && finalReadsDiffer(history, marks)) {
+    const effect = `${ofElements.effect} on some or all nodes`;
+    return [{ ...verdict, extents: extents.map((one) => (one === ofElements ? { ...one, effect } : one)) }];
+  }
   if (!extents.some(({ kinds }) => kinds?.includes('lost write'))) return [verdict];
   const { lost, acknowledged, example } = lostWrites(history, marks);
   if (example === undefined) return [verdict];

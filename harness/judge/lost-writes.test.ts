@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import {
   casRegister,
   linearizable,
+  setFull,
   tabulate,
   type HistoryEvent,
   type Mark,
@@ -16,24 +17,39 @@ interface Step {
   readonly f: 'read' | 'write' | 'cas' | 'refused cas';
   readonly value: number | null;
   readonly node?: string;
+  readonly key?: string;
   readonly outcome?: 'ok' | 'fail' | 'info';
   /** The number of later steps that begin before it ends. */
   readonly overlaps?: number;
 }
 
-/** A history of one register: these steps, then a final phase with these reads, each as its node and its value. */
-function recorded(steps: readonly Step[], finalReads: readonly (readonly [string, number | null])[]) {
-  const all = [...steps, ...finalReads.map(([node, value]): Step => ({ f: 'read', node, value }))];
-  const events = all.flatMap(({ f, value, node = 'n1', outcome = 'ok', overlaps = 0 }, process) => {
-    const common = { process, node, key: 'x', f: f === 'refused cas' ? 'cas' : f };
-    const input = f === 'read' ? undefined : f === 'write' ? value : [1, value];
-    const output = f === 'read' ? value : f === 'write' ? undefined : f === 'cas';
-    return [
-      { ...common, type: 'invoke', value: input, time: process * 1e9 },
-      { ...common, type: outcome, value: output, time: (process + overlaps + 0.5) * 1e9 },
-    ];
-  });
-  const mark = { type: 'mark', name: 'phase', what: 'final', time: (steps.length - 0.25) * 1e9 };
+/**
+ * A history of the register x: these steps, a write of 1 to y, a read that returns `y`, and a final phase with these reads of x,
+ * each as its node and its value.
+ */
+function recorded(
+  steps: readonly Step[],
+  finalReads: readonly (readonly [string, number | null])[],
+  y: number | null = 1,
+) {
+  const all: Step[] = [
+    ...steps,
+    { f: 'write', key: 'y', value: 1 },
+    { f: 'read', key: 'y', value: y },
+    ...finalReads.map(([node, value]): Step => ({ f: 'read', node, value })),
+  ];
+  const events = all.flatMap(
+    ({ f, value, key = 'x', node = 'n1', outcome = 'ok', overlaps = 0 }, process) => {
+      const common = { process, node, key, f: f === 'refused cas' ? 'cas' : f };
+      const input = f === 'read' ? undefined : f === 'write' ? value : [1, value];
+      const output = f === 'read' ? value : f === 'write' ? undefined : f === 'cas';
+      return [
+        { ...common, type: 'invoke', value: input, time: process * 1e9 },
+        { ...common, type: outcome, value: output, time: (process + overlaps + 0.5) * 1e9 },
+      ];
+    },
+  );
+  const mark = { type: 'mark', name: 'phase', what: 'final', time: (steps.length + 1.75) * 1e9 };
   const lines = [...events, mark]
     .toSorted((a, b) => a.time - b.time)
     .map((line, index) => ({ ...line, index }));
@@ -57,7 +73,7 @@ test('lost writes come before outdated reads, and the example is the read from w
     recorded([write(49), write(50), write(51), ...reads], through(49, 49)),
   );
   expect(verdict.extents?.slice(0, 2)).toMatchObject([
-    { affected: 2, total: 3, of: 'acknowledged writes', effect: 'were lost', atLeast: true },
+    { affected: 2, total: 4, of: 'acknowledged writes', effect: 'were lost', atLeast: true },
     { effect: 'returned outdated values' },
   ]);
   expect(shown?.operations.map(({ id }) => id)).toEqual([0, 1, 5]);
@@ -69,10 +85,36 @@ test('lost writes come before outdated reads, and the example is the read from w
 test.each([
   ['one node has it', recorded([write(1), write(2)], through(1, 2))],
   ['a node was not read in the end', recorded([write(1), { ...write(2), node: 'n3' }], through(1, 1))],
+  ['the store lags: no later write is visible either', recorded([write(1), write(2)], through(1, 1), null)],
   ['the run has no final phase', { ...recorded([write(1), write(2)], through(1, 1)), marks: [] }],
 ])('reads are outdated, but no write is called lost if %s', async (_, run) => {
   expect((await checked(run)).verdict.extents?.[0]?.effect).toBe('returned outdated values');
 });
+
+test.each([
+  [[1], 'were lost'],
+  [[2, 1], 'were lost on some or all nodes'],
+])(
+  'if the last read of a set lacks an element, and another node returns %j, elements %s',
+  async (other, effect) => {
+    const operations = [
+      ['add', 1],
+      ['add', 2],
+      ['read', other],
+      ['read', [1]],
+    ] as const;
+    const events = operations.flatMap(([f, value], process) =>
+      ['invoke', 'ok'].map((type, i) => {
+        const index = 3 * process + i;
+        return { index, time: index, process, node: `n${process}`, type, f, value };
+      }),
+    );
+    const { history } = tabulate(events as HistoryEvent[]);
+    const marks = [{ index: 5, time: 5, type: 'mark', name: 'phase', what: 'final' }] as Mark[];
+    const found = await setFull().check(history, checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 }));
+    expect(checkedOf(found, history, marks).verdict.extents?.[0]).toMatchObject({ affected: 1, effect });
+  },
+);
 
 /** All orders of the writes that respect real time. */
 function* ordersOf(writes: readonly Operation[]): Generator<Operation[]> {
@@ -98,7 +140,8 @@ test('a write is lost if and only if, in every order of the writes, all final re
       const operations = [...history];
       const began = operations[steps.length]?.call as number;
       const writes = operations.filter(
-        ({ f, outcome, output }) => f !== 'read' && outcome !== 'fail' && output !== false,
+        ({ f, key, outcome, output }) =>
+          key === 'x' && f !== 'read' && outcome !== 'fail' && output !== false,
       );
       const orders = [...ordersOf(writes)];
       const isEarlier = (read: number | null, lost: Operation) => (order: Operation[]) => {

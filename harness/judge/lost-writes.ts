@@ -21,19 +21,21 @@ export interface LostWrites {
  * ```
  *
  * A write is lost if, after all faults were healed, its key was read through every node, and each of these reads returned a value
- * that is certainly older: the initial one, or one whose writes had all returned before this write was invoked. One outdated node
- * proves no loss, and neither does a history without a final phase. A write that was lost and then overwritten cannot be told from
- * stale reads, so the number is a lower bound.
+ * that is certainly older: the initial one, or one whose writes had all returned before this write was invoked. Before the final phase, a
+ * read of any key must also have returned a later write: a store that only lags shows none. One outdated node proves no loss, and neither
+ * does a history without a final phase. A write that was lost and then overwritten cannot be told from stale reads, so the number is a
+ * lower bound.
  *
  * Linear in the history, plus the operations of one key for each key with a loss and each compare-and-set of its example.
  */
 export function lostWrites(history: History, marks: readonly Mark[]): LostWrites {
-  const finalPhase = marks.find(({ name, what }) => name === 'phase' && what === 'final')?.index ?? Infinity;
+  const finalPhase = finalPhaseOf(marks);
   const nodes = new Set<number>();
   for (let id = 0; id < history.length; id++)
     if (history.outcome[id] === 0) nodes.add(history.node[id] as number);
-  const lost: number[] = [];
-  const examples: Anomaly[] = [];
+  const missing: { gone: Operation[]; reads: Operation[]; writes: Operation[] }[] = [];
+  // The latest call of a write that was certainly read before the final phase.
+  let visible = -1;
   let acknowledged = 0;
   for (const { rows } of rowsByKey(history)) {
     const operations = Array.from(rows, (row) => history.operation(row));
@@ -41,14 +43,22 @@ export function lostWrites(history: History, marks: readonly Mark[]): LostWrites
     const writes = operations.filter(mayHaveWritten);
     acknowledged += writes.filter(({ outcome }) => outcome === 'ok').length;
     const finalReads = reads.filter(({ call }) => call > finalPhase);
+    const firstCalls = new Map(writes.toReversed().map((write) => [valueOf(write), write.call]));
+    for (const read of reads)
+      if (read.return < finalPhase)
+        visible = Math.max(visible, firstCalls.get(print(read.output ?? null)) ?? -1);
     if (new Set(finalReads.map(({ node }) => node)).size < nodes.size) continue;
     const writtenUntil = lastReturns(writes);
     const newest = finalReads.reduce((latest, read) => Math.max(latest, writtenUntil(read)), -1);
     const gone = writes.filter((write) => write.call > newest && write.return < (finalReads[0]?.call ?? 0));
-    if (gone[0] === undefined) continue;
-    for (const { id } of gone) lost.push(id);
-    examples.push(exampleOf(gone[0], reads, writes, writtenUntil));
+    if (gone.length > 0) missing.push({ gone, reads, writes });
   }
+  const isPassed = (write: Operation): boolean => write.return < visible;
+  const lost = missing.flatMap(({ gone }) => gone.filter(isPassed).map(({ id }) => id));
+  const examples = missing.flatMap(({ gone, reads, writes }) => {
+    const first = gone.find(isPassed);
+    return first ? exampleOf(first, reads, writes) : [];
+  });
   // The shorter it lasts, the fewer faults can be its cause.
   const span = ({ operations: ids }: Anomaly): number => (ids.at(-1) as number) - (ids[0] as number);
   const [example] = examples.toSorted(
@@ -56,6 +66,25 @@ export function lostWrites(history: History, marks: readonly Mark[]): LostWrites
   );
   return { lost, acknowledged, example };
 }
+
+/** Whether two reads of the final phase returned different elements for one set or list. Linear in the history and in these reads. */
+export function finalReadsDiffer(history: History, marks: readonly Mark[]): boolean {
+  const finalPhase = finalPhaseOf(marks);
+  const contents = new Map<unknown, string>();
+  for (const { f, key, output, outcome, call } of history) {
+    if (call < finalPhase || outcome !== 'ok' || !Array.isArray(output)) continue;
+    for (const [step, of, value] of (f === 'txn' ? output : [[f, key, output]]) as unknown[][]) {
+      if (step !== 'r' && step !== 'read') continue;
+      const elements = [value ?? []].flat().map(print).toSorted().join();
+      if ((contents.get(of) ?? elements) !== elements) return true;
+      contents.set(of, elements);
+    }
+  }
+  return false;
+}
+
+const finalPhaseOf = (marks: readonly Mark[]): number =>
+  marks.find(({ name, what }) => name === 'phase' && what === 'final')?.index ?? Infinity;
 
 const mayHaveWritten = ({ f, outcome, output }: Operation): boolean =>
   outcome !== 'fail' && (f === 'write' || (f === 'cas' && output !== false));
@@ -75,12 +104,8 @@ function lastReturns(writes: readonly Operation[]): (read: Operation) => number 
 }
 
 /** The lost write, the first read from which on all returned older values, and the writes that these two depend on. */
-function exampleOf(
-  lost: Operation,
-  reads: readonly Operation[],
-  writes: readonly Operation[],
-  writtenUntil: (read: Operation) => number,
-): Anomaly {
+function exampleOf(lost: Operation, reads: readonly Operation[], writes: readonly Operation[]): Anomaly {
+  const writtenUntil = lastReturns(writes);
   const first = reads.findLastIndex((read) => read.call < lost.return || writtenUntil(read) > lost.call) + 1;
   const read = reads[first] as Operation;
   const shown = new Set([lost, read]);
