@@ -80,6 +80,24 @@ test.each([
   expect((await documented(checker, kind)).bars).toEqual(bars);
 });
 
+test('of a causal anomaly, the read of the initial value is marked, not the last one', async () => {
+  const { bars } = await documented('causal', 'WriteHBInitRead');
+  expect(bars.filter((bar) => bar.endsWith('✗'))).toEqual(['z: read → nothing ✗']);
+});
+
+test('a long poll shows the log and the entries that the sentence names', async () => {
+  const entries = Array.from({ length: 30 }, (_, offset) => [offset, 100 + offset]);
+  const polled = JSON.stringify({ a: entries, b: entries, c: entries, x: entries.with(17, [17, 777]) });
+  const sends = ['a', 'b', 'c', 'x'].flatMap((key) =>
+    entries.map(
+      ([offset, value]) =>
+        ['A', `send [["send","${key}",${value}]] → [["send","${key}",[${offset},${value}]]]`] as const,
+    ),
+  );
+  const { bars } = await drawn('log', ...sends, ['B', `poll [["poll"]] → [["poll",${polled}]]`]);
+  expect(bars.at(-1)).toBe('poll → …, x = [0:100 … 17:777 … 29:129] ✗');
+});
+
 test('two holders of a lock have bars that are marked where they overlap', async () => {
   expect((await documented('mutual-exclusion', 'two holders')).proof.holds).toEqual([
     { label: 'client 0 holds l', from: 0.021, to: 0.046, broken: [0.042, 0.046] },

@@ -91,7 +91,8 @@ function listRows(lists: Lists, added: readonly unknown[]): Row[] {
   const wanted = new Set(added.map(print));
   const marked = texts.map((list) => {
     const seen = new Set<string>();
-    const repeated = list.find((entry) => seen.size === seen.add(entry).size);
+    const twice = list.filter((entry) => seen.size === seen.add(entry).size);
+    const repeated = twice.find((entry) => wanted.has(entry)) ?? twice[0];
     const positions = [...list.keys()].filter((i) => list[i] === repeated || wanted.has(list[i] as string));
     const lacksOne = lists.length === 1 && positions.length === 0 && wanted.size > 0;
     return new Set([

@@ -133,29 +133,40 @@ export function formatInvocation(operation: Pick<ShownOperation, 'f' | 'input'>,
 
 type Completion = Pick<ShownOperation, 'f' | 'input' | 'outcome' | 'output'>;
 
-/** An operation's response: `14`, `ok`, `refused`, `failed`, `no answer`. */
+/**
+ * An operation's response: `14`, `ok`, `refused`, `failed`, `no answer`. Of a long response of a transaction or a poll, the keys,
+ * offsets and values in `named` are kept.
+ */
 export function formatResponse(
   operation: Completion & Pick<ShownOperation, 'key'>,
   limit = 24,
   list: FormatList = fromStart,
+  named: ReadonlySet<string> = new Set(),
 ): string {
   const { f, key, outcome, output } = operation;
   if (outcome === 'fail') return 'failed';
   if (outcome === 'info') return 'no answer';
   if (!revealsState(operation)) return 'ok';
-  const logSteps = logStepsOf(output);
-  if (logSteps !== undefined)
-    return truncate(
-      logSteps.flatMap((step) => logResults(step, limit)).join(', ') || 'ok',
-      Math.max(limit, 60),
-    );
-  const reads = microOperationsOf(output)?.filter(([verb]) => verb === 'r');
-  if (reads !== undefined)
-    return truncate(reads.map((read) => readOf(read, list)).join(', ') || 'ok', Math.max(limit, 60));
+  const results =
+    logStepsOf(output)?.flatMap((step) => logResults(step, limit, named)) ??
+    microOperationsOf(output)?.flatMap((step) => (step[0] === 'r' ? readOf(step, list) : []));
+  if (results !== undefined) {
+    const room = Math.max(limit, 60);
+    const isNamed = (result: string): boolean => named.has(result.split(' = ')[0] as string);
+    const isLong = results.join(', ').length > room && results.some(isNamed);
+    return truncate((isLong ? elide(results, isNamed) : results).join(', ') || 'ok', room);
+  }
   if (typeof output === 'boolean' && MAY_BE_REFUSED.has(f)) return output ? 'ok' : 'refused';
   if (typeof output === 'number' && (f === 'grant' || f === 'renew')) return `${output} ms`;
   if (!Array.isArray(output)) return formatValue(output, limit);
   return namedFields(f, output, limit) ?? list(output, limit, key);
+}
+
+/** Replaces each row of parts that are not kept by one `…`. */
+function elide(parts: readonly string[], keep: (part: string, i: number) => boolean): string[] {
+  return parts
+    .map((part, i) => (keep(part, i) ? part : '…'))
+    .filter((part, i, all) => part !== '…' || all[i - 1] !== '…');
 }
 
 const MAY_BE_REFUSED: ReadonlySet<string> = new Set(['cas', 'acquire', 'use', 'release', 'renew']);
@@ -187,8 +198,12 @@ function logStepsOf(content: unknown): readonly LogStep[] | undefined {
   return isLog ? (content as unknown as readonly LogStep[]) : undefined;
 }
 
-/** The offset of an entry that was sent, `at 3`, and those of polled ones, `x = [3:5 4:6]`. */
-function logResults([f, first, second]: LogStep, limit: number): readonly string[] {
+/** The offset of an entry that was sent, `at 3`, and those of polled ones, `x = [3:5 4:6]` or `x = [3:5 … 9:11]`. */
+function logResults(
+  [f, first, second]: LogStep,
+  limit: number,
+  named: ReadonlySet<string>,
+): readonly string[] {
   if (f === 'send')
     return Array.isArray(second) && second.length === 2 ? [`at ${formatValue(second[0], 12)}`] : [];
   const polled = typeof first === 'object' && first !== null ? Object.entries(first) : [];
@@ -196,9 +211,14 @@ function logResults([f, first, second]: LogStep, limit: number): readonly string
   return polled.map(([key, entries]) => {
     const pairs = Array.isArray(entries) ? (entries as readonly unknown[]) : [];
     const shown = pairs.map((pair) =>
-      Array.isArray(pair) ? pair.map((part) => formatValue(part, 12)).join(':') : pair,
+      [pair]
+        .flat()
+        .map((part) => formatValue(part, 12))
+        .join(':'),
     );
-    return `${formatKey(key)} = ${formatList(shown, limit)}`;
+    const keep = (pair: string, i: number): boolean =>
+      i === 0 || i === shown.length - 1 || pair.split(':').some((part) => named.has(part));
+    return `${formatKey(key)} = [${(shown.join(' ').length > limit ? elide(shown, keep) : shown).join(' ')}]`;
   });
 }
 

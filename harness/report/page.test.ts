@@ -248,7 +248,7 @@ test('what the nodes reported is below the verdict, in the terminal, and among t
   const [verdict = '', steps = ''] = page.split('id="why"').map(textOf);
   for (const [, sentence] of reports) expect(verdict).toContain(sentence);
   expect(steps).toMatch(
-    /1\.000 Reported: n2 answered <write> before entry 7 .*write 15.* 12\.200 Reported: n1 applied \S{70}… at position 3, and later nothing\. 12\.343/,
+    /1\.000 Reported: n2 answered <write> before entry 7 .*write 15.* 12\.200 Reported: n1 applied \S{70}… at position 3, and later nothing\. 12\.345/,
   );
   expect(steps).not.toContain('entry 8');
   expect(verdictBlock(base.plan, result, { colour: false, width: 100 })).toContain(

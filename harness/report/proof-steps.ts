@@ -39,7 +39,7 @@ export function conclusion({ operations, counterexample, object }: Proof, senten
 function stepOf(operation: ShownOperation, proof: Proof): ProofStep {
   if (operation === proof.impossible)
     return {
-      at: operation.call,
+      at: operation.return ?? operation.call,
       text: html`${response(operation, proof)}${origin(operation, proof)}.${delay(proof)}`,
       kind: 'impossible',
     };

@@ -1,3 +1,4 @@
+import type { Anomaly } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
 import { replay, type StateChange, type SequentialSpec } from './replay.ts';
@@ -44,7 +45,7 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const object = isComplete ? sequentialSpecOf(operations) : undefined;
   const replayed = object && replay(operations, object);
   const impossible =
-    replayed?.impossible ?? tooEarly(counterexample.anomaly.kind, operations) ?? lastToReturn(operations);
+    replayed?.impossible ?? tooEarly(counterexample.anomaly, operations) ?? lastToReturn(operations);
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   // Two holds contradict each other by their overlap, not by their order.
@@ -69,12 +70,18 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
 }
 
 /** The response, in the short form of its object if there is one. */
-export function replyOf({ object, formatList }: Proof, operation: ShownOperation): string {
-  return object?.formatResponse?.(operation) ?? formatResponse(operation, 24, formatList);
+export function replyOf({ object, formatList, counterexample }: Proof, operation: ShownOperation): string {
+  const { summary, explanation } = counterexample.anomaly;
+  const named = (summary ?? explanation).replaceAll(/client \d+/gi, '').split(/[,.;:]?(?: |$)/);
+  return object?.formatResponse?.(operation) ?? formatResponse(operation, 24, formatList, new Set(named));
 }
 
-/** In these anomalies the first response is wrong. Later operations only show where the element was at that time. */
-function tooEarly(kind: string, operations: readonly ShownOperation[]): ShownOperation | undefined {
+/** In these anomalies an early response is wrong. Later operations only show what was true at that time. */
+function tooEarly(
+  { kind, summary }: Anomaly,
+  operations: readonly ShownOperation[],
+): ShownOperation | undefined {
+  if (kind === 'WriteHBInitRead') return operations.find(({ id }) => summary?.startsWith(`T${id} `));
   return ['not empty', 'out of order', 'read from the future'].includes(kind)
     ? operations.find(revealsState)
     : undefined;

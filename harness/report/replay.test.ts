@@ -65,7 +65,7 @@ test('the state of an atomic commit is its possible decision', () => {
   const commit = outcome(['commit', 5], 4);
   expect(play([outcome(['abort', null], 2), commit])).toEqual({
     impossible: commit,
-    can: ['2 open or abort', '3 only abort', '4 only abort'],
+    can: ['2 commit or abort', '3 only abort', '4 only abort'],
   });
   const lost = outcome(['commit', null], 2);
   expect(play([lost]).impossible).toBe(lost);

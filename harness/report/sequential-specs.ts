@@ -94,10 +94,12 @@ function transaction(operations: readonly ShownOperation[]): SequentialSpec {
       return decision === 'abort' ? (now === 'commit' ? undefined : 'abort') : now;
     },
     formatStates: (states, limit) =>
-      alternatives(
-        states.map((state) => ({ open: 'open', refused: 'an abort' })[state] ?? state),
-        limit,
-      ),
+      states.includes('open')
+        ? 'commit or abort'
+        : alternatives(
+            states.map((state) => (state === 'refused' ? 'an abort' : state)),
+            limit,
+          ),
   };
 }
 

@@ -1,14 +1,7 @@
 import { piecewiseAxis, type WidthDemand, type PiecewiseAxis } from '../piecewise-axis.ts';
 import { replyOf, type Proof } from '../proof.ts';
 import type { ShownOperation } from '../../record/result.ts';
-import {
-  formatInvocation,
-  formatKey,
-  truncate,
-  formatName,
-  revealsState,
-  formatDuration,
-} from '../format.ts';
+import { formatInvocation, formatKey, formatName, revealsState, formatDuration } from '../format.ts';
 
 /**
  * `narrow` is for phones: each operation has a row, with its text above its bar. `rows` is the same for wide screens, if the texts do
@@ -34,7 +27,7 @@ export const FAULT = 23;
 /** Upper estimates of the width of a character. Text cannot be measured outside a browser. */
 export const MONO = 7.7;
 export const SANS = 7;
-/** The most characters of a bar's text. */
+/** With a longer text in a bar, each operation gets a row. */
 const CHARACTERS = 44;
 /** The left and the right end of the time axis. */
 const ENDS = { wide: [136, 986], rows: [10, 890], narrow: [10, 350] } as const;
@@ -59,7 +52,8 @@ export function layOut(proof: Proof, size: Size): Frame {
     left + (wide ? 26 : 4),
     right - (wide ? (unanswered ? 116 : 78) : 12),
   );
-  if (wide && axis.end + 26 > right * MOST_SCALED) return layOut(proof, 'rows');
+  const hasLongText = operations.some((operation) => barText(operation, proof).length > CHARACTERS);
+  if (wide && (hasLongText || axis.end + 26 > right * MOST_SCALED)) return layOut(proof, 'rows');
   const start = 14 + counterexample.faults.length * FAULT;
   const { top, bottom } = wide ? lanes(proof, start) : rows(proof, start, size);
   return {
@@ -104,7 +98,7 @@ export function rowText(operation: ShownOperation, proof: Proof, size: Size): re
   const width = ENDS[size][1] - ENDS[size][0];
   const room = Math.floor(width / MONO);
   const firstRoom = Math.floor((width - clientWidth(operation)) / MONO);
-  return barText(operation, proof, Infinity)
+  return barText(operation, proof)
     .split(' ')
     .reduce<readonly string[]>(
       (lines, word) => {
@@ -162,11 +156,11 @@ function demands(proof: Proof, times: readonly number[], size: Size): WidthDeman
 }
 
 /** `read → 14`, `write 15 ok`, `cas 3 → 4 refused`. With its key, `x: read → 14`, if other operations have another. */
-export function barText(operation: ShownOperation, proof: Proof, characters = CHARACTERS): string {
+export function barText(operation: ShownOperation, proof: Proof): string {
   const separator = revealsState(operation) && operation.f !== 'cas' ? ' → ' : ' ';
   const hasOthers = operation.key !== undefined && proof.operations.some(({ key }) => key !== operation.key);
   const key = hasOthers ? `${formatKey(operation.key)}: ` : '';
-  return truncate(`${key}${formatInvocation(operation)}${separator}${replyOf(proof, operation)}`, characters);
+  return `${key}${formatInvocation(operation)}${separator}${replyOf(proof, operation)}`;
 }
 
 /** `196 ms later`, `12 ms before that write`. */

@@ -29,7 +29,7 @@ function help(timeline: Timeline): Node[] {
       {},
       'Click an operation for details, or any moment for the state of the nodes. Drag to move. Click the timeline, then scroll to zoom.',
     ),
-    ...(anomalies.length === 0 ? [createElement('h3', {}, 'No anomalies')] : []),
+    ...(anomalies.length === 0 ? [createElement('h3', {}, 'No anomalies among the operations')] : []),
     ...[...Map.groupBy(anomalies.keys(), (i) => anomalies[i]?.kind ?? '')].flatMap(([kind, ofKind]) =>
       anomaliesOfKind(timeline, kind, ofKind),
     ),
