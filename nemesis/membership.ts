@@ -40,7 +40,10 @@ const membership: Fault = {
     const targets = await randomTargets({ ...context, quorum: 'never' }, replaces ? 'one' : variant);
     if ('none' in targets) return nothing(targets.none);
     const change = new MembershipChange(context, members, targets.nodes);
-    if (replaces) await Promise.all(change.nodes.map((node) => node.kill()));
+    for (const node of replaces ? change.nodes : []) {
+      context.note(`kill ${node.name}, to replace it`, [node.name]);
+      await node.kill();
+    }
     const refused = await change.remove();
     if (change.removed.length === 0) {
       if (replaces) await Promise.all(change.nodes.map((node) => node.start()));
@@ -116,7 +119,7 @@ class MembershipChange {
 
   /** One after the other, since systems allow one change at a time. */
   async join(as: ClusterMember['role']): Promise<void> {
-    for (const node of this.removed) await this.#members.join(node, as);
+    for (const node of this.removed) await this.#members.join(node, as, this.#context.note);
   }
 
   evidenceOfRemoval(): Promise<Evidence> {

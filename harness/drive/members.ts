@@ -1,4 +1,4 @@
-import type { Members } from '../fault.ts';
+import type { FaultContext, Members } from '../fault.ts';
 import type { Node } from '../runtime.ts';
 import type { MembershipContext, MemberRole } from '../system.ts';
 import type { Time } from '../time.ts';
@@ -40,8 +40,9 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
    * Repeated if the new node's process ends, because it could not reach a member, or because another node
    * joined in the meantime.
    */
-  const addAndStart = async (node: Node, as: MemberRole): Promise<void> => {
+  const addAndStart = async (node: Node, as: MemberRole, note?: FaultContext['note']): Promise<void> => {
     for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
+      note?.(`kill ${node.name}, to add it as a new ${as}`, [node.name]);
       await node.kill();
       await viaAnother(node, `add ${node.name}`, (at) =>
         request((context) => membership.add(node, at, context, as)),
@@ -60,7 +61,7 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
     learners: membership.promote !== undefined,
     list: (at) => request((context) => membership.list(at, context)),
     remove: (node, at) => request((context) => membership.remove(node, at, context)),
-    async join(node, as) {
+    async join(node, as, note) {
       const current = await viaAnother(node, 'list the members', members.list);
       const member = current.find((one) => one.node === node.name);
       const { promote } = membership;
@@ -69,7 +70,7 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
           request((context) => promote.call(membership, node, at, context)),
         );
         await untilReady(readiness, node, never);
-      } else if (member?.role !== as || !(await isReady(readiness, node))) await addAndStart(node, as);
+      } else if (member?.role !== as || !(await isReady(readiness, node))) await addAndStart(node, as, note);
     },
   };
   return members;
@@ -80,6 +81,7 @@ export async function restoreMembers(
   readiness: Readiness,
   nodes: readonly Node[],
   log: (line: Readonly<Record<string, unknown>>) => void,
+  note: FaultContext['note'],
 ): Promise<void> {
   const members = membersOf(readiness, nodes);
   if (members === undefined || nodes.length < 2) return;
@@ -92,7 +94,7 @@ export async function restoreMembers(
       node: node.name,
       message: `is ${member ? 'a learner' : 'not a member'} after all faults were healed`,
     });
-    await members.join(node, 'voter');
+    await members.join(node, 'voter', note);
   }
 }
 

@@ -195,7 +195,9 @@ export class Run {
     try {
       // Before dead nodes are started again.
       await this.#monitor.detectCrashes();
-      if (plan.faults.length > 0) await restoreMembers(this.#request, cluster.nodes, log);
+      const note = (what: string, nodes: readonly string[]): void =>
+        void recorder.mark('step', what, { nodes });
+      if (plan.faults.length > 0) await restoreMembers(this.#request, cluster.nodes, log, note);
       await recover(this.#request, cluster.nodes, signal, log);
       if (plan.faults.length === 0) return;
       await time.sleep(settleMs, signal);

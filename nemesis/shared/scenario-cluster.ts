@@ -389,7 +389,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       for (const [node, asked] of removed) {
         try {
           await asked;
-          await context.members?.join(node, 'voter');
+          await context.members?.join(node, 'voter', context.note);
           removed.delete(node);
         } catch (error) {
           failures.push(messageOf(error));

@@ -46,3 +46,15 @@ test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
     expect(counts.writes).toBeGreaterThan(20);
   },
 );
+
+test('the kill of a node that rejoins the cluster is a step in the history', async () => {
+  const options = {
+    nemesis: 'membership:replace',
+    runtime: 'sim',
+    time: '5s',
+    rate: '20',
+    seed: '1',
+  } as const;
+  const { text } = await simulateTest(await prepare('raft', options));
+  expect(text).toMatch(/"kill (n\d), to replace it".*"kill \1, to add it as a new voter"/s);
+});
