@@ -8,6 +8,7 @@ import {
 } from 'knossos-js/cli';
 import { escapeControls, printJson } from 'knossos-js/results';
 import { checkingLine } from './check-progress.ts';
+import { withDecisiveAppends } from '../judge/decisive-appends.ts';
 import { parseDuration } from '../plan/parse.ts';
 import { quoted } from '../shell-words.ts';
 import type * as Rules from '../../workloads/rules/index.ts';
@@ -57,7 +58,11 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
     const verdict = verdicts[result.report.verdict];
     if (json) print({ ...result.report, verdict });
     else {
-      process.stdout.write(describeResult(result));
+      const { history } = result;
+      const anomalies = result.report.anomalies.map((one) =>
+        history ? withDecisiveAppends(one, history) : one,
+      );
+      process.stdout.write(describeResult({ ...result, report: { ...result.report, anomalies } }));
       await report(result, options, Date.now() - began);
     }
     return exitCodes[verdict];

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,4 +52,26 @@ test('operations without times are not drawn, and the violation is still explain
   const text = textOf(readFileSync(path, 'utf8'));
   expect(text).toContain('got 2, which was never written');
   expect(text).toContain('The file has no times');
+});
+
+test('the terminal shows only the appends that decide, like the report', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-file-'));
+  const file = join(folder.path, 'appends.edn');
+  const entries = [...Array(20).keys()];
+  const operations = [
+    ...entries.map((entry) => `:f :append, :value ${entry}`),
+    `:f :read, :value [${entries.with(18, 19).with(19, 18).join(' ')}]`,
+  ];
+  writeFileSync(
+    file,
+    operations
+      .flatMap((text) => ['invoke', 'ok'].map((type) => `{:process 0, :type :${type}, ${text}}\n`))
+      .join(''),
+  );
+  const { stdout } = spawnSync(
+    process.execPath,
+    [join(import.meta.dirname, 'bin.js'), 'check', file, '--model', 'append-list'],
+    { cwd: folder.path, encoding: 'utf8' },
+  );
+  expect(stdout.match(/: append \d+/g)).toEqual([': append 18', ': append 19']);
 });
