@@ -17,14 +17,13 @@ const pictures: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
   // The same operations in the complete history, with the nodes' messages.
   history: async (page) => {
     await page.getByText('See it in the history').click();
-    await page.getByRole('button', { name: 'messages' }).click();
+    await page.getByRole('button', { name: 'messages', exact: true }).click();
     await page.getByRole('button', { name: 'hide empty lanes' }).click();
     await page.mouse.move(0, 0);
   },
 };
 
-const run =
-  'test raft --bug stale-read --nemesis partition:leader --runtime sim --time 20s --seed 10 --quiet';
+const run = 'test raft --bug stale-read --nemesis partition:leader --runtime sim --time 10s --seed 1 --quiet';
 
 async function take(): Promise<void> {
   await using temporary = await mkdtempDisposable(join(tmpdir(), 'labrys-pictures-'));
@@ -40,7 +39,7 @@ async function take(): Promise<void> {
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
   try {
     for (const [name, go] of Object.entries(pictures)) {
-      const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce' });
+      const page = await browser.newPage({ viewport: { width: 1280, height: 920 }, reducedMotion: 'reduce' });
       await page.goto(`file://${join(results, folder ?? '', 'index.html')}`);
       await page.waitForSelector('run-explorer[data-ready]');
       await go(page);
