@@ -41,9 +41,9 @@ const mayImport: Record<string, readonly string[]> = {
  */
 const maxLines: Readonly<Record<string, number>> = {
   checkers: 30_000,
-  // 3,100 are for the morning after a night: lost writes, the nodes' state at each moment, the commits since the last pass,
+  // 3,250 are for the morning after a night: lost writes, the nodes' state at each moment, the commits since the last pass,
   // notifications, and limits of folders and logs.
-  harness: 44_500,
+  harness: 44_650,
   // Five orders of faults, which were in harness/plan, are scenarios.
   nemesis: 4_150,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines.

@@ -1,4 +1,4 @@
-import type { NodeReport } from '../../harness/system.ts';
+import type { NodeReport, ReportBatch } from '../../harness/system.ts';
 import { EventLog } from './event-log.ts';
 import { hashOf } from './hash.ts';
 import type { Status } from './kit.ts';
@@ -7,7 +7,25 @@ import type { Status } from './kit.ts';
 const MAX_ENTRY_LENGTH = 200;
 
 /** What one node tells the harness about itself, see {@link NodeReport}. */
-export class ReportLog extends EventLog<NodeReport> {
+export class ReportLog {
+  readonly #events: EventLog<ReportBatch['events'][number]>;
+  readonly #now: () => number;
+
+  /** @param now the node's monotonic time, in ms */
+  constructor(id: string, now: () => number) {
+    this.#events = new EventLog(id);
+    this.#now = now;
+  }
+
+  add(report: NodeReport): void {
+    this.#events.add({ at: this.#now() * 1e6, ...report });
+  }
+
+  /** See {@link EventLog.collect}. */
+  collect(cursor: string): ReportBatch {
+    return { at: this.#now() * 1e6, ...this.#events.collect(cursor) };
+  }
+
   applied(position: number | string, entry: unknown): void {
     this.add({ position, applied: summaryOf(entry) });
   }

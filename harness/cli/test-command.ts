@@ -51,7 +51,7 @@ export function testCommand(): Command {
   })
     .option(
       '--outages',
-      'when all faults are healed, kill each node once; the others must serve (default with --nemesis swarm)',
+      'after the faults of --nemesis, kill each node once; the others must serve (default with --nemesis swarm)',
     )
     .option(
       '--only-faults <numbers>',

@@ -132,29 +132,31 @@ export interface ReportCollection extends Readiness {
 
 /** Collect the nodes' reports until the signal is aborted, and record contradictions as violations. */
 export async function collectReports(collection: ReportCollection, signal: AbortSignal): Promise<void> {
-  const { system, recorder, log } = collection;
+  const { system, recorder, log, time } = collection;
   const ask = system.reports?.bind(system);
   if (ask === undefined) return;
   const reports = new NodeReports();
   const counts = new Map<string, number>();
-  const record = ({ kind, explanation, nodes, details }: Contradiction): void => {
+  const record = ({ kind, explanation, nodes, details }: Contradiction, ageNs: number): void => {
     const count = (counts.get(kind) ?? 0) + 1;
     counts.set(kind, count);
     if (count > MAX_PER_KIND) return;
+    // The node's clock may have been skewed, or set back.
+    const since = Math.max(0, Math.round(time.now() - (ageNs > 0 ? ageNs : 0)));
     recorder.mark('violation', explanation, {
       nodes,
-      details: { check: NODE_REPORTS, kind, ...(details !== undefined && { details }) },
+      details: { check: NODE_REPORTS, kind, since, ...(details !== undefined && { details }) },
     });
   };
   await collectBatches(
     {
       ...collection,
       ask,
-      onBatch: ({ name }, { events }) => {
+      onBatch: ({ name }, { events, at = 0 }) => {
         try {
           for (const event of events) {
             const contradiction = reports.add(name, event);
-            if (contradiction) record(contradiction);
+            if (contradiction) record(contradiction, at - (event.at ?? at));
           }
         } catch (error) {
           // Malformed reports, or a history that is no longer writable, which ends the load.

@@ -147,11 +147,11 @@ function recordedCrash({ what, time, details }: Mark): RecordedCrash {
 }
 
 function recordedViolation({ what, time, details = {} }: Mark): RecordedViolation {
-  const { check = 'violation', kind = 'violation' } = details;
+  const { check = 'violation', kind = 'violation', since = time } = details;
   return {
     check: String(check),
     kind: String(kind),
-    explanation: `${what}, at ${moment(time / 1e9)}.`,
+    explanation: `${what}, at ${moment(Number(since) / 1e9)}.`,
   };
 }
 

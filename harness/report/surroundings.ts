@@ -36,7 +36,11 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
   });
   const reports = marks
     .filter(({ details }) => details?.['check'] === NODE_REPORTS)
-    .map(({ time, what, details }) => ({ time, explanation: what, kind: String(details?.['kind']) }));
+    .map(({ time, what, details }) => ({
+      time: Number(details?.['since'] ?? time),
+      explanation: what,
+      kind: String(details?.['kind']),
+    }));
   return [
     ...faults.flatMap((fault) => beginAndHeal(fault, end)),
     ...otherFaults.map((fault): ProofStep => {

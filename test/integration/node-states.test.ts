@@ -58,3 +58,25 @@ test('the kill of a node that rejoins the cluster is a step in the history', asy
   const { text } = await simulateTest(await prepare('raft', options));
   expect(text).toMatch(/"kill (n\d), to replace it".*"kill \1, to add it as a new voter"/s);
 });
+
+test('a report has the time at which its node made it, and not that of its collection', async () => {
+  const options = {
+    runtime: 'sim',
+    bug: 'stale-read',
+    nemesis: 'partition:leader',
+    time: '10s',
+    seed: '1',
+  } as const;
+  const { marks, history } = await simulateTest(await prepare('raft', options));
+  const reports = marks.filter(
+    ({ name, what }) => name === 'violation' && what.includes('answered a client'),
+  );
+  expect(reports.length).toBeGreaterThan(0);
+  const returns = Array.from({ length: history.length }, (_, id) => history.operation(id).returnTime ?? 0);
+  // The client gets the outdated answer a moment later.
+  for (const { time, details } of reports) {
+    const since = Number(details?.['since']);
+    expect(since).toBeLessThan(time);
+    expect(returns.some((returned) => returned >= since && returned < since + 2e7)).toBe(true);
+  }
+});

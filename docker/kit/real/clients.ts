@@ -29,7 +29,7 @@ interface ClientEndpoints {
  * - `GET /status` returns `{"id", "role"?, "term"?, "leader"?}`;
  * - `GET /messages?<cursor>` returns `{"at", "next", "events"}`, the messages since then, see
  *   {@link MessageLog};
- * - `GET /reports?<cursor>` returns `{"next", "events"}`, what the node tells about itself since then, see
+ * - `GET /reports?<cursor>` returns `{"at", "next", "events"}`, what the node tells about itself since then, see
  *   {@link ReportLog}.
  */
 export async function listenForClients(address: string, endpoints: ClientEndpoints): Promise<void> {

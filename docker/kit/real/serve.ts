@@ -35,7 +35,7 @@ export async function serve(config: NodeConfig, make: MakeNode<Messages, Message
       `${JSON.stringify({ time: new Date().toISOString(), node: id, role, term, ...line })}\n`,
     );
   };
-  const reports = new ReportLog(`${process.pid}-${Date.now()}`);
+  const reports = new ReportLog(`${process.pid}-${Date.now()}`, () => performance.now());
   const logError = (error: unknown): void => {
     // Any other error that a request throws means that its outcome is unknown.
     if (isMistake(error)) reports.error(error);

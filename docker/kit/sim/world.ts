@@ -2,8 +2,7 @@ import { isMistake } from '../../../harness/errors.ts';
 import { seeded, type Random } from '../../../harness/random.ts';
 import { CLIENTS, type ShapedLink } from '../../../harness/runtime.ts';
 import { parseFailpoint } from '../failpoints.ts';
-import { NotApplied, Unreachable } from '../kit.ts';
-import type { Key, MakeNode, Messages, Status } from '../kit.ts';
+import { NotApplied, Unreachable, type Key, type MakeNode, type Messages, type Status } from '../kit.ts';
 import { clientMethod } from '../method.ts';
 import { ReportLog } from '../report-log.ts';
 import { hostOf, type SimCluster } from './host.ts';
@@ -67,7 +66,7 @@ export class World implements SimContext, SimCluster {
     this.#clientRandom = this.random.fork('clients');
     this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
     this.nodeLogs = new Map(nodes.map((id) => [id, []]));
-    this.#reports = new Map(nodes.map((id) => [id, new ReportLog(id)]));
+    this.#reports = new Map(nodes.map((id) => [id, new ReportLog(id, () => timeline.now)]));
     this.machines = new Map(
       nodes.map((id) => [id, new Machine(this, id, (machine) => make(hostOf(machine, this)))]),
     );
