@@ -20,6 +20,17 @@ describe.skipIf(!unlessInside.here)(`the network agent${unlessInside.reason}`, (
     await lan?.[Symbol.asyncDispose]();
   });
 
+  test('probes in two namespaces can listen on the same port', async () => {
+    const { agent } = lan.machine;
+    // The kernel draws the ports. Among so many, both namespaces have some in common.
+    const names = Array.from({ length: 800 }, (_, i) => (i % 2 === 0 ? 'n1' : 'n2'));
+    const ports = await Promise.all(names.map((name) => agent.request('listen', name)));
+    const states = await Promise.all(
+      names.map((name, i) => agent.request('accept', name, ...(ports[i] ?? []), 0)),
+    );
+    expect(new Set(states.flat())).toEqual(new Set(['silent']));
+  });
+
   test('a cut link delivers no packet, to its target or any other node', async () => {
     await lan.network.setCuts([n1ToN2]);
     const before = received();

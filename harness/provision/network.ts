@@ -104,7 +104,7 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
     const { from, to } = this.#ends(link);
     const [port = ''] = await to.machine.agent.request('listen', to.name);
     const [[server], [client]] = await Promise.all([
-      to.machine.agent.request('accept', port, ms),
+      to.machine.agent.request('accept', to.name, port, ms),
       from.machine.agent.request('connect', from.name, to.addresses[0] ?? '', port, ms),
     ]);
     return client === 'reset' ? client : (server as 'held' | 'reset' | 'silent');

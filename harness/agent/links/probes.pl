@@ -11,7 +11,7 @@
 #   received NAME LABEL COUNT BYTES WAIT_MS [ENOUGH]
 #                                 wait for COUNT datagrams, or for ENOUGH of them -> ok CORRUPTED (INDEX:TIME[:TIME...])...
 #   listen NAME                   -> ok PORT: accepts one connection, within a minute
-#   accept PORT MS                -> ok held|reset|silent: the state of that connection after MS, or when the client closes it
+#   accept NAME PORT MS           -> ok held|reset|silent: the state of that connection after MS, or when the client closes it
 #   connect NAME ADDRESS PORT MS  keep a connection busy for MS -> ok held|reset
 #
 # LABEL is two numbers joined by a hyphen, chosen by the harness.
@@ -31,7 +31,7 @@ my %arrived;            # "NAMESPACE TEXT" -> [arrival time, ...]
 my %corrupted;          # namespace -> number of datagrams that arrived corrupted
 my %corrupted_before;   # label -> the same when `expect` was called
 my %reported;           # label -> 1: `received` has responded
-my %listening;          # port -> socket
+my %listening;          # "NAMESPACE PORT" -> socket
 use constant { EXPECT_S => 60, CONNECT_S => 1, SIOCGIFADDR => 0x8915, TCP => 6, NODELAY => 1 };
 
 sub start_task {
@@ -176,13 +176,13 @@ sub listen_for_connection {
     my $server = tcp_socket($name);
     bind($server, pack_sockaddr_in(0, INADDR_ANY)) && listen($server, 1) or die "listen: $!\n";
     my ($port) = unpack_sockaddr_in(getsockname($server));
-    $listening{$port} = $server;
+    $listening{"$name $port"} = $server;
     return $port;
 }
 
 sub accept_connection {
-    my ($port, $ms) = @_;
-    my $server = delete $listening{$port} // die "nothing listens on port $port\n";
+    my ($name, $port, $ms) = @_;
+    my $server = delete $listening{"$name $port"} // die "nothing listens on port $port\n";
     my ($end, $accepted, $received);
     return { poll => sub {
         my ($task) = @_;

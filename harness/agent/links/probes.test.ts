@@ -10,7 +10,7 @@ test.skipIf(!linux)(`a connection is held even if one end starts measuring earli
   const { agent } = helper;
   await agent.request('enter', 'own', '/proc/self/ns/net');
   const [port = ''] = await agent.request('listen', 'own');
-  const accepted = agent.request('accept', port, 100);
+  const accepted = agent.request('accept', 'own', port, 100);
   await sleep(60);
   expect(await agent.request('connect', 'own', '127.0.0.1', port, 100)).toEqual(['held']);
   expect(await accepted).toEqual(['held']);
