@@ -23,7 +23,7 @@ interface Part {
 export const merge = (folders: readonly string[], options: EndOptions): Promise<number> =>
   withNotifications(options, (notify) => mergeNight(folders, options, notify));
 
-async function mergeNight(folders: readonly string[], options: EndOptions, notify: Notify): Promise<number> {
+async function mergeNight(folders: readonly string[], options: EndOptions, notify?: Notify): Promise<number> {
   const results = resolve(options.results ?? 'results');
   const print = (problem: string): void => void process.stderr.write(`${escapeControls(problem)}\n`);
   const limits = options.keep === undefined ? undefined : parseKeep(options.keep);

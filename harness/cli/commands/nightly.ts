@@ -57,7 +57,7 @@ const TEST_BYTES = 2 ** 30;
 export const nightly = (named: readonly string[], options: NightlyOptions): Promise<number> =>
   withNotifications(options, (notify) => runNight(named, options, notify));
 
-async function runNight(named: readonly string[], options: NightlyOptions, notify: Notify): Promise<number> {
+async function runNight(named: readonly string[], options: NightlyOptions, notify?: Notify): Promise<number> {
   const config = await readConfig(options.config);
   const lines = named.length > 0 ? named : (config.nightly ?? []);
   if (lines.length === 0)

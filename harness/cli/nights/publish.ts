@@ -125,10 +125,10 @@ export async function endNight(
   record: NightRecord,
   campaign: Campaign,
   { json }: EndOptions,
-  notify: Notify,
+  notify?: Notify,
 ): Promise<number> {
   const { results, plan } = record;
-  const isSent = await notify(await allNights(record));
+  const isSent = notify === undefined || (await notify(await allNights(record)));
   const exitCode = exitCodeOf(campaign) || (isSent ? 0 : 3);
   const tonight = ranLast(campaign);
   const isExpected = ({ change }: Test): boolean =>

@@ -191,7 +191,7 @@ test('text from nodes becomes no markup, mention, header or shell word', async (
   const campaign = campaignOf(linesOf('pv', hostile));
   expect(
     await withNotifications({ notify: 'github,slack,email', onChange }, async (notify) =>
-      Number(await notify(campaign)),
+      Number(await notify?.(campaign)),
     ),
   ).toBe(1);
 
@@ -254,7 +254,7 @@ test('a service that fails does not prevent the others, and a night that throws 
     vi.stubEnv(name, value);
   const options = { notify: 'github,slack' };
   expect(
-    await withNotifications(options, async (notify) => Number(await notify(campaignOf(linesOf('v'))))),
+    await withNotifications(options, async (notify) => Number(await notify?.(campaignOf(linesOf('v'))))),
   ).toBe(0);
   await expect(withNotifications(options, () => Promise.reject(new Error('no tests')))).rejects.toThrow(
     'no tests',
@@ -273,7 +273,7 @@ test('the tests do not inherit the token, and it is not printed if a server repe
   using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   await withNotifications({ notify: 'github', onChange: 'test -n "$GITHUB_TOKEN"' }, async (notify) => {
     expect(process.env['GITHUB_TOKEN']).toBeUndefined();
-    return Number(await notify(campaignOf(linesOf('v'))));
+    return Number(await notify?.(campaignOf(linesOf('v'))));
   });
   expect(stderr.mock.calls.join()).toMatch(/^--notify github failed: it answered 500 "?Bearer \*\*\*"?\n$/);
   const urls = { slack: 'https://chat.example/T0/key', email: 'smtps://ci:p%40ss@mail.example' };

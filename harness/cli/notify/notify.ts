@@ -42,10 +42,10 @@ const print = (line: string): void => void process.stderr.write(`${escapeControl
  */
 export async function withNotifications(
   options: NotifyOptions,
-  night: (notify: Notify) => Promise<number>,
+  night: (notify?: Notify) => Promise<number>,
 ): Promise<number> {
   const { notify, onChange, shard } = options;
-  if (notify === undefined && onChange === undefined) return night(async () => true);
+  if (notify === undefined && onChange === undefined) return night();
   if (shard !== undefined)
     throw new UsageError('a shard cannot notify, because it has only a part of the results', {
       hint: 'Give --notify and --on-change to `labrys merge`.',
