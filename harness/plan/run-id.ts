@@ -4,9 +4,11 @@
  * prefix.
  */
 export function runId(now: Date, system: string, workload: string, seed: number): string {
-  const time = now.toISOString().slice(0, 19).replaceAll(':', '-');
-  return [time, abbreviate(system), abbreviate(workload), seed].join('-');
+  return [timeInName(now), abbreviate(system), abbreviate(workload), seed].join('-');
 }
+
+/** A time in UTC as the names of runs and nights have it: `2026-11-21T02-14-07`. */
+export const timeInName = (time: Date): string => time.toISOString().slice(0, 19).replaceAll(':', '-');
 
 const abbreviate = (name: string): string =>
   name

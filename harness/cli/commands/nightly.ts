@@ -5,6 +5,7 @@ import { escapeControls } from 'knossos-js/results';
 import { EnvironmentError, UsageError, writeFailure } from '../../errors.ts';
 import { readPlan } from '../../plan/files.ts';
 import { parseDuration } from '../../plan/parse.ts';
+import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
@@ -69,9 +70,9 @@ async function runNight(named: readonly string[], options: NightlyOptions, notif
   const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
   const shrinkMs = options.shrink === '0' ? 0 : parseDuration(options.shrink ?? '1m', '--shrink');
   const shard = options.shard === undefined ? undefined : parseShard(options.shard);
-  const began = new Date().toISOString();
+  const name = timeInName(new Date());
   // By default the date, so that a repetition on the same day runs the same tests.
-  const date = began.slice(0, 10).replaceAll('-', '');
+  const date = name.slice(0, 10).replaceAll('-', '');
   const seed = parseInteger('--seed', options.seed ?? date, 0, 2 ** 32 - 1);
   const results = resolve(options.results ?? 'results');
   const print = (line: string): void => void (options.quiet || process.stderr.write(`${line}\n`));
@@ -94,7 +95,6 @@ async function runNight(named: readonly string[], options: NightlyOptions, notif
     known: config.known ?? [],
     ...(shard && { shard }),
   };
-  const name = began.slice(0, 19).replaceAll(':', '-');
   const record = await NightRecord.begin(results, name, planned, print);
   const keep = limits && new KeptRuns(record, limits, (line) => print(escapeControls(line)));
 

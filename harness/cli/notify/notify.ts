@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
+import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { formatName } from '../../report/format.ts';
 import { nightInMarkdown } from '../../report/nights/markdown.ts';
@@ -85,7 +86,7 @@ export async function withNotifications(
       (error as Error).message,
       error instanceof LabrysError ? error.hint : undefined,
     );
-    const now = new Date().toISOString().slice(0, 19).replaceAll(':', '-');
+    const now = timeInName(new Date());
     await send([aboutTests('could-not-run', [problem], now, addresses)], '');
     throw error;
   }
