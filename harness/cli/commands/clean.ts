@@ -1,6 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { shortenLogs } from '../../provision/log-limit.ts';
+import { isFolderName } from '../../report/nights/trend.ts';
 import type { Leftover } from '../../runtime.ts';
 import { readConfig } from '../config.ts';
 import { allMaintenance } from '../select-runtime.ts';
@@ -31,7 +32,7 @@ export async function clean(run: string | undefined, options: CleanOptions): Pro
     }
   }
   // A run that was killed has not shortened its logs.
-  for (const name of new Set(selected.map((leftover) => leftover.run)))
+  for (const name of new Set(selected.map((leftover) => leftover.run).filter(isFolderName)))
     try {
       shortenLogs(join(options.results ?? 'results', name));
     } catch (error) {
