@@ -67,16 +67,21 @@ test('a report has the time at which its node made it, and not that of its colle
     time: '10s',
     seed: '1',
   } as const;
-  const { marks, history } = await simulateTest(await prepare('raft', options));
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
+  const { marks, history } = await simulateTest(await prepare('raft', options), folder.path);
+  const { messages } = await readTrace(folder.path);
   const reports = marks.filter(
     ({ name, what }) => name === 'violation' && what.includes('answered a client'),
   );
   expect(reports.length).toBeGreaterThan(0);
   const returns = Array.from({ length: history.length }, (_, id) => history.operation(id).returnTime ?? 0);
   // The client gets the outdated answer a moment later.
-  for (const { time, details } of reports) {
+  for (const { time, details, nodes } of reports) {
     const since = Number(details?.['since']);
     expect(since).toBeLessThan(time);
     expect(returns.some((returned) => returned >= since && returned < since + 2e7)).toBe(true);
+    const answers = messages.filter(({ name, from }) => name === 'answer' && from === nodes?.[0]);
+    // Three times are rounded to nanoseconds.
+    expect(Math.min(...answers.map(({ sent }) => Math.abs(sent - since)))).toBeLessThanOrEqual(2);
   }
 });
