@@ -17,8 +17,7 @@ const MAX_ON_CYCLE = 200;
 /**
  * Choose the anomaly that explains a violation best: an example of what the verdict counts first, with few
  * operations, on a key that a node's report names, during a fault, and with the shortest time between the operations that contradict
- * each other. A single
- * operation does not show the operation it contradicts, so it ranks after four. Anomalies that the consistency model
+ * each other. A single operation does not show the operation it contradicts, so it ranks after four. Anomalies that the consistency model
  * allows are a last resort.
  */
 export function mostTelling(
