@@ -86,7 +86,9 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'when a run is cut short'), (
     using temporary = scratch();
     const before = footprint(temporary.path);
     const env = { TMPDIR: temporary.path };
-    await labrys('test', 'examples/toykv/system.ts', '--time', '3s', '--results', results.path);
+    // Without a partition, a busy machine may not notice that the backups are 10 ms behind.
+    const stale = 'examples/toykv/system.ts --nemesis partition:one --time 3s --seed 1'.split(' ');
+    expect((await labrys('test', ...stale, '--results', results.path)).code).toBe(1);
     const shrinking = start(['shrink', folderIn(results.path), '--results', results.path], env);
     const recorded = (): readonly string[] => globSync(`${temporary.path}/*/results/*/history.jsonl`);
     await expect.poll(() => recorded().length, { timeout: 60_000 }).toBe(1);
