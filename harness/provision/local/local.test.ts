@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 import type { Blueprint, Cluster, Leftover, Node } from '../../runtime.ts';
 import { runtimeConformance } from '../testing/conformance.ts';
 import { groupName } from '../../agent/limits/local-groups.ts';
@@ -14,7 +14,12 @@ import { localMaintenance } from './maintenance.ts';
 import { unlessInside } from './testing/test-environment.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'labrys-local-test-'));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+// Runs are registered there. Those of other tests, which run at the same time, must not be in the inventory.
+vi.stubEnv('TMPDIR', scratch);
+afterAll(() => {
+  vi.unstubAllEnvs();
+  rmSync(scratch, { recursive: true, force: true });
+});
 
 describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {
   runtimeConformance('local', localRuntime, { inventory });
