@@ -4,7 +4,10 @@
  *     node bench/checkers-causal.ts [rows]
  */
 import { strict as assert } from 'node:assert';
-import { checkCausal, checkSessions, type Transactions, type Verdict } from 'knossos-js';
+import type { Verdict } from 'knossos-js';
+import { checkCausal } from '../checkers/src/transactions/causal/causal.ts';
+import type { Transactions } from '../checkers/src/transactions/columns.ts';
+import { checkSessions } from '../checkers/src/transactions/sessions/sessions.ts';
 import { simulate, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { measure } from './measure.ts';
 

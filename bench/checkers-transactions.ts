@@ -9,13 +9,11 @@
  * 1–4 steps, half of them writes.
  */
 import { strict as assert } from 'node:assert';
-import {
-  checkListAppend,
-  checkRwRegister,
-  checkSequential,
-  type Transactions,
-  type Verdict,
-} from 'knossos-js';
+import type { Verdict } from 'knossos-js';
+import type { Transactions } from '../checkers/src/transactions/columns.ts';
+import { checkListAppend } from '../checkers/src/transactions/list-append.ts';
+import { checkRwRegister } from '../checkers/src/transactions/rw-register.ts';
+import { checkSequential } from '../checkers/src/transactions/sequential/sequential.ts';
 import { simulate, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { measure } from './measure.ts';
 

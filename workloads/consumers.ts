@@ -1,11 +1,4 @@
-import {
-  convergence,
-  log as appendOnlyLog,
-  restrictTo,
-  type Checker,
-  type History,
-  type Operations,
-} from 'knossos-js';
+import { convergence, log as appendOnlyLog, restrictTo, type Checker, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { finalReads } from './shared/final-reads.ts';
@@ -61,8 +54,7 @@ const consumers: Workload<ConsumerOps, ConsumerOptions> = {
 
 export default consumers;
 
-const onLogs = (checker: Checker): Checker<ConsumerOps> =>
-  restrictTo<ConsumerOps, Operations>(['append', 'read'], checker);
+const onLogs = (checker: Checker): Checker<ConsumerOps> => restrictTo(['append', 'read'], checker);
 
 /** A process commits the last entry that it has read. */
 class Consumers implements OperationGenerator<ConsumerOps> {

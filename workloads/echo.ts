@@ -1,4 +1,5 @@
-import { ILLEGAL, linearizable, type Model, printJson } from 'knossos-js';
+import { ILLEGAL, linearizable, type Model } from 'knossos-js';
+import { printJson } from 'knossos-js/results';
 import type { Invocation, Workload } from '../harness/workload.ts';
 
 export type EchoOps = {

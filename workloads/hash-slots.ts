@@ -1,4 +1,4 @@
-import { restrictTo, linearizable, register, type History, type RegisterOps } from 'knossos-js';
+import { restrictTo, linearizable, register, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type {
   Invocation,
@@ -66,7 +66,7 @@ const workload: Workload<HashSlotsOps, HashSlotsOptions> = {
   main: (options, random) => new ReadsWritesAndResizes(options, random),
   final: ({ keys }) => new FinalOwnership(keys),
   checkers: ({ moves, share }) => [
-    restrictTo<HashSlotsOps, RegisterOps>(['read', 'write'], linearizable(register)),
+    restrictTo(['read', 'write'], linearizable(register)),
     placement({ moves: moves || Infinity, share: share || Infinity }),
   ],
   sometimes: (_, { clients }) => ({

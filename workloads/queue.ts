@@ -1,11 +1,4 @@
-import {
-  restrictTo,
-  linearizable,
-  queue as fifo,
-  totalQueue,
-  type History,
-  type Operations,
-} from 'knossos-js';
+import { restrictTo, linearizable, queue as fifo, totalQueue, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Workload } from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
@@ -52,9 +45,7 @@ const queue: Workload<QueueOps, QueueOptions> = {
   main: ({ queues, enqueue }, random) => enqueuesAndDequeues(queues, enqueue, random),
   final: ({ queues }) => new FinalDequeues(queues),
   checkers: ({ promise }) => [
-    promise === 'total'
-      ? restrictTo<QueueOps, Operations>(['enqueue', 'dequeue'], totalQueue())
-      : linearizable(fifo),
+    promise === 'total' ? restrictTo(['enqueue', 'dequeue'], totalQueue()) : linearizable(fifo),
   ],
   sometimes: (_, { clients }) => ({
     'an element was dequeued': (history) => hasDequeue(history, (output) => output !== null),

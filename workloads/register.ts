@@ -7,7 +7,6 @@ import {
   staleness,
   type Checker,
   type History,
-  type Operations,
 } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type {
@@ -61,7 +60,7 @@ const LEVELS = {
 };
 /** Adapts a checker of arbitrary operations. */
 const registerChecker = (checker: Checker): Checker<RegisterOps> =>
-  restrictTo<RegisterOps, Operations>(['read', 'write', 'cas'], checker);
+  restrictTo(['read', 'write', 'cas'], checker);
 
 const SMALL_VALUES = 5;
 /** The share of reads of any earlier key, since a value may be lost long after its last use. */

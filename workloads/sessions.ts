@@ -1,4 +1,4 @@
-import { restrictTo, sessions, type History, type Operations } from 'knossos-js';
+import { restrictTo, sessions, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { numberFrom } from './shared/options.ts';
@@ -40,10 +40,7 @@ const workload: Workload<SessionOps, SessionsOptions> = {
   main: ({ write }, random) => new SessionVisits(write, random),
   final: (_, random) => new FinalSessionVisits(random),
   checkers: () => [
-    restrictTo<SessionOps, Operations>(
-      ['read', 'write'],
-      sessions({ guarantees: ['read your writes', 'monotonic reads'] }),
-    ),
+    restrictTo(['read', 'write'], sessions({ guarantees: ['read your writes', 'monotonic reads'] })),
   ],
   sometimes: () => ({ 'a session was read after a write': readAfterWrite }),
 };

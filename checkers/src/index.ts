@@ -1,13 +1,11 @@
+export { assertValid, check, type CheckOptions } from './check.ts';
 export * from './checker.ts';
-export { describeExtent } from './extent.ts';
 export * from './history.ts';
 export * from './model.ts';
 export { dataOf, historyWith, type TableData } from './history/table.ts';
 export { tabulate, type Tabulated } from './history/tabulate.ts';
 export { printEvent, readJsonl, type ReadHistory } from './history/format/jsonl.ts';
 export type { Torn } from './history/format/lines.ts';
-export { escapeControls } from './escape-controls.ts';
-export { parseJson, parseJsonForPrinting, printJson } from './exact-json.ts';
 export type { Pieces } from './history/format/source.ts';
 export { MalformedHistory } from './history/format/malformed.ts';
 export { HistoryTooLong } from './history/builder.ts';
@@ -29,20 +27,23 @@ export { longFork } from './transactions/long-fork/long-fork.ts';
 export { totalQueue, type TotalQueueOptions } from './counts/total-queue/total-queue.ts';
 export { uniqueIds } from './counts/unique-ids/unique-ids.ts';
 export { setFull, type SetFullOptions } from './counts/set-full/set-full.ts';
-export { readHistory, detectFormat, type Format, type ReadOptions } from './history/format/read-history.ts';
-export { FORMAT_SEMANTICS, type Semantics } from './history/format/semantics.ts';
+export { readHistory, type Format, type ReadOptions } from './history/format/read-history.ts';
+export type { Semantics } from './history/format/semantics.ts';
 export { checkers, type NamedOptions } from './named-checkers.ts';
-export { suggestChecker } from './suggest-checker.ts';
-export { inferredMap, type MapLine } from './registers/map/inferred.ts';
+export type { MapLine } from './registers/map/inferred.ts';
 export { registerMap } from './registers/map/register-map.ts';
-export * from './transactions/index.ts';
-export { causal, checkCausal, type CausalLevel, type CausalOptions } from './transactions/causal/causal.ts';
+export type { MicroOperation, TransactionOperations } from './transactions/from-history.ts';
+export { consistencyMap, implies, levelNamed, LEVELS } from './transactions/levels.ts';
+export type { Consistency, Level, Proof } from './transactions/levels.ts';
+export { listAppend, type TransactionOptions } from './transactions/list-append.ts';
+export { rwRegister } from './transactions/rw-register.ts';
+export type { TransactionVerdict } from './transactions/verdict.ts';
+export { causal, type CausalLevel, type CausalOptions } from './transactions/causal/causal.ts';
 export {
-  checkSessions,
   GUARANTEES,
   sessions,
   type Guarantee,
   type SessionOptions,
 } from './transactions/sessions/sessions.ts';
-export { checkSequential, sequential } from './transactions/sequential/sequential.ts';
+export { sequential } from './transactions/sequential/sequential.ts';
 export { restrictTo } from './restrict-to.ts';

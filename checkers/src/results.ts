@@ -2,7 +2,7 @@
  * `knossos-js/results`: for programs that only show results. It loads none of the checkers, which take longer to load than a small
  * file to check.
  */
-export { parseJson, printJson } from './exact-json.ts';
+export { parseJson, parseJsonForPrinting, printJson } from './exact-json.ts';
 export { escapeControls } from './escape-controls.ts';
 export { describeExtent } from './extent.ts';
 export { inferredMap } from './registers/map/inferred.ts';

@@ -1,10 +1,10 @@
 import { balancesOf } from './counts/bank/balances.ts';
 import type { Checker, Verdict, CheckContext } from './checker.ts';
-import type { History, Operation, Operations } from './history.ts';
+import type { History, Operation } from './history.ts';
 import { answersLogSteps, isLogTransaction, logSteps } from './counts/log/log-steps.ts';
 import { print } from './linearizable/models/print.ts';
 import { withOriginalIds } from './restrict-to.ts';
-import { anyHistory, select, NEVER } from './history/table.ts';
+import { select, NEVER } from './history/table.ts';
 import { canonical, decode, NOTHING } from './history/values.ts';
 import { tooLarge, whyUnknown } from './tools/budget.ts';
 import { verdictFrom } from './verdict-from.ts';
@@ -136,11 +136,6 @@ const SIGNATURES: Readonly<Record<string, Signatures>> = {
 /** Operations that return nothing about the state, so that their success contradicts no other operation. */
 const UPDATES = new Set(['write', 'put', 'add', 'remove', 'append', 'enqueue', 'push', 'insert', 'transfer']);
 
-/** Whether a successful operation returned something that could have been wrong. */
-export function couldShowViolation({ f, names, outcome }: History): boolean {
-  return f.some((name, id) => outcome[id] === 0 && !UPDATES.has(names[name]));
-}
-
 /** What {@link defineChecker} makes a checker of. */
 export interface CheckerDefinition extends Pick<Checker, 'name' | 'isSafety'> {
   /** The names of the operations that it understands, or the name of a checker of this package that understands the same. Default: all. */
@@ -155,14 +150,13 @@ export interface CheckerDefinition extends Pick<Checker, 'name' | 'isSafety'> {
  * verdict is `unknown` and names them, unless the rest proves a violation that they cannot excuse: one on other keys, or one that was
  * complete before they began.
  */
-export function defineChecker<Ops extends Operations = Operations>(
-  definition: CheckerDefinition,
-): Checker<Ops> {
+export function defineChecker(definition: CheckerDefinition): Checker {
   const { operations, bytesPerOperation = 0, check, ...checker } = definition;
   const name = typeof operations === 'string' ? operations : checker.name;
   const signatures =
     typeof operations === 'object' ? Object.fromEntries(operations.map((f) => [f, {}])) : SIGNATURES[name];
   const judge = (history: History, context: CheckContext): Verdict => {
+    if (context === undefined) throw new TypeError('call check(events, checker), not checker.check(events)');
     const unknown = (reason: string): Verdict =>
       verdictFrom(checker.name, { reason, facts: { operations: history.length } });
     const limit = tooLarge(bytesPerOperation * history.length, context);
@@ -174,7 +168,11 @@ export function defineChecker<Ops extends Operations = Operations>(
     const verdict = part.length > 0 ? check(part, context) : undefined;
     return verdict?.valid === false ? withOriginalIds(verdict, rows) : unknown(problem.reason);
   };
-  return { ...checker, check: (history, context) => judge(anyHistory(history), context) };
+  // Appends to logs return positions, and any operation of a model of your own may be impossible.
+  const hasUpdates = typeof operations === 'string' && signatures !== LOG;
+  const couldRefute = ({ f, names, outcome }: History): boolean =>
+    f.some((each, id) => outcome[id] === 0 && !(hasUpdates && UPDATES.has(names[each])));
+  return { ...checker, check: judge, couldRefute };
 }
 
 /** Checkers that judge each key by itself, but need the operations after a violation to confirm it. */

@@ -1,4 +1,4 @@
-import { parseJsonForPrinting, printJson } from 'knossos-js';
+import { parseJsonForPrinting, printJson } from 'knossos-js/results';
 import { connect, type Socket } from 'node:net';
 import { onLines, parseAddress } from '../../harness/index.ts';
 

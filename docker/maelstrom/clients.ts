@@ -1,4 +1,5 @@
-import { printJson, type Key, type MicroOperation } from 'knossos-js';
+import type { Key, MicroOperation } from 'knossos-js';
+import { printJson } from 'knossos-js/results';
 import {
   clientsOn,
   NotApplied,

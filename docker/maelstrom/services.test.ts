@@ -1,14 +1,6 @@
 import * as fc from 'fast-check';
-import {
-  casRegister,
-  linearizable,
-  parseJsonForPrinting,
-  printEvent,
-  printJson,
-  readJsonl,
-  sequential,
-  type HistoryEvent,
-} from 'knossos-js';
+import { casRegister, linearizable, printEvent, readJsonl, sequential, type HistoryEvent } from 'knossos-js';
+import { parseJsonForPrinting, printJson } from 'knossos-js/results';
 import { expect, test } from 'vitest';
 import { seeded } from '../../harness/index.ts';
 import type { Body } from './bridge-connection.ts';

@@ -1,4 +1,4 @@
-import { parseJsonForPrinting, printJson } from 'knossos-js';
+import { parseJsonForPrinting, printJson } from 'knossos-js/results';
 import type { Random } from '../../harness/index.ts';
 import type { Body } from './bridge-connection.ts';
 

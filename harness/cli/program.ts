@@ -271,7 +271,7 @@ async function reportError(error: unknown, json: boolean): Promise<number> {
     process.stderr.write(`labrys: this is a bug in Labrys; please report it with these lines:\n${stack}\n`);
     return 70;
   }
-  const { escapeControls } = await import('knossos-js');
+  const { escapeControls } = await import('knossos-js/results');
   // Text from files and nodes must not control the terminal, but messages may have several lines.
   const escapeLines = (text: string): string => text.split('\n').map(escapeControls).join('\n');
   process.stderr.write(`labrys: ${escapeLines(message)}\n`);

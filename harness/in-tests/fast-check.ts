@@ -2,7 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
-import { inferredMap, registerMap, type CheckContext, type Operations } from 'knossos-js';
+import { registerMap, type Operations } from 'knossos-js';
+import { inferredMap } from 'knossos-js/results';
 import { prepare, type PreparedTest } from '../cli/prepare.ts';
 import { simulateTest, type SimulatedRun } from '../cli/simulate.ts';
 import { EnvironmentError } from '../errors.ts';
@@ -237,7 +238,7 @@ class SimulatedSystem {
     if (result.verdict === 'undecided' && verdicts.every(({ valid }) => valid === true))
       return { ...result, verdict: 'pass', sentence: 'This scenario has no violation.' };
     return result.verdict === 'violation' && inferredMap(verdicts)?.some(({ proof }) => proof === 'unknown')
-      ? { ...result, map: await registerMap(history, mapContext(), verdicts) }
+      ? { ...result, map: await registerMap(history, { seconds: 5 }, verdicts) }
       : result;
   }
 
@@ -254,13 +255,6 @@ class SimulatedSystem {
     return folder;
   }
 }
-
-/** The limits of the consistency map. */
-const mapContext = (): CheckContext => ({
-  now: () => performance.now(),
-  deadline: performance.now() + 5000,
-  memoryBytes: 2 ** 29,
-});
 
 const iterating = (iterator: Iterator<Invocation<Operations>>): OperationGenerator<Operations> => ({
   next() {

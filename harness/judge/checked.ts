@@ -33,6 +33,7 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
     verdict: {
       ...rest,
       anomalies: kept,
+      ...(rest.allowed && { allowed: rest.allowed.slice(0, MAX_ANOMALIES) }),
       ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
     ...(anomaly && {

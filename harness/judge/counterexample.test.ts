@@ -92,11 +92,6 @@ test('an anomaly is preferred whose key a node has named', () => {
   expect(mostTelling({ anomalies }, times, [], ['n2 carried out charge x12 again'])?.key).toBe('x12');
 });
 
-test('an anomaly that the model allows is not shown as the violation', () => {
-  const skew: Anomaly = { ...anomaly(1, 2), allowed: true };
-  expect(simplestAnomaly([skew, anomaly(3, 4, 5, 6)])).toEqual(anomaly(3, 4, 5, 6));
-});
-
 test('a counterexample that fills several screens keeps the read in question', () => {
   const add = (index: number, process: number, type: 'invoke' | 'ok', value?: number) => ({
     index,

@@ -17,8 +17,7 @@ const MAX_ON_CYCLE = 200;
 /**
  * Choose the anomaly that explains a violation best: an example of what the verdict counts first, with few
  * operations, on a key that a node's report names, during a fault, and with the shortest time between the operations that contradict
- * each other. A single operation does not show the operation it contradicts, so it ranks after four. Anomalies that the consistency model
- * allows are a last resort.
+ * each other. A single operation does not show the operation it contradicts, so it ranks after four.
  */
 export function mostTelling(
   { anomalies, extents = [] }: Pick<Verdict, 'anomalies' | 'extents'>,
@@ -29,13 +28,12 @@ export function mostTelling(
   const named = new Set<unknown>(reported.flatMap((sentence) => sentence.split(/[\s,]/)));
   const counted = extents.find((extent) => describeExtent(extent) !== undefined)?.kinds ?? [];
   const injected = injectedFaults(faults);
-  const rank = ({ allowed, kind, key, operations }: Anomaly): readonly number[] => {
+  const rank = ({ kind, key, operations }: Anomaly): readonly number[] => {
     const { length } = operations;
     const last = Math.max(...operations.map((id) => callTime[id] ?? 0));
     const earlier = operations.map((id) => returnTime[id] ?? Infinity).filter((time) => time < last);
     const duringFault = injected.some(({ from, to = Infinity }) => from * 1e9 <= last && last <= to * 1e9);
     return [
-      allowed === true ? 1 : 0,
       counted.length === 0 || counted.includes(kind) ? 0 : 1,
       length > 1 ? length : length === 1 ? 4.5 : Infinity,
       named.has(key) ? 0 : 1,

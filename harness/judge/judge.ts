@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { dataOf, historyWith, inferredMap, type Operations, type ReadHistory } from 'knossos-js';
+import { dataOf, historyWith, type Operations, type ReadHistory } from 'knossos-js';
+import { inferredMap } from 'knossos-js/results';
 import { UsageError } from '../errors.ts';
 import { readPlan } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';

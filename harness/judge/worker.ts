@@ -16,7 +16,7 @@ import {
 import type { Requirements } from '../plan/plan.ts';
 import type { Workload } from '../workload.ts';
 import type { Checked } from './checked.ts';
-import { checkContext, checkHistory, surveyRun, type Budget, type CheckPart } from './examine.ts';
+import { checkHistory, surveyRun, type Budget, type CheckPart } from './examine.ts';
 import { readHistory } from './read-history.ts';
 import { resolveOwnPackages } from '../resolve-packages.ts';
 import type { Survey } from './survey.ts';
@@ -82,7 +82,10 @@ async function perform({
     const read = await historyFor(folder, part, isRead);
     if (part === 'survey')
       return { survey: surveyRun(folder, read, workload, options, { nodes, clients, requires }) };
-    if ('known' in part) return { map: await registerMap(read.history, checkContext(part), part.known) };
+    if ('known' in part) {
+      const limits = { seconds: (part.deadline - Date.now()) / 1000, memoryBytes: part.memoryBytes };
+      return { map: await registerMap(read.history, limits, part.known) };
+    }
     return { checked: await checkHistory(workload, options, read, { ...part, nodes }) };
   } catch (error) {
     if (error instanceof HistoryTooLong) return { unreadable: error.message };

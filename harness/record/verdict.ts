@@ -31,7 +31,6 @@ export const Anomaly = recordOf<knossos.Anomaly>({
   summary: v.optional(string),
   cycle: v.optional(list(Precedence)),
   forbiddenBy: v.optional(string),
-  allowed: v.optional(flag as Schema<true>),
 });
 
 export const Extent = recordOf<knossos.Extent>({
@@ -57,6 +56,7 @@ export const Verdict: Schema<knossos.Verdict> = recordOf<knossos.Verdict>({
   reason: v.optional(string),
   disproves: v.optional(list(string)),
   anomalies: list(Anomaly),
+  allowed: v.optional(list(Anomaly)),
   extents: v.optional(list(Extent)),
   unseen: v.optional(Extent),
   facts: mapOf(v.union([string, figure], 'text or a number')),

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { escapeControls } from 'knossos-js';
+import { escapeControls } from 'knossos-js/results';
 import {
   formatResponse,
   formatInvocation,

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { checkListAppend, tabulate, transactionsOf, type HistoryEvent, type Mark } from 'knossos-js';
+import { check, listAppend, tabulate, type HistoryEvent, type Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
 import type { Plan } from '../plan/plan.ts';
 import type { Counterexample, ShownOperation } from '../record/result.ts';
@@ -68,7 +68,7 @@ test('a cycle of transactions is shown with a reason for each edge, and is impos
   const { history } = tabulate(
     events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ index, ...event })),
   );
-  expect(checkListAppend(transactionsOf(history), { level: 'serializable' }).valid).toBe(false);
+  expect((await check(history, listAppend({ level: 'serializable' }))).valid).toBe(false);
 });
 
 test.each(names.slice(0, -1))(

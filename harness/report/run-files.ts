@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseJson, readJsonl, type History, type Mark, type ReadHistory } from 'knossos-js';
+import { readJsonl, type History, type Mark, type ReadHistory } from 'knossos-js';
+import { parseJson } from 'knossos-js/results';
 import { piecesOf } from 'knossos-js/cli';
 import { readPlan, readValid } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -5,16 +5,16 @@ import * as fc from 'fast-check';
 import {
   casRegister,
   checkers,
-  printJson,
   tabulate,
   type CasRegisterOps,
   type HistoryEvent,
   type Key,
-  type Transactions,
   type Checker,
 } from 'knossos-js';
+import { printJson } from 'knossos-js/results';
 import { afterAll, expect, test } from 'vitest';
 import { FORMAT_SEMANTICS } from '../../checkers/src/history/format/semantics.ts';
+import type { Transactions } from '../../checkers/src/transactions/columns.ts';
 import { linearize } from '../../checkers/src/linearizable/reference.ts';
 import { runs, unlimited } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { eventsOf, eventsOfTransactions, withWrongAnswer } from '../../checkers/src/testing/events.ts';

@@ -1,4 +1,5 @@
-import { printJson, type HistoryEvent } from 'knossos-js';
+import type { HistoryEvent } from 'knossos-js';
+import { printJson } from 'knossos-js/results';
 import { edn } from '../../harness/report/export/edn.ts';
 
 /** A way to write a history to a file, and the options with which `labrys check` reads the same history again. */

@@ -66,13 +66,9 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
 function levelChecker(kind: TransactionKind, level: Level): Checker<TransactionOps> {
   const checker = kind.checker({ level });
   return {
+    ...checker,
     name: level,
-    isSafety: true,
-    // A transaction checker accepts any history and selects the transactions.
-    check: async (history, context) => ({
-      ...(await checker.check(history as unknown as History, context)),
-      checker: level,
-    }),
+    check: async (history, context) => ({ ...(await checker.check(history, context)), checker: level }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { CheckContext, Checker, Verdict } from '../checker.ts';
-import { availableMemory } from '../available-memory.ts';
+import { check, contextOf, remaining } from '../check.ts';
 import { escapeControls } from '../escape-controls.ts';
 import type { ReadHistory } from '../history/format/jsonl.ts';
 import { printJson } from '../exact-json.ts';
@@ -20,7 +20,6 @@ import { asRegisters } from '../key-value.ts';
 import { inferredMap } from '../registers/map/inferred.ts';
 import { suggestChecker } from '../suggest-checker.ts';
 import {
-  couldShowViolation,
   malformedOperations,
   unsupportedOperations,
   type MalformedOperation,
@@ -143,21 +142,9 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
       ...(options.deltaMs !== undefined && { deltaMs: options.deltaMs }),
       ...withLevel(model, options.level, history),
     }));
-  const checked = await checker.check(history, context);
-  if (checked.valid === 'unknown' && unsupportedOperations(history, model).length === 0)
+  const verdict = await check(history, checker, remaining(context));
+  if (verdict.valid === 'unknown' && unsupportedOperations(history, model).length === 0)
     rejectMalformed(history, model, contents, place);
-  // Such a history satisfies every model, but it is no evidence for the system. Logs return positions.
-  const isEvidence = checked.valid !== true || model === 'log' || couldShowViolation(history);
-  const verdict: Verdict = isEvidence
-    ? checked
-    : {
-        ...checked,
-        valid: 'unknown',
-        reason:
-          history.length > 0
-            ? 'no successful operation read anything, so no violation could be seen; read what was written'
-            : 'the history holds no operation',
-      };
   const extra = extraBudget(context, began, MAP_MS);
   const initial =
     verdict.valid === false &&
@@ -168,7 +155,9 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
       : undefined;
   const inferred = history.length > 0 ? inferredMap([verdict]) : undefined;
   const map = inferred?.some(({ proof }) => proof === 'unknown')
-    ? await (await import('../registers/map/register-map.ts')).registerMap(history, extra, [verdict])
+    ? await (
+        await import('../registers/map/register-map.ts')
+      ).registerMap(history, remaining(extra), [verdict])
     : inferred;
   const report = {
     verdict: VERDICTS[`${verdict.valid}`],
@@ -197,19 +186,14 @@ function namesOf(clients: ReadonlyMap<number, string>, { anomalies }: Verdict, {
     .join(', ');
 }
 
-/** A quarter of the available memory, but at least 2000. */
-function defaultMegabytes(): number {
-  return Math.max(2000, (availableMemory() ?? 0) / 4e6);
-}
-
 /** The limits of the check. They begin when the file is read, because that takes as long as the file is. */
-function limits({ seconds = 60, megabytes = defaultMegabytes(), onProgress }: CheckFileOptions): {
+function limits({ seconds = 60, megabytes, onProgress }: CheckFileOptions): {
   readonly began: number;
   readonly context: CheckContext;
 } {
   const began = performance.now();
   const now = reporting(began, (checked) => onProgress?.(checked, seconds));
-  return { began, context: { deadline: began + seconds * 1000, now, memoryBytes: megabytes * 1e6 } };
+  return { began, context: contextOf({ seconds, now, memoryBytes: megabytes && megabytes * 1e6 }) };
 }
 
 /** A clock that calls `onProgress` every ten seconds. Checkers read it while they work, which blocks all timers. */

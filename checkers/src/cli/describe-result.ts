@@ -1,8 +1,7 @@
-import type { Anomaly, Histogram } from '../checker.ts';
+import type { Histogram } from '../checker.ts';
+import { describeAnomaly } from '../describe-anomaly.ts';
 import { escapeControls } from '../escape-controls.ts';
-import type { History, Operation } from '../history.ts';
 import { describeExtent } from '../extent.ts';
-import { print } from '../linearizable/models/print.ts';
 import type { FileReport, FileResult } from './check-file.ts';
 import { describeMap } from './describe-map.ts';
 
@@ -11,9 +10,12 @@ import { describeMap } from './describe-map.ts';
  * file cannot control the terminal or add lines.
  */
 export function describeResult({ report, history, countedIn }: FileResult): string {
+  const allowed = (report.allowed ?? []).map((each) => ({ ...each, kind: `${each.kind} (allowed)` }));
   return [
     describeReport(report),
-    ...report.anomalies.map((anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`),
+    ...[...report.anomalies, ...allowed].map(
+      (anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`,
+    ),
   ].join('');
 }
 
@@ -41,29 +43,4 @@ function describeHistogram({ name, unit, bars }: Histogram): string {
     return `    ${size.padEnd(16)} ${String(count).padStart(9)}  ${'█'.repeat(Math.ceil((40 * count) / highest))}\n`;
   });
   return `\n  ${name}\n${lines.join('')}`;
-}
-
-/** The explanation, then one operation a line, up to 40. */
-function describeAnomaly(
-  { kind, key, operations, explanation }: Anomaly,
-  history?: History,
-  countedIn: FileResult['countedIn'] = 'events',
-): string {
-  const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
-  if (!history) return title;
-  const shown = operations
-    .slice(0, 40)
-    .map((id) => `    ${escapeControls(describeOperation(history.operation(id), countedIn))}\n`);
-  const more = operations.length > shown.length ? `    and ${operations.length - shown.length} more\n` : '';
-  return `${title}${shown.join('')}${more}`;
-}
-
-function describeOperation(
-  { id, process, f, input, output, outcome, call, return: returned }: Operation,
-  countedIn: string,
-): string {
-  const argument = input === undefined ? '' : ` ${print(input)}`;
-  const result = outcome === 'info' ? ' → ?' : output === undefined ? '' : ` → ${print(output)}`;
-  const span = `${countedIn} ${call} to ${returned === Infinity ? '∞' : returned}`;
-  return `operation ${id}, client ${process}: ${f}${argument}${result}  (${span})`;
 }

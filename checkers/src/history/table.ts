@@ -52,7 +52,7 @@ function operation(this: History, id: number): Operation {
     callTime: this.callTime[id],
     returnTime: this.returnTime[id],
     error: error < 0 ? undefined : this.errors[error],
-  };
+  } as Operation;
 }
 
 function* operations(this: History): Iterator<Operation> {

@@ -1,4 +1,12 @@
-import type { History, HistoryEvent, Mark, Operations, UntypedOperations } from '../history.ts';
+import type {
+  AnyHistory,
+  History,
+  HistoryEvent,
+  Mark,
+  Operations,
+  PlainEvent,
+  UntypedOperations,
+} from '../history.ts';
 import { TableBuilder } from './builder.ts';
 import { OUTCOMES } from './table.ts';
 
@@ -13,23 +21,53 @@ export interface Tabulated<Ops extends Operations = Operations> {
  *
  * A process has at most one pending operation. After an `info`, an `ok` or `fail` may still complete it, if the
  * answer came late. Otherwise the process may invoke another one; Jepsen and Labrys retire such processes, other
- * tools do not. Indexes must increase. Throws an `Error` that names the event if these rules
+ * tools do not. Indexes must increase; they default to the positions. Throws an `Error` that names the event if these rules
  * are broken. Linear.
  */
-export function tabulate(events: Iterable<HistoryEvent | Mark>): Tabulated<UntypedOperations>;
-export function tabulate<Ops extends Operations>(events: Iterable<HistoryEvent<Ops> | Mark>): Tabulated<Ops>;
-export function tabulate<Ops extends Operations>(events: Iterable<HistoryEvent<Ops> | Mark>): Tabulated<Ops> {
+export function tabulate<Ops extends Operations = UntypedOperations>(
+  events: Iterable<PlainEvent<NoInfer<Ops>> | Mark>,
+): Tabulated<Ops> {
   const builder = new TableBuilder<Ops>();
   const marks: Mark[] = [];
+  let position = -1;
   for (const event of events) {
-    if (event.type === 'mark') {
-      marks.push(event);
+    position++;
+    if (event?.type === 'mark') {
+      marks.push(event as Mark);
       continue;
     }
-    const problem = add(builder, event);
-    if (problem !== undefined) throw new Error(`event ${event.index}: ${problem}`);
+    const problem =
+      findMisspelling(event) ??
+      add(builder, {
+        ...event,
+        index: event.index ?? position,
+        time: event.time ?? NaN,
+      } as HistoryEvent<Ops>);
+    if (problem !== undefined) throw new Error(`event ${event?.index ?? position}: ${problem}`);
   }
   return { history: builder.finish(), marks };
+}
+
+/** The table of some events, or the table itself. */
+export function historyOf(events: AnyHistory): History {
+  if (typeof events !== 'object' || typeof events?.[Symbol.iterator] !== 'function')
+    throw new TypeError('the history must be an array of events, or the `history` of readHistory(text)');
+  return 'byKey' in events ? events : tabulate(events).history;
+}
+
+const FIELDS = ['process', 'type', 'f', 'key', 'value', 'index', 'time', 'node', 'error'];
+
+/** Other fields are not ignored, because a misspelt `key` or `value` would change the verdict. */
+function findMisspelling(
+  event: Partial<Record<'process' | 'f', unknown>> & { type: string },
+): string | undefined {
+  if (typeof event !== 'object' || event === null) return `it is ${String(event)}, but must be an object`;
+  const unknown = Object.keys(event).find((field) => !FIELDS.includes(field));
+  if (unknown !== undefined) return `it has the field ${unknown}, but events have only ${FIELDS.join(', ')}`;
+  const { process, f } = event;
+  if (typeof process !== 'number' || process !== (process | 0))
+    return `its process is ${String(process)}, but must be a 32-bit integer, the number of the client`;
+  return typeof f === 'string' ? undefined : `its f is ${String(f)}, but must be the name of the operation`;
 }
 
 /** Adds one event. Returns why it is invalid, or `undefined`. */

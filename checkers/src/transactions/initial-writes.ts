@@ -192,15 +192,16 @@ function withSources(
 function evidenceOf({ parts = [], anomalies }: Verdict): readonly Anomaly[] {
   const violated = parts.filter(({ valid }) => valid === false);
   return (violated.length > 0 ? violated.flatMap((part) => part.anomalies) : anomalies).filter(
-    ({ allowed, kind }) => allowed !== true && !kind.endsWith('(inferred)'),
+    ({ kind }) => !kind.endsWith('(inferred)'),
   );
 }
 
 /** Removes from a verdict what depends on the assumed sources of reads. */
 function certainPart<V extends Verdict>(verdict: V, conflictOf: (anomaly: Anomaly) => readonly number[]): V {
   const anomalies = verdict.anomalies.filter((anomaly) => conflictOf(anomaly).length === 0);
-  return withLevels({ ...verdict, anomalies }, (levels) => (name) => {
-    const isCertain = anomalies.some(
+  const allowed = verdict.allowed?.filter((anomaly) => conflictOf(anomaly).length === 0);
+  return withLevels({ ...verdict, anomalies, ...(allowed && { allowed }) }, (levels) => (name) => {
+    const isCertain = [...anomalies, ...(allowed ?? [])].some(
       ({ forbiddenBy }) => forbiddenBy !== undefined && implies(name, forbiddenBy as Level),
     );
     return levels[name] === 'refuted' && !isCertain ? 'unknown' : levels[name];
@@ -214,7 +215,7 @@ function refutedByAll<V extends Verdict>(
 ): V {
   const [{ verdict, anomaly }] = refuted as [{ verdict: V; anomaly: Anomaly }];
   const { cycle: _, ...rest } = anomaly;
-  const { parts: __, disproves, ...others } = verdict;
+  const { parts: __, allowed: ___, disproves, ...others } = verdict;
   const combined: Anomaly = {
     ...rest,
     operations: [...new Set(refuted.flatMap((each) => each.anomaly.operations))].toSorted((a, b) => a - b),
@@ -232,7 +233,7 @@ function refutedByAll<V extends Verdict>(
 }
 
 function unknown<V extends Verdict>(verdict: V, reads: number): V {
-  const { parts: _, disproves: __, ...others } = verdict;
+  const { parts: _, disproves: __, allowed: ___, ...others } = verdict;
   const undecided = {
     ...others,
     valid: 'unknown',

@@ -325,25 +325,18 @@ test('the cost of many readers of an empty list and many unread appends is linea
   expect(verdict.facts['dependencies']).toBeLessThan(30_000);
 });
 
-test('anomalies that the level allows are listed last and marked as allowed', () => {
+test('anomalies that the level allows are listed apart', () => {
   // A write skew, which snapshot isolation allows, and a read of an aborted append, which it does not.
   const transactions = fromSimulation(
     history('| p0 r a [], a b 1', '| p1 r b [], a a 2', 'p2! a c 3', 'p3 r c [3], r a [2], r b [1]'),
   );
-  const of = (level: Level) =>
-    checkListAppend(transactions, { level }).anomalies.map(({ kind, forbiddenBy, allowed }) => [
-      kind,
-      forbiddenBy,
-      allowed,
-    ]);
-  expect(of('snapshot isolation')).toEqual([
-    ['G1a', 'read committed', undefined],
-    ['G2-item', 'serializable', true],
-  ]);
-  expect(of('serializable')).toEqual([
-    ['G1a', 'read committed', undefined],
-    ['G2-item', 'serializable', undefined],
-  ]);
+  const g1a = { kind: 'G1a', forbiddenBy: 'read committed' };
+  const g2 = { kind: 'G2-item', forbiddenBy: 'serializable' };
+  const snapshots = checkListAppend(transactions, { level: 'snapshot isolation' });
+  expect(snapshots).toMatchObject({ anomalies: [g1a], allowed: [g2] });
+  const serializable = checkListAppend(transactions, { level: 'serializable' });
+  expect(serializable.anomalies).toMatchObject([g1a, g2]);
+  expect(serializable).not.toHaveProperty('allowed');
 });
 
 test('the anomaly that is shown first is forbidden by the requested level, and all prove a violation', () => {
@@ -371,7 +364,6 @@ test('the anomaly that is shown first is forbidden by the requested level, and a
         if (verdict.valid !== false) continue;
         violated.add(level);
         const [first] = verdict.anomalies;
-        expect(first).not.toHaveProperty('allowed');
         expect(implies(level, first?.forbiddenBy as Level)).toBe(true);
         expect(findVerdictError(verdict, txns)).toBeUndefined();
       }

@@ -310,7 +310,6 @@ test('an anomaly that is shown is forbidden by the requested level, and proves t
         if (verdict.valid !== false) continue;
         seen.add(level);
         const [first] = verdict.anomalies;
-        expect(first).not.toHaveProperty('allowed');
         expect(implies(level, first?.forbiddenBy as Level)).toBe(true);
         expect(findVerdictError(verdict, txns)).toBeUndefined();
       }

@@ -29,10 +29,12 @@ export function verdictOf(
   findings: TransactionResults,
 ): TransactionVerdict {
   const { levels, facts, reason, order } = findings;
-  const anomalies = forbiddenFirst(findings.anomalies, level);
-  const examples = anomalies.filter(({ allowed }) => !allowed);
+  const forbids = ({ forbiddenBy }: Anomaly): boolean =>
+    forbiddenBy === undefined || implies(level, forbiddenBy as Level);
+  const anomalies = findings.anomalies.filter(forbids);
+  const allowed = findings.anomalies.filter((anomaly) => !forbids(anomaly));
   const extents =
-    findings.extents.length > 0 ? findings.extents : extentOfExamples(examples, txns.length, 'transactions');
+    findings.extents.length > 0 ? findings.extents : extentOfExamples(anomalies, txns.length, 'transactions');
   const proof = levels[level];
   const disproves = LEVELS.filter((other) => levels[other] === 'refuted');
   return {
@@ -41,6 +43,7 @@ export function verdictOf(
     ...(proof === 'unknown' && { reason }),
     ...(disproves.length > 0 && { disproves }),
     anomalies,
+    ...(allowed.length > 0 && { allowed }),
     ...(proof === 'refuted' && extents.length > 0 && { extents }),
     facts: { transactions: txns.length, ...facts, ...summary(levels) },
     levels,
@@ -66,18 +69,6 @@ export function describeKnown(levels: Consistency): string {
   const { proven, refuted } = summary(levels);
   const known = [...(proven ? [`${proven} holds`] : []), ...(refuted ? [`${refuted} is violated`] : [])];
   return known.length > 0 ? known.join('; ') : 'nothing';
-}
-
-/** Sorts the anomalies that the checked level allows to the end, and marks them as allowed. */
-function forbiddenFirst(anomalies: readonly Anomaly[], level: Level): readonly Anomaly[] {
-  const forbids = ({ forbiddenBy }: Anomaly): boolean =>
-    forbiddenBy === undefined || implies(level, forbiddenBy as Level);
-  return [
-    ...anomalies.filter(forbids),
-    ...anomalies
-      .filter((anomaly) => !forbids(anomaly))
-      .map((anomaly) => ({ ...anomaly, allowed: true as const })),
-  ];
 }
 
 /** The strongest proven levels and the weakest refuted ones. */

@@ -1,4 +1,5 @@
-import { consistencyMap, implies, inferredMap, LEVELS, type MapLine } from 'knossos-js';
+import { consistencyMap, implies, LEVELS, type MapLine } from 'knossos-js';
+import { inferredMap } from 'knossos-js/results';
 import { expect, test } from 'vitest';
 import { largestStaleness, strongestSatisfied } from './satisfied.ts';
 import { consistencyModels } from './models.ts';

@@ -23,7 +23,7 @@ export function signaturesOf(plan: Plan, { checks, verdict }: Result): readonly 
   const found = leaves(checks)
     .filter(({ valid }) => valid === false)
     .flatMap(({ checker, anomalies }) => {
-      const kinds = anomalies.filter(({ allowed }) => allowed !== true).map(({ kind }) => `/${kind}`);
+      const kinds = anomalies.map(({ kind }) => `/${kind}`);
       return (kinds.length > 0 ? kinds : ['']).map((kind) => `${prefix}/${checker}${kind}`);
     });
   return [...new Set(found)].toSorted();

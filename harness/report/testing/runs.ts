@@ -2,11 +2,10 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  checkListAppend,
-  inferredMap,
+  listAppend,
   staleness as judgeStaleness,
   tabulate,
-  transactionsOf,
+  type TransactionVerdict,
   type Anomaly,
   type HistoryEvent,
   type MapLine,
@@ -15,6 +14,7 @@ import {
   type Operation,
   type Verdict,
 } from 'knossos-js';
+import { inferredMap } from 'knossos-js/results';
 import type { Plan } from '../../plan/plan.ts';
 import { quoted } from '../../shell-words.ts';
 import type { FaultInterval, ShownOperation, EvidenceLine, Metrics, Result } from '../../record/result.ts';
@@ -456,7 +456,11 @@ function longFork(): SampleRun {
     },
   ]);
   const { history } = tabulate(events);
-  const verdict = checkListAppend(transactionsOf(history), { level: 'serializable' });
+  const verdict = listAppend({ level: 'serializable' }).check(history, {
+    deadline: Infinity,
+    now: () => 0,
+    memoryBytes: 1e9,
+  }) as TransactionVerdict;
   const anomaly = verdict.anomalies.find(({ cycle }) => cycle?.every(({ kind }) => kind !== 'real time'));
   if (anomaly === undefined) throw new Error('a long fork is a cycle');
   const measured = metrics(events);

@@ -1,7 +1,7 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
 import { decimalSum } from '../../decimal-sum.ts';
 import { atLeast, extent } from '../../extent.ts';
-import type { History, Operation, Operations } from '../../history.ts';
+import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { atTime, count, joinNames, keyPhrase, clientName, subject } from '../../phrases.ts';
@@ -48,7 +48,7 @@ export interface BankOptions {
  * be missing while it is empty, until a read has returned it with a balance of 0: some banks create an account with the
  * first transfer to it, and remove it when it is empty.
  */
-export function bank<Ops extends Operations = Operations>(options: BankOptions = {}): Checker<Ops> {
+export function bank(options: BankOptions = {}): Checker {
   return defineChecker({
     name: 'bank',
     operations: 'bank',

@@ -2,7 +2,7 @@ import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../chec
 import { extent } from '../../extent.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { histogram, quantiles } from '../../histogram.ts';
-import type { History, Operations } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { canonical } from '../../history/values.ts';
@@ -39,9 +39,7 @@ export interface ConvergenceOptions {
  * list with every acknowledged element. An update of unknown outcome may take effect at any time, also
  * between two reads. Linear in the size of the results.
  */
-export function convergence<Ops extends Operations = Operations>({
-  withinMs = 0,
-}: ConvergenceOptions = {}): Checker<Ops> {
+export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker {
   if (!(withinMs >= 0))
     throw new RangeError(`withinMs must be a non-negative number of milliseconds, not ${withinMs}`);
   return defineChecker({

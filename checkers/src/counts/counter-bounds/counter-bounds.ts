@@ -1,7 +1,7 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { decimalSum } from '../../decimal-sum.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operation, Operations } from '../../history.ts';
+import type { History, Operation } from '../../history.ts';
 import { densePositions, rowsAt } from '../../linearizable/register/positions.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { decode } from '../../history/values.ts';
@@ -24,7 +24,7 @@ import { defineChecker } from '../../supported-operations.ts';
  * After Jepsen's counter checker. This is a necessary condition for every counter; the model `counter` checks
  * whether one order explains all reads. Amounts may be negative and default to 1. One pass over the events.
  */
-export function counterBounds<Ops extends Operations = Operations>(): Checker<Ops> {
+export function counterBounds(): Checker {
   return defineChecker({
     name: 'counter bounds',
     operations: 'counter-bounds',

@@ -1,7 +1,7 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
 import { atLeast, extent } from '../../extent.ts';
 import { groupBy } from '../../tools/groups.ts';
-import type { History, Operation, Operations } from '../../history.ts';
+import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { clientName, subject } from '../../phrases.ts';
 import { canonical } from '../../history/values.ts';
@@ -26,7 +26,7 @@ import { defineChecker } from '../../supported-operations.ts';
  * that no poll returned is lost if one returned a later entry of that log. Each step of a transaction is checked by
  * itself. Linear, apart from sorting the offsets.
  */
-export function log<Ops extends Operations = Operations>(): Checker<Ops> {
+export function log(): Checker {
   return defineChecker({
     name: 'log',
     operations: 'log',

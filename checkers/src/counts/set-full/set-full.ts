@@ -1,7 +1,7 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import { histogram, quantiles } from '../../histogram.ts';
-import type { History, Operations } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { explain, type Kind } from './explain.ts';
 import { NONE, trackElements, type ElementRecords } from './element-records.ts';
@@ -34,9 +34,7 @@ const EXPLAINED_PER_KIND = 16;
  * is first. It is *stable* from the call of the last read that missed it, if a later one returned it. It is
  * lost after the last read that returned it.
  */
-export function setFull<Ops extends Operations = Operations>({
-  mayBeStale = false,
-}: SetFullOptions = {}): Checker<Ops> {
+export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
   return defineChecker({
     name: 'set-full',
     operations: 'set-full',

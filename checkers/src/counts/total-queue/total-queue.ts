@@ -1,6 +1,6 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operation, Operations } from '../../history.ts';
+import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { timeApart, atTime, count, keyPhrase, clientName, subject } from '../../phrases.ts';
@@ -32,9 +32,7 @@ export interface TotalQueueOptions {
  * After Jepsen's total-queue checker. Does not check the order of elements; the model `queue` does. Values
  * may repeat. n log n.
  */
-export function totalQueue<Ops extends Operations = Operations>({
-  mayDuplicate = false,
-}: TotalQueueOptions = {}): Checker<Ops> {
+export function totalQueue({ mayDuplicate = false }: TotalQueueOptions = {}): Checker {
   return defineChecker({
     name: 'total queue',
     operations: 'total-queue',

@@ -1,6 +1,6 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operations } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { NOTHING, sameCodes } from '../../history/values.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
@@ -20,7 +20,7 @@ import { defineChecker } from '../../supported-operations.ts';
  * After Jepsen's unique-ids checker. Ids can be any values and are compared as JSON. Lists of different lengths are batches
  * of ids. Linear.
  */
-export function uniqueIds<Ops extends Operations = Operations>(): Checker<Ops> {
+export function uniqueIds(): Checker {
   return defineChecker({
     name: 'unique ids',
     operations: 'unique-ids',

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { MalformedHistory } from './malformed.ts';
 import { FORMAT_SEMANTICS } from './semantics.ts';
-import { readTransactions } from '../../transactions/index.ts';
+import { readTransactions } from '../../transactions/read-transactions.ts';
 import { readHistory, type Format } from './read-history.ts';
 
 const formats = Object.keys(FORMAT_SEMANTICS) as Format[];

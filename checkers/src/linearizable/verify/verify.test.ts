@@ -7,7 +7,10 @@ import {
   type SimulatedTransaction,
 } from '../../testing/transaction-history.ts';
 import { runs } from '../testing/reference-comparison.ts';
-import { checkListAppend, checkRwRegister, LEVELS, type Transactions } from '../../transactions/index.ts';
+import { checkListAppend } from '../../transactions/list-append.ts';
+import { checkRwRegister } from '../../transactions/rw-register.ts';
+import { LEVELS } from '../../transactions/levels.ts';
+import type { Transactions } from '../../transactions/columns.ts';
 import { findVerdictError } from '../../testing/evidence/verdict.ts';
 import { verify } from './verify.ts';
 import { checkCausal } from '../../transactions/causal/causal.ts';
@@ -135,9 +138,7 @@ test.each(names)(
           expect(claim({ kind: 'G2-item', operations, explanation: '' })).toBeDefined();
         }
         if (verdict.valid !== false) return;
-        const [anomaly] = verdict.anomalies.filter(
-          ({ allowed, kind: named }) => !allowed && !named.endsWith('(inferred)'),
-        );
+        const [anomaly] = verdict.anomalies.filter(({ kind: named }) => !named.endsWith('(inferred)'));
         if (!anomaly) return;
         const { cycle: _, ...bare } = anomaly;
         expect(claim({ ...anomaly, operations: [...anomaly.operations, rows.length + 1] })).toMatch(

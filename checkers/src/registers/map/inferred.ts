@@ -80,7 +80,7 @@ export class Conclusions {
     const by = nameOf(verdict);
     if (by === 'staleness') this.#measured = facts;
     if (valid === false) {
-      const anomaly = anomalies.find(({ allowed }) => allowed !== true);
+      const anomaly = anomalies.at(0);
       const explanation = anomaly?.summary ?? anomaly?.explanation;
       // A read of a value that was never written violates every session guarantee.
       const violated = by === 'reads of what was written' ? GUARANTEES : [by, ...disproves];

@@ -87,7 +87,7 @@ B                               |─ read → 1 ─|`);
 test('a linearizable history satisfies every weaker model, and no other checker runs', async () => {
   const history = historyFromPicture('A  |─ write 1 ─| |─ read → 1 ─|');
   const known = [check(named('register'), history)];
-  const map = await registerMap(history, { ...unlimited(), deadline: -Infinity }, known);
+  const map = await registerMap(history, { seconds: 0 }, known);
   expect(map?.filter(({ proof, by }) => proof !== 'proven' || by !== 'linearizable')).toEqual([]);
   expect(map?.map(({ promise }) => promise).toSorted()).toEqual(
     [...Object.keys(checkerByModel), '1-atomic', '0 ms-atomic'].toSorted(),
@@ -120,7 +120,7 @@ test('after a violation it lists the models that hold, and how stale reads were'
 });
 
 test('models that there was no time to check are unknown', async () => {
-  const map = await registerMap(STALE, { ...unlimited(), deadline: -Infinity });
+  const map = await registerMap(STALE, { seconds: 0 });
   expect(new Set(map?.map(({ proof }) => proof))).toEqual(new Set(['unknown']));
 });
 

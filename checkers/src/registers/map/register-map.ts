@@ -1,8 +1,10 @@
 import { restrictTo } from '../../restrict-to.ts';
 import { causal } from '../../transactions/causal/causal.ts';
-import type { CheckContext, Checker, Verdict } from '../../checker.ts';
+import type { Checker, Verdict } from '../../checker.ts';
 import { convergence } from '../../counts/convergence/convergence.ts';
-import type { History } from '../../history.ts';
+import type { AnyHistory } from '../../history.ts';
+import { historyOf } from '../../history/tabulate.ts';
+import { contextOf, type CheckOptions } from '../../check.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
 import { casRegister } from '../../linearizable/models/register.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from '../regular/regular.ts';
@@ -46,10 +48,11 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
  * If the history has other operations, such as transactions, only what follows from `known` is decided.
  */
 export async function registerMap(
-  history: History,
-  context: CheckContext,
+  events: AnyHistory,
+  options?: CheckOptions,
   known: readonly Verdict[] = [],
 ): Promise<readonly MapLine[]> {
+  const [history, context] = [historyOf(events), contextOf(options)];
   const results = new Conclusions(known);
   const others = unsupportedOperations(history, 'cas-register');
   if (others.length > 0) return results.lines(`the history has other operations: ${others.join(', ')}`);

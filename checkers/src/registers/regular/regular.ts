@@ -1,6 +1,6 @@
 import type { Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operations } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { registerSteps } from '../../linearizable/register/steps.ts';
 import { judgeReads, type JudgedReads } from './judge-reads.ts';
 import { explainConflict, explainRead } from './explain.ts';
@@ -43,9 +43,7 @@ export interface RegularOptions {
 /**
  * For every read, some order of the writes explains the returned value. Exact, also if values repeat. Linear.
  */
-export function regularRegister<Ops extends Operations = Operations>(
-  options: RegularOptions = {},
-): Checker<Ops> {
+export function regularRegister(options: RegularOptions = {}): Checker {
   return checkerOf('regular', options);
 }
 
@@ -54,24 +52,20 @@ export function regularRegister<Ops extends Operations = Operations>(
  * key. If values repeat, reads that are not regular are still found; otherwise the verdict is `unknown`,
  * unless no writes overlap, which leaves only one order.
  */
-export function stronglyRegularRegister<Ops extends Operations = Operations>(
-  options: RegularOptions = {},
-): Checker<Ops> {
+export function stronglyRegularRegister(options: RegularOptions = {}): Checker {
   return checkerOf('strongly regular', options);
 }
 
 /**
  * For every read that overlaps no write, some order of the writes explains the returned value. Exact. Linear.
  */
-export function safeRegister<Ops extends Operations = Operations>(
-  options: RegularOptions = {},
-): Checker<Ops> {
+export function safeRegister(options: RegularOptions = {}): Checker {
   return checkerOf('safe', options);
 }
 
 type Condition = 'safe' | 'regular' | 'strongly regular';
 
-function checkerOf<Ops extends Operations>(name: Condition, options: RegularOptions): Checker<Ops> {
+function checkerOf(name: Condition, options: RegularOptions): Checker {
   return defineChecker({
     name,
     operations: 'regular-register',

@@ -1,6 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operations } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { unexplainedRead } from '../regular/explain.ts';
 import { select } from '../../history/table.ts';
@@ -46,7 +46,7 @@ export interface StalenessOptions {
  * Measures how stale reads are, in versions and in time, with a histogram of each, and checks the limits `k`
  * and `deltaMs` if given. A read of a value that had not been written is always a violation. n log n.
  */
-export function staleness<Ops extends Operations = Operations>(options: StalenessOptions = {}): Checker<Ops> {
+export function staleness(options: StalenessOptions = {}): Checker {
   const { k = Infinity, deltaMs = Infinity, initial = null } = options;
   if (!(k >= 1 && (k === Infinity || Number.isInteger(k))))
     throw new RangeError(`k must be a positive integer, not ${k}`);

@@ -24,7 +24,7 @@ export function findVerdictError(verdict: Verdict, txns: Transactions): string |
       verify(verdict, txns) ?? (requirement && order && findOrderError(plain, order, requirement.family))
     );
   }
-  const disproving = anomalies.filter(({ allowed, kind }) => !allowed && !kind.endsWith(' (inferred)'));
+  const disproving = anomalies.filter(({ kind }) => !kind.endsWith(' (inferred)'));
   const level = /^causal (.*)$/.exec(checker)?.[1] as CausalLevel | undefined;
   for (const anomaly of disproving) {
     const wrong = requirement

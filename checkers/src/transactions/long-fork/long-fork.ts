@@ -1,6 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operations } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { atTime, count, clientName, subject } from '../../phrases.ts';
 import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
@@ -24,7 +24,7 @@ import { defineChecker } from '../../supported-operations.ts';
  * equal results are processed once, so n keys that are read together cost at most n³, and the time is linear
  * in the number of reads.
  */
-export function longFork<Ops extends Operations = Operations>(): Checker<Ops> {
+export function longFork(): Checker {
   return defineChecker({
     name: 'long fork',
     operations: 'long-fork',
