@@ -37,20 +37,19 @@ beforeAll(() => {
   run('npm', ['install', '--offline', '--no-audit', '--no-fund', '--silent', join(scratch, packed)]);
 });
 
-const PROGRAM = `import { linearizable, register, tabulate, verify } from 'knossos-js';
-const { history } = tabulate([
-  { index: 0, time: 0, process: 0, type: 'invoke', f: 'write', value: 1 },
-  { index: 1, time: 1, process: 0, type: 'ok', f: 'write' },
-  { index: 2, time: 2, process: 1, type: 'invoke', f: 'read' },
-  { index: 3, time: 3, process: 1, type: 'ok', f: 'read', value: null },
-]);
-const limits = { deadline: Infinity, now: () => performance.now(), memoryBytes: 1e9 };
-const verdict = await linearizable(register).check(history as never, limits);
-console.log(verdict.valid, verify(verdict, history as never) ?? 'proved');
+const PROGRAM = `import { check, linearizable, register, verify } from 'knossos-js';
+const events = [
+  { process: 0, type: 'invoke', f: 'write', value: 1 },
+  { process: 0, type: 'ok', f: 'write' },
+  { process: 1, type: 'invoke', f: 'read' },
+  { process: 1, type: 'ok', f: 'read', value: null },
+];
+const verdict = await check(events, linearizable(register));
+console.log(verdict.valid, verify(verdict, events) ?? 'proved');
 `;
 
 test('the package works in an empty project, with this Node version and the installed one', () => {
-  writeFileSync(join(project, 'program.js'), PROGRAM.replaceAll(' as never', ''));
+  writeFileSync(join(project, 'program.js'), PROGRAM);
   const nodes = new Set([process.execPath, run('which', ['-a', 'node']).trim().split('\n').at(-1) as string]);
   for (const node of nodes) expect([node, run(node, ['program.js'])]).toEqual([node, 'false proved\n']);
 });
@@ -113,8 +112,7 @@ const noChromium = existsSync(chromium) ? '' : ' (skipped: no Chromium; LABRYS_C
 const TYPES: Readonly<Record<string, string>> = { '.html': 'text/html', '.js': 'text/javascript' };
 
 test.skipIf(noChromium)(`it checks an array of operations in a browser${noChromium}`, async () => {
-  const script = PROGRAM.replaceAll(' as never', '')
-    .replace("'knossos-js'", "'./node_modules/knossos-js/dist/index.js'")
+  const script = PROGRAM.replace("'knossos-js'", "'./node_modules/knossos-js/dist/index.js'")
     .replace('console.log(', 'document.body.append([')
     .replace(/\);\n$/, "].join(' '));");
   writeFileSync(

@@ -15,8 +15,9 @@ const examples = [...readme.matchAll(/```js\n([\s\S]*?)```\n\n```\n([\s\S]*?)```
 const folder = mkdtempSync(join(import.meta.dirname, 'readme-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('the README contains two examples with their output', () => {
-  expect(examples).toHaveLength(2);
+test('the README begins with five lines, and shows the output of every example', () => {
+  expect(readme).toMatch(/^# knossos-js\n\n```js\n(.+\n){5}```\n/);
+  expect(examples).toHaveLength(readme.split('```js\n').length - 1);
 });
 
 test.each(examples.map((example, i) => ({ ...example, i })))(

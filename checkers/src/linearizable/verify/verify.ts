@@ -1,6 +1,7 @@
 import { asRegisters } from '../../transactions/initial-writes.ts';
 import type { Verdict } from '../../checker.ts';
-import type { History, Operations } from '../../history.ts';
+import type { AnyHistory, History, Operations } from '../../history.ts';
+import { historyOf } from '../../history/tabulate.ts';
 import type { Model } from '../../model.ts';
 import { LEVELS, requirementOf, type Requirement, type Family } from '../../transactions/levels.ts';
 import { type Transactions, FAIL } from '../../transactions/columns.ts';
@@ -27,9 +28,10 @@ import { hasLists } from '../../transactions/verdict.ts';
  */
 export function verify<Ops extends Operations, State>(
   verdict: Verdict,
-  history: History<Ops> | Transactions,
+  events: AnyHistory | Transactions,
   model?: Model<Ops, State>,
 ): string | undefined {
+  const history = 'processes' in events ? events : (historyOf(events) as unknown as History<Ops>);
   const { valid, checker, anomalies } = verdict;
   if (valid === 'unknown') return 'it carries no proof: it is unknown';
   if (valid === false && anomalies.length === 0) return 'it names no anomaly';
