@@ -6,6 +6,7 @@ import { registerMap, type Operations } from 'knossos-js';
 import { inferredMap } from 'knossos-js/results';
 import { prepare, type PreparedTest } from '../cli/prepare.ts';
 import { simulateTest, type SimulatedRun } from '../cli/simulate.ts';
+import { generatorOf } from '../drive/source.ts';
 import { EnvironmentError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { checkedOf } from '../judge/checked.ts';
@@ -18,7 +19,7 @@ import type { Plan, ScheduledFault } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { renderRun } from '../report/report.ts';
 import { shellPath } from '../source-location.ts';
-import type { Invocation, OperationGenerator } from '../workload.ts';
+import type { Invocation } from '../workload.ts';
 import type { RunOptions } from './options.ts';
 import { completedRun, type TestRun } from './run.ts';
 
@@ -56,7 +57,8 @@ export interface Simulation {
   readonly scenarios: fc.Arbitrary<Scenario>;
   /**
    * Run a scenario and check its history. The verdict is about this scenario only, so it may pass with little evidence:
-   * many scenarios are the evidence. After a violation, `report` is that of the last one.
+   * many scenarios are the evidence. After a violation, `report` is that of the last one. If a check is undecided, the scenario
+   * is skipped as by `fc.pre`, so it counts neither as a pass nor as a failure.
    */
   run(scenario: Scenario): Promise<TestRun>;
 }
@@ -146,9 +148,7 @@ class SimulatedSystem {
     const recorded: ScenarioOperation[] = [];
     const clients = this.#clients;
     await this.#drive({ seed: 1, faults: [] }, RATE, (options, random) => {
-      const source = workload.main(options, random);
-      const generator: OperationGenerator<Operations> =
-        'next' in source ? source : iterating(source[Symbol.iterator]());
+      const generator = generatorOf(workload.main(options, random));
       return {
         next(turn) {
           if (recorded.length === count) return 'done';
@@ -183,6 +183,9 @@ class SimulatedSystem {
       };
     });
     const result = await this.#check(plan, simulated);
+    // A part of the operations may show nothing, such as writes without reads. Shrinking must not take that for the violation.
+    if (result.verdict === 'undecided')
+      throw Object.assign(new fc.PreconditionFailure(), { message: result.sentence });
     if (result.verdict !== 'violation') {
       const { report: _, reproduce: __, ...run } = completedRun(result, '');
       return run;
@@ -255,10 +258,3 @@ class SimulatedSystem {
     return folder;
   }
 }
-
-const iterating = (iterator: Iterator<Invocation<Operations>>): OperationGenerator<Operations> => ({
-  next() {
-    const { done, value } = iterator.next();
-    return done === true ? 'done' : (value as Invocation<Operations>);
-  },
-});

@@ -1,0 +1,62 @@
+import { rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { afterAll, expect, test } from 'vitest';
+import { namesOfWorkloads } from '../cli/plugins.ts';
+import { simulation, type Scenario } from './fast-check.ts';
+import './vitest.ts'; // oxlint-disable-line import/no-unassigned-import
+
+const results = join(tmpdir(), `labrys-workloads-${process.pid}`);
+afterAll(() => rmSync(results, { recursive: true, force: true }));
+const inMemory = new URL('testing/in-memory.ts', import.meta.url);
+
+/** The protocols that implement a workload. The system in memory implements the others. */
+const PROTOCOLS: Readonly<Record<string, string>> = {
+  'atomic-commit': 'two-phase-commit',
+  broadcast: 'gossip',
+  consensus: 'basic-paxos',
+  'hash-slots': 'hashing',
+  'list-append': 'raft',
+  lock: 'raft',
+  membership: 'swim',
+  orders: 'order-services',
+  queue: 'raft',
+  register: 'raft',
+  sessions: 'sessions',
+  set: 'raft',
+};
+
+test.each(namesOfWorkloads())('a correct system passes any part of the workload %s', async (workload) => {
+  const { scenarios, run } = await simulation(PROTOCOLS[workload] ?? inMemory, {
+    workload,
+    operations: 60,
+    results,
+  });
+  const passes = async (scenario: Scenario): Promise<void> => {
+    expect(await run(scenario)).toPass();
+  };
+  await fc.assert(fc.asyncProperty(scenarios, passes), {
+    seed: 1,
+    numRuns: 4,
+    maxSkipsPerRun: 3,
+    endOnFailure: true,
+  });
+});
+
+test('the workload of the guide runs without being named, and a violation shrinks to one operation', async () => {
+  const options = { with: { counters: 1 }, operations: 20, results };
+  const { scenarios, run } = await simulation(
+    new URL('testing/doubling-counter.ts', import.meta.url),
+    options,
+  );
+  const { counterexample, errorInstance } = await fc.check(
+    fc.asyncProperty(scenarios, async (scenario) => {
+      expect(await run(scenario)).toPass();
+    }),
+    { seed: 1 },
+  );
+  // The final phase reads.
+  expect(counterexample?.[0].operations).toMatchObject([{ f: 'add' }]);
+  expect((errorInstance as Error).message).toMatch(/Client \d+ read c0/);
+});

@@ -1,0 +1,96 @@
+import type { Key, Operations } from 'knossos-js';
+import example from '../../../docker/kit/example/system.ts';
+import bank, { INITIAL_BALANCE } from '../../../workloads/bank.ts';
+import consumers from '../../../workloads/consumers.ts';
+import counter from '../../../workloads/counter.ts';
+import echo from '../../../workloads/echo.ts';
+import lease from '../../../workloads/lease.ts';
+import log from '../../../workloads/log.ts';
+import rwRegister from '../../../workloads/rw-register.ts';
+import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientFor, type Call, type Client, type ClientBinding } from '../../client.ts';
+import type { System } from '../../system.ts';
+import type { Time } from '../../time.ts';
+import type { Workload } from '../../workload.ts';
+
+/** Clients that share one object in memory. Each simulated run has its own time, and so its own object. */
+export function objectFor<Ops extends Operations, Options>(
+  workload: Workload<Ops, Options>,
+  create: (time: Time) => NoInfer<Client<Ops>>,
+): ClientBinding {
+  const objects = new WeakMap<Time, Client<Ops>>();
+  return clientFor(workload, ({ time }) => {
+    const object = objects.get(time) ?? create(time);
+    objects.set(time, object);
+    return object;
+  });
+}
+
+function logs() {
+  const entries = new Map<Key, readonly number[]>();
+  const committed = new Map<Key, number>();
+  const of = (key: Key): readonly number[] => entries.get(key) ?? [];
+  return {
+    append: async ({ key, value }: Call<number>) => void entries.set(key, [...of(key), value]),
+    read: async ({ key }: Call) => of(key),
+    commit: async ({ key, value }: Call<number>) => void committed.set(key, of(key).indexOf(value) + 1),
+    resume: async ({ key }: Call) => of(key).slice(committed.get(key)),
+  };
+}
+
+/** Correct objects for the workloads that no protocol implements. The simulated nodes stay idle. */
+const inMemory: System = {
+  ...example,
+  name: 'in-memory',
+  clients: [
+    objectFor(bank, () => {
+      const balances = new Map<number, number>();
+      const of = (account: number): number => balances.get(account) ?? INITIAL_BALANCE;
+      return {
+        read: async ({ value }) => Array.from({ length: value }, (_, account) => of(account)),
+        async transfer({ value: [from, to, amount] }) {
+          if (of(from) < amount) return false;
+          balances.set(from, of(from) - amount).set(to, of(to) + amount);
+          return true;
+        },
+      };
+    }),
+    objectFor(consumers, logs),
+    objectFor(log, logs),
+    objectFor(counter, () => {
+      const sums = new Map<Key, number>();
+      return {
+        add: async ({ key, value }) => void sums.set(key, (sums.get(key) ?? 0) + value),
+        read: async ({ key }) => sums.get(key) ?? 0,
+      };
+    }),
+    objectFor(echo, () => ({ echo: async ({ value }) => value })),
+    objectFor(lease, (time) => {
+      const { ttl } = lease.defaults;
+      const ends = new Map<string, number>();
+      const isLive = (key: Key): boolean => (ends.get(String(key)) ?? 0) > time.now();
+      const list = async () => [...ends.keys()].filter(isLive);
+      const grant = async ({ key }: Call) => {
+        ends.set(String(key), time.now() + ttl * 1e6);
+        return ttl;
+      };
+      return { grant, renew: async (call) => isLive(call.key) && (await grant(call)), list, settled: list };
+    }),
+    objectFor(rwRegister, () => {
+      const values = new Map<Key, unknown>();
+      return {
+        txn: async ({ value: steps }) =>
+          steps.map(([f, key, value]) => {
+            if (f !== 'r') values.set(key, value);
+            return [f, key, values.get(key) ?? null];
+          }),
+      };
+    }),
+    objectFor(uniqueIds, () => {
+      let last = 0;
+      return { generate: async () => ++last };
+    }),
+  ],
+};
+
+export default inMemory;
