@@ -9,7 +9,7 @@ export type ConsensusOps = {
   /** Returns the decided value: this proposal or another one. */
   propose: { in: number; out: number };
   /** Returns the decision that the node has learned, or null. `--with learned=0` excludes it. */
-  learned: { in: void; out: number | null; optional: true };
+  learned: { in: void; out: number | null };
 };
 
 export interface ConsensusOptions {

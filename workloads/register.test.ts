@@ -150,9 +150,9 @@ test('with readOnly, only reads are generated', () => {
   expect(invocations(false).size).toBeGreaterThan(1);
 });
 
-test('the compiler accepts a client without the operation that `--with cas=0` excludes, and no other', () => {
+test('the compiler accepts a client without some operations, but no method of another type', () => {
   const [read, write] = [async () => 1, async () => {}];
   expect(clientFor(register, () => ({ read, write }))).toMatchObject({ workload: 'register' });
-  // @ts-expect-error: `write` is missing.
-  clientFor(register, () => ({ read }));
+  // @ts-expect-error: `read` returns no number.
+  clientFor(register, () => ({ read: write }));
 });

@@ -29,7 +29,7 @@ export type RegisterOps = {
    * Returns `false` if the current value is not `from`. That is a successful operation, not a failure. `--with cas=0` excludes
    * it, for stores without a compare-and-set.
    */
-  cas: { in: readonly [from: number, to: number]; out: boolean; optional: true };
+  cas: { in: readonly [from: number, to: number]; out: boolean };
 };
 
 export interface RegisterOptions extends RotatingKeysOptions {

@@ -1,7 +1,8 @@
 import { seeded } from '../random.ts';
 import type { System } from '../system.ts';
 import { parsePairs, systemOptions } from './options.ts';
-import { loadWorkload, namesOfWorkloads } from './plugins.ts';
+import { workloadIn } from '../bound-workload.ts';
+import { loadWorkload, type AnyWorkload } from './plugins.ts';
 import type { TestOptions } from './test-command.ts';
 
 /**
@@ -40,7 +41,11 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
   const options = systemOptions(system, parsePairs('--option', option));
   const chosen = given.workload ?? drawWorkload(system, options, seed);
   const alias = system.workloads?.[chosen ?? ''];
-  const { variations = {} } = chosen === undefined ? {} : await loadWorkload(alias?.workload ?? chosen);
+  const name = alias?.workload ?? chosen;
+  const { variations = {} } =
+    name === undefined
+      ? {}
+      : ((workloadIn(system, name) as AnyWorkload | undefined) ?? (await loadWorkload(name)));
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
   const nodes = hasFixedSize
     ? undefined
@@ -65,10 +70,9 @@ function drawWorkload(
   options: Readonly<Record<string, string>>,
   seed: number,
 ): string | undefined {
-  const available = new Set(namesOfWorkloads());
-  const workloads =
-    (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ??
-    [...new Set(clients.map(({ workload }) => workload))].filter((name) => available.has(name));
+  const workloads = (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ?? [
+    ...new Set(clients.map(({ workload }) => workload)),
+  ];
   const [first, ...others] = workloads;
   // The first one finds most, so it gets five of eight seeds. In the simulation, the others get each kind of faults once.
   const position = (seed % 8) - 2;

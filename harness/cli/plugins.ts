@@ -2,6 +2,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Operations } from 'knossos-js';
+import { workloadIn } from '../bound-workload.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { resolveOwnPackages } from '../resolve-packages.ts';
@@ -34,8 +35,20 @@ export async function loadSystem(named: string): Promise<System> {
   if (isProgram(named)) return (await import('../../docker/maelstrom/system.ts')).maelstromSystem(named);
   return (await load('system', fileOf('system', named), named)) as System;
 }
-export const loadWorkload = async (named: string): Promise<AnyWorkload> =>
-  (await load('workload', workloadFile(named), named)) as AnyWorkload;
+/** Load a workload by its name or file. The file of a system gives the workload `name` of its clients. */
+export const loadWorkload = async (named: string, name = named): Promise<AnyWorkload> =>
+  (await load('workload', workloadFile(named), named, (exported) =>
+    workloadIn(exported, name),
+  )) as AnyWorkload;
+
+/** Whether the file of a system brings the workload of this name itself. That replaces a built-in one. */
+export async function bringsWorkload(specifier: string, system: System, name: string): Promise<boolean> {
+  const own = workloadIn(system, name);
+  if (own === undefined || !isPath(specifier) || isProgram(specifier)) return false;
+  const builtIn = findFile('workload', name);
+  return builtIn === undefined || own !== (await importDefault(builtIn));
+}
+
 export const loadFault = async (named: string): Promise<Fault> =>
   (await load('fault', fileOf('fault', named), named)) as Fault;
 /** The path of a workload's file. Worker threads import it themselves. */
@@ -81,8 +94,13 @@ function nearby(named: string): string {
   return found === undefined ? '' : `Did you mean ${isAbsolute(found) ? '' : './'}${found}? `;
 }
 
-async function load(kind: keyof typeof kinds, file: string, named: string): Promise<unknown> {
-  const plugin = await importDefault(file).catch((cause: unknown) => {
+async function load(
+  kind: keyof typeof kinds,
+  file: string,
+  named: string,
+  select = (exported: unknown) => exported,
+): Promise<unknown> {
+  const plugin = await importDefault(file).then(select, (cause: unknown) => {
     throw loadError(named, file, cause);
   });
   const problems = kinds[kind].problems(plugin);

@@ -16,7 +16,7 @@ import { readConfig } from './config.ts';
 import { seedOf } from './divide-swarm.ts';
 import { drawTest } from './draw-test.ts';
 import { availableNames, parsePairs, systemOptions, parseInteger, workloadOptions } from './options.ts';
-import { loadFault, loadSystem, loadWorkload, workloadFile } from './plugins.ts';
+import { bringsWorkload, loadFault, loadSystem, loadWorkload, workloadFile } from './plugins.ts';
 import { requirePackages } from '../required-packages.ts';
 import { commitsOf } from './commit.ts';
 import { reproduceCommand } from './reproduce-command.ts';
@@ -57,7 +57,9 @@ export async function prepare(
   const defaultWorkload = bound.includes('register') ? undefined : bound[0];
   const requested = options.workload ?? defaultWorkload ?? 'register';
   const alias = system.workloads?.[requested] ?? { workload: requested };
-  const workload = await loadWorkload(alias.workload);
+  const inSystem = await bringsWorkload(specifier, system, alias.workload);
+  const source = inSystem ? specifier : alias.workload;
+  const workload = await loadWorkload(source, alias.workload);
   if (!bound.includes(workload.name))
     throw new UsageError(`${system.name} has no client for the workload ${workload.name}`, {
       hint: `Available: ${[...new Set([...bound, ...Object.keys(system.workloads ?? {})])].join(', ')}. Add others with clientFor(workload, open) in its file.`,
@@ -116,6 +118,7 @@ export async function prepare(
     workload: {
       name: workload.name,
       specifier: alias.workload,
+      inSystem,
       options: chosenOptions,
       finalWaitMs: workload.final && (workload.finalWaitMs?.(chosenOptions) ?? 0),
     },
@@ -157,7 +160,7 @@ export async function prepare(
         hint: 'Omit it; the history is checked at the end.',
       },
     );
-  const file = workloadFile(plan.workload.name);
+  const file = workloadFile(source);
   return {
     plan,
     system,

@@ -6,7 +6,7 @@ import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Node } from '../runtime.ts';
 import type { Time, Timer } from '../time.ts';
-import type { OperationGenerator } from '../workload.ts';
+import type { OperationGenerator, Turn } from '../workload.ts';
 import { ClientMistakes, type ClientMistakesOptions } from './client-mistakes.ts';
 import { ClientNodes } from './client-nodes.ts';
 import { ClientRequests } from './client-control.ts';
@@ -29,6 +29,9 @@ export interface Counts {
   readonly shed: number;
 }
 
+/** If a client lacks this many operations in a row, the workload cannot do without them. */
+const MAX_SKIPPED = 1000;
+
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
   readonly clients: number;
@@ -37,8 +40,6 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly reads: ReadonlySet<string>;
   /** See {@link Workload.ignoreLateAnswers}. */
   readonly ignoreLateAnswers: ReadonlySet<string>;
-  /** The workload's options. One that has the name of an operation is that operation's relative frequency. */
-  readonly shares: Readonly<Record<string, unknown>>;
   readonly recorder: Recorder;
   /** Whether a fault has been injected, which may be the reason for errors. */
   readonly hadFaults: () => boolean;
@@ -72,6 +73,8 @@ export class Load {
   readonly #errors: OperationErrors;
   readonly #mistakes: ClientMistakes;
   readonly #clientNodes: ClientNodes;
+  /** The operations that were skipped because the client lacks them. */
+  readonly #leftOut = new Set<string>();
   #acknowledgedWrites = 0;
   readonly #counts = { invoked: 0, ok: 0, failed: 0, unknown: 0, late: 0, shed: 0 };
   /** Workers with a connected client and no operation. */
@@ -281,7 +284,7 @@ export class Load {
       const { process, node } = worker;
       const isBlocked = !this.clients.allowsBlockedWrites && this.#blockedWrites.isLimitReached(node, now);
       const readOnly = isBlocked || this.clients.isReadOnly(node);
-      const next = source.next({ process, node: node.name, time: now, random, readOnly });
+      const next = this.#nextFor(client, source, { process, node: node.name, time: now, random, readOnly });
       if (next === 'wait') return false;
       if (next === 'done') {
         worker.done = true;
@@ -294,8 +297,7 @@ export class Load {
         return true;
       }
       const { f, key, value } = next;
-      const method = client[f];
-      if (method === undefined) throw missingOperation(this.#request, f, client);
+      const method = client[f] as (call: Call) => Promise<unknown>;
       const operation = new Operation(worker, f, key, value, now + this.#request.deadlineMs * 1e6);
       this.#mistakes.invoked(key, value);
       this.#request.recorder.invoke(process, node.name, f, key, value);
@@ -310,6 +312,23 @@ export class Load {
     } catch (error) {
       this.#failRun(error);
       return false;
+    }
+  }
+
+  /** The next operation that the client has a method for. To the source, the others fail at once. */
+  #nextFor(
+    client: object,
+    source: OperationGenerator<Operations>,
+    turn: Turn,
+  ): ReturnType<typeof source.next> {
+    for (let skipped = 0; ; skipped++) {
+      const next = source.next(turn);
+      if (typeof next === 'string' || Reflect.get(client, next.f) !== undefined) return next;
+      if (skipped === MAX_SKIPPED) throw missingOperation(this.#request, next.f, client);
+      if (!this.#leftOut.has(next.f)) this.#request.recorder.mark('left out', next.f);
+      this.#leftOut.add(next.f);
+      source.observe?.({ ...next, process: turn.process, type: 'invoke' });
+      source.observe?.({ ...next, process: turn.process, type: 'fail', value: undefined });
     }
   }
 
@@ -523,15 +542,12 @@ interface RunningPhase {
   onDrained(): void;
 }
 
-function missingOperation({ binding, shares }: LoadRequest, f: string, client: object): UsageError {
+function missingOperation({ binding }: LoadRequest, f: string, client: object): UsageError {
   const methods = Object.keys(client).join(', ');
   return new UsageError(
     `the client for ${binding.workload} has no operation ${JSON.stringify(f)}${methods && `, only ${methods}`}`,
     {
-      hint:
-        f in shares
-          ? `If the system does not support it, exclude it: --with ${f}=0.`
-          : `Add a method of that name to the client that clientFor(${binding.workload}, …) opens.`,
+      hint: `Add a method of that name to the client that clientFor(${binding.workload}, …) opens.`,
     },
   );
 }

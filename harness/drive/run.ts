@@ -85,7 +85,6 @@ export class Run {
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
         returnsObjects: workload.returnsObjects,
         mayAnswerAtOnce: request.settings.runtime === 'sim' || Object.keys(request.system.ports).length === 0,
-        shares: workload.defaults,
         random: this.#random,
         onWrite: (name, invokedAt) => this.#recovery.onWrite(name, invokedAt),
       },

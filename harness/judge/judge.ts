@@ -22,7 +22,7 @@ import { writeResult } from './write-result.ts';
 export interface JudgeOptions {
   /** The run's workload. */
   readonly workload: Workload<Operations, Record<string, unknown>>;
-  /** The file with the workload as its default export. Each worker thread imports it. */
+  /** The file with the workload as its default export, or the system that brings it. Each worker thread imports it. */
   readonly file: string;
   /** Default: the plan in the folder. Override it to change the time limit, for example. */
   readonly plan?: Plan;
@@ -75,6 +75,7 @@ export async function judge(folder: string, options: JudgeOptions): Promise<Resu
   const common = {
     folder: resolve(folder),
     workload: resolve(file),
+    workloadName: workload.name,
     options: workloadOptions,
     nodes: plan.nodes,
     clients: plan.clients,

@@ -75,8 +75,12 @@ export function survey<Options>(
 ): Survey {
   const found = surveyFile(history, marks);
   const size = { nodes: nodes.length, clients };
+  const leftOut = marksNamed(marks, 'left out').map(({ what }) => what);
+  // An option with the name of an operation is its frequency, and events that need the operation cannot occur.
+  const invoked = { ...options, ...Object.fromEntries(leftOut.map((f) => [f, 0])) };
   return {
     ...found,
+    errors: [...found.errors, ...leftOut.map((f) => `${f} was not tested: the client has no method for it`)],
     health: healthOf(history, marks, found.faults, {
       nodes,
       reads: workload.reads,
@@ -85,7 +89,7 @@ export function survey<Options>(
       loadSeconds: phases?.[0]?.seconds,
     }),
     concurrency: concurrencyOf(history),
-    sometimes: Object.entries(workload.sometimes?.(options, size) ?? {}).map(([what, seen]) =>
+    sometimes: Object.entries(workload.sometimes?.(invoked, size) ?? {}).map(([what, seen]) =>
       evaluate(what, () => seen(history)),
     ),
   };

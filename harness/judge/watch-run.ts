@@ -32,6 +32,7 @@ export async function watchRun(
     {
       folder: resolve(folder),
       workload: resolve(workloadFile),
+      workloadName: workload.name,
       options,
       nodes,
       clients,

@@ -8,15 +8,14 @@ import {
   MalformedHistory,
   registerMap,
   type MapLine,
-  type Operations,
   type ReadHistory,
   type TableData,
   type Verdict,
 } from 'knossos-js';
+import { workloadIn } from '../bound-workload.ts';
 import type { Requirements } from '../plan/plan.ts';
-import type { Workload } from '../workload.ts';
 import type { Checked } from './checked.ts';
-import { checkHistory, surveyRun, type Budget, type CheckPart } from './examine.ts';
+import { checkHistory, surveyRun, type AnyWorkload, type Budget, type CheckPart } from './examine.ts';
 import { readHistory } from './read-history.ts';
 import { resolveOwnPackages } from '../resolve-packages.ts';
 import type { Survey } from './survey.ts';
@@ -29,8 +28,9 @@ import { watchHistory } from './watch-history.ts';
  */
 export interface Task {
   readonly folder: string;
-  /** The file with the workload as its default export. */
+  /** The file with the workload as its default export, or with a system that has a client for `workloadName`. */
   readonly workload: string;
+  readonly workloadName: string;
   readonly options: Readonly<Record<string, unknown>>;
   readonly nodes: readonly string[];
   readonly clients: number;
@@ -61,6 +61,7 @@ export type SharedHistory = Omit<ReadHistory, 'history'> & { readonly history: T
 async function perform({
   folder,
   workload: file,
+  workloadName,
   options,
   nodes,
   clients,
@@ -69,10 +70,8 @@ async function perform({
   part,
 }: Task): Promise<Answer> {
   resolveOwnPackages();
-  const imported = (await import(pathToFileURL(file).href)) as {
-    default: Workload<Operations, Readonly<Record<string, unknown>>>;
-  };
-  const workload = imported.default;
+  const imported = (await import(pathToFileURL(file).href)) as { default: unknown };
+  const workload = workloadIn(imported.default, workloadName) as AnyWorkload;
   try {
     if (part === 'watch') {
       const environment = { time: realTime(), outside: <T>(work: () => Promise<T>) => work() };

@@ -47,7 +47,11 @@ export function createPlan(request: PlanRequest): Plan {
     run: runId(now, system.name, workload.name, request.seed),
     system: system.specifier,
     name: system.name,
-    workload: { name: workload.specifier ?? workload.name, options: workload.options },
+    workload: {
+      name: workload.specifier ?? workload.name,
+      ...(workload.inSystem && { inSystem: true }),
+      options: workload.options,
+    },
     ...unchanged,
     nodes: Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
     clients,

@@ -136,7 +136,8 @@ export const Plan = record({
   night: v.optional(record({ name: text, test: text, seed: v.optional(seed) })),
   options: mapOf(string),
   bug: v.optional(text),
-  workload: record({ name: text, options: mapOf(v.unknown()) }),
+  /** With `inSystem`, the file of the system has the workload of this name. */
+  workload: record({ name: text, inSystem: v.optional(flag), options: mapOf(v.unknown()) }),
   runtime: oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
   nodes: nodeNames,
   /** The number of concurrent clients. Client `i` connects to node `i mod nodes`. */

@@ -9,6 +9,7 @@ import { nodeFindings } from './node-findings.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './text-figure.ts';
 import { truncate, formatCount, formatName, plural, formatDuration } from './format.ts';
+import { shrinkCommand } from './shrink-command.ts';
 
 export interface BlockOptions {
   readonly colour: boolean;
@@ -28,7 +29,7 @@ export function verdictBlock(plan: Plan, result: Result, options: BlockOptions):
     findings(result, paint, width),
     figure(result, paint, width),
     checkLines(plan, result, paint, width),
-    commands(result, paint, options.folder ?? `results/${result.run}`),
+    commands(plan, result, paint, options.folder ?? `results/${result.run}`),
   ];
   return blocks
     .filter((lines) => lines.length > 0)
@@ -219,7 +220,7 @@ function missingEvidence(result: Result, paint: Paint): string[] {
     );
 }
 
-function commands(result: Result, paint: Paint, runFolder: string): string[] {
+function commands(plan: Plan, result: Result, paint: Paint, runFolder: string): string[] {
   const folder = escapeControls(runFolder.replace(/\/$/, ''));
   const report = result.files['report'];
   const rows: [string, string][] = [];
@@ -231,5 +232,7 @@ function commands(result: Result, paint: Paint, runFolder: string): string[] {
     ]);
   if (result.verdict !== 'pass' && result.verdict !== 'could-not-run' && result.recheck !== '')
     rows.push(['re-check', paint('blue', escapeControls(result.recheck))]);
+  const shrink = shrinkCommand(plan, result);
+  if (shrink !== undefined) rows.push(['shrink', paint('blue', escapeControls(shrink))]);
   return rows.map(([label, text]) => `  ${label.padEnd(12)}${text}`);
 }

@@ -7,7 +7,7 @@ import { UsageError } from '../../harness/errors.ts';
 import { seeded } from '../../harness/random.ts';
 import type { Source, Turn } from '../../harness/workload.ts';
 
-const workloads = await Promise.all(namesOfWorkloads().map(loadWorkload));
+const workloads = await Promise.all(namesOfWorkloads().map((name) => loadWorkload(name)));
 const [counter, register] = [await loadWorkload('counter'), await loadWorkload('register')];
 
 /** Values that people mistype, and some that would exhaust the memory. */

@@ -25,7 +25,7 @@ export async function checkRun(path: string, options: CheckOptions): Promise<num
       hint: 'Its nodes never became ready; run.log says why.',
     });
   const plan = withTimeLimit(options.checkBudget, readPlan(folder));
-  const name = options.workload ?? plan.workload.name;
+  const name = options.workload ?? (plan.workload.inSystem ? plan.system : plan.workload.name);
   if (options.workload === undefined)
     requireOwnFiles(
       folder,
@@ -36,7 +36,7 @@ export async function checkRun(path: string, options: CheckOptions): Promise<num
   using _ = checkProgress(options.quiet ? () => {} : print, plan.check.seconds);
   let read: ReadHistory | undefined;
   const result = await judge(folder, {
-    workload: await loadWorkload(name),
+    workload: await loadWorkload(name, plan.workload.name),
     file: workloadFile(name),
     plan,
     onHistory: (history) => (read = history),

@@ -5,9 +5,10 @@ import { nodeFindings } from '../node-findings.ts';
 import type { Proof } from '../proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
-import { formatCount, plural, formatDuration, formatName, formatValue } from '../format.ts';
+import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSystem } from '../format.ts';
 import { adaptToProject } from '../../adapt-to-project.ts';
 import { checkChip } from './check-chip.ts';
+import { shrinkCommand } from '../shrink-command.ts';
 
 /** The verdict: its sentence, a few facts, all checks, and the commands to reproduce it. */
 export function verdict(run: RunFiles, proof: Proof | undefined): Html {
@@ -139,6 +140,7 @@ function commands({ plan, result, file }: RunFiles): Html {
       </dl>
     </div>`;
   const settings = Object.entries(plan.options);
+  const shrink = shrinkCommand(plan, result);
   const repeatability =
     plan.runtime === 'sim' ? 'the same run, byte for byte' : 'the same plan; may take several attempts';
   return html`<div class="next">
@@ -151,10 +153,15 @@ function commands({ plan, result, file }: RunFiles): Html {
       html`<h2>Check this history again <small>needs no cluster</small></h2>
         ${command(adaptToProject(result.recheck))}`
     }
+    ${
+      shrink !== undefined &&
+      html`<h2>Shrink <small>to the fewest operations and faults</small></h2>
+        ${command(adaptToProject(shrink))}`
+    }
     <dl class="kv">
       <dt>system</dt>
       <dd>
-        ${plan.system}
+        ${nameOfSystem(plan)}
         ${plan.versions['system']}${plan.bug !== undefined && html` <b>with bug ${plan.bug}</b>`}${settings.length > 0 && html` <span class="mono">${settings.map(([name, value]) => `${name}=${formatValue(value)}`).join(' ')}</span>`}
       </dd>
       <dt>runtime</dt>
