@@ -106,7 +106,7 @@ test('a valid verdict lists no anomalies: those that the level allows are apart'
 test('a typed history compiles with every checker', async () => {
   const { history } = tabulate<Numbers>(fresh as PlainEvent<Numbers>[]);
   for (const checker of [linearizable(register), causal(), sessions()]) await assertValid(history, checker);
-  for (const checker of checkers.values()) await check(history, checker());
+  for (const checker of checkers.values()) expect(await check(history, checker())).toHaveProperty('valid');
   // @ts-expect-error: there is no such operation.
   tabulate<Numbers>([{ process: 0, type: 'invoke', f: 'put' }]);
 });
