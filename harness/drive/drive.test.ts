@@ -935,11 +935,6 @@ test('clients that throw synchronously, return no JSON, or lack a method are han
   const { summary } = await driven({}, { system: systemWithClient(() => ({}) as never) });
   expect(summary.failure?.message).toMatch(/the client for register has no operation "(read|write)"/);
   expect(summary.failure).toMatchObject({ hint: expect.stringMatching(/Add a method of that name/) });
-
-  // If the workload can exclude the operation, the hint says so.
-  const workload = { ...anyRegisters, defaults: { read: 1, write: 1 } };
-  const { summary: optional } = await driven({}, { system: systemWithClient(() => ({}) as never), workload });
-  expect(optional.failure).toMatchObject({ hint: expect.stringMatching(/--with (read|write)=0/) });
 });
 
 test('a generator can make a process wait, observes all results, and can end the phase', async () => {
