@@ -80,6 +80,8 @@ export async function describePicture({ checker, options, drawing }: Picture): P
 /** The folder of `checkers/src` that an anomaly comes from. */
 export function folderOf(checker: string, kind: string): string {
   if (kind === 'PRAM') return 'causal';
+  if (checker === 'redelivery') return 'total-queue';
+  if (checker === 'timestamps') return 'unique-ids';
   if (models.has(checker)) return 'linearizable';
   if (checker.endsWith('-register') && !checker.startsWith('rw')) return 'regular';
   if (checker === 'list-append' || checker === 'rw-register') return 'transactions';

@@ -26,6 +26,10 @@ export { log } from './counts/log/log.ts';
 export { longFork } from './transactions/long-fork/long-fork.ts';
 export { totalQueue, type TotalQueueOptions } from './counts/total-queue/total-queue.ts';
 export { uniqueIds } from './counts/unique-ids/unique-ids.ts';
+export { timestamps } from './counts/unique-ids/timestamps.ts';
+export { redelivery, type RedeliveryOptions } from './counts/total-queue/redelivery.ts';
+export { checkTrace } from './trace/check-trace.ts';
+export type { Specification, TraceEvent } from './trace/specification.ts';
 export { setFull, type SetFullOptions } from './counts/set-full/set-full.ts';
 export { readHistory, type Format, type ReadOptions } from './history/format/read-history.ts';
 export type { Semantics } from './history/format/semantics.ts';
@@ -46,4 +50,7 @@ export {
   type SessionOptions,
 } from './transactions/sessions/sessions.ts';
 export { sequential } from './transactions/sequential/sequential.ts';
+export { linearizableKeys } from './transactions/linearizable-keys.ts';
+export { predicates } from './transactions/predicates/predicates.ts';
+export type { Predicate, RowStep } from './transactions/predicates/steps.ts';
 export { restrictTo } from './restrict-to.ts';

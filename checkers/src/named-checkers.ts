@@ -17,6 +17,10 @@ import { totalQueue } from './counts/total-queue/total-queue.ts';
 import { listAppend, type TransactionOptions } from './transactions/list-append.ts';
 import { requirementOf } from './transactions/levels.ts';
 import { rwRegister } from './transactions/rw-register.ts';
+import { linearizableKeys } from './transactions/linearizable-keys.ts';
+import { predicates } from './transactions/predicates/predicates.ts';
+import { redelivery } from './counts/total-queue/redelivery.ts';
+import { timestamps } from './counts/unique-ids/timestamps.ts';
 import { uniqueIds } from './counts/unique-ids/unique-ids.ts';
 
 /** Options from a command line. Each checker uses those that it knows. */
@@ -31,8 +35,10 @@ const others: Readonly<Record<(typeof OTHER_CHECKERS)[number], (options?: NamedO
   staleness: (options?: NamedOptions) => staleness(options),
   'set-full': () => setFull(),
   'total-queue': () => totalQueue(),
+  redelivery: ({ deltaMs }: NamedOptions = {}) => redelivery({ withinMs: deltaMs ?? Infinity }),
   'counter-bounds': () => counterBounds(),
   'unique-ids': () => uniqueIds(),
+  timestamps: () => timestamps(),
   bank: ({ level }: NamedOptions = {}) =>
     bank({ latest: level === undefined ? 'if decidable' : requirementOf(level).family === 'realtime' }),
   log: () => log(),
@@ -40,6 +46,8 @@ const others: Readonly<Record<(typeof OTHER_CHECKERS)[number], (options?: NamedO
   convergence: () => convergence(),
   'list-append': (options?: NamedOptions) => listAppend(options),
   'rw-register': (options?: NamedOptions) => rwRegister(options),
+  'linearizable-keys': (options?: NamedOptions) => linearizableKeys(options),
+  predicates: (options?: NamedOptions) => predicates(options),
   causal: () => causal(),
   sessions: () => sessions({ guarantees: GUARANTEES }),
   sequential: () => sequential(),

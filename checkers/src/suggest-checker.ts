@@ -9,6 +9,9 @@ const CHECKER_BY_OPERATIONS: readonly (readonly [checker: string, ...names: read
   ['mutex', 'acquire', 'release'],
   ['kv', 'get', 'append'],
   ['kv', 'get', 'put'],
+  ['redelivery', 'enqueue', 'receive'],
+  ['counter', 'increment'],
+  ['counter', 'decrement'],
   ['total-queue', 'enqueue', 'drain'],
   ['queue', 'enqueue', 'dequeue'],
   ['bank', 'transfer', 'read'],
@@ -32,6 +35,7 @@ const CHECKER_BY_OPERATIONS: readonly (readonly [checker: string, ...names: read
 /** The name of the checker that fits a history's operation names, or `undefined` if none does. */
 export function suggestChecker(history: History): string | undefined {
   if (history.input.some((code) => isLogTransaction(decode(code, history.values)))) return 'log';
+  if (history.input.some((code) => hasSelect(decode(code, history.values)))) return 'predicates';
   if (history.names.includes('txn')) return contentsOf(history) === 'lists' ? 'list-append' : 'rw-register';
   const found = CHECKER_BY_OPERATIONS.find(([, ...names]) =>
     names.every((name) => history.names.includes(name)),
@@ -39,6 +43,10 @@ export function suggestChecker(history: History): string | undefined {
   // A history that adds numbers and reads a single number is that of a counter.
   if (found?.[0] === 'set-full' && readsNumbers(history)) return 'counter';
   return found?.[0];
+}
+
+function hasSelect(steps: unknown): boolean {
+  return Array.isArray(steps) && steps.some((step) => Array.isArray(step) && step[0] === 'rp');
 }
 
 function readsNumbers(history: History): boolean {

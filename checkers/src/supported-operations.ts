@@ -2,6 +2,7 @@ import { balancesOf } from './counts/bank/balances.ts';
 import type { Checker, Verdict, CheckContext } from './checker.ts';
 import type { History, Operation } from './history.ts';
 import { answersLogSteps, isLogTransaction, logSteps } from './counts/log/log-steps.ts';
+import { valueReturned } from './linearizable/models/counter.ts';
 import { print } from './linearizable/models/print.ts';
 import { withOriginalIds } from './restrict-to.ts';
 import { select, NEVER } from './history/table.ts';
@@ -57,6 +58,10 @@ const SUMMAND_OR_NONE: Form = {
   matches: (value) => isMissing(value) || typeof value === 'number',
   description: SUMMAND.description,
 };
+const TIMESTAMP: Form = {
+  matches: (value) => [value].flat().every(isNumber),
+  description: 'a number or a list of numbers',
+};
 const NO_INPUT: Form = { matches: isMissing, description: 'no input, and the key as "key" or [key nil]' };
 const TEXT: Form = { matches: (value) => typeof value === 'string', description: 'a text' };
 const TEXT_OR_NONE: Form = {
@@ -84,7 +89,12 @@ type Signatures = Readonly<Record<string, Signature>>;
 const REGISTER: Signatures = { read: {}, write: {} };
 const CAS_REGISTER: Signatures = { ...REGISTER, cas: { input: PAIR, output: SWAPPED } };
 const LOCK: Signatures = { acquire: {}, release: {} };
-const COUNTER: Signatures = { add: { input: SUMMAND }, read: { output: SUMMAND } };
+const COUNTER: Signatures = {
+  add: { input: SUMMAND },
+  increment: { input: SUMMAND_OR_NONE },
+  decrement: { input: SUMMAND_OR_NONE },
+  read: { output: SUMMAND },
+};
 /** The operations of the workload `log`, and those of Jepsen's tests of Kafka. */
 const LOG: Signatures = {
   append: {},
@@ -115,6 +125,7 @@ const SIGNATURES: Readonly<Record<string, Signatures>> = {
   'set-full': { add: {}, remove: {}, append: {}, read: { output: LIST_OR_NONE } },
   queue: { enqueue: {}, dequeue: {} },
   'total-queue': { enqueue: {}, dequeue: {}, drain: {} },
+  redelivery: { enqueue: {}, receive: {}, ack: {}, nack: {} },
   stack: { push: {}, pop: {} },
   'priority-queue': { insert: { input: NUMBER }, take: { output: NUMBER_OR_NONE } },
   'append-list': { append: {}, read: { output: LIST_OR_NONE } },
@@ -123,9 +134,11 @@ const SIGNATURES: Readonly<Record<string, Signatures>> = {
   'counter-bounds': { ...COUNTER, add: { input: SUMMAND_OR_NONE } },
   kv: { get: { input: NO_INPUT, output: TEXT_OR_NONE }, put: { input: TEXT }, append: { input: TEXT } },
   'unique-ids': { generate: {} },
+  timestamps: { generate: { output: TIMESTAMP } },
   bank: { transfer: {}, read: { output: BALANCES }, txn: { output: BALANCES } },
   'list-append': STEPS,
   'rw-register': STEPS,
+  'linearizable-keys': STEPS,
   causal: STEPS,
   sessions: STEPS,
   sequential: STEPS,
@@ -135,6 +148,12 @@ const SIGNATURES: Readonly<Record<string, Signatures>> = {
 
 /** Operations that return nothing about the state, so that their success contradicts no other operation. */
 const UPDATES = new Set(['write', 'put', 'add', 'remove', 'append', 'enqueue', 'push', 'insert', 'transfer']);
+
+function isUpdate(history: History, id: number): boolean {
+  const f = history.names[history.f[id]];
+  const isStep = f === 'increment' || f === 'decrement';
+  return isStep ? valueReturned(history.operation(id)) === undefined : UPDATES.has(f);
+}
 
 /** What {@link defineChecker} makes a checker of. */
 export interface CheckerDefinition extends Pick<Checker, 'name' | 'isSafety'> {
@@ -170,13 +189,13 @@ export function defineChecker(definition: CheckerDefinition): Checker {
   };
   // Appends to logs return positions, and any operation of a model of your own may be impossible.
   const hasUpdates = typeof operations === 'string' && signatures !== LOG;
-  const couldRefute = ({ f, names, outcome }: History): boolean =>
-    f.some((each, id) => outcome[id] === 0 && !(hasUpdates && UPDATES.has(names[each])));
+  const couldRefute = (history: History): boolean =>
+    history.outcome.some((outcome, id) => outcome === 0 && !(hasUpdates && isUpdate(history, id)));
   return { ...checker, check: judge, couldRefute };
 }
 
 /** Checkers that judge each key by itself, but need the operations after a violation to confirm it. */
-const BY_KEY = new Set(['set-full', 'total-queue', 'convergence']);
+const BY_KEY = new Set(['set-full', 'total-queue', 'redelivery', 'convergence']);
 /** Checkers for which operations of all keys, before and after, depend on each other. */
 const CONNECTED = new Set(
   Object.keys(SIGNATURES).filter((name) => SIGNATURES[name] === STEPS || SIGNATURES[name] === LOG),

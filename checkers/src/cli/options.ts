@@ -38,8 +38,9 @@ Checks a recorded history of concurrent operations against a consistency model.
   --initial VALUE    the initial value of registers (default: nil)
   --keyed            values are [key value] pairs, as of Jepsen's independent
   --k VERSIONS       with staleness: reads return one of the last k values
-  --delta-ms MS      with staleness: reads may be stale by this much
-  --level NAME       with list-append or rw-register: the isolation level to check, such as
+  --delta-ms MS      with staleness: reads may be stale by this much;
+                     with redelivery: the time within which a message is delivered again
+  --level NAME       with transactions: the isolation level to check, such as
                      snapshot-isolation (default: strict-serializable, or serializable if the
                      file has neither times nor an order of events)
   --timeout SECONDS  time limit (default: 60)

@@ -4,6 +4,7 @@ import { checkSequential } from '../transactions/sequential/sequential.ts';
 import { checkSessions } from '../transactions/sessions/sessions.ts';
 import { APPEND, type Transactions } from '../transactions/columns.ts';
 import type { Level } from '../transactions/levels.ts';
+import { checkLinearizableKeys } from '../transactions/linearizable-keys.ts';
 import { checkListAppend } from '../transactions/list-append.ts';
 import { checkRwRegister } from '../transactions/rw-register.ts';
 import { UsageError } from './errors.ts';
@@ -16,6 +17,7 @@ const CHECKS: Readonly<
     checkListAppend(txns, { level: level ?? strongest(txns) }, context),
   'rw-register': (txns, level, context) =>
     checkRwRegister(txns, { level: level ?? strongest(txns) }, context),
+  'linearizable-keys': (txns, level, context) => checkLinearizableKeys(txns, level && { level }, context),
   causal: (txns, _, context) => checkCausal(txns, {}, context),
   sessions: (txns, _, context) => checkSessions(txns, {}, context),
   sequential: (txns, _, context) => checkSequential(txns, context),

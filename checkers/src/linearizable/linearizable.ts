@@ -47,11 +47,12 @@ const CONCURRENCY_ROWS_MAX = 200_000;
  * exact algorithm that applies. The fact `algorithm` names it, with the reasons why cheaper ones did not
  * apply. Linear if every value is written once; exponential in the concurrency at worst.
  */
-export function linearizable<Modelled extends Operations, State, Ops extends Modelled = Modelled>(
-  model: Model<Modelled, State>,
-  options: LinearizableOptions = {},
-): Checker<Ops> {
-  // A workload's operations may have narrower types than the model's, such as numbers only. The cast is safe
+export function linearizable<
+  Modelled extends Operations,
+  State,
+  Ops extends Operations & Partial<Modelled> = Modelled,
+>(model: Model<Modelled, State>, options: LinearizableOptions = {}): Checker<Ops> {
+  // A workload's operations may be fewer than the model's, or have narrower types, such as numbers only. The cast is safe
   // because only the model handles its states.
   const ownModel = model as unknown as Model<Operations, unknown>;
   return defineChecker({

@@ -18,6 +18,10 @@ import { staleness } from '../registers/staleness/staleness.ts';
 import { totalQueue } from '../counts/total-queue/total-queue.ts';
 import { listAppend } from '../transactions/list-append.ts';
 import { rwRegister } from '../transactions/rw-register.ts';
+import { redelivery } from '../counts/total-queue/redelivery.ts';
+import { timestamps } from '../counts/unique-ids/timestamps.ts';
+import { linearizableKeys } from '../transactions/linearizable-keys.ts';
+import { predicates } from '../transactions/predicates/predicates.ts';
 import { uniqueIds } from '../counts/unique-ids/unique-ids.ts';
 import { containerHistory, type ContainerLoad } from './container-history.ts';
 import { growingHistory } from './growing-history.ts';
@@ -220,6 +224,15 @@ export const checkerCases: readonly CheckerCase[] = [
   { name: 'logs with offsets', checker: log(), history: object(objects.offsetLogs) },
   { name: 'counter bounds', checker: counterBounds(), history: object(objects.counter) },
   { name: 'unique ids', checker: uniqueIds(), history: object(objects.idGenerator) },
+  { name: 'timestamps', checker: timestamps(), history: object(objects.idGenerator) },
+  { name: 'redelivery', checker: redelivery(), history: object(objects.broker) },
+  { name: 'predicates', checker: predicates(), history: object(objects.tablesOfTwenty), maxOperations: 2e5 },
+  {
+    name: 'linearizable keys',
+    checker: linearizableKeys(),
+    history: object(objects.listsOfTwenty),
+    ignoresMemory: true,
+  },
   { name: 'banks', checker: bank(), history: object(objects.accounts) },
   { name: 'long forks', searches: true, checker: longFork(), history: object(objects.groupsOfKeys) },
   {

@@ -39,6 +39,7 @@ const WITH_MEANINGFUL_NUMBERS = new Set([
   'membership',
   'placement',
   'logs with offsets',
+  'predicates',
 ]);
 
 /** Read-only operations. */

@@ -49,6 +49,47 @@ export function counter(): SimulatedObject {
   };
 }
 
+/** A broker with a consumer that acknowledges the oldest message. In the end it acknowledges all that are left. */
+export function broker(turns: number): SimulatedObject {
+  const messages = new Set<unknown>();
+  let acknowledged = 0;
+  let enqueued = 0;
+  return {
+    ask(turn, random) {
+      if (turns - turn > enqueued - acknowledged + 1 && random() < 0.3)
+        return { f: 'enqueue', input: enqueued++ };
+      const isDue = turns - turn <= enqueued - acknowledged || random() < 0.3;
+      return isDue && acknowledged < enqueued ? { f: 'ack', input: acknowledged++ } : { f: 'receive' };
+    },
+    answer({ f, input }) {
+      if (f === 'enqueue' && (input as number) >= acknowledged) messages.add(input);
+      if (f === 'ack') messages.delete(input);
+      return f === 'receive' ? (messages.values().next().value ?? null) : undefined;
+    },
+  };
+}
+
+/** Tables of about twenty rows. Each transaction selects all rows of one, and inserts another. */
+export function tablesOfTwenty(): SimulatedObject {
+  const tables = new Map<unknown, Readonly<Record<string, unknown>>>();
+  return {
+    ask: (turn) => ({
+      f: 'txn',
+      key: Math.floor(turn / 20),
+      input: [
+        ['rp', true, null],
+        ['insert', `r${turn}`, turn],
+      ],
+    }),
+    answer({ key, input }) {
+      const [, insert] = input as [unknown, [string, string, number]];
+      const rows = tables.get(key) ?? {};
+      tables.set(key, { ...rows, [insert[1]]: insert[2] });
+      return [['rp', true, rows], insert];
+    },
+  };
+}
+
 export function idGenerator(): SimulatedObject {
   let last = 0;
   return { ask: () => ({ f: 'generate' }), answer: () => ++last };

@@ -18,8 +18,8 @@
  *  any cycle              repeatable read, serializable strong session serializable            strict serializable
  * ```
  *
- * Repeatable read (PL-2.99) and serializable differ only in predicate reads, which these histories do not
- * contain. The levels between read committed and parallel snapshot isolation are defined by data alone. Cursor
+ * Repeatable read (PL-2.99) and serializable differ only in predicate reads, which only the checker in
+ * `predicates/` knows. The levels between read committed and parallel snapshot isolation are defined by data alone. Cursor
  * stability allows fractured reads, and read atomic allows lost updates.
  */
 

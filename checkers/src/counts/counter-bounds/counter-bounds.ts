@@ -3,6 +3,7 @@ import { decimalSum } from '../../decimal-sum.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { densePositions, rowsAt } from '../../linearizable/register/positions.ts';
+import { amountOf } from '../../linearizable/models/counter.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { decode } from '../../history/values.ts';
 import { atTime, keyPhrase, subject } from '../../phrases.ts';
@@ -22,7 +23,8 @@ import { defineChecker } from '../../supported-operations.ts';
  * ```
  *
  * After Jepsen's counter checker. This is a necessary condition for every counter; the model `counter` checks
- * whether one order explains all reads. Amounts may be negative and default to 1. One pass over the events.
+ * whether one order explains all reads. `add`, `increment` and `decrement` take any amount, by default 1, and
+ * their results are ignored. One pass over the events.
  */
 export function counterBounds(): Checker {
   return defineChecker({
@@ -113,12 +115,12 @@ function unseenLoss(
 
 /** The amount that each operation adds or may add. */
 function amountsOf(history: History): { readonly of: Float64Array; readonly adds: number } {
-  const add = history.names.indexOf('add');
   const of = new Float64Array(history.length);
   let adds = 0;
   for (let row = 0; row < history.length; row++) {
-    if (history.f[row] !== add || history.outcome[row] === 1) continue;
-    of[row] = (decode(history.input[row], history.values) as number | null | undefined) ?? 1;
+    const f = history.names[history.f[row]];
+    if (f === 'read' || history.outcome[row] === 1) continue;
+    of[row] = amountOf(f, decode(history.input[row], history.values));
     adds++;
   }
   return { of, adds };
@@ -132,12 +134,9 @@ function boundReads(
   visit: (read: BoundedRead, value: number) => void,
 ): void {
   const { length, f, outcome, key } = history;
-  const add = history.names.indexOf('add');
   const read = history.names.indexOf('read');
   const at = densePositions(history);
-  const events = rowsAt(at, length, (row) =>
-    f[row] === add ? outcome[row] !== 1 : f[row] === read && outcome[row] === 0,
-  );
+  const events = rowsAt(at, length, (row) => (f[row] === read ? outcome[row] === 0 : outcome[row] !== 1));
   const keys = history.keys.length + 1;
   /** Sums of completed additions and of all invoked ones, separately for positive and negative amounts. */
   const raised = new Float64Array(keys);
@@ -151,7 +150,7 @@ function boundReads(
     if (row < 0) continue;
     const k = key[row] + 1;
     const isCall = at.call[row] === p;
-    if (f[row] === add) {
+    if (f[row] !== read) {
       const amount = amounts[row];
       const [raising, lowering] = isCall ? [mayRaise, mayLower] : [raised, lowered];
       if (amount > 0) raising[k] += amount;

@@ -1,8 +1,12 @@
 import { decimalSum } from '../../decimal-sum.ts';
+import type { Operation } from '../../history.ts';
 import { ILLEGAL, type Model } from '../../model.ts';
 
 export type CounterOps = {
   readonly add: { in: number; out: unknown };
+  /** By 1, unless an amount is given. A number in the result is the new value, as with Redis' `INCR`. */
+  readonly increment: { in: number | void; out: unknown };
+  readonly decrement: { in: number | void; out: unknown };
   readonly read: { in: void; out: number };
 };
 
@@ -11,12 +15,16 @@ export const counter: Model<CounterOps, number> = {
   name: 'counter',
   initial: 0,
   step(total, op) {
-    if (op.f === 'add') return decimalSum(total + op.input);
-    return op.outcome !== 'ok' || decimalSum(op.output as number) === total ? total : ILLEGAL;
+    const next = decimalSum(total + amountOf(op.f, op.input));
+    const returned = valueReturned(op);
+    return returned === undefined || decimalSum(returned) === next ? next : ILLEGAL;
   },
   readOnly: (op) => op.f === 'read',
   describe: String,
-  explain: (total, op) => `can't read ${String(op.output)}: it is ${total}`,
+  explain: (total, op) =>
+    op.f === 'read'
+      ? `can't read ${String(op.output)}: it is ${total}`
+      : `can't ${op.f} to ${String(op.output)}: it is ${total}`,
   /**
    * A read depends on every earlier addition, so only additions invoked after the last kept read may be
    * removed.
@@ -25,10 +33,28 @@ export const counter: Model<CounterOps, number> = {
     const keptIds = new Set(kept.map((op) => op.id));
     const until = Math.max(
       -1,
-      ...kept.filter((op) => op.f === 'read' && op.outcome === 'ok').map((op) => op.return),
+      ...kept.filter((op) => valueReturned(op) !== undefined).map((op) => op.return),
     );
     return all.filter(
-      (op) => keptIds.has(op.id) || (op.f === 'add' && op.outcome !== 'fail' && op.call < until),
+      (op) => keptIds.has(op.id) || (op.f !== 'read' && op.outcome !== 'fail' && op.call < until),
     );
   },
 };
+
+/** By how much an operation changes a counter. */
+export function amountOf(f: string, input: unknown): number {
+  const amount = typeof input === 'number' ? input : 1;
+  return f === 'read' ? 0 : f === 'decrement' ? -amount : amount;
+}
+
+/**
+ * The value of the counter after an operation, if the operation returned it. A result that equals the amount says nothing, because
+ * Jepsen's clients return their input.
+ */
+export function valueReturned({
+  f,
+  input,
+  output,
+}: Pick<Operation, 'f' | 'input' | 'output'>): number | undefined {
+  return typeof output === 'number' && f !== 'add' && (f === 'read' || output !== input) ? output : undefined;
+}

@@ -1,0 +1,57 @@
+import fc from 'fast-check';
+import type { CheckContext, Checker, Verdict } from '../checker.ts';
+import type { History, HistoryEvent, Operation, Outcome } from '../history.ts';
+import { tabulate } from '../history/tabulate.ts';
+
+export interface DrawnOperation {
+  readonly f: string;
+  readonly input?: unknown;
+  readonly output?: unknown;
+  /** Default: mostly `ok`. */
+  readonly outcome?: Outcome;
+}
+
+const CONTEXT: CheckContext = { deadline: Infinity, now: () => 0, memoryBytes: 2 ** 30 };
+
+export const verdictOn = (checker: Checker, history: History): Verdict =>
+  checker.check(history, CONTEXT) as Verdict;
+
+/** Histories in which these operations are called in their order, each by a client of its own, and overlap at random. */
+export function historiesOf(operations: fc.Arbitrary<readonly DrawnOperation[]>): fc.Arbitrary<History> {
+  const fate = fc.record({
+    overlaps: fc.constantFrom(0, 0, 1, 2, 5),
+    outcome: fc.constantFrom<Outcome>('ok', 'ok', 'ok', 'ok', 'ok', 'ok', 'info', 'fail'),
+  });
+  return fc.tuple(operations, fc.array(fate, { minLength: 12, maxLength: 12 })).map(([drawn, fates]) => {
+    const events = drawn.flatMap(({ f, input, output, outcome }, process): Omit<HistoryEvent, 'index'>[] => {
+      const type = outcome ?? fates[process].outcome;
+      const time = 100 * (process + (outcome ? 0 : fates[process].overlaps)) + process + 1;
+      return [
+        { process, f, type: 'invoke', time: 100 * process, value: input },
+        { process, f, type, time, ...(type === 'ok' && { value: output }) },
+      ];
+    });
+    return tabulate(events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ ...event, index })))
+      .history;
+  });
+}
+
+/**
+ * Brute force: whether some order of all successful operations, and of any of unknown outcome, is legal. `step` returns the next
+ * state, or `undefined` if the operation is impossible.
+ */
+export function hasLegalOrder<State>(
+  operations: Iterable<Operation>,
+  state: State,
+  step: (state: State, operation: Operation) => State | undefined,
+  inRealTime: boolean = true,
+): boolean {
+  const left = [...operations].filter(({ outcome }) => outcome !== 'fail');
+  if (left.every(({ outcome }) => outcome === 'info')) return true;
+  return left.some((operation) => {
+    if (inRealTime && left.some((other) => other.return < operation.call)) return false;
+    const next = step(state, operation);
+    const others = left.filter((other) => other !== operation);
+    return next !== undefined && hasLegalOrder(others, next, step, inRealTime);
+  });
+}

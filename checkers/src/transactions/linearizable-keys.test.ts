@@ -1,0 +1,80 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { runs } from '../linearizable/testing/reference-comparison.ts';
+import type { Operation } from '../history.ts';
+import { hasLegalOrder, historiesOf, verdictOn } from '../testing/drawn-histories.ts';
+import { historyFromPicture } from '../testing/history-from-picture.ts';
+import type { MicroOperation } from './from-history.ts';
+import { linearizableKeys } from './linearizable-keys.ts';
+import { listAppend } from './list-append.ts';
+
+type Lists = Readonly<Record<string, readonly unknown[]>>;
+
+/** Executes the steps on these keys. A register is a list of which a read returns the last element. */
+const execute =
+  (keys: string) =>
+  (before: Lists, { input, output = input, outcome }: Operation): Lists | undefined => {
+    const lists = { ...before };
+    for (const [f, key, value] of output as readonly MicroOperation[]) {
+      if (!keys.includes(key as string)) continue;
+      const list = lists[key] ?? [];
+      const found = Array.isArray(value) ? list : (list.at(-1) ?? null);
+      if (f !== 'r') lists[key] = [...list, value];
+      else if (outcome === 'ok' && JSON.stringify(found) !== JSON.stringify(value)) return undefined;
+    }
+    return lists;
+  };
+
+/** Transactions with the results of a serial execution, which are called in another order. */
+const transactions = (write: 'append' | 'w') =>
+  fc
+    .array(
+      fc.record({
+        steps: fc.array(fc.tuple(fc.boolean(), fc.constantFrom('x', 'y')), { minLength: 1, maxLength: 2 }),
+        called: fc.nat(4),
+      }),
+      { minLength: 2, maxLength: 5 },
+    )
+    .map((drawn) => {
+      const lists: Record<string, readonly number[]> = { x: [], y: [] };
+      let value = 0;
+      return drawn
+        .map(({ steps, called }) => {
+          const output = steps.map(([isRead, key]): MicroOperation => {
+            if (isRead) return ['r', key, write === 'w' ? (lists[key].at(-1) ?? null) : lists[key]];
+            lists[key] = [...lists[key], ++value];
+            return [write, key, value];
+          });
+          return {
+            f: 'txn',
+            called,
+            output,
+            input: output.map(([f, key, v]) => [f, key, f === 'r' ? null : v]),
+          };
+        })
+        .toSorted((a, b) => a.called - b.called);
+    });
+
+test.each(['append', 'w'] as const)('agrees with brute force on transactions with %s', (write) => {
+  const seen = new Set<string>();
+  fc.assert(
+    fc.property(historiesOf(transactions(write)), (history) => {
+      const isSerializable = hasLegalOrder(history, {}, execute('xy'), false);
+      const areKeysLinearizable = ['x', 'y'].every((key) => hasLegalOrder(history, {}, execute(key)));
+      const { valid, reason } = verdictOn(linearizableKeys(), history);
+      if (reason?.startsWith('no successful transaction read')) return;
+      seen.add(`${isSerializable} ${areKeysLinearizable}`);
+      expect(valid).toBe(isSerializable && areKeysLinearizable);
+    }),
+    { numRuns: runs(600) },
+  );
+  expect([...seen]).toEqual(expect.arrayContaining(['true true', 'true false', 'false false']));
+});
+
+test('writes of different keys may be seen in another order than they returned', () => {
+  const history = historyFromPicture(`
+    A |─────────────────── txn [["r","x",null],["r","y",null]] → [["r","x",[]],["r","y",[2]]] ─|
+    B   |─ txn [["append","x",1]] ─| |─ txn [["append","y",2]] ─|`);
+  expect(verdictOn(listAppend(), history).valid).toBe(false);
+  expect(verdictOn(linearizableKeys(), history).valid).toBe(true);
+});

@@ -1,0 +1,127 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { readHistory } from '../../history/format/read-history.ts';
+import type { Operation } from '../../history.ts';
+import { suggestChecker } from '../../suggest-checker.ts';
+import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
+import { historyFromPicture } from '../../testing/history-from-picture.ts';
+import type { TransactionVerdict } from '../verdict.ts';
+import { predicates } from './predicates.ts';
+import type { RowStep } from './steps.ts';
+
+type Table = Readonly<Record<string, number>>;
+
+/** The table after these steps, and the steps with their results. */
+function execute(before: Table, steps: readonly RowStep[]): { table: Table; results: RowStep[] } {
+  const table = { ...before };
+  const results = steps.map((step): RowStep => {
+    if (step[0] === 'r') return ['r', step[1], table[step[1]] ?? null];
+    if (step[0] === 'rp') {
+      const [, predicate] = step;
+      const rows = Object.entries(table).filter(
+        ([, value]) => predicate === true || value % 2 === predicate[2],
+      );
+      return ['rp', predicate, Object.fromEntries(rows.toSorted(([a], [b]) => a.localeCompare(b)))];
+    }
+    if (step[0] === 'delete') delete table[step[1]];
+    else table[step[1]] = step[2] as number;
+    return step;
+  });
+  return { table, results };
+}
+
+function step(before: Table, { input, output }: Operation): Table | undefined {
+  const { table, results } = execute(before, input as RowStep[]);
+  return output === undefined || JSON.stringify(results) === JSON.stringify(output) ? table : undefined;
+}
+
+/** Each transaction reads the table as it was up to two transactions earlier. Values are unique. */
+const transactions = (writes: readonly string[], initial?: Table) =>
+  fc
+    .array(
+      fc.record({
+        steps: fc.array(
+          fc.tuple(fc.constantFrom('rp', 'rp', 'r', ...writes), fc.constantFrom('a', 'b', 'c'), fc.nat(2)),
+          {
+            minLength: 1,
+            maxLength: 3,
+          },
+        ),
+        behind: fc.nat(2),
+      }),
+      { minLength: 2, maxLength: 5 },
+    )
+    .map((drawn): DrawnOperation[] => {
+      const tables = [initial ?? {}];
+      let value = 10;
+      const all = drawn.map(({ steps, behind }) => {
+        const input = steps.map(([f, row, n]): RowStep => {
+          if (f === 'rp') return [f, n === 2 ? true : ['mod', 2, n], null];
+          if (f === 'r') return [f, row, null];
+          return f === 'delete' ? [f, row] : [f as 'w', row, (value += 4) + n];
+        });
+        const { results } = execute(tables.at(-1 - behind) ?? tables[0], input);
+        tables.push(execute(tables.at(-1) as Table, input).table);
+        return { f: 'txn', input, output: results };
+      });
+      return initial ? [{ f: 'init', input: initial, output: initial, outcome: 'ok' }, ...all] : all;
+    });
+
+test.each([
+  { writes: ['insert', 'insert'], initial: undefined },
+  { writes: ['insert', 'w', 'delete'], initial: undefined },
+  { writes: ['insert', 'w', 'delete'], initial: { a: 1, b: 2 } },
+])('agrees with brute force, with $writes on $initial', ({ writes, initial }) => {
+  const seen: string[] = [];
+  fc.assert(
+    fc.property(historiesOf(transactions(writes, initial)), fc.boolean(), (history, isStrict) => {
+      const level = isStrict ? 'strict serializable' : 'serializable';
+      const { valid, anomalies, reason } = verdictOn(predicates({ level }), history);
+      if (reason?.startsWith('no successful transaction read')) return;
+      seen.push(anomalies[0]?.kind === 'phantom' ? 'phantom' : String(valid));
+      const others = [...history].filter(({ f }) => f !== 'init');
+      if (valid !== 'unknown') expect(valid).toBe(hasLegalOrder(others, initial ?? {}, step, isStrict));
+    }),
+    { numRuns: runs(500) },
+  );
+  expect(seen).toEqual(expect.arrayContaining(['true', 'false', 'phantom']));
+  expect(seen.filter((answer) => answer === 'unknown').length).toBeLessThan(seen.length / 20);
+});
+
+test('write skew by inserts is allowed by repeatable read and snapshot isolation, but not by serializable', () => {
+  const history = historyFromPicture(`
+    A |─ txn [["rp",true,null],["insert","a",1]] → [["rp",true,{}],["insert","a",1]] ─|
+    B |─ txn [["rp",true,null],["insert","b",2]] → [["rp",true,{}],["insert","b",2]] ─|`);
+  const { anomalies, levels } = verdictOn(predicates(), history) as TransactionVerdict;
+  expect(anomalies).toMatchObject([{ kind: 'phantom', operations: [0, 1] }]);
+  expect(levels).toMatchObject({ serializable: 'refuted', 'snapshot isolation': 'proven' });
+  for (const level of ['repeatable read', 'snapshot isolation', 'read committed'] as const)
+    expect(verdictOn(predicates({ level }), history)).toMatchObject({ valid: true, anomalies: [] });
+});
+
+test('a row that appears between two selects is allowed by repeatable read, but not by snapshot isolation', () => {
+  const history = historyFromPicture(`
+    A |─ txn [["rp",true,null],["rp",true,null]] → [["rp",true,{}],["rp",true,{"b":2}]] ─|
+    B |─ txn [["insert","b",2]] → [["insert","b",2]] ─|`);
+  expect(verdictOn(predicates({ level: 'repeatable read' }), history).valid).toBe(true);
+  const { anomalies } = verdictOn(predicates({ level: 'snapshot isolation' }), history);
+  expect(anomalies[0]?.kind).toBe('phantom');
+});
+
+test('reads histories in the notation of Elle', () => {
+  const { history } = readHistory(`
+    {:process 0 :type :invoke :f :init :value {:x 1}}
+    {:process 0 :type :ok :f :init :value {:x 1}}
+    {:process 1 :type :invoke :f :txn :value [[:rp :true nil] [:insert :y 2]]}
+    {:process 2 :type :invoke :f :txn :value [[:rp [:= 2] nil] [:delete :x]]}
+    {:process 1 :type :ok :f :txn :value [[:rp :true {:x 1}] [:insert :y 2]]}
+    {:process 2 :type :ok :f :txn :value [[:rp [:= 2] {}] [:delete :x]]}`);
+  expect(suggestChecker(history)).toBe('predicates');
+  expect(verdictOn(predicates(), history).anomalies[0]?.kind).toBe('phantom');
+});
+
+test('a step of another form makes the verdict unknown', () => {
+  const history = historyFromPicture('A |─ txn [["rp",["<",3],null]] → [["rp",["<",3],{}]] ─|');
+  expect(verdictOn(predicates(), history).reason).toContain('operation 0 has an unknown meaning');
+});

@@ -1,0 +1,245 @@
+import type { Anomaly, CheckContext, Checker, Precedence, Verdict } from '../../checker.ts';
+import { UNKNOWN_CALL_TIME } from '../../history/format/missing-calls.ts';
+import type { History, Operation } from '../../history.ts';
+import { print } from '../../linearizable/models/print.ts';
+import { defineChecker } from '../../supported-operations.ts';
+import { tooLarge, whyUnknown } from '../../tools/budget.ts';
+import { groupBy } from '../../tools/groups.ts';
+import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
+import { extentOfExamples } from '../../extent.ts';
+import { TransactionsBuilder } from '../builder.ts';
+import { FAIL, INFO, OK, type Transactions } from '../columns.ts';
+import { implies, LEVELS, type Consistency, type Level } from '../levels.ts';
+import type { TransactionOptions } from '../list-append.ts';
+import { checkRwRegister } from '../rw-register.ts';
+import { NO_READS, summary, type TransactionVerdict } from '../verdict.ts';
+import {
+  describePredicate,
+  describeStep,
+  matches,
+  rowStepsOf,
+  type Predicate,
+  type Rows,
+  type RowStep,
+} from './steps.ts';
+
+/**
+ * Checks transactions that insert, write, delete and read rows, and select them by a predicate: see {@link RowStep}. The key of
+ * an operation is its table. An operation `init` gives the rows that a table has before all transactions.
+ *
+ * ```
+ * A  |─ select even values → {}, insert a 2 ─|      phantom (G2): each transaction missed the row of the other
+ * B  |─ select even values → {}, insert b 4 ─|
+ * ```
+ *
+ * A select also tells something about each row that it did not return: that row did not match (Adya 1999, section 4.4; Elle's
+ * `closed-predicate`). Both kinds of facts become reads of registers, which {@link checkRwRegister} judges. Repeatable read, and the
+ * levels below parallel snapshot isolation, allow phantoms, so only the returned rows count for them. The default level is
+ * serializable. The number of reads is that of the selects times that of the rows in their table.
+ */
+export function predicates({ level = 'serializable' }: TransactionOptions = {}): Checker {
+  const name = `predicates ${level}`;
+  return defineChecker({
+    name,
+    operations: ['init', 'txn'],
+    isSafety: true,
+    check: (history, context) => ({ ...check(history, level, context), checker: name }),
+  });
+}
+
+interface RowTransaction {
+  readonly operation: Operation;
+  readonly steps: readonly RowStep[];
+}
+
+/** The memory for one read of a register. */
+const READ_BYTES = 100;
+
+function check(history: History, level: Level, context: CheckContext): Verdict {
+  const all: RowTransaction[] = [];
+  for (const operation of history) {
+    const steps = rowStepsOf(operation);
+    if (!steps && operation.outcome !== 'fail') {
+      const reason = `operation ${operation.id} has an unknown meaning: expected steps such as ["insert", row, value] and ["rp", ["mod", 2, 0], {row: value}], found ${print(operation.output ?? operation.input)}`;
+      return verdictFrom('', { reason });
+    }
+    all.push({ operation, steps: steps ?? [] });
+  }
+  const wrong = all.flatMap(wrongRows);
+  if (wrong.length > 0)
+    return verdictFrom('', {
+      anomalies: examplesOf(wrong),
+      disproves: LEVELS,
+      extents: extentOfExamples(wrong, all.length, 'transactions'),
+    });
+  const tables = new Map(
+    Array.from(
+      groupBy(all, ({ operation }) => operation.key),
+      ([key, users]) => [key, tableOf(users)],
+    ),
+  );
+  const reads = [...tables.values()].reduce((sum, { values, selects }) => sum + values.size * selects, 0);
+  const limit = tooLarge(READ_BYTES * reads, context);
+  if (limit !== undefined) {
+    const advice = 'more tables with fewer rows';
+    return verdictFrom('', {
+      reason: whyUnknown({ limit, after: `0 of ${all.length} transactions`, advice }),
+    });
+  }
+  const returned = checkRwRegister(asRegisters(all, tables, false), { level }, context);
+  const complete = checkRwRegister(asRegisters(all, tables, true), { level }, context);
+  const levels = Object.fromEntries(
+    LEVELS.map((each) => {
+      const decides = forbidsPhantoms(each)
+        ? returned.levels[each] === 'refuted'
+        : returned.reason !== NO_READS;
+      // If no row was ever returned, the levels that allow phantoms forbid nothing that happened.
+      const rest = forbidsPhantoms(each)
+        ? complete.levels[each]
+        : complete.reason === NO_READS
+          ? 'unknown'
+          : 'proven';
+      return [each, decides ? returned.levels[each] : rest];
+    }),
+  ) as Consistency;
+  const isPhantom = forbidsPhantoms(level) && returned.valid !== false;
+  const { valid, anomalies, extents, reason } = isPhantom ? complete : returned;
+  const forbidden = valid === false ? anomalies : [];
+  const verdict = verdictFrom('', {
+    anomalies: isPhantom ? examplesOf(forbidden.map((each) => asPhantom(each, all, level))) : forbidden,
+    reason: levels[level] === 'unknown' ? reason : undefined,
+    disproves: LEVELS.filter((each) => levels[each] === 'refuted'),
+    extents: isPhantom ? extents?.map((each) => ({ ...each, kinds: ['phantom'] })) : extents,
+    facts: { transactions: all.length, tables: tables.size, ...summary(levels) },
+  });
+  return { ...verdict, levels } as TransactionVerdict;
+}
+
+function forbidsPhantoms(level: Level): boolean {
+  return level !== 'repeatable read' && implies(level, 'parallel snapshot isolation');
+}
+
+function wrongRows({ operation, steps }: RowTransaction): Anomaly[] {
+  if (operation.outcome !== 'ok') return [];
+  return steps.flatMap(([f, predicate, found]) => {
+    if (f !== 'rp') return [];
+    const wrong = Object.entries(found ?? {}).find(([, value]) => !matches(predicate, value));
+    if (!wrong) return [];
+    const explanation = `T${operation.id} selected ${describePredicate(predicate)} and got ${wrong[0]}, whose value is ${print(wrong[1])}.`;
+    return anomaly('wrong row', [operation], explanation);
+  });
+}
+
+interface Table {
+  readonly hasInit: boolean;
+  /** For each row, all values that it may have had, with `null` if it may have been missing. */
+  readonly values: ReadonlyMap<string, readonly unknown[]>;
+  /** The predicates of the successful selects, by their descriptions. */
+  readonly predicates: ReadonlyMap<string, Predicate>;
+  readonly selects: number;
+}
+
+function tableOf(users: readonly RowTransaction[]): Table {
+  const values = new Map<string, unknown[]>();
+  const used = new Map<string, Predicate>();
+  const inits = users.filter(({ operation }) => operation.f === 'init' && operation.outcome === 'ok');
+  let selects = 0;
+  for (const { steps } of inits) for (const [, row] of steps) values.set(String(row), []);
+  for (const { operation, steps } of users)
+    for (const [f, subject, value = null] of operation.outcome === 'fail' ? [] : steps) {
+      if (f === 'rp' && operation.outcome === 'ok') {
+        used.set(describePredicate(subject), subject);
+        selects++;
+      }
+      if (f === 'rp' || f === 'r') continue;
+      const known = values.get(String(subject)) ?? [null];
+      if (!known.includes(value)) known.push(value);
+      values.set(String(subject), known);
+    }
+  return { hasInit: inits.length > 0, values, predicates: used, selects };
+}
+
+/**
+ * Each row is a register. With `withMissing`, so is each row that a select did not return:
+ *
+ * - If only one of the row's values does not match, the select has read that one.
+ * - Otherwise it has read `null` from a view of the row: a further register that is written together with the row, with its value if
+ *   that matches, and with `null` if not.
+ */
+function asRegisters(
+  all: readonly RowTransaction[],
+  tables: ReadonlyMap<unknown, Table>,
+  withMissing: boolean,
+): Transactions {
+  const builder = new TransactionsBuilder();
+  for (const { operation, steps } of all) {
+    const { id, process, f: kind, key, outcome, call, callTime } = operation;
+    const table = tables.get(key) as Table;
+    const register = (row: unknown): string => (key === undefined ? String(row) : `${key}.${String(row)}`);
+    const view = (row: unknown, predicate: Predicate): string =>
+      `${register(row)} among ${describePredicate(predicate)}`;
+    const unmatched = (row: unknown, predicate: Predicate): readonly unknown[] | undefined => {
+      const values = table.values.get(String(row)) ?? [];
+      const others = values.filter((value) => !matches(predicate, value));
+      // It tells nothing that a row is missing which never matches.
+      return others.length < values.length ? others : undefined;
+    };
+    const select = (predicate: Predicate, found: Rows): void => {
+      for (const [row, value] of Object.entries(found)) builder.read(register(row), value);
+      for (const row of withMissing ? table.values.keys() : []) {
+        const others = Object.hasOwn(found, row) ? undefined : unmatched(row, predicate);
+        if (others && others.length > 1) builder.read(view(row, predicate), null);
+        else if (others) builder.read(register(row), others[0] ?? null);
+      }
+    };
+    const write = (row: unknown, value: unknown): void => {
+      builder.write(register(row), value);
+      for (const predicate of withMissing ? table.predicates.values() : [])
+        if ((unmatched(row, predicate)?.length ?? 0) > 1)
+          builder.write(view(row, predicate), matches(predicate, value) ? value : null);
+    };
+    builder.begin(
+      id,
+      process,
+      outcome === 'ok' ? OK : outcome === 'fail' ? FAIL : INFO,
+      callTime === UNKNOWN_CALL_TIME ? undefined : call,
+      Number.isFinite(operation.return) ? operation.return : undefined,
+    );
+    // Every transaction reads from `init`, so that it comes later at every level.
+    if (table.hasInit && kind === 'init' && outcome === 'ok') builder.write(register('(table)'), 'created');
+    else if (table.hasInit && outcome === 'ok') builder.read(register('(table)'), 'created');
+    for (const [f, subject, value = null] of steps) {
+      if (f !== 'r' && f !== 'rp') write(subject, value);
+      else if (outcome !== 'ok') continue;
+      else if (f === 'rp') select(subject, value as Rows);
+      else builder.read(register(subject), value);
+    }
+  }
+  return builder.finish();
+}
+
+/** An anomaly of the registers that depends on a row which a select did not return, in the words of the transactions. */
+function asPhantom({ operations, cycle }: Anomaly, all: readonly RowTransaction[], level: Level): Anomaly {
+  const members = operations.map((id) => `T${id}: ${all[id].steps.map(describeStep).join(', ')}`).join('; ');
+  const steps = cycle?.map((step) => ({ ...step, reason: missedRow(step, all) ?? step.reason }));
+  const why = steps
+    ? `${steps.map(({ reason }) => reason).join('; ')}. So each must come before itself.`
+    : `No order of the writes explains which rows the selects returned, so this is not ${level}.`;
+  const { key } = all[operations[0]].operation;
+  return {
+    kind: 'phantom',
+    ...(key !== undefined && { key }),
+    operations,
+    explanation: `${members}. ${why}`,
+    ...(steps && { cycle: steps }),
+  };
+}
+
+/** The reason for an anti-dependency, if it is that a select missed a row which only its insert can have made match. */
+function missedRow({ from, to, kind }: Precedence, all: readonly RowTransaction[]): string | undefined {
+  for (const [f, predicate, found] of kind === 'rw' ? all[from].steps : [])
+    for (const [g, row, value] of all[to].steps)
+      if (f === 'rp' && g === 'insert' && matches(predicate, value) && !Object.hasOwn(found ?? {}, row))
+        return `T${from} selected ${describePredicate(predicate)} and did not get ${row}, which T${to} inserted with ${print(value)}`;
+  return undefined;
+}

@@ -1,0 +1,69 @@
+import type { Key, Operation } from '../../history.ts';
+import { print } from '../../linearizable/models/print.ts';
+
+/** A condition on the value of a row, as Elle writes it: any value, this value, or this remainder. */
+export type Predicate =
+  | true
+  | readonly ['=', value: unknown]
+  | readonly ['mod', divisor: number, remainder: number];
+
+/** The values of rows, by their names. */
+export type Rows = Readonly<Record<string, unknown>>;
+
+/** A step of a transaction on rows. The results of `r` and `rp` are `null` in the call. */
+export type RowStep =
+  | readonly [f: 'insert' | 'w' | 'r', row: Key, value: unknown]
+  | readonly [f: 'delete', row: Key]
+  | readonly [f: 'rp', predicate: Predicate, found: Rows | null];
+
+/** The steps of an operation, with the results of reads if it succeeded. `undefined` if it has another form. */
+export function rowStepsOf({ f, input, output, outcome }: Operation): readonly RowStep[] | undefined {
+  if (f === 'init')
+    return isRows(input) ? Object.entries(input).map(([row, value]) => ['insert', row, value]) : undefined;
+  const steps = outcome === 'ok' ? output : input;
+  return Array.isArray(steps) && steps.every((step) => isStep(step, outcome === 'ok')) ? steps : undefined;
+}
+
+function isStep(step: unknown, hasResult: boolean): boolean {
+  if (!Array.isArray(step)) return false;
+  const [f, subject, value] = step as readonly unknown[];
+  if (f === 'rp') return isPredicate(subject) && (!hasResult || isRows(value));
+  return (
+    ['insert', 'w', 'r', 'delete'].includes(f as string) && ['string', 'number'].includes(typeof subject)
+  );
+}
+
+function isRows(value: unknown): value is Rows {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Elle's `:true` is read as a text. */
+function isPredicate(value: unknown): boolean {
+  if (!Array.isArray(value)) return value === true || value === 'true';
+  const [name, ...rest] = value as readonly unknown[];
+  return name === '=' ? rest.length === 1 : name === 'mod' && rest.filter(Number.isInteger).length === 2;
+}
+
+/** A missing row has the value `null`, and matches nothing. */
+export function matches(predicate: Predicate, value: unknown): boolean {
+  if (value === null || value === undefined) return false;
+  if (typeof predicate !== 'object') return true;
+  if (predicate[0] === '=') return print(value) === print(predicate[1]);
+  const [, divisor, remainder] = predicate;
+  return typeof value === 'number' && ((value % divisor) + divisor) % divisor === remainder;
+}
+
+/** `all rows`, `the rows with value % 2 = 0`. */
+export function describePredicate(predicate: Predicate): string {
+  if (typeof predicate !== 'object') return 'all rows';
+  const condition = predicate[0] === '=' ? `= ${print(predicate[1])}` : `% ${predicate[1]} = ${predicate[2]}`;
+  return `the rows with value ${condition}`;
+}
+
+export function describeStep([f, subject, value]: RowStep): string {
+  if (f === 'rp') return `select ${describePredicate(subject)} → ${print(value)}`;
+  if (f === 'delete') return `delete ${subject}`;
+  return f === 'r'
+    ? `read ${subject} → ${print(value)}`
+    : `${f === 'w' ? 'write' : f} ${subject} ${print(value)}`;
+}
