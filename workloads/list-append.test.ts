@@ -33,6 +33,13 @@ workloadConformance(workload, {
   },
 });
 
+workloadConformance(workload, {
+  options: { level: 'serializable', linearizableKeys: true },
+  operations: 500,
+  reference: () => lists(),
+  mistakes: { 'a read is stale': () => lists('reads a stale list') },
+});
+
 const settings = { seed: 1, operations: 3000, clients: 8, lost: 0.05, reads: workload.reads };
 const transactions = () =>
   simulate(workload.main(workload.defaults, seeded(1)), lists(), settings)

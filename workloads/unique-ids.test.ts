@@ -13,3 +13,15 @@ workloadConformance(uniqueIds, {
     },
   },
 });
+
+/** Returns 2, 4, 6 and so on, and an earlier odd number every `late` operations. */
+function sequence(late: number): () => number {
+  let operations = 0;
+  return () => (++operations % late === 0 ? 2 * operations - 101 : 2 * operations);
+}
+
+workloadConformance(uniqueIds, {
+  options: { growing: true },
+  reference: () => sequence(Infinity),
+  mistakes: { 'a new id is lower than earlier ones': () => sequence(500) },
+});

@@ -1,4 +1,4 @@
-import { uniqueIds, type History } from 'knossos-js';
+import { timestamps, uniqueIds, type History } from 'knossos-js';
 import type { Workload } from '../harness/workload.ts';
 
 export type UniqueIdsOps = {
@@ -6,10 +6,15 @@ export type UniqueIdsOps = {
   generate: { in: void; out: number };
 };
 
-const workload: Workload<UniqueIdsOps> = {
+export interface UniqueIdsOptions {
+  /** Whether each id must be greater than all that were returned before its call, as a timestamp must. */
+  readonly growing: boolean;
+}
+
+const workload: Workload<UniqueIdsOps, UniqueIdsOptions> = {
   name: 'unique-ids',
   about: 'generates ids; no two may be equal',
-  defaults: {},
+  defaults: { growing: false },
   reads: [],
   *main() {
     for (;;) yield { f: 'generate', key: 'ids' };
@@ -17,7 +22,7 @@ const workload: Workload<UniqueIdsOps> = {
   *final() {
     for (let i = 0; i < 50; i++) yield { f: 'generate', key: 'ids' };
   },
-  checkers: () => [uniqueIds()],
+  checkers: ({ growing }) => [growing ? timestamps() : uniqueIds()],
   sometimes: (_, { clients }) => ({ ...(clients > 1 && { 'two processes received ids': twoProcesses }) }),
 };
 

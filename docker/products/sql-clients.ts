@@ -3,6 +3,7 @@ import { type ClientBinding, clientsOn, type Connection } from '../../harness/in
 import bank, { INITIAL_BALANCE } from '../../workloads/bank.ts';
 import counter from '../../workloads/counter.ts';
 import listAppend from '../../workloads/list-append.ts';
+import predicates, { type PredicateStep } from '../../workloads/predicates.ts';
 import queue from '../../workloads/queue.ts';
 import register from '../../workloads/register.ts';
 import set from '../../workloads/set.ts';
@@ -27,6 +28,7 @@ export interface SqlDatabase {
 export const COMMON_TABLES = [
   'CREATE TABLE registers (name varchar(64) PRIMARY KEY, value int)',
   'CREATE TABLE elements (name varchar(64), element int, PRIMARY KEY (name, element))',
+  'CREATE TABLE items (collection varchar(64), name varchar(64), value int, PRIMARY KEY (collection, name))',
   'CREATE TABLE counters (name varchar(64) PRIMARY KEY, sum int)',
   'CREATE TABLE accounts (bank varchar(64), number int, balance int, PRIMARY KEY (bank, number))',
 ];
@@ -107,6 +109,25 @@ export function sqlClients(
           signal,
           { readOnly: steps.every(([f]) => f === 'r') },
         ),
+    })),
+    on(predicates, (db) => ({
+      txn: ({ key, value: steps, signal }) =>
+        db.transaction(async (query) => {
+          const results: PredicateStep[] = [];
+          for (const step of steps) {
+            if (step[0] === 'insert') {
+              await query('INSERT INTO items VALUES ($1, $2, $3)', [key, step[1], step[2]]);
+              results.push(step);
+              continue;
+            }
+            const [, divisor, remainder] = step[1];
+            const select = 'SELECT name, value FROM items WHERE collection = $1 AND value % $2 = $3';
+            const rows = await query(select, [key, divisor, remainder]);
+            const found = rows.map(({ name, value }) => [String(name), value as number] as const);
+            results.push(['rp', step[1], Object.fromEntries(found)]);
+          }
+          return results;
+        }, signal),
     })),
     on(counter, (db) => ({
       async read({ key, signal }) {

@@ -1,4 +1,12 @@
-import { levelNamed, LEVELS, type Checker, type History, type Level, type MicroOperation } from 'knossos-js';
+import {
+  levelNamed,
+  LEVELS,
+  linearizableKeys,
+  type Checker,
+  type History,
+  type Level,
+  type MicroOperation,
+} from 'knossos-js';
 import type { Random } from '../../harness/random.ts';
 import type { OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions } from './rotating-keys.ts';
@@ -19,6 +27,8 @@ export interface TransactionOptions extends RotatingKeysOptions {
   readonly read: number;
   /** The isolation level to check. Elle's names, such as `snapshot-isolation`, are accepted as well. */
   readonly level: Level;
+  /** Whether each key must also be linearizable, at a level that does not respect real time. */
+  readonly linearizableKeys: boolean;
 }
 
 /** The kind of write, and its checker. */
@@ -40,7 +50,15 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
   return {
     name,
     about,
-    defaults: { keys: 6, zipf: 0.6, perKey: 60, steps: 4, read: 0.5, level: 'strict serializable' },
+    defaults: {
+      keys: 6,
+      zipf: 0.6,
+      perKey: 60,
+      steps: 4,
+      read: 0.5,
+      level: 'strict serializable',
+      linearizableKeys: false,
+    },
     variations: { keys: [2, 6, 20], perKey: [30, 60], steps: [2, 4], read: [0.3, 0.5] },
     reads: [],
     allowedValues: {
@@ -53,7 +71,10 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     },
     main: (options, random) => new Transactions(write, options, random),
     final: ({ keys }) => finalReads(keys),
-    checkers: ({ level }) => [levelChecker(kind, levelNamed(level) ?? level)],
+    checkers(options) {
+      const level = levelNamed(options.level) ?? options.level;
+      return [options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level)];
+    },
     sometimes: ({ read, steps }, { clients }) => ({
       ...(read > 0 && read < 1 && { 'a transaction read a value written by another': readFromAnother }),
       ...(steps > 1 && { 'a transaction of several keys succeeded': usedSeveralKeys }),

@@ -1,10 +1,11 @@
 import { clientsOn, NotApplied, type Connection } from '../../../harness/index.ts';
 import log from '../../../workloads/log.ts';
 import queue from '../../../workloads/queue.ts';
+import redelivery from '../../../workloads/redelivery.ts';
 import register from '../../../workloads/register.ts';
 import set from '../../../workloads/set.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
-import { Stream } from './connection.ts';
+import { Stream, type Delivery } from './connection.ts';
 
 /** Attempts of a compare-and-set while other clients write. If all fail, nothing was written. */
 const MAX_ATTEMPTS = 8;
@@ -44,9 +45,29 @@ const queueClient = on(queue, (stream) => ({
   dequeue: ({ key, signal }) => stream.take(`queue.${key}`, signal),
 }));
 
+/** Well below the time that the workload allows for a redelivery. */
+const ACK_WAIT_MS = 1000;
+
+const redeliveryClient = on(redelivery, (stream) => {
+  let held: Delivery | null = null;
+  const answer = async (value: number, text: '+ACK' | '-NAK', signal: AbortSignal): Promise<void> => {
+    if (held?.value !== value) throw new NotApplied(`this client does not hold the message ${value}`);
+    await stream.answer(held, text, signal);
+  };
+  return {
+    enqueue: async ({ key, value, signal }) => void (await stream.publish(`queue.${key}`, value, signal)),
+    async receive({ key, signal }) {
+      held = await stream.receive(`queue.${key}`, ACK_WAIT_MS, signal);
+      return held?.value ?? null;
+    },
+    ack: ({ value, signal }) => answer(value, '+ACK', signal),
+    nack: ({ value, signal }) => answer(value, '-NAK', signal),
+  };
+});
+
 /** The numbers that the stream gives to messages. */
 const uniqueIdsClient = on(uniqueIds, (stream) => ({
   generate: ({ signal }) => stream.publish('ids', '', signal),
 }));
 
-export const clients = [registerClient, setClient, logClient, queueClient, uniqueIdsClient];
+export const clients = [registerClient, setClient, logClient, queueClient, redeliveryClient, uniqueIdsClient];

@@ -6,6 +6,8 @@ import { NotApplied, type Settings } from '../../../harness/index.ts';
 const CONNECT_MS = 500;
 /** Longer than any answer is awaited: the operation’s own deadline decides. */
 const REQUEST_MS = 60_000;
+/** The time after which the server delivers a message again, unless a consumer sets another. */
+const DEFAULT_ACK_WAIT_MS = 30_000;
 /** Status of the answer to a request for a message of an empty queue. */
 const NO_MESSAGES = 404;
 /** Error code of a message that was not stored because the last one is not the expected one. */
@@ -15,6 +17,12 @@ const STREAM_NOT_FOUND = 10059;
 
 /** The one stream, which holds the messages of all workloads. */
 export const STREAM = 'labrys';
+
+/** A message of a queue, and the subject for its acknowledgement. */
+export interface Delivery {
+  readonly value: number;
+  readonly reply: string;
+}
 
 /** An open connection to one server, without the reconnects of the library. */
 export interface NatsClient {
@@ -128,10 +136,10 @@ export class Stream {
   }
 
   /**
-   * Take the next message of a queue: the oldest one with this subject that is neither acknowledged nor delivered to another
-   * client. Resolves when the server has confirmed the acknowledgement. `null` if there is none.
+   * The next message of a queue: the oldest one with this subject that is neither acknowledged nor delivered to another client.
+   * `null` if there is none. Without an answer to `reply`, it is delivered again after `waitMs`.
    */
-  async take(subject: string, signal: AbortSignal): Promise<number | null> {
+  async receive(subject: string, waitMs: number, signal: AbortSignal): Promise<Delivery | null> {
     return await this.#request(signal, async ({ nats, manager }) => {
       const name = subject.replaceAll('.', '-');
       if (!this.#queues.has(name))
@@ -139,6 +147,7 @@ export class Stream {
           durable_name: name,
           filter_subject: subject,
           ack_policy: 'explicit',
+          ack_wait: waitMs * 1e6,
         });
       this.#queues.add(name);
       const next = `$JS.API.CONSUMER.MSG.NEXT.${STREAM}.${name}`;
@@ -150,12 +159,24 @@ export class Stream {
       if (message.headers?.code === NO_MESSAGES) return null;
       if (message.reply === undefined || message.reply === '')
         throw new Error(`no message: ${message.headers?.code} ${message.headers?.description}`);
-      // Without it, the message is delivered again, but only after 30 s. Until then it seems to be taken.
-      await nats.request(message.reply, '+ACK', { timeout: REQUEST_MS }).catch((cause: unknown) => {
-        throw new Error(`an acknowledgement was not confirmed: ${String(cause)}`, { cause });
-      });
-      return Number(message.string());
+      return { value: Number(message.string()), reply: message.reply };
     });
+  }
+
+  /** Acknowledge a message, or ask for its redelivery. Resolves when the server has confirmed it. */
+  async answer({ reply }: Delivery, answer: '+ACK' | '-NAK', signal: AbortSignal): Promise<void> {
+    await this.#request(signal, ({ nats }) => nats.request(reply, answer, { timeout: REQUEST_MS }));
+  }
+
+  /** Receive a message and acknowledge it. */
+  async take(subject: string, signal: AbortSignal): Promise<number | null> {
+    const delivery = await this.receive(subject, DEFAULT_ACK_WAIT_MS, signal);
+    if (delivery === null) return null;
+    // Until it is delivered again, it seems to be taken.
+    await this.answer(delivery, '+ACK', signal).catch((cause: unknown) => {
+      throw new Error(`an acknowledgement was not confirmed: ${String(cause)}`, { cause });
+    });
+    return delivery.value;
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
+import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
@@ -23,6 +24,19 @@ export function postgresqlConformance(
 
     testWorkloads(postgresql);
     if (!thorough) return;
+
+    test('a select returns the matching rows of its table', async () => {
+      const client = await postgresql.openClient(predicates, 'n1');
+      const inserts = [
+        ['insert', 'a', 1],
+        ['insert', 'b', 4],
+      ] as const;
+      const even = ['mod', 2, 0] as const;
+      const selectFrom = (table: string) => client.txn(invocation(table, [['rp', even, null]] as const));
+      expect(await client.txn(invocation('t1', inserts))).toEqual(inserts);
+      expect(await selectFrom('t1')).toEqual([['rp', even, { b: 4 }]]);
+      expect(await selectFrom('t2')).toEqual([['rp', even, {}]]);
+    });
 
     test('write skew is prevented by serializable, but not by repeatable read', async () => {
       const address = postgresql.node('n1').address('sql');

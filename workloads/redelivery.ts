@@ -1,0 +1,110 @@
+import { redelivery, type History } from 'knossos-js';
+import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
+import { keyName } from './shared/rotating-keys.ts';
+
+/** Each key is a queue. `ack` and `nack` name the message that the same client has just received. */
+export type RedeliveryOps = {
+  enqueue: { in: number; out: void };
+  /** Returns a message without acknowledging it, or `null` if there is none. */
+  receive: { in: void; out: number | null };
+  /** Must succeed only if the broker has confirmed it. */
+  ack: { in: number; out: void };
+  /** Asks for the redelivery of the message. */
+  nack: { in: number; out: void };
+};
+
+export interface RedeliveryOptions {
+  /** Number of queues. */
+  readonly queues: number;
+  /** The share of deliveries that are not acknowledged. Half of them are rejected, and half are never answered. */
+  readonly drop: number;
+  /** Time within which the broker must deliver an unacknowledged message again, in ms. */
+  readonly within: number;
+}
+
+const workload: Workload<RedeliveryOps, RedeliveryOptions> = {
+  name: 'redelivery',
+  about: 'receives messages and acknowledges most; each must be delivered until then, and never afterwards',
+  defaults: { queues: 3, drop: 0.2, within: 5000 },
+  reads: [],
+  allowedValues: { queues: wholeNumber(), drop: numberFrom({ below: 1 }), within: milliseconds() },
+  main: (options) => new Consumers(options, false),
+  final: (options) => new Consumers(options, true),
+  // Until the last redelivery, and as long again.
+  finalWaitMs: ({ within }) => 2 * within,
+  checkers: ({ within }) => [redelivery({ withinMs: within })],
+  sometimes: ({ drop }) => ({ ...(drop > 0 && { 'a message was delivered again': wasRedelivered }) }),
+};
+
+export default workload;
+
+/** The share of enqueues among the operations that answer no delivery. It is low enough for the queues to stay short. */
+const ENQUEUE = 0.35;
+/** In the final phase, the pause between two receives from a queue that was empty, in ns. */
+const POLL_NS = 100e6;
+
+/** In the final phase, they acknowledge every message, until each queue has been empty for the time `within`. */
+class Consumers implements OperationGenerator<RedeliveryOps> {
+  readonly #options: RedeliveryOptions;
+  readonly #isFinal: boolean;
+  /** For each process, the message that it has just received. */
+  readonly #held = new Map<number, { readonly key: string; readonly value: number }>();
+  /** For each queue, when the receives were called that have found nothing since any other event, and the latest call. */
+  readonly #queues: readonly { readonly key: string; empty: number[]; called: number }[];
+  /** For each process, when its receive was called, unless its queue has had other events since. */
+  readonly #calls = new Map<number, { readonly key: string; readonly time: number }>();
+  #value = 1;
+
+  constructor(options: RedeliveryOptions, isFinal: boolean) {
+    this.#options = options;
+    this.#isFinal = isFinal;
+    this.#queues = Array.from({ length: options.queues }, (_, i) => ({
+      key: keyName(i),
+      empty: [],
+      called: 0,
+    }));
+  }
+
+  next({ process, time, random }: Turn): Invocation<RedeliveryOps> | 'wait' | 'done' {
+    const { queues, drop, within } = this.#options;
+    const held = this.#held.get(process);
+    this.#held.delete(process);
+    const chosen = this.#isFinal ? 1 : random.fraction();
+    if (held && chosen >= drop / 2) return { f: chosen < drop ? 'nack' : 'ack', ...held };
+    if (!this.#isFinal) {
+      const key = keyName(random.below(queues));
+      return random.fraction() < ENQUEUE
+        ? { f: 'enqueue', key, value: this.#value++ }
+        : { f: 'receive', key };
+    }
+    const open = this.#queues.filter(
+      ({ empty }) => (empty.at(-1) ?? 0) - (empty[0] ?? 0) <= within * 1e6 + POLL_NS,
+    );
+    if (open.length === 0) return 'done';
+    const due = open.find(({ empty, called }) => empty.length === 0 || time - called >= POLL_NS);
+    if (due === undefined) return 'wait';
+    due.called = time;
+    this.#calls.set(process, { key: due.key, time });
+    return { f: 'receive', key: due.key };
+  }
+
+  observe({ process, type, f, key, value }: Observation<RedeliveryOps>): void {
+    const queue = this.#queues.find((each) => each.key === key);
+    if (queue === undefined || type === 'invoke' || type === 'fail') return;
+    const isReceived = f === 'receive' && type === 'ok';
+    if (isReceived && value === null) {
+      const call = this.#calls.get(process);
+      if (call) queue.empty.push(call.time);
+      return;
+    }
+    if (isReceived) this.#held.set(process, { key: queue.key, value: value as number });
+    queue.empty = [];
+    for (const [other, call] of this.#calls) if (call.key === key) this.#calls.delete(other);
+  }
+}
+
+function wasRedelivered(history: History<RedeliveryOps>): boolean {
+  const delivered = [...history].flatMap(({ f, output }) => (f === 'receive' ? (output ?? []) : []));
+  return new Set(delivered).size < delivered.length;
+}
