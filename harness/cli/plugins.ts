@@ -1,7 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Operations } from 'knossos-js';
+import type { Operations, Specification } from 'knossos-js';
 import { workloadIn } from '../bound-workload.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
@@ -10,7 +10,12 @@ import type { System } from '../system.ts';
 import type { Workload } from '../workload.ts';
 import { didYouMean } from './did-you-mean.ts';
 import { loadError } from './load-error.ts';
-import { problemsOfFault, problemsOfSystem, problemsOfWorkload } from './validate.ts';
+import {
+  problemsOfFault,
+  problemsOfSpecification,
+  problemsOfSystem,
+  problemsOfWorkload,
+} from './validate.ts';
 
 /**
  * Systems, workloads and faults are found by listing folders; there is no registry to edit. A user's own file
@@ -28,6 +33,7 @@ const kinds = {
   },
   workload: { found: ['workloads/*'], problems: problemsOfWorkload },
   fault: { found: ['nemesis/*', 'nemesis/scenarios/*'], problems: problemsOfFault },
+  specification: { found: [], problems: problemsOfSpecification },
 } as const;
 
 /** Load a system by its name or file. A program is wrapped as a system, see docs/how-to/maelstrom.md. */
@@ -51,6 +57,8 @@ export async function bringsWorkload(specifier: string, system: System, name: st
 
 export const loadFault = async (named: string): Promise<Fault> =>
   (await load('fault', fileOf('fault', named), named)) as Fault;
+export const loadSpecification = async (named: string): Promise<Specification> =>
+  (await load('specification', fileOf('specification', named), named)) as Specification;
 /** The path of a workload's file. Worker threads import it themselves. */
 export const workloadFile = (named: string): string => fileOf('workload', named);
 

@@ -116,14 +116,20 @@ export async function run(argv: readonly string[]): Promise<number> {
       'a folder in results/, a history file (.jsonl, .edn, .log, .txt), - for the standard input, or a folder of Jepsen’s store',
     )
     .option('-w, --workload <name>', 'run: the workload, if it is a file that is not part of this project')
-    .option('--model <name>', 'file: the model to check (default: suggested by the names of the operations)')
+    .option(
+      '--model <name>',
+      'file: the model to check, or the file of a specification (default: suggested by the names of the operations)',
+    )
     .option('--format <name>', 'file: its format, if it is not detected')
     .option(
       '--level <name>',
       'file of transactions: the isolation level to check, such as snapshot-isolation (default: strict-serializable, or serializable if the file has neither times nor an order of events)',
     )
     .option('--k <versions>', 'with --model staleness: reads return one of the last k values')
-    .option('--delta-ms <ms>', 'with --model staleness: reads may be stale by this much')
+    .option(
+      '--delta-ms <ms>',
+      'with --model staleness: reads may be stale by this much; with redelivery: its time limit',
+    )
     .option('--failed-cas <what>', 'file: meaning of a failed compare-and-set: refused or did-not-happen')
     .option('--nil-read <what>', 'file: meaning of a read of nil: initial-value or nothing-known')
     .option('--initial <value>', 'file: the initial value of registers (default: nil)')

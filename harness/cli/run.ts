@@ -28,9 +28,13 @@ import type { PreparedTest } from './prepare.ts';
 import type { KeepData } from './test-command.ts';
 import type { ProgressView } from './progress-view.ts';
 import { checkProgress } from './check-progress.ts';
+import { checkLogs } from './check-logs.ts';
 import { errorMessage } from './error-message.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
 import { UnawaitedErrors } from './unawaited-errors.ts';
+
+/** The time that the last output of killed nodes gets to arrive from other machines. */
+const LAST_OUTPUT_MS = 1000;
 
 export interface TestRun {
   readonly plan: Plan;
@@ -200,6 +204,11 @@ async function runCluster(
         if (simulated) await teardown.takeDown();
       }
     });
+    if (!simulated && system.specification?.(settings)) {
+      await teardown.killNodes();
+      await environment.time.sleep(LAST_OUTPUT_MS);
+    }
+    await checkLogs(prepared, folder, recorder);
   } finally {
     recorder.close();
     memory?.save(folder);

@@ -5,6 +5,7 @@ import { drive } from '../drive/drive.ts';
 import { memoryRecorder } from '../record/recorder.ts';
 import { surveyFile } from '../judge/survey.ts';
 import { registerRun } from '../provision/run-registry.ts';
+import { checkLogs } from './check-logs.ts';
 import type { PreparedTest } from './prepare.ts';
 
 export interface SimulatedRun {
@@ -56,6 +57,7 @@ export async function simulateTest(prepared: PreparedTest, folder?: string): Pro
     if (failure instanceof ClientError) throw failure;
     if (failure !== undefined) recorder.mark('failed', failure.message);
   });
+  await checkLogs(prepared, folder, recorder);
   const text = recorder.text();
   const { history, marks } = readJsonl(text);
   const now = (): number => performance.now();

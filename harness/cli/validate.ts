@@ -14,6 +14,7 @@ export const problemsOfSystem = (plugin: unknown): string[] => {
     ['packages', 'function', 'optional'],
     ['setup', 'function', 'optional'],
     ['leaders', 'function', 'optional'],
+    ['specification', 'function', 'optional'],
     ['options', 'object', 'optional'],
     ['bugs', 'object', 'optional'],
     ['roles', 'object', 'optional'],
@@ -69,6 +70,15 @@ export const problemsOfFault = (plugin: unknown): string[] =>
     ['needs', 'array'],
     ['variants', 'array'],
     ['inject', 'function'],
+  ]);
+
+export const problemsOfSpecification = (plugin: unknown): string[] =>
+  problemsOf(plugin, 'a Specification', [
+    ['name', 'string'],
+    ['initial', 'function'],
+    ['actions', 'object'],
+    ['unrecorded', 'function', 'optional'],
+    ['invariants', 'object', 'optional'],
   ]);
 
 /** List everything that prevents starting a node with this value, which a system's `recipe` returned. */

@@ -39,7 +39,11 @@ export function resultOf(judged: JudgedRun): Result {
   ];
   const checks = cutShort?.faultyClient
     ? []
-    : [...found, ...otherChecks([...survey.violations, ...exceededLimits(evidence)])];
+    : [
+        ...found,
+        ...survey.checked.map((verdict): Checked => ({ verdict })),
+        ...otherChecks([...survey.violations, ...exceededLimits(evidence)]),
+      ];
   const verdicts = checks.map((one) => one.verdict);
   const verdict = verdictOf(verdicts, evidence, cutShort);
   const violated = checks.find(({ shown }) => shown !== undefined);
@@ -143,6 +147,7 @@ function filesOf(folder: string): Record<string, string> {
     history: 'history.jsonl',
     log: 'run.log',
     faults: 'heal.jsonl',
+    trace: 'trace.jsonl',
     nodes: 'nodes',
   };
   const existing = Object.entries(possible).filter(([, file]) => existsSync(join(folder, file)));

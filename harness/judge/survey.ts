@@ -1,4 +1,4 @@
-import type { History, Mark, Operations } from 'knossos-js';
+import type { History, Mark, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../errors.ts';
 import type { Plan } from '../plan/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
@@ -29,6 +29,8 @@ export interface Survey {
   readonly crashes: readonly RecordedCrash[];
   /** Violations that were found during the run, and not by a check of the history. */
   readonly violations: readonly RecordedViolation[];
+  /** The checks during the run that found no violation. */
+  readonly checked: readonly Verdict[];
   /** Errors of operations that the user can probably fix: `174 × read: status 404`. */
   readonly errors: readonly string[];
   /** Descriptions of the times at which the harness was too busy for precise timestamps. */
@@ -124,6 +126,7 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
     phases: marksNamed(marks, 'phase').map(({ what }) => what),
     crashes: marksNamed(marks, 'crash').map(recordedCrash),
     violations: marksNamed(marks, 'violation').map(recordedViolation),
+    checked: marksNamed(marks, 'checked').map(recordedCheck),
     errors: marksNamed(marks, 'errors').map(({ what }) => what),
     coarse: marksNamed(marks, 'coarse').map(({ what }) => what),
   };
@@ -157,6 +160,11 @@ function recordedViolation({ what, time, details = {} }: Mark): RecordedViolatio
     kind: String(kind),
     explanation: `${what}, at ${moment(Number(since) / 1e9)}.`,
   };
+}
+
+function recordedCheck({ what, details: { valid, reason, facts } = {} }: Mark): Verdict {
+  const found = { checker: what, anomalies: [], facts: { ...(facts as Verdict['facts']) } };
+  return valid === true ? { ...found, valid } : { ...found, valid: 'unknown', reason: String(reason) };
 }
 
 function marksNamed(marks: readonly Mark[], name: string): Mark[] {
@@ -271,6 +279,7 @@ export const emptySurvey: Survey = {
   phases: [],
   crashes: [],
   violations: [],
+  checked: [],
   errors: [],
   coarse: [],
 };

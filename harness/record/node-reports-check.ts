@@ -1,2 +1,6 @@
 /** The name of the check that compares what the nodes report about themselves. */
 export const NODE_REPORTS = 'reports of the nodes';
+
+/** Whether the check of this name judges what the nodes tell about themselves: their reports, or the events of a specification. */
+export const isCheckOfNodes = (name: unknown): boolean =>
+  name === NODE_REPORTS || String(name).startsWith('specification ');

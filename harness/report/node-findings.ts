@@ -1,5 +1,5 @@
 import type { Anomaly, Key } from 'knossos-js';
-import { NODE_REPORTS } from '../record/node-reports-check.ts';
+import { isCheckOfNodes } from '../record/node-reports-check.ts';
 import type { Result } from '../record/result.ts';
 import { formatName } from './format.ts';
 
@@ -13,7 +13,7 @@ export function nodeFindings({ checks, counterexample, sentence }: Result): {
   /** All sentences, or none if the others show everything. */
   readonly all: readonly string[];
 } {
-  const found = checks.find(({ checker }) => checker === NODE_REPORTS)?.anomalies ?? [];
+  const found = checks.flatMap(({ checker, anomalies }) => (isCheckOfNodes(checker) ? anomalies : []));
   const others = found.filter(({ explanation }) => !sentence.includes(explanation));
   const all = others.map(({ explanation }) => explanation);
   const first = oneOfEachKind(others, counterexample?.anomaly.key)

@@ -19,8 +19,18 @@ const LONGEST = 300;
 
 /** The lines of all nodes' logs in order of time. Logs without recorded times are left out. */
 export async function readNodeLogs(folder: string, nodes: readonly string[]): Promise<readonly LogEntry[]> {
-  const logs = await Promise.all(nodes.map((node) => logOf(join(folder, 'nodes', node), node)));
-  return logs.flat().toSorted((a, b) => a.at - b.at);
+  const { lines } = await readLogLines(folder, nodes);
+  return lines.map((line) => ({ ...line, text: formatLine(line.text.slice(0, 4 * LONGEST)) }));
+}
+
+/** The same lines as they were written. They are incomplete if a log is too large, or if its middle has been freed. */
+export async function readLogLines(
+  folder: string,
+  nodes: readonly string[],
+): Promise<{ readonly lines: readonly LogEntry[]; readonly isComplete: boolean }> {
+  const logs = (await Promise.all(nodes.map((node) => logsOf(join(folder, 'nodes', node), node)))).flat();
+  const lines = logs.flatMap((log) => log ?? []).toSorted((a, b) => a.at - b.at);
+  return { lines, isComplete: !logs.includes(undefined) && !lines.some(({ text }) => text.includes('\0\0')) };
 }
 
 /** The lengths of a node's logs at a time, in bytes. See `harness/record/log-times.ts`. */
@@ -30,7 +40,8 @@ interface LogLengths {
   readonly stderr: number;
 }
 
-async function logOf(folder: string, node: string): Promise<readonly LogEntry[]> {
+/** The lines of each stream, or `undefined` for one that is too large. */
+async function logsOf(folder: string, node: string): Promise<(readonly LogEntry[] | undefined)[]> {
   if (!existsSync(folder)) return [];
   requireRegularFiles(folder);
   const lengths = await lengthsOf(join(folder, 'times.jsonl'));
@@ -41,14 +52,15 @@ async function logOf(folder: string, node: string): Promise<readonly LogEntry[]>
       (file) => file.size,
       () => 0,
     );
-    if (size === 0 || size > MOST_BYTES) return [];
+    if (size > MOST_BYTES) return undefined;
+    if (size === 0) return [];
     return linesOf(
       await readFile(path),
       node,
       lengths.map((line) => ({ time: line.time, length: line[stream] })),
     );
   });
-  return (await Promise.all(streams)).flat();
+  return await Promise.all(streams);
 }
 
 async function lengthsOf(path: string): Promise<readonly LogLengths[]> {
@@ -74,9 +86,8 @@ function linesOf(
     const newline = bytes.indexOf(0x0a, start);
     const end = newline < 0 ? bytes.length : newline + 1;
     while (next < lengths.length - 1 && (lengths[next] as { length: number }).length < end) next++;
-    const text = bytes.toString('utf8', start, Math.min(end, start + 4 * LONGEST)).trimEnd();
-    if (text !== '')
-      lines.push({ node, at: (lengths[next] as { time: number }).time / 1e9, text: formatLine(text) });
+    const text = bytes.toString('utf8', start, end).trimEnd();
+    if (text !== '') lines.push({ node, at: (lengths[next] as { time: number }).time / 1e9, text });
     start = end;
   }
   return lines;

@@ -1,5 +1,5 @@
 import type { Mark } from 'knossos-js';
-import { NODE_REPORTS } from '../record/node-reports-check.ts';
+import { isCheckOfNodes } from '../record/node-reports-check.ts';
 import type { FaultInterval } from '../record/result.ts';
 import { formatName, formatTime } from './format.ts';
 import { html, type Html } from './html.ts';
@@ -35,7 +35,7 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
     kind: 'event' as const,
   });
   const reports = marks
-    .filter(({ details }) => details?.['check'] === NODE_REPORTS)
+    .filter(({ details }) => isCheckOfNodes(details?.['check']))
     .map(({ time, what, details }) => ({
       time: Number(details?.['since'] ?? time),
       explanation: what,

@@ -1,6 +1,6 @@
 import type { Host, Key } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
-import type { CommitMessages, Decision, Transaction, Vote } from './messages.ts';
+import type { CommitMessages, Decision, Trace, Transaction, Vote } from './messages.ts';
 
 const RETRY_MS = 200;
 
@@ -23,15 +23,17 @@ export class Coordinator {
   readonly #host: Host<CommitMessages>;
   readonly #participants: Participants;
   readonly #bug: Bug | undefined;
+  readonly #trace: Trace;
   /** Transactions without a durable decision. */
   readonly #voting = new Set<Key>();
   /** Committed transactions that not all participants have acknowledged. */
   readonly #commits = new Set<Key>();
 
-  constructor(host: Host<CommitMessages>, participants: Participants, bug: Bug | undefined) {
+  constructor(host: Host<CommitMessages>, participants: Participants, bug: Bug | undefined, trace: Trace) {
     this.#host = host;
     this.#participants = participants;
     this.#bug = bug;
+    this.#trace = trace;
   }
 
   /** After a restart, announce the commits again. All other transactions count as aborted. */
@@ -81,6 +83,7 @@ export class Coordinator {
    * participants inquire.
    */
   async #announce(id: Key, decision: Decision): Promise<void> {
+    if (decision === 'commit') this.#trace('TMCommit', id);
     const acknowledgements = this.#participants.all.map(async (node) => {
       for (;;) {
         try {

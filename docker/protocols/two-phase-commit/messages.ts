@@ -13,6 +13,9 @@ export type CommitMessages = {
   inquire: { in: Key; out: Decision | 'uncertain' };
 };
 
+/** Records a step of specification.ts. Call it when the step is durable, and before another node can learn of it. */
+export type Trace = (action: 'RMPrepare' | 'RMCommit' | 'RMAbort' | 'TMCommit', id: Key) => void;
+
 export type Vote = 'yes' | 'no';
 export type Decision = 'commit' | 'abort';
 

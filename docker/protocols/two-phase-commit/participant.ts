@@ -1,6 +1,6 @@
 import type { Host, Key } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
-import type { CommitMessages, Decision, Transaction, Vote } from './messages.ts';
+import type { CommitMessages, Decision, Trace, Transaction, Vote } from './messages.ts';
 import type { Store } from './store.ts';
 
 /**
@@ -18,12 +18,20 @@ export class Participant {
   readonly #host: Host<CommitMessages>;
   readonly #store: Store;
   readonly #bug: Bug | undefined;
+  readonly #trace: Trace;
   readonly #inquire: Inquire;
 
-  constructor(host: Host<CommitMessages>, store: Store, bug: Bug | undefined, inquire: Inquire) {
+  constructor(
+    host: Host<CommitMessages>,
+    store: Store,
+    bug: Bug | undefined,
+    trace: Trace,
+    inquire: Inquire,
+  ) {
     this.#host = host;
     this.#store = store;
     this.#bug = bug;
+    this.#trace = trace;
     this.#inquire = inquire;
   }
 
@@ -37,6 +45,7 @@ export class Participant {
     const isNew = this.#store.state(id) === 'unknown';
     if (isNew && this.#votesNo(transaction)) {
       this.#store.decide(id, 'abort');
+      this.#trace('RMAbort', id);
       return 'no';
     }
     if (isNew) {
@@ -45,13 +54,16 @@ export class Participant {
     }
     if (this.#bug !== 'vote-before-sync') await this.#host.disk.sync();
     // Without this vote, the only possible decision during the sync was to abort.
-    return this.#store.state(id) === 'abort' ? 'no' : 'yes';
+    if (this.#store.state(id) === 'abort') return 'no';
+    this.#trace('RMPrepare', id);
+    return 'yes';
   }
 
   async decide(id: Key, decision: Decision): Promise<void> {
     const state = this.#store.state(id);
     if (state === 'unknown' || state === 'prepared') this.#store.decide(id, decision);
     await this.#host.disk.sync();
+    this.#trace(this.#store.state(id) === 'commit' ? 'RMCommit' : 'RMAbort', id);
     this.#host.decided(`the outcome of ${id}`, this.#store.state(id));
   }
 

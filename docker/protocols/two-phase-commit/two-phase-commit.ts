@@ -1,7 +1,7 @@
 import { NotApplied, type Host, type Key, type Node, type Protocol, withRules } from '../../kit/index.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { Coordinator } from './coordinator.ts';
-import type { CommitMessages, CommitOperations, Decision, Transaction, State } from './messages.ts';
+import type { CommitMessages, CommitOperations, Decision, Trace, Transaction, State } from './messages.ts';
 import { Participant } from './participant.ts';
 import { rules } from './rules.ts';
 import { Store } from './store.ts';
@@ -15,13 +15,20 @@ const INQUIRE_MS = 300;
  * Two-phase commit (Gray 1978; Bernstein, Hadzilacos & Goodman 1987, chapter 7) with presumed abort. The
  * first node is the coordinator, and every node is a participant.
  */
-const twoPhaseCommit: Protocol<CommitMessages, CommitOperations> = ({ bug }) => {
+const twoPhaseCommit: Protocol<CommitMessages, CommitOperations> = ({ bug, options }) => {
   if (bug !== undefined && !isBug(bug)) throw new Error(`two-phase-commit has no bug ${bug}`);
-  return (host) => makeNode(host, bug);
+  return (host) =>
+    makeNode(host, bug, (action, key) => {
+      if (options['trace'] === 'yes') host.log(JSON.stringify({ action, key }));
+    });
 };
 export default withRules(twoPhaseCommit, rules);
 
-function makeNode(host: Host<CommitMessages>, bug: Bug | undefined): Node<CommitMessages, CommitOperations> {
+function makeNode(
+  host: Host<CommitMessages>,
+  bug: Bug | undefined,
+  trace: Trace,
+): Node<CommitMessages, CommitOperations> {
   const all = [host.id, ...host.peers].toSorted();
   const coordinatorId = all[0] as string;
   const store = new Store(host.disk, bug !== 'no-undo');
@@ -29,7 +36,7 @@ function makeNode(host: Host<CommitMessages>, bug: Bug | undefined): Node<Commit
 
   const onInquiry = async (id: Key): Promise<Decision | 'uncertain'> =>
     coordinator ? coordinator.onInquiry(id) : participant.onInquiry(id);
-  const participant = new Participant(host, store, bug, async (node, id) =>
+  const participant = new Participant(host, store, bug, trace, async (node, id) =>
     isHere(node) ? (coordinator?.onInquiry(id) ?? 'uncertain') : host.call(node, 'inquire', id, INQUIRE_MS),
   );
   const coordinator = isHere(coordinatorId)
@@ -45,6 +52,7 @@ function makeNode(host: Host<CommitMessages>, bug: Bug | undefined): Node<Commit
               : host.call(node, 'decide', { id, decision }, DECIDE_MS),
         },
         bug,
+        trace,
       )
     : undefined;
 

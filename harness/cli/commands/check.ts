@@ -26,6 +26,8 @@ export async function check(path: string, options: CheckOptions, command: Comman
       throw new UsageError(`--workload: applies only to recorded runs, and ${path} is a history file`, {
         hint: 'Choose the consistency model of a file with --model.',
       });
+    if (/\.[cm]?[jt]s$/.test(options.model ?? ''))
+      return (await import('./check-trace-file.ts')).checkTraceFile(path, options);
     return checkHistoryFile(path, options);
   }
   if (!existsSync(path) && !existsSync(join(options.results ?? 'results', path)))

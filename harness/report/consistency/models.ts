@@ -71,7 +71,7 @@ function levelAt(column: number, row: number): string {
 }
 
 /**
- * All models of the map by name. Repeatable read is missing: without predicate reads, which no workload has, it is the same as
+ * All models of the map by name. Repeatable read is missing: without predicate reads, which only one workload has, it is the same as
  * serializable. So are the levels between read committed and parallel snapshot isolation, which few systems name.
  */
 export const consistencyModels: ReadonlyMap<string, ConsistencyModel> = new Map(

@@ -1,0 +1,49 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { checkLogs } from '../../harness/cli/check-logs.ts';
+import { prepare } from '../../harness/cli/prepare.ts';
+import { simulateTest } from '../../harness/cli/simulate.ts';
+import { memoryRecorder } from '../../harness/record/recorder.ts';
+import { labrysInProcess, scratch } from './labrys.ts';
+
+const MODEL = join(import.meta.dirname, '../../docker/protocols/two-phase-commit/specification.ts');
+const traced = { runtime: 'sim', option: ['trace=yes'], time: '5s', seed: '1' } as const;
+
+test('correct two-phase commit follows its specification under faults', async () => {
+  const { marks } = await simulateTest(
+    await prepare('two-phase-commit', { ...traced, nemesis: 'kill,partition' }),
+  );
+  const { what, details } = marks.find(({ name }) => name === 'checked') ?? {};
+  expect({ what, ...details }).toMatchObject({ what: 'specification TwoPhase', valid: true });
+  expect(marks.filter(({ name }) => name === 'violation')).toEqual([]);
+});
+
+test('a seeded bug is the first unexplained event, in the run and in its trace', async () => {
+  using folder = scratch();
+  const prepared = await prepare('two-phase-commit', { ...traced, time: '1s', bug: 'majority-commits' });
+  const { marks } = await simulateTest(prepared, folder.path);
+  const sentence = marks.find(({ details }) => details?.['check'] === 'specification TwoPhase')?.what;
+  expect(sentence).toMatch(/^No action of TwoPhase explains n1’s TMCommit on x\d+.*RMAbort/);
+  const { code, stdout } = await labrysInProcess('check', join(folder.path, 'trace.jsonl'), '--model', MODEL);
+  expect(stdout).toContain(sentence);
+  expect(code).toBe(1);
+});
+
+test.each([
+  ['no node recorded an event', 'started\n'],
+  ['a log is too long', `{"action":"RMCommit"}\n${'\0'.repeat(100)}\n`],
+])('the result is unknown if %s', async (reason, log) => {
+  using folder = scratch();
+  const node = join(folder.path, 'nodes/n1');
+  mkdirSync(node, { recursive: true });
+  writeFileSync(join(node, 'stdout.log'), log);
+  writeFileSync(join(node, 'times.jsonl'), `{"time":1,"stdout":${log.length},"stderr":0}\n`);
+  const prepared = await prepare('two-phase-commit', traced);
+  const recorder = memoryRecorder(prepared.environment.time);
+  await checkLogs(prepared, folder.path, recorder);
+  expect(JSON.parse(recorder.text())).toMatchObject({
+    name: 'checked',
+    details: { valid: 'unknown', reason: expect.stringContaining(reason) },
+  });
+});
