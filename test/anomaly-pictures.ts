@@ -64,7 +64,7 @@ export async function describePicture({ checker, options, drawing }: Picture): P
   const history = historyFromPicture(drawing);
   scaleTimes(history, Number(options['column'] ?? 1));
   const verdict = await checkerFor(checker, options).check(history, contextOf(options));
-  const anomaly = verdict.anomalies[Number(options['number'] ?? 0)];
+  const anomaly = [...verdict.anomalies, ...(verdict.allowed ?? [])][Number(options['number'] ?? 0)];
   if (anomaly === undefined) throw new Error(`${checker} finds nothing in\n${drawing}`);
   const { operations } = operationsOf(anomaly, history);
   return {
