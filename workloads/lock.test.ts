@@ -1,9 +1,10 @@
 import type { Key } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { seeded } from '../harness/random.ts';
+import type { Source } from '../harness/workload.ts';
 import { workloadConformance } from './testing/conformance.ts';
-import { simulate, type Reference } from './testing/simulate.ts';
-import lock, { type LockOps } from './lock.ts';
+import { generatorOf, simulate, type Reference } from './testing/simulate.ts';
+import lock, { type Grant, type LockOps } from './lock.ts';
 
 interface Flaws {
   /** Every 10th acquire takes the lock even if another process holds it. */
@@ -76,4 +77,48 @@ test('processes use only locks that they hold, and only within the lease', () =>
     expect(time - (since.get(process) ?? -Infinity)).toBeLessThan(40e6);
   }
   expect(uses).toBeGreaterThan(500);
+});
+
+/** When each operation of one process is invoked, in s, if the generator is asked every 0.1 s for 100 s. */
+function invocations(
+  source: Source<LockOps> | undefined,
+  grant: false | Grant,
+): (readonly [string, number])[] {
+  const generator = generatorOf(source ?? []);
+  const invoked: (readonly [string, number])[] = [];
+  for (let time = 0; time < 100e9; time += 0.1e9) {
+    const next = generator.next({ process: 0, node: 'n1', time, random: seeded(1) });
+    if (typeof next === 'string') continue;
+    invoked.push([next.f, time / 1e9]);
+    generator.observe?.({ process: 0, type: 'ok', f: next.f, value: next.f === 'acquire' ? grant : true });
+  }
+  return invoked;
+}
+
+test.each([
+  [1000, 12],
+  [15_000, 45],
+])('after leases of %i ms, the final phase tries a lost lock for %i s', (leaseMs, seconds) => {
+  const main = generatorOf(lock.main(lock.defaults, seeded(1)));
+  invocations(main, [1, leaseMs]);
+  const [, last] = invocations(lock.final?.(lock.defaults, seeded(1), main), false).at(-1) ?? [];
+  expect(last).toBeCloseTo(seconds, 0);
+  expect(lock.finalWaitMs?.(lock.defaults)).toBeGreaterThan(seconds * 1000);
+});
+
+test.each([
+  [2000, 2.5],
+  [10_000, 25],
+])('with a lease of %i ms, a holder that stalls uses the lock after %d s', (leaseMs, seconds) => {
+  const main = lock.main({ ...lock.defaults, deaths: 0, stalls: 1 }, seeded(1));
+  expect(invocations(main, [1, leaseMs])[1]).toEqual(['use', seconds]);
+});
+
+test('some holders die after their late use, unless no holder may die', () => {
+  const steps = (deaths: number): string =>
+    invocations(lock.main({ ...lock.defaults, deaths, stalls: 0.99 }, seeded(1)), [1, 1000])
+      .map(([f]) => f)
+      .join(' ');
+  expect(steps(1e-9)).toContain('acquire use acquire');
+  expect(steps(0)).not.toContain('acquire use acquire');
 });

@@ -35,7 +35,7 @@ export interface LockOptions {
    * collection.
    */
   readonly stalls: number;
-  /** Duration of a stall, in ms. */
+  /** Duration of a stall, in ms. If the lease would outlast it, it lasts two and a half leases. */
   readonly stall: number;
   /**
    * `exclusion`: no process uses a lock that another holds. `fencing`: the resource rejects uses with a stale
@@ -47,16 +47,23 @@ export interface LockOptions {
    */
   readonly mayBeLost: boolean;
   /**
-   * Time within which a lock must become available after its holder has died, and after all faults are healed, in ms. It must
-   * be longer than any lease, and than the time for which a restarted service grants nothing.
+   * Time within which a lock must become available after its holder has died, and after all faults are healed, in ms. Twice
+   * the longest lease that the service has granted is always allowed. Set it if the service needs longer than that, as with a
+   * delay after each lease.
    */
   readonly recovery: number;
 }
 
 /** Average pause of a process after a refused acquire, or after a release. */
 const RETRY_NS = 50e6;
-/** How long the final phase tries to acquire a lock. */
-const finalWaitMs = ({ recovery }: LockOptions): number => 1.5 * recovery;
+/** How long the final phase tries to acquire a lock: half as long again as the checker allows. */
+const finalWaitMs = ({ recovery }: LockOptions, leaseMs: number): number =>
+  1.5 * Math.max(recovery, 2 * leaseMs);
+/** The plan limits the final phase before any lease is known. Longer leases than this need the option `recovery`. */
+const MAX_LEASE_MS = 60_000;
+const STALL_LEASES = 2.5;
+/** If holders may die, this share of the stalled ones dies after its late use, which may have taken the lock again. */
+const DEATHS_AFTER_STALL = 1 / 4;
 /**
  * Interval of acquires in the final phase. Shorter than any lease, to find leases that a refused acquire
  * renews.
@@ -104,8 +111,9 @@ const lock: Workload<LockOps, LockOptions> = {
     recovery: milliseconds(),
   },
   main: (options, random) => new Holders(options, random),
-  final: (options, random) => new FinalHolders(options, random),
-  finalWaitMs,
+  final: (options, random, main) =>
+    new FinalHolders(options, random, main instanceof Holders ? main.longestLeaseMs : 0),
+  finalWaitMs: (options) => finalWaitMs(options, MAX_LEASE_MS),
   checkers: ({ promise, mayBeLost, recovery }) => [
     mutualExclusion({ promise, recoveryMs: mayBeLost ? Infinity : recovery }),
   ],
@@ -152,6 +160,7 @@ class Holders implements OperationGenerator<LockOps> {
   /** Releases that the process will repeat before its next acquire. */
   readonly #repeated = new Map<number, Invocation<LockOps>>();
   readonly #idleUntil = new Map<number, number>();
+  longestLeaseMs = 0;
 
   constructor(options: LockOptions, random: Random) {
     this.#options = options;
@@ -194,7 +203,9 @@ class Holders implements OperationGenerator<LockOps> {
     this.#pending.delete(process);
     if (type !== 'ok' || value === false) return void this.#refused.add(process);
     const [token, leaseMs] = value as Grant;
+    this.longestLeaseMs = Math.max(this.longestLeaseMs, leaseMs ?? 0);
     const { deaths, stalls, stall } = this.#options;
+    const stallMs = leaseMs !== null && leaseMs >= stall ? STALL_LEASES * leaseMs : stall;
     const fate = this.#random.fraction();
     const stalled = fate >= deaths && fate < deaths + stalls;
     const isLongHold = this.#random.fraction() < LONG_HOLD_SHARE;
@@ -203,13 +214,13 @@ class Holders implements OperationGenerator<LockOps> {
       token,
       // The lease began after the acquire was sent, so it ends later than this.
       until: pending.time + (leaseMs === null ? Infinity : leaseMs * 1e6),
-      next: pending.time + (stalled ? stall * 1e6 : 0),
+      next: pending.time + (stalled ? stallMs * 1e6 : 0),
       uses: !isLongHold
         ? 2 + this.#random.below(2)
         : (leaseMs ?? Infinity) <= SHORT_LEASE_MS
           ? Infinity
           : LONG_HOLD_USES,
-      dies: fate < deaths,
+      dies: deaths > 0 && fate < deaths + stalls * DEATHS_AFTER_STALL,
       stalled,
     });
   }
@@ -236,19 +247,19 @@ class FinalHolders implements OperationGenerator<LockOps> {
   readonly #pending = new Map<number, string>();
   readonly #holding = new Map<number, { readonly key: string; readonly token: number | null }>();
   readonly #nextTry = new Map<string, number>();
-  readonly #options: LockOptions;
+  readonly #waitMs: number;
   #deadline: number | undefined;
 
-  constructor(options: LockOptions, random: Random) {
+  constructor(options: LockOptions, random: Random, leaseMs: number) {
     const { locks, deaths, mayBeLost } = options;
-    this.#options = options;
+    this.#waitMs = finalWaitMs(options, leaseMs);
     this.#remaining = new Set(Array.from({ length: locks }, (_, i) => keyName(i)));
     this.#deaths = new Set(deaths > 0 && !mayBeLost ? this.#remaining : []);
     this.#random = random;
   }
 
   next({ process, time }: Turn): Invocation<LockOps> | 'wait' | 'done' {
-    this.#deadline ??= time + finalWaitMs(this.#options) * 1e6;
+    this.#deadline ??= time + this.#waitMs * 1e6;
     const held = this.#holding.get(process);
     if (held) {
       this.#holding.delete(process);

@@ -87,6 +87,19 @@ test('a lock that is refused long after the last operation of its holder is lost
   expect(judge(`0a 0=1 1a 1- 1a 1- 2a 2? ${waiting.slice(0, 15)}`, options).valid).toBe(true);
 });
 
+test('a lost lock shows the use that its holder made after the lease', () => {
+  const waiting = '1a 1- 1a 1- 1a 1- 1a 1- ';
+  expect(judge(`0a 0=1 1a 1- 0u 0+ ${waiting}`, { recoveryMs: 3000 }).anomalies).toMatchObject([
+    {
+      operations: [0, 2, 6],
+      explanation: expect.stringMatching(/had used it at 2.* after its lease had ended\.$/),
+    },
+  ]);
+  expect(judge(`0a 0=1 0u 0+ ${waiting}`, { recoveryMs: 3000 }).anomalies).toMatchObject([
+    { operations: [0, 5] },
+  ]);
+});
+
 test('if some acquires were invoked after all faults were healed, the time counts from the first of them', () => {
   const check = (text: string, settledFrom: number) => {
     const events = [...history(text)].flatMap(({ id, f, process, callTime, returnTime, output }) => [

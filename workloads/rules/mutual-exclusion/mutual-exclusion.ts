@@ -20,7 +20,7 @@ import {
 } from 'knossos-js';
 import { simultaneousHolds } from './simultaneous-holds.ts';
 import { tokenRegressions, type TokenOperation } from './token-order.ts';
-import { locksOf, type Lock } from './holds.ts';
+import { locksOf, type Hold, type Lock } from './holds.ts';
 import { findLostLock } from './lost-lock.ts';
 import { leaseNs, wronglyRejectedUses } from './rejected-uses.ts';
 import { verdictOn } from '../verdict-on.ts';
@@ -204,13 +204,23 @@ function recoveryAnomalies(lock: Lock, recoveryMs: number): Anomaly[] {
   const reason = hold
     ? `its last holder, ${clientName(hold.acquire)}, and all other clients that may have held it had been inactive for ${since}`
     : `no client can have held it for ${since}`;
+  const lateUse = hold && lastUseAfterLease(hold);
+  const cause = lateUse
+    ? ` That holder had used it${atTime(lateUse.callTime)}, after its lease had ended.`
+    : '';
   return [
     anomaly(
       'lost lock',
-      [...(hold ? [hold.acquire] : []), refused],
-      `${subject(refused)} was refused${keyPhrase(refused)}${atTime(refused.returnTime)}, although ${reason}.`,
+      [hold?.acquire, lateUse, refused].filter((operation) => operation !== undefined),
+      `${subject(refused)} was refused${keyPhrase(refused)}${atTime(refused.returnTime)}, although ${reason}.${cause}`,
     ),
   ];
+}
+
+/** Some services take a late use for a new acquire, and set no timer for it. */
+function lastUseAfterLease({ acquire, uses }: Hold): Operation | undefined {
+  const lease = leaseNs(acquire);
+  return uses.findLast(({ callTime }) => lease > 0 && callTime > acquire.returnTime + lease);
 }
 
 function factsOf(locks: readonly Lock[], simultaneous: number): Record<string, number> {
