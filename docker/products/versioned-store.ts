@@ -24,7 +24,7 @@ export interface VersionedStore {
   close(): void;
 }
 
-interface Entry {
+export interface Entry {
   readonly key: string;
   /** Undefined if the key does not exist. */
   readonly value: string | undefined;

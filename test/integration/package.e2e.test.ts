@@ -99,6 +99,14 @@ test('it has all systems, workloads and faults', () => {
   expect(names(faults)).toEqual(namesOf('fault').toSorted());
 });
 
+test('it exports the clients for SQL databases and versioned stores', () => {
+  const script = `
+    const { sqlClients } = await import('labrys/sql');
+    const { counterOn } = await import('labrys/versioned-store');
+    console.log(sqlClients({}, () => {})[0].workload, counterOn(() => {}).workload)`;
+  expect(succeed('node', ['--input-type=module', '-e', script])).toBe('register counter\n');
+});
+
 test('a simulated protocol shows its seeded bug, and writes a report', () => {
   const { status, stdout } = labrys(
     'test',
