@@ -1,4 +1,5 @@
 import { styleText } from 'node:util';
+import { escapeControls } from 'knossos-js/results';
 import type { Progress } from '../drive/request.ts';
 
 /**
@@ -86,7 +87,14 @@ async function terminalView(): Promise<ProgressView> {
 
 const progressLine = (now: Progress): string =>
   `${elapsed(now)}  ${now.stage}  ${now.ok} ok, ${now.failed} failed, ${now.unknown} unknown` +
-  (now.faults.length > 0 ? `  ⚡ ${now.faults.join(' · ')}` : '');
+  (now.faults.length > 0 ? `  ⚡ ${now.faults.join(' · ')}` : '') +
+  (now.waitingFor.length > 0 ? `  ${waiting(now)}` : '');
+
+/** The reason is text from a node. */
+function waiting({ waitingFor: [first = '', ...others] }: Progress): string {
+  const more = others.length > 0 ? ` (and ${others.length} more)` : '';
+  return `waiting for ${escapeControls(first).slice(0, 120)}${more}`;
+}
 
 function progressBlock(now: Progress): string {
   const faults =
@@ -100,7 +108,8 @@ function progressBlock(now: Progress): string {
     styleText('dim', `${now.underWay} under way, ${Math.round(now.ok / Math.max(1, now.seconds))} ok/s`),
   ];
   const keys = styleText('dim', 'Ctrl-C: stop and check the history');
-  return `\n  ${elapsed(now)}  ${now.stage}\n  ${counts.join('   ')}\n  ${faults}\n  ${keys}\n`;
+  const stage = now.waitingFor.length > 0 ? `${now.stage}, ${waiting(now)}` : now.stage;
+  return `\n  ${elapsed(now)}  ${stage}\n  ${counts.join('   ')}\n  ${faults}\n  ${keys}\n`;
 }
 
 const elapsed = ({ seconds }: Progress): string => `${seconds.toFixed(0).padStart(4)} s`;

@@ -13,6 +13,7 @@ export const problemsOfSystem = (plugin: unknown): string[] => {
     ['clients', 'array'],
     ['packages', 'function', 'optional'],
     ['setup', 'function', 'optional'],
+    ['repair', 'function', 'optional'],
     ['leaders', 'function', 'optional'],
     ['specification', 'function', 'optional'],
     ['options', 'object', 'optional'],

@@ -6,9 +6,12 @@ import type { Capability } from '../runtime.ts';
 export class ActiveFaults {
   readonly #nodes: readonly string[];
   readonly #entries = new Map<Injection, Fault | undefined>();
+  readonly #notReady: () => readonly string[];
 
-  constructor(nodes: readonly string[]) {
+  /** @param notReady the nodes that have not been ready since an earlier fault */
+  constructor(nodes: readonly string[], notReady = (): readonly string[] => []) {
     this.#nodes = nodes;
+    this.#notReady = notReady;
   }
 
   /** Add a fault. Returns the function that removes it. */
@@ -18,9 +21,9 @@ export class ActiveFaults {
   }
 
   get unavailable(): readonly Unavailable[] {
-    return [...this.#entries.keys()]
-      .map(unavailableThrough)
-      .filter(({ nodes = [], cuts = [] }) => nodes.length + cuts.length > 0);
+    return [...[...this.#entries.keys()].map(unavailableThrough), { nodes: this.#notReady() }].filter(
+      ({ nodes = [], cuts = [] }) => nodes.length + cuts.length > 0,
+    );
   }
 
   /** Whether a majority remains available with this injection in addition to the active faults. */

@@ -537,6 +537,52 @@ test('if a majority must stay up, a fault that would take it down is healed at o
   ]);
 });
 
+/** With the seed 1, the node that is isolated is not n1. */
+const isolateThenKill: Partial<Plan> = {
+  quorum: 'never',
+  faults: [scheduled(0, 'isolate', 1000, 1000), { ...scheduled(1, 'kill', 7000, 1000), variant: 'first' }],
+};
+
+test('a node that was cut off counts towards the majority only when it is ready again, and the progress says why it is not', async () => {
+  const waiting: string[] = [];
+  const onProgress = ({ stage, waitingFor }: Progress): void =>
+    void waiting.push(...waitingFor.map((reason) => `${stage} ${reason}`));
+  const { marks, summary } = await driven(isolateThenKill, {
+    misbehaviour: { noticesExclusionMs: 0 },
+    onProgress,
+  });
+  const [node] = marks.find(({ name }) => name === 'fault')?.nodes ?? [];
+  expect(summary.faults).toMatchObject({ confirmed: 1, skipped: 1 });
+  expect(waiting).toContain(`main ${node}: its state was OFFLINE`);
+  expect(waiting).toContain(`healing ${node}: its state was OFFLINE`);
+});
+
+test.each([0, 3000])(
+  'a node that notices its exclusion %i ms after the heal is repaired, and counts again',
+  async (noticesExclusionMs) => {
+    const { marks, summary } = await driven(isolateThenKill, {
+      misbehaviour: { noticesExclusionMs, repairs: true },
+    });
+    const [node] = marks.find(({ name }) => name === 'fault')?.nodes ?? [];
+    expect(marks.filter(({ name }) => name === 'step').map(({ what, time }) => [what, ms(time)])).toEqual([
+      [
+        `repair ${node}: joined again`,
+        ms(marks.find(({ name }) => name === 'heal')?.time ?? 0) + noticesExclusionMs,
+      ],
+    ]);
+    expect(summary.faults).toMatchObject({ confirmed: 2, skipped: 0 });
+    expect(summary.failure).toBeUndefined();
+  },
+);
+
+test('a node is repaired after a fault that lasts until the end of the phase', async () => {
+  const { summary } = await driven(
+    { faults: [scheduled(0, 'isolate', 9000, 5000)] },
+    { misbehaviour: { noticesExclusionMs: 0, repairs: true } },
+  );
+  expect(summary.failure).toBeUndefined();
+});
+
 test('a fault that cannot be injected, or not healed at once, is recorded and does not stop the run', async () => {
   const { summary, marks, log } = await driven({
     faults: [

@@ -18,6 +18,8 @@ import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
 import type { NodeMonitor } from './node-monitor.ts';
+import type { Readiness } from './ready.ts';
+import { ReturningNodes } from './returning-nodes.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
 /** In addition to the time that scenarios wait for an election. */
@@ -60,6 +62,7 @@ export interface NemesisRequest {
   readonly journal: HealJournal;
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
   readonly monitor: NodeMonitor;
+  readonly readiness: Readiness;
   /** Start a node and wait until it is ready. */
   readonly restart: (node: Node) => Promise<void>;
   /** How long {@link restart} may take. */
@@ -126,6 +129,7 @@ export class Nemesis {
   readonly #shape: FaultContext['shape'];
   readonly #stack: InjectedFault[] = [];
   readonly #activeFaults: ActiveFaults;
+  readonly #returning: ReturningNodes;
   readonly #electionsMs: number[] = [];
   readonly #counts = { confirmed: 0, unconfirmed: 0, skipped: 0, missed: 0 };
   /** When each fault was healed, in ns. */
@@ -136,6 +140,8 @@ export class Nemesis {
   readonly #mayExitUntil = new Map<string, number>();
   #lastInjection: Promise<unknown> = Promise.resolve();
   #injecting = 0;
+  /** Aborted when the schedule has ended. */
+  #signal = AbortSignal.abort();
   /** A fault that kills nodes failed during its injection, so any node may be dead because of it. */
   #killFailed = false;
   /** Resolves when all faults of the plan have ended. */
@@ -143,7 +149,14 @@ export class Nemesis {
 
   constructor(request: NemesisRequest) {
     this.#request = request;
-    this.#activeFaults = new ActiveFaults(request.cluster.nodes.map(({ name }) => name));
+    this.#activeFaults = new ActiveFaults(
+      request.cluster.nodes.map(({ name }) => name),
+      () => this.#returning.notReady,
+    );
+    this.#returning = new ReturningNodes(
+      request.readiness,
+      (node) => this.#injecting > 0 || this.#activeFaults.nodesAffectedBy(['kill', 'pause', 'cut']).has(node),
+    );
     this.#lastNumber = request.plan.faults.at(-1)?.number ?? -1;
     this.#cut = sharedCuts(request.cluster.network).add;
     this.#shape = sharedShaping(request.cluster.network).add;
@@ -216,6 +229,7 @@ export class Nemesis {
 
   /** Start the schedule. The signal ends it. */
   begin(signal: AbortSignal): void {
+    this.#signal = signal;
     for (const scheduled of this.#request.plan.faults)
       this.#executions = Promise.all([this.#executions, this.#execute(scheduled, signal, this.#executions)]);
   }
@@ -289,6 +303,10 @@ export class Nemesis {
     const keepsMajority =
       plan.quorum === 'mix' ? !parts && random.fork('quorum').fraction() < 0.5 : plan.quorum === 'never';
     const due: DueFault = { ...scheduled, random, quorum: keepsMajority ? 'never' : 'always' };
+    // Otherwise a fault that directly follows a heal would be skipped.
+    const readyBy = keepsMajority && (parts || exclusive) ? time.now() + exclusiveWaitMs * 1e6 : 0;
+    while (this.#returning.notReady.length > 0 && time.now() < readyBy && !signal.aborted)
+      await time.sleep(retryMs, signal).catch(() => {});
     if (parts) return this.#play(due, signal);
     const fault = await this.#injectOrRetry(due, signal);
     if (!fault) return;
@@ -448,6 +466,7 @@ export class Nemesis {
       ...(finished && { finished }),
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
+    if (finished) this.#checkNodesAfter(injection);
     if (evidence.outcome === 'skipped') {
       this.#counts.skipped++;
       this.#mark('skipped', `${scheduled.fault} ${variant}: ${evidence.reason}`, { details });
@@ -488,6 +507,7 @@ export class Nemesis {
         const at = this.#stack.indexOf(active);
         if (at >= 0) this.#stack.splice(at, 1);
         active.release();
+        if (!injection.finished) this.#checkNodesAfter(injection);
         this.healedAt.push(time.now());
         if (this.#request.faults.find(({ name }) => name === scheduled.fault)?.mayEndPrograms)
           for (const node of injection.nodes) this.#mayExitUntil.set(node, time.now() + lateExitMs * 1e6);
@@ -510,6 +530,11 @@ export class Nemesis {
         if (tries <= 1) return;
       }
     }
+  }
+
+  #checkNodesAfter({ nodes, disables = { nodes } }: Injection): void {
+    const returning = disables.nodes ?? (disables.cuts ? nodes : []);
+    this.#returning.afterFault(this.#request.cluster.nodes, returning, this.#signal);
   }
 
   #faultNamed(name: string): Fault {

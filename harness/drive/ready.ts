@@ -11,12 +11,16 @@ export interface Readiness {
   readonly settings: Settings;
   readonly time: Time;
   readonly log?: Log;
+  /** Called before each attempt, see {@link repairOf}. */
+  readonly repair?: ((node: Node, signal: AbortSignal) => Promise<void>) | undefined;
+  /** Called after each attempt, with the reason if the node was not ready. */
+  readonly onAttempt?: (node: string, reason: string | undefined) => void;
 }
 
 const retryMs = 50;
 /** A node that needs long is asked less often, because every question costs it processor time. */
 const maxRetryMs = 500;
-const attemptTimeoutMs = 5000;
+export const attemptTimeoutMs = 5000;
 /** More nodes than this share the time of one machine's processors while they start. */
 const PARALLEL_STARTS = 10;
 /** How many times as long the start of this many nodes may take as that of one. */
@@ -44,6 +48,34 @@ export const readySeconds = (system: System, time: Time): number =>
   extendedWhileBusy(system.readySeconds ?? 30, time);
 
 /**
+ * The system's `repair`, if it has one, as a function that never rejects. What it did and its errors are reported once, until they
+ * change or it has nothing to do.
+ */
+export function repairOf(
+  { system, settings, time, log }: Readiness,
+  note: (what: string, nodes: readonly string[]) => void,
+): Readiness['repair'] {
+  if (system.repair === undefined) return undefined;
+  const latest = new Map<string, string | void>();
+  const isNew = ({ name }: Node, outcome: string | void): boolean => {
+    const before = latest.get(name);
+    latest.set(name, outcome);
+    return typeof outcome === 'string' && outcome !== before;
+  };
+  return async (node, signal) => {
+    try {
+      const done = await withTimeout(time, readySeconds(system, time) * 1000, signal, async (limit) =>
+        system.repair?.(node, { settings, time, signal: limit }),
+      );
+      if (isNew(node, done)) note(`repair ${node.name}: ${String(done)}`, [node.name]);
+    } catch (error) {
+      if (!signal.aborted && isNew(node, explain(error)))
+        log?.({ node: node.name, message: 'could not be repaired', error: explain(error) });
+    }
+  };
+}
+
+/**
  * Poll the system until the node is ready. Rejects with a {@link NodeError} if its process has ended, or after its
  * {@link readySeconds}.
  *
@@ -51,7 +83,7 @@ export const readySeconds = (system: System, time: Time): number =>
  * @param onWait called after each attempt that failed, with the reason
  */
 export async function untilReady(
-  { system, settings, time }: Readiness,
+  { system, settings, time, repair, onAttempt }: Readiness,
   node: Node,
   signal: AbortSignal,
   share = 1,
@@ -67,12 +99,14 @@ export async function untilReady(
     });
   let earlier: unknown;
   for (;;) {
+    if (repair) await repair(node, signal);
     const limitMs = share * readySeconds(system, time) * 1000;
     const remainingMs = Math.max(1, limitMs - waitedMs());
     try {
-      return await withTimeout(time, Math.min(attemptTimeoutMs, remainingMs), signal, (attempt) =>
+      await withTimeout(time, Math.min(attemptTimeoutMs, remainingMs), signal, (attempt) =>
         system.ready(node, { settings, time, signal: attempt }),
       );
+      return onAttempt?.(node.name, undefined);
     } catch (latest) {
       signal.throwIfAborted();
       // If the last attempt was cut short, the one before says more.
@@ -92,6 +126,7 @@ export async function untilReady(
           [refused, busy].filter(Boolean).join(' ') || "If it needs longer, raise the system's readySeconds.";
         throw notReady(`never became ready in ${seconds} s: ${explain(error)}`, error, `${hint} `);
       }
+      onAttempt?.(node.name, explain(error));
       onWait(explain(error), error);
     }
     await time.sleep(Math.min(maxRetryMs, Math.max(retryMs, waitedMs() / 20)), signal);

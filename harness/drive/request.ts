@@ -54,6 +54,8 @@ export interface Progress extends Counts {
   readonly underWay: number;
   /** The active faults: `partition n1 | n2 n3`. */
   readonly faults: readonly string[];
+  /** The nodes that are not ready after a fault, with the reasons: `n3: its state was OFFLINE`. */
+  readonly waitingFor: readonly string[];
 }
 
 export interface DriveSummary {

@@ -13,7 +13,7 @@ import { Nemesis } from './nemesis.ts';
 import { measureSizes } from './measure-sizes.ts';
 import { collectMessages } from './collect-messages.ts';
 import { featuresOf } from './system-features.ts';
-import { readySeconds, recover, untilReady } from './ready.ts';
+import { type Readiness, readySeconds, recover, repairOf, untilReady } from './ready.ts';
 import type { DriveRequest, DriveSummary, RunStage } from './request.ts';
 import { generatorOf } from './source.ts';
 import { NodeMonitor } from './node-monitor.ts';
@@ -44,6 +44,9 @@ export class Run {
   readonly #nemesis: Nemesis;
   readonly #load: Load;
   readonly #recovery: RecoveryCheck;
+  readonly #readiness: Readiness;
+  /** For each node that is not ready after a fault, the reason. */
+  readonly #waitingFor = new Map<string, string>();
   #stage: RunStage = 'main';
   #reportedAt = -Infinity;
 
@@ -52,6 +55,15 @@ export class Run {
     this.#request = request;
     this.#random = seeded(plan.seed);
     this.#began = request.time.now();
+    this.#readiness = {
+      ...request,
+      repair: repairOf(request, (what, nodes) => this.#note(what, nodes)),
+      onAttempt: (node, reason) => {
+        if (reason === undefined) this.#waitingFor.delete(node);
+        else this.#waitingFor.set(node, reason);
+        this.#reportProgress();
+      },
+    };
     this.#monitor = new NodeMonitor({
       ...request,
       mayBeDownByFault: (node) => this.#nemesis.mayHaveKilled(node),
@@ -60,6 +72,7 @@ export class Run {
       ...request,
       journal,
       monitor: this.#monitor,
+      readiness: this.#readiness,
       restart: (node) => this.#restart(node),
       restartMs: () =>
         Math.max(...cluster.nodes.map(startLimitMs)) + readySeconds(request.system, request.time) * 1000,
@@ -139,7 +152,9 @@ export class Run {
         const random = this.#random.fork(`source ${phase.name}`);
         const { options } = plan.workload;
         const source =
-          phase.name === 'main' ? workload.main(options, random) : workload.final?.(options, random);
+          phase.name === 'main'
+            ? workload.main(options, random)
+            : workload.final?.(options, random, main?.source);
         if (source === undefined) continue;
         if (phase.name === 'final') await this.#recover(main);
         if (signal.aborted) return undefined;
@@ -194,10 +209,9 @@ export class Run {
     try {
       // Before dead nodes are started again.
       await this.#monitor.detectCrashes();
-      const note = (what: string, nodes: readonly string[]): void =>
-        void recorder.mark('step', what, { nodes });
-      if (plan.faults.length > 0) await restoreMembers(this.#request, cluster.nodes, log, note);
-      await recover(this.#request, cluster.nodes, signal, log);
+      if (plan.faults.length > 0)
+        await restoreMembers(this.#request, cluster.nodes, log, (what, nodes) => this.#note(what, nodes));
+      await recover(this.#readiness, cluster.nodes, signal, log);
       if (plan.faults.length === 0) return;
       await time.sleep(settleMs, signal);
     } catch (error) {
@@ -218,7 +232,11 @@ export class Run {
     const { time, signal } = this.#request;
     await withTimeout(time, startLimitMs(node), undefined, () => node.start());
     // An interrupted run does not need the node to be ready.
-    if (!signal.aborted) await untilReady(this.#request, node, signal);
+    if (!signal.aborted) await untilReady(this.#readiness, node, signal);
+  }
+
+  #note(what: string, nodes: readonly string[]): void {
+    this.#request.recorder.mark('step', what, { nodes });
   }
 
   #mark(mark: () => void): Error | undefined {
@@ -238,7 +256,15 @@ export class Run {
     const { counts, underWay } = this.#load;
     try {
       const seconds = (now - this.#began) / 1e9;
-      onProgress({ stage: this.#stage, seconds, ...counts, underWay, faults: this.#nemesis.activeFaults });
+      const waitingFor = [...this.#waitingFor].map(([node, reason]) => `${node}: ${reason}`);
+      onProgress({
+        stage: this.#stage,
+        seconds,
+        ...counts,
+        underWay,
+        faults: this.#nemesis.activeFaults,
+        waitingFor,
+      });
     } catch (error) {
       log({ message: 'progress callback failed', error: messageOf(error) });
     }

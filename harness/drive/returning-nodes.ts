@@ -1,0 +1,79 @@
+import type { Node } from '../runtime.ts';
+import { maxElectionMs } from '../system.ts';
+import { attemptTimeoutMs, type Readiness } from './ready.ts';
+import { explain, withTimeout } from './timeout.ts';
+
+/** The interval of checks while a node is not ready, and when it is. */
+const notReadyPollMs = 200;
+const readyPollMs = 1000;
+
+/**
+ * Checks and repairs the nodes after each healed fault. A node whose links work again may still have to catch up, or may have
+ * been excluded from its cluster, so it counts as unavailable until it is ready.
+ *
+ * All nodes are checked, because a system may exclude a node that the fault did not target.
+ */
+export class ReturningNodes {
+  readonly #readiness: Readiness;
+  readonly #isAffected: (node: string) => boolean;
+  readonly #notReady = new Set<string>();
+  readonly #watched = new Set<string>();
+  /** Nodes that are ready are checked again until this time, in ns. */
+  #watchUntil = 0;
+
+  /** @param isAffected whether an active fault keeps the node away, so that it cannot be repaired yet */
+  constructor(readiness: Readiness, isAffected: (node: string) => boolean) {
+    this.#readiness = readiness;
+    this.#isAffected = isAffected;
+  }
+
+  get notReady(): readonly string[] {
+    return [...this.#notReady];
+  }
+
+  /**
+   * Begin to check the nodes, until they are ready or the signal is aborted.
+   *
+   * @param returning the nodes that the fault had made unavailable
+   */
+  afterFault(nodes: readonly Node[], returning: readonly string[], signal: AbortSignal): void {
+    const { system, time } = this.#readiness;
+    // A node on the kit is ready whenever it runs.
+    if (signal.aborted || (system.simulation && !system.repair)) return;
+    for (const name of returning) this.#notReady.add(name);
+    // A server of MySQL that wakes up reports for 3 s that it is a member, and only then learns that it was excluded.
+    if (system.repair) this.#watchUntil = time.now() + maxElectionMs(system) * 1e6;
+    for (const node of nodes) if (!this.#watched.has(node.name)) void this.#watch(node, signal);
+  }
+
+  async #watch(node: Node, signal: AbortSignal): Promise<void> {
+    const { time } = this.#readiness;
+    const { name } = node;
+    this.#watched.add(name);
+    while (!signal.aborted) {
+      if (!this.#isAffected(name)) {
+        if (await this.#isReady(node, signal)) this.#notReady.delete(name);
+        else this.#notReady.add(name);
+      }
+      const isReady = !this.#notReady.has(name);
+      if (isReady && time.now() >= this.#watchUntil) break;
+      await time.sleep(isReady ? readyPollMs : notReadyPollMs, signal).catch(() => {});
+    }
+    this.#watched.delete(name);
+  }
+
+  async #isReady(node: Node, signal: AbortSignal): Promise<boolean> {
+    const { system, settings, time, repair, onAttempt } = this.#readiness;
+    try {
+      await repair?.(node, signal);
+      await withTimeout(time, attemptTimeoutMs, signal, (attempt) =>
+        system.ready(node, { settings, time, signal: attempt }),
+      );
+      onAttempt?.(node.name, undefined);
+      return true;
+    } catch (error) {
+      if (!signal.aborted) onAttempt?.(node.name, explain(error));
+      return false;
+    }
+  }
+}
