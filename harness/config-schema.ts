@@ -6,6 +6,7 @@ import {
   list,
   mapOf,
   number,
+  oneOf,
   strictRecordOf,
   string,
   text,
@@ -20,6 +21,19 @@ export const KnownViolation = strictRecordOf<config.KnownViolation>({
   until: v.message(v.pipe(v.string(), v.isoDate()), "a day, like '2026-12-31'"),
 });
 
+export const KubernetesToleration = strictRecordOf<config.KubernetesToleration>({
+  key: v.optional(string),
+  operator: v.optional(oneOf('Equal', 'Exists')),
+  value: v.optional(string),
+  effect: v.optional(oneOf('NoSchedule', 'PreferNoSchedule', 'NoExecute')),
+  tolerationSeconds: v.optional(number),
+});
+
+export const KubernetesResources = strictRecordOf<config.KubernetesResources>({
+  requests: v.optional(mapOf(string)),
+  limits: v.optional(mapOf(string)),
+});
+
 export const KubernetesConfig = strictRecordOf<config.KubernetesConfig>({
   context: v.optional(string),
   selector: v.optional(string),
@@ -29,6 +43,12 @@ export const KubernetesConfig = strictRecordOf<config.KubernetesConfig>({
     v.message(v.pipe(v.array(string), v.nonEmpty()), "a command, like ['kind', 'load', 'docker-image']"),
   ),
   registry: v.optional(string),
+  pullSecrets: v.optional(list(string)),
+  nodeSelector: v.optional(mapOf(string)),
+  tolerations: v.optional(list(KubernetesToleration)),
+  resources: v.optional(KubernetesResources),
+  helperResources: v.optional(KubernetesResources),
+  labels: v.optional(mapOf(string)),
 });
 
 const access: FieldsOf<config.SshAccess> = {

@@ -38,7 +38,7 @@ export interface KubernetesConfig {
    * names. They are changed by faults only. Without it, nodes get pods of their own.
    */
   readonly selector?: string;
-  /** The namespace of the existing pods. Default: the context's, or `default`. */
+  /** The namespace of the existing pods, and of {@link pullSecrets}. Default: the context's, or `default`. */
   readonly namespace?: string;
   /** The container of each existing pod that is the node. Default: the first. */
   readonly container?: string;
@@ -52,6 +52,33 @@ export interface KubernetesConfig {
    * them: `registry.example.com/team`.
    */
   readonly registry?: string;
+  /** Names of secrets for pulling images. They are copied from {@link namespace} to the namespace of each run. */
+  readonly pullSecrets?: readonly string[];
+  /** The labels of the machines on which nodes and clients may run. */
+  readonly nodeSelector?: Readonly<Record<string, string>>;
+  /** The taints of machines that nodes and clients tolerate. */
+  readonly tolerations?: readonly KubernetesToleration[];
+  /** The requests and limits of each container. */
+  readonly resources?: KubernetesResources;
+  /** Other ones for the agents and the clients' pod. Default: {@link resources}. */
+  readonly helperResources?: KubernetesResources;
+  /** Further labels for the run's namespace and all its pods. */
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** As in the specification of a pod. */
+export interface KubernetesToleration {
+  readonly key?: string;
+  readonly operator?: 'Equal' | 'Exists';
+  readonly value?: string;
+  readonly effect?: 'NoSchedule' | 'PreferNoSchedule' | 'NoExecute';
+  readonly tolerationSeconds?: number;
+}
+
+/** As in the specification of a container: `{ limits: { cpu: '1', memory: '1Gi' } }`. */
+export interface KubernetesResources {
+  readonly requests?: Readonly<Record<string, string>>;
+  readonly limits?: Readonly<Record<string, string>>;
 }
 
 export interface SshConfig extends SshAccess {

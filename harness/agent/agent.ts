@@ -35,7 +35,7 @@ export class Agent {
   readonly #name: string;
   readonly #timeoutMs: number;
   #lastId = 0;
-  #failure: Error | undefined;
+  readonly #gone = new AbortController();
 
   /**
    * @param name used in errors.
@@ -53,7 +53,7 @@ export class Agent {
 
   /** Execute a command. Resolves with the values of the response; rejects with {@link AgentRefusal} if it failed. */
   request(command: string, ...parameters: readonly (string | number)[]): Promise<string[]> {
-    if (this.#failure) return Promise.reject(this.#failure);
+    if (this.closed) return Promise.reject(this.gone.reason as Error);
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
       const ms = this.#timeoutMs;
@@ -65,15 +65,20 @@ export class Agent {
 
   /** Whether the connection has failed. */
   get closed(): boolean {
-    return this.#failure !== undefined;
+    return this.gone.aborted;
+  }
+
+  /** Aborted with an {@link EnvironmentError} when the connection fails. */
+  get gone(): AbortSignal {
+    return this.#gone.signal;
   }
 
   /** Reject all pending and future requests with this reason. */
   fail(reason: string): void {
-    this.#failure ??= new EnvironmentError(`${this.#name} is gone: ${reason}`);
+    this.#gone.abort(new EnvironmentError(`${this.#name} is gone: ${reason}`));
     for (const request of this.#pending.values()) {
       clearTimeout(request.timer);
-      request.reject(this.#failure);
+      request.reject(this.gone.reason as Error);
     }
     this.#pending.clear();
   }

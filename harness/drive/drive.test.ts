@@ -60,11 +60,12 @@ type More = Partial<Omit<DriveRequest, 'plan' | 'recorder'>> & {
   system?: System;
   recorder?: (recorder: Recorder) => Recorder;
   prepare?: (time: Time) => void;
+  lost?: AbortSignal;
 };
 
 async function driven(
   plan: Partial<Plan> = {},
-  { misbehaviour, recorder: wrap, prepare, ...more }: More = {},
+  { misbehaviour, recorder: wrap, prepare, lost, ...more }: More = {},
 ): Promise<Driven> {
   const time = virtualTime();
   const whole = { ...basePlan, ...plan };
@@ -79,7 +80,7 @@ async function driven(
       settings: { options: {}, bug: undefined, runtime: 'sim' },
       workload: anyRegisters,
       faults: Object.values(faults),
-      cluster: world.cluster,
+      cluster: { ...world.cluster, ...(lost && { lost }) },
       time,
       recorder: wrap ? wrap(memory) : memory,
       log: (line) => void log.push(line),
@@ -823,6 +824,17 @@ test('a machine that is lost is not a violation', async () => {
   );
   expect(summary.failure).toBe(lost);
   expect(violationsIn(marks)).toEqual([]);
+});
+
+test('a machine that is lost ends the run at once', async () => {
+  const lost = new AbortController();
+  const reason = new EnvironmentError('the agent on the machine m2 is gone');
+  const { summary } = await driven(
+    { faults: severalFaults },
+    { lost: lost.signal, prepare: (time) => void time.after(2000, () => lost.abort(reason)) },
+  );
+  expect(summary).toMatchObject({ failure: reason, interrupted: false, faults: { missed: 2 } });
+  expect(summary.seconds).toBeLessThan(3);
 });
 
 const violationsIn = (marks: readonly Mark[]): string[] =>

@@ -21,6 +21,7 @@ import { explain, withTimeout } from './timeout.ts';
  *
  * Rejects if a node never becomes ready, if setup fails, or if the system has no client for the workload.
  * Later errors are returned as the summary's `failure`, because the history up to then can still be checked.
+ * The loss of a machine is such an error, and ends the run at once.
  */
 export async function drive(request: DriveRequest): Promise<DriveSummary> {
   const binding = bindingOf(request);
@@ -32,7 +33,14 @@ export async function drive(request: DriveRequest): Promise<DriveSummary> {
     if (request.signal.aborted) return emptySummary(request);
     throw error;
   }
-  return await new Run(request, binding).drive();
+  const { lost } = request.cluster;
+  if (lost === undefined) return await new Run(request, binding).drive();
+  const summary = await new Run(
+    { ...request, signal: AbortSignal.any([request.signal, lost]) },
+    binding,
+  ).drive();
+  const isLost = lost.aborted && !request.signal.aborted;
+  return isLost ? { ...summary, interrupted: false, failure: lost.reason as Error } : summary;
 }
 
 function bindingOf({ system, workload, cluster, plan }: DriveRequest): ClientBinding {

@@ -65,7 +65,10 @@ async function startCluster(blueprint: Blueprint, signal: AbortSignal, find: Fin
     signal.throwIfAborted();
     const network = resources.use(new PlacedNetwork(places, setCuts));
     const started = await startNodes(blueprint, places, resources, signal);
-    return { network, ...started, [Symbol.asyncDispose]: () => resources.disposeAsync() };
+    const lost = AbortSignal.any(
+      places.flatMap((place) => [place, place.clients ?? place]).map(({ machine }) => machine.agent.gone),
+    );
+    return { network, lost, ...started, [Symbol.asyncDispose]: () => resources.disposeAsync() };
   } catch (cause) {
     // The first error is the one to report, not one of the clean-up.
     await resources.disposeAsync().catch((error: unknown) => {

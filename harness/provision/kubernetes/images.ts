@@ -8,6 +8,7 @@ import type { Log } from '../docker/engine/progress.ts';
 import { imageId } from '../docker/image/base-image.ts';
 import { ensureImage, imageOf, type ImageRequest } from '../docker/image/image.ts';
 import { statusOf, type KubernetesCluster } from './cluster/cluster.ts';
+import { mayGetPods } from './cluster/pod-settings.ts';
 
 /** The images of a run, under names that the cluster's machines know. */
 export interface RunImages {
@@ -29,7 +30,7 @@ export async function prepareImages(
 ): Promise<RunImages> {
   const { docker } = await connect();
   const requests = [await agentImage({ docker }, log, failingDisks), ...recipes.map(imageOf)];
-  const present = await imagesOn(cluster);
+  const present = await imagesOn(cluster, config);
   const published = new Map<string, string>();
   for (const request of requests) {
     if (published.has(request.image)) continue;
@@ -89,18 +90,26 @@ async function run([file = '', ...argv]: readonly string[]): Promise<void> {
   }
 }
 
-/** The names of the images on each machine. Empty if the user may not list machines; then images are copied each time. */
-async function imagesOn({ core }: KubernetesCluster): Promise<readonly ReadonlySet<string>[]> {
+/**
+ * The names of the images on each machine that may get a pod. Empty if the user may not list machines; then images are copied
+ * each time.
+ */
+async function imagesOn(
+  { core }: KubernetesCluster,
+  config: KubernetesConfig,
+): Promise<readonly ReadonlySet<string>[]> {
   try {
     const { items } = await core.listNode();
-    return items.map(
-      ({ status }) =>
-        new Set(
-          (status?.images ?? [])
-            .flatMap(({ names }) => names ?? [])
-            .map((name) => name.replace(/^docker\.io\/(library\/)?/, '')),
-        ),
-    );
+    return items
+      .filter((machine) => mayGetPods(machine, config))
+      .map(
+        ({ status }) =>
+          new Set(
+            (status?.images ?? [])
+              .flatMap(({ names }) => names ?? [])
+              .map((name) => name.replace(/^docker\.io\/(library\/)?/, '')),
+          ),
+      );
   } catch (cause) {
     if (statusOf(cause) === 403) return [];
     throw cause;

@@ -15,6 +15,7 @@ import { registerRun } from '../run-registry.ts';
 import { kubernetesError, openCluster, reasonOf, type KubernetesCluster } from './cluster/cluster.ts';
 import {
   AGENT,
+  agentPod,
   agentSet,
   CLIENTS_POD,
   clientsPod,
@@ -22,6 +23,7 @@ import {
   namespaceObject,
   nodePod,
 } from './cluster/objects.ts';
+import { copyPullSecrets, withSettings } from './cluster/pod-settings.ts';
 import { followOutput, startProcess } from './cluster/process.ts';
 import { containerId, existingPlace, type ExistingPod, findExistingPods } from './existing-pods.ts';
 import { prepareImages } from './images.ts';
@@ -77,7 +79,7 @@ async function findPlaces(
     // If a machine does not answer, the run stays registered, so that `labrys clean` finds it.
     await registration[Symbol.asyncDispose]();
   });
-  const pods = await createPods(cluster, namespace, blueprint, images, existing, signal);
+  const pods = await createPods(cluster, config, namespace, blueprint, images, existing, signal);
   await eachOf(
     [...pods.values()].filter(({ metadata }) => metadata?.generateName === `${AGENT}-`),
     async (pod) => {
@@ -127,6 +129,7 @@ async function startAgent(
  */
 async function createPods(
   cluster: KubernetesCluster,
+  config: KubernetesConfig,
   namespace: string,
   { run, nodes, failingDisks = false, log }: Blueprint,
   images: Awaited<ReturnType<typeof prepareImages>>,
@@ -135,27 +138,37 @@ async function createPods(
 ): Promise<ReadonlyMap<string, V1Pod>> {
   const { core, apps, context } = cluster;
   try {
-    await core.createNamespace({ body: namespaceObject(namespace, run) });
+    await core.createNamespace({ body: namespaceObject(namespace, run, config.labels) });
     log({ message: 'namespace created', name: namespace, context });
+    await copyPullSecrets(cluster, config, namespace);
     const wanted = [
       ...(existing
         ? []
-        : nodes.map((name, i) => nodePod(run, name, images.nodes[i] as string, images.agent))),
-      clientsPod(images.agent),
+        : nodes.map((name, i) =>
+            withSettings(nodePod(run, name, images.nodes[i] as string, images.agent), config, 'node'),
+          )),
+      withSettings(clientsPod(images.agent), config, 'clients'),
     ];
     await eachOf(wanted, (body) => createPod(cluster, namespace, body));
-    const placed = await waitForPods(cluster, namespace, wanted.length, 'placed', signal);
+    const placed = await waitForPods(cluster, namespace, wanted.length, 'placed', log, signal);
     const all = [...placed, ...[...(existing?.values() ?? [])].map(({ pod }) => pod)];
     const machines = [...new Set(all.map(({ spec }) => spec?.nodeName ?? ''))];
-    const agents = agentSet(images.agent, machines, failingDisks);
+    const agent = withSettings(agentPod(images.agent, machines, failingDisks), config, 'agent');
     // If the cluster refuses such a pod, a DaemonSet would not say so, and try again forever.
     await core.createNamespacedPod({
       namespace,
       dryRun: 'All',
-      body: { ...agents.spec?.template, metadata: { ...agents.spec?.template.metadata, name: AGENT } },
+      body: { ...agent, metadata: { ...agent.metadata, name: AGENT } },
     });
-    await apps.createNamespacedDaemonSet({ namespace, body: agents });
-    const pods = await waitForPods(cluster, namespace, wanted.length + machines.length, 'running', signal);
+    await apps.createNamespacedDaemonSet({ namespace, body: agentSet(agent) });
+    const pods = await waitForPods(
+      cluster,
+      namespace,
+      wanted.length + machines.length,
+      'running',
+      log,
+      signal,
+    );
     for (const { metadata, spec, status } of pods)
       log({ message: 'pod runs', pod: metadata?.name, machine: spec?.nodeName, host: status?.podIP });
     return new Map(pods.map((pod) => [pod.metadata?.name ?? '', pod]));

@@ -15,6 +15,7 @@ import {
   type KubernetesCluster,
 } from './cluster/cluster.ts';
 import { runOf } from './cluster/objects.ts';
+import { mayGetPods } from './cluster/pod-settings.ts';
 import { existingPodNames } from './existing-pods.ts';
 
 const PACKAGE = '@kubernetes/client-node';
@@ -124,7 +125,8 @@ async function diagnose(config: KubernetesConfig | undefined): Promise<readonly 
     const cluster = await openCluster(config);
     const { items } = await cluster.core.listNode();
     const versions = new Set(items.map(({ status }) => status?.nodeInfo?.kubeletVersion));
-    const detail = `${cluster.context}: ${items.length} machines with ${[...versions].join(', ')}`;
+    const usable = items.filter((machine) => mayGetPods(machine, config ?? {})).length;
+    const detail = `${cluster.context}: ${usable} of ${items.length} machines can get pods, with ${[...versions].join(', ')}`;
     const selected =
       config?.selector === undefined
         ? []

@@ -1,11 +1,17 @@
 import type { V1Pod } from '@kubernetes/client-node';
+import { escapeControls } from 'knossos-js/results';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EnvironmentError } from '../../errors.ts';
+import type { Blueprint } from '../../runtime.ts';
 import type { KubernetesCluster } from './cluster/cluster.ts';
+import { AGENT } from './cluster/objects.ts';
+import { isReady } from './cluster/pod-settings.ts';
 
 const POLL_MS = 100;
 /** Includes pulling images. */
 const TIMEOUT_MS = 300_000;
+/** After this time, the user learns why a pod has no machine. The wait goes on, because the cluster may add one. */
+const UNPLACED_MS = 5000;
 /** The kubelet tries again after any failure. After this time, it is considered permanent. */
 const FAILING_MS = 15_000;
 /** States of a container that cannot be started. */
@@ -21,29 +27,33 @@ export async function waitForPods(
   namespace: string,
   count: number,
   state: 'placed' | 'running',
+  log: Blueprint['log'],
   signal: AbortSignal,
 ): Promise<readonly V1Pod[]> {
-  const end = performance.now() + TIMEOUT_MS;
+  const began = performance.now();
+  const reported = new Set<string>();
   /** When each pod was first seen to fail, without a success since. */
   const failingSince = new Map<string, number>();
   for (;;) {
     const { items } = await core.listNamespacedPod({ namespace });
     const done = items.filter((pod) => (state === 'placed' ? pod.spec?.nodeName : isReady(pod)));
     if (done.length >= count) return done;
+    const waitedMs = performance.now() - began;
+    if (waitedMs > TIMEOUT_MS) throw timeoutOf(items.find((pod) => !done.includes(pod)));
     for (const pod of items) {
       const [name, now] = [pod.metadata?.name ?? '', performance.now()];
       const failure = failureOf(pod);
       if (failure === undefined) failingSince.delete(name);
       else if (now - (failingSince.get(name) ?? now) > FAILING_MS) throw failure;
       else failingSince.set(name, failingSince.get(name) ?? now);
-      if (now > end) throw timeoutOf(pod);
+      const reason = waitedMs > UNPLACED_MS ? whyUnplaced(pod) : undefined;
+      if (reason === undefined || reported.has(reason)) continue;
+      reported.add(reason);
+      log({ progress: `Waiting for a machine for pod ${name}: ${escapeControls(reason)}` });
     }
     await sleep(POLL_MS, undefined, { signal });
   }
 }
-
-const isReady = ({ status }: V1Pod): boolean =>
-  status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false;
 
 function failureOf({ metadata, status }: V1Pod): EnvironmentError | undefined {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
@@ -57,12 +67,15 @@ function failureOf({ metadata, status }: V1Pod): EnvironmentError | undefined {
   });
 }
 
-function timeoutOf({ metadata, spec, status }: V1Pod): EnvironmentError {
-  const unplaced = status?.conditions?.find(
-    ({ type, status: is }) => type === 'PodScheduled' && is === 'False',
-  );
-  const reason = unplaced?.message ?? `it is ${status?.phase} on ${spec?.nodeName}`;
+/** The scheduler's reason, if it has found no machine for the pod. */
+const whyUnplaced = ({ status }: V1Pod): string | undefined =>
+  status?.conditions?.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False')?.message;
+
+function timeoutOf(pod: V1Pod | undefined): EnvironmentError {
+  const reason = pod
+    ? (whyUnplaced(pod) ?? `it is ${pod.status?.phase} on ${pod.spec?.nodeName}`)
+    : 'it was not created';
   return new EnvironmentError(
-    `pod ${metadata?.name} does not run after ${TIMEOUT_MS / 60_000} minutes: ${reason}`,
+    `pod ${pod?.metadata?.name ?? AGENT} does not run after ${TIMEOUT_MS / 60_000} minutes: ${reason}`,
   );
 }

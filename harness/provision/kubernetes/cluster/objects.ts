@@ -1,4 +1,5 @@
 import type { V1Container, V1DaemonSet, V1Namespace, V1Pod } from '@kubernetes/client-node';
+import type { KubernetesConfig } from '../../../config.ts';
 import { AGENT_CAPABILITIES } from '../../docker/agent/agent.ts';
 import { NODE, RUN } from '../../docker/engine/labels.ts';
 import { inContainer } from '../../place.ts';
@@ -22,10 +23,15 @@ const toLabel = (text: string): string =>
 export const namespaceName = (run: string, unique: string): string =>
   `labrys-${toLabel(run).toLowerCase()}-${unique}`;
 
-export const namespaceObject = (name: string, run: string): V1Namespace => ({
+export const namespaceObject = (
+  name: string,
+  run: string,
+  labels: KubernetesConfig['labels'] = {},
+): V1Namespace => ({
   metadata: {
     name,
     labels: {
+      ...labels,
       [RUN]: toLabel(run),
       // Since Kubernetes 1.25, a cluster may refuse the agent's rights in namespaces without this label.
       'pod-security.kubernetes.io/enforce': 'privileged',
@@ -99,44 +105,40 @@ const agentSecurity: V1Container['securityContext'] = {
   seccompProfile: { type: 'Unconfined' },
 };
 
-/** An agent on each of these machines. `mountsDisks`: only privileged containers may open /dev/fuse. */
-export const agentSet = (
-  agentImage: string,
-  machines: readonly string[],
-  mountsDisks: boolean,
-): V1DaemonSet => ({
-  metadata: { name: AGENT },
+/** The pod of an agent on one of these machines. `mountsDisks`: only privileged containers may open /dev/fuse. */
+export const agentPod = (agentImage: string, machines: readonly string[], mountsDisks: boolean): V1Pod => ({
+  metadata: {
+    labels: { [NODE]: AGENT },
+    // Replaced by a field in 1.30, and still respected.
+    annotations: { 'container.apparmor.security.beta.kubernetes.io/agent': 'unconfined' },
+  },
   spec: {
-    selector: { matchLabels: { [NODE]: AGENT } },
-    template: {
-      metadata: {
-        labels: { [NODE]: AGENT },
-        // Replaced by a field in 1.30, and still respected.
-        annotations: { 'container.apparmor.security.beta.kubernetes.io/agent': 'unconfined' },
-      },
-      spec: {
-        ...isolated,
-        hostPID: true,
-        hostNetwork: true,
-        tolerations: [{ operator: 'Exists' }],
-        affinity: {
-          nodeAffinity: {
-            requiredDuringSchedulingIgnoredDuringExecution: {
-              nodeSelectorTerms: machines.map((name) => ({
-                matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
-              })),
-            },
-          },
+    ...isolated,
+    hostPID: true,
+    hostNetwork: true,
+    tolerations: [{ operator: 'Exists' }],
+    affinity: {
+      nodeAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: {
+          nodeSelectorTerms: machines.map((name) => ({
+            matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
+          })),
         },
-        containers: [
-          {
-            name: 'agent',
-            image: agentImage,
-            command: ['sleep', 'infinity'],
-            securityContext: mountsDisks ? { runAsUser: 0, privileged: true } : agentSecurity,
-          },
-        ],
       },
     },
+    containers: [
+      {
+        name: 'agent',
+        image: agentImage,
+        command: ['sleep', 'infinity'],
+        securityContext: mountsDisks ? { runAsUser: 0, privileged: true } : agentSecurity,
+      },
+    ],
   },
+});
+
+/** An agent on each machine that its pod allows. */
+export const agentSet = (template: V1Pod): V1DaemonSet => ({
+  metadata: { name: AGENT, labels: { ...template.metadata?.labels } },
+  spec: { selector: { matchLabels: { [NODE]: AGENT } }, template },
 });
