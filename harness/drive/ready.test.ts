@@ -96,6 +96,7 @@ test('on a busy machine, nodes have longer, and the user learns what they wait f
   const time = { ...virtualTime(), slowdown: () => 9 };
   const system = {
     readySeconds: 10,
+    ports: {},
     ready: async ({ name }: Node) => {
       if (name !== 'n1') throw new Error('it is starting up');
     },
@@ -117,3 +118,36 @@ test('on a busy machine, nodes have longer, and the user learns what they wait f
     expect.stringMatching(/for 30 s/),
   ]);
 });
+
+test.each([
+  ['nowhere', '', []],
+  ['at its other port', '00000000:1F41', []],
+  [
+    'on localhost only',
+    '0100007F:1F40',
+    [expect.stringContaining('n1 listens at 127.0.0.1:8000. Correct `ports`')],
+  ],
+])(
+  'while a node starts and listens %s from 7 s on, there is advice about ports only if they are wrong',
+  async (_, address, advice) => {
+    const time = virtualTime();
+    const refused = Object.assign(new Error('refused'), {
+      code: 'ECONNREFUSED',
+      address: '10.0.0.1',
+      port: 8000,
+    });
+    const system = {
+      ports: { client: 8000, peer: 8001 },
+      ready: () => (time.now() < 14e9 ? Promise.reject(refused) : Promise.resolve()),
+    } as unknown as System;
+    const exec = async () => ({ stdout: time.now() < 7e9 ? '' : `0: ${address} 00000000:0000 0A 0` });
+    const node = { name: 'n1', state: async () => 'running', exec } as unknown as Node;
+    const settings = { options: {}, bug: undefined, runtime: 'local' } as const;
+    const lines: unknown[] = [];
+    const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
+    await time.run(() =>
+      untilAllReady({ system, settings, time, log }, [node], new AbortController().signal),
+    );
+    expect(lines).toEqual(advice);
+  },
+);

@@ -31,7 +31,7 @@ const MAX_SLOWDOWN = 4;
 const OVERLOAD = 16;
 /** While nodes are not ready, the user learns why after this time, and then at this interval. */
 const reportMs = 15_000;
-/** If a connection is still refused after this time, the user learns where the node listens. */
+/** If a connection is still refused after this time, the user learns if the node listens elsewhere. */
 const refusedMs = 5000;
 
 const slowdownOf = (time: Time): number => time.slowdown?.() ?? 1;
@@ -143,16 +143,19 @@ export async function untilAllReady(
   const stop = (): void => waiting.abort(signal.reason);
   if (signal.aborted) stop();
   signal.addEventListener('abort', stop, { once: true });
-  const { time, log } = readiness;
+  const { system, time, log } = readiness;
   const start = time.now();
   let reportAtMs = reportMs;
   const reasons = new Map<string, string>();
-  let hasAskedWhy = false;
+  let askWhyAtMs = refusedMs;
   const onWait = (node: Node, error: unknown): void => {
     const waitedMs = (time.now() - start) / 1e6;
-    if (!hasAskedWhy && waitedMs >= refusedMs) {
-      hasAskedWhy = true;
-      void whyRefused(node, error, waiting.signal).then((reason) => reason && log?.({ progress: reason }));
+    if (waitedMs >= askWhyAtMs) {
+      askWhyAtMs = Infinity;
+      void whyRefused(node, error, waiting.signal, Object.values(system.ports)).then((reason) => {
+        if (reason === undefined) askWhyAtMs = waitedMs + refusedMs;
+        else log?.({ progress: reason });
+      });
     }
     if (waitedMs < reportAtMs) return;
     reportAtMs = waitedMs + reportMs;

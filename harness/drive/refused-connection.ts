@@ -6,11 +6,15 @@ const LISTEN = '0A';
 /**
  * If the connection was refused: where the node listens instead, because a wrong port and a server that listens on localhost
  * only are common mistakes. Otherwise undefined.
+ *
+ * @param whileStarting the system's ports, if the node may still be starting. Then the answer is undefined, too, unless the node
+ *   listens at an unexpected address: a database may create its files for a minute before it opens a port.
  */
 export async function whyRefused(
   node: Node,
   error: unknown,
-  signal?: AbortSignal,
+  signal: AbortSignal,
+  whileStarting?: readonly number[],
 ): Promise<string | undefined> {
   const { code, address, port } = ((error as Error | undefined)?.cause ??
     error ??
@@ -21,6 +25,9 @@ export async function whyRefused(
   if (code !== 'ECONNREFUSED' || address === undefined) return undefined;
   const table = await node.exec?.(['sh', '-c', 'cat /proc/net/tcp*'], signal).catch(() => undefined);
   const listens = table && listeningAddresses(table.stdout);
+  const isExpected = (one: string): boolean =>
+    whileStarting?.some((other) => other !== port && one.endsWith(`:${other}`)) === true;
+  if (whileStarting && (listens ?? []).every(isExpected)) return undefined;
   const refused = `Nothing listens at ${address}:${port}.`;
   if (listens?.length === 0) return `${refused} ${node.name} listens at no other address either.`;
   const others = listens

@@ -116,3 +116,19 @@ test('a counterexample that fills several screens keeps the read in question', (
   expect(operations.at(-1)).toMatchObject({ f: 'read', output: 7 });
   expect(omitted).toBe('285 more operations are not shown: add, with a sum of 1,140.');
 });
+
+test('a fault that kills nodes is shown with the time of their restart', () => {
+  const evidence = { outcome: 'confirmed', how: 'seen' } as const;
+  const faults = ['kill', 'pause'].map((name): RecordedFault => ({
+    name,
+    what: 'n1',
+    nodes: ['n1'],
+    from: 1,
+    to: 20,
+    steady: [1, 2],
+    evidence,
+    tookEffect: true,
+  }));
+  const operation = { id: 0, process: 0, f: 'read', outcome: 'ok', call: 10, return: 11 } as const;
+  expect(faultsAround([operation], faults).map(({ restart }) => restart)).toEqual([2, undefined]);
+});

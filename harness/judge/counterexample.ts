@@ -195,6 +195,10 @@ export function faultsOf(
   return { faults: drawn.map(intervalOf), ...(others.length > 0 && { otherFaults: others.map(intervalOf) }) };
 }
 
-function intervalOf({ name, what, nodes, from, to }: RecordedFault): FaultInterval {
-  return { name, what, nodes, from, ...(to !== undefined && { to }) };
+/** Faults whose heal consists of a restart. */
+const healedByRestart: ReadonlySet<string> = new Set(['kill', 'outage', 'power-failure']);
+
+function intervalOf({ name, what, nodes, from, to, steady }: RecordedFault): FaultInterval {
+  const restart = steady && healedByRestart.has(name) && { restart: steady[1] };
+  return { name, what, nodes, from, ...(to !== undefined && { to }), ...restart };
 }

@@ -225,6 +225,19 @@ test('skipped faults are no evidence', async () => {
   expect(result.metrics).toMatchObject({ faults: 0, overlappedFaults: 0 });
 });
 
+test('a pass says so if most faults were skipped', async () => {
+  const evidence = { outcome: 'skipped', reason: 'a majority must stay up' };
+  let events = withFault(load(), { from: 20e6, to: 60e6, evidence: { outcome: 'confirmed', how: 'probed' } });
+  for (const from of [70e6, 80e6]) events = withFault(events, { from, to: from + 1e6, evidence });
+  expect(await judged(events, { faults })).toMatchObject({
+    verdict: 'pass',
+    sentence: expect.stringContaining(
+      'fault. 2 of 3 faults were skipped, most often because a majority must stay up. This',
+    ),
+    metrics: { faults: 1, faultsSkipped: 2 },
+  });
+});
+
 test('with too few operations, the verdict is undecided', async () => {
   const requires = { ...plan.requires, okOperations: 10_000 };
   const result = await judged(load(), { requires });

@@ -4,7 +4,7 @@ import type { ShownOperation, RunVerdict } from '../record/result.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import type { Finding } from './finding.ts';
 import type { CutShort, Survey } from './survey.ts';
-import { plural } from './operation-phrases.ts';
+import { count, plural } from './operation-phrases.ts';
 
 /** The result of a run in one sentence, and the reason if there is no verdict. */
 export interface Summary {
@@ -44,7 +44,7 @@ export function summarize(input: SummaryInput): Summary {
       return undecided(input);
     case 'pass':
       return {
-        sentence: `${passSentence(input)}${crashSentences(input)} ${CAVEAT}`,
+        sentence: `${passSentence(input)}${skippedSentence(input)}${crashSentences(input)} ${CAVEAT}`,
       };
   }
 }
@@ -71,6 +71,14 @@ function passSentence({ checks, survey, areFaultsKnown = true }: SummaryInput): 
   if (checks.some(({ checker }) => checker === 'linearizable'))
     return `${subject} are linearizable${underFaults}.`;
   return `${subject} satisfy ${checks.map(({ checker }) => checker).join(', ')}${underFaults}.`;
+}
+
+/** A pass says less than it seems to if most faults were not injected. */
+function skippedSentence({ survey: { faults } }: SummaryInput): string {
+  const reasons = faults.flatMap(({ evidence }) => (evidence.outcome === 'skipped' ? evidence.reason : []));
+  if (2 * reasons.length <= faults.length) return '';
+  const [[reason] = []] = [...Map.groupBy(reasons, String)].toSorted(([, a], [, b]) => b.length - a.length);
+  return ` ${count(reasons.length)} of ${count(faults.length)} faults were skipped, most often because ${reason}.`;
 }
 
 function crashSentences({ survey }: SummaryInput): string {

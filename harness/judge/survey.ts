@@ -218,6 +218,7 @@ function metricsOf(
     ).reduce((sum, overlaps) => sum + overlaps, 0),
     faults: injected.length,
     faultsConfirmed: injected.filter(({ evidence }) => evidence.outcome === 'confirmed').length,
+    ...(injected.length < faults.length && { faultsSkipped: faults.length - injected.length }),
     seconds: Math.max(last, marks.at(-1)?.time ?? 0) / 1e9,
     operationsPerSecond: main.to > main.from ? Math.round((inMain / (main.to - main.from)) * 1e9) : 0,
     latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: quantile(1) },

@@ -46,6 +46,8 @@ export const FaultInterval = record({
   nodes: list(string),
   from: number,
   to: v.optional(number),
+  /** For a fault that ends processes until its heal: when they were started again. They were ready at `to`. */
+  restart: v.optional(number),
 });
 export type FaultInterval = TypeOf<typeof FaultInterval>;
 
@@ -78,6 +80,8 @@ export const Metrics = record({
   overlappedFaults: fromZero,
   faults: fromZero,
   faultsConfirmed: fromZero,
+  /** Not injected, for want of a target or to keep a majority. Absent if there were none. */
+  faultsSkipped: v.optional(fromZero),
   seconds: fromZero,
   /** In the main phase. */
   operationsPerSecond: fromZero,

@@ -25,6 +25,7 @@ test('a violation has a sentence, a figure, all checks, and commands', () => {
 
   ✗ linearizable  2 of 14,801 reads   ✓ sequential   ✓ causal   ✓ monotonic reads   ✓ monotonic writes
   ✓ read your writes   ✓ writes follow reads
+  The history still satisfies: sequential.
   29,893 operations: 29,310 ok, 459 failed, 124 unknown. 8,071 overlapped a fault. 3 of 3 faults confirmed.
 
   report      results/2026-11-21T02-14-07-toykv-register-4711/index.html
@@ -49,6 +50,37 @@ test('if a read returned a rejected write, a possible bug in the client is menti
   const anomaly = { ...counterexample!.anomaly, kind: 'aborted read', explanation };
   const result = { ...run.result, counterexample: { ...counterexample!, anomaly } };
   expect(plain({ ...run, result }, 200)).toContain(advice);
+});
+
+test.each([
+  [['n1'], 11, 'n1 answered 1.34 s after its restart, before it was ready (kill n1).'],
+  [
+    ['n1', 'n2'],
+    11,
+    'n1 answered 1.34 s after its restart, before all restarted nodes were ready (kill n1 n2).',
+  ],
+  [['n2'], 11, 'n1 answered, 2.34 s into kill n2.'],
+])('the answer of a node that was killed counts from its restart: %s', (nodes, restart, sentence) => {
+  const run = samples.staleRead();
+  const faults = [{ name: 'kill', what: nodes.join(' '), nodes, from: 10, restart, to: 20 }];
+  const result = { ...run.result, counterexample: { ...run.result.counterexample!, faults } };
+  expect(plain({ ...run, result }).replaceAll('\n ', '')).toContain(sentence);
+});
+
+test('the models that a history still satisfies, and the number of skipped faults, follow the checks', () => {
+  const run = samples.staleRead();
+  const map = [
+    { promise: 'linearizable', proof: 'refuted', by: 'a check' },
+    { promise: 'strongly regular', proof: 'proven', by: 'a check' },
+    { promise: 'regular', proof: 'proven', by: 'a check' },
+    { promise: 'sequential', proof: 'proven', by: 'a check' },
+  ] as const;
+  const block = plain({
+    ...run,
+    result: { ...run.result, map, metrics: { ...run.result.metrics, faultsSkipped: 34 } },
+  });
+  expect(block).toContain('\n  The history still satisfies: strongly regular, sequential.\n');
+  expect(block).toContain('3 of 3 faults confirmed. 34 skipped.');
 });
 
 test('the text is the same with and without colour', () => {

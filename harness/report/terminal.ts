@@ -3,6 +3,7 @@ import { escapeControls } from 'knossos-js/results';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
+import { strongestSatisfied } from './consistency/satisfied.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
 import { proofOf } from './proof.ts';
 import { nodeFindings } from './node-findings.ts';
@@ -164,6 +165,7 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
   if (line !== '') lines.push(line);
   return [
     ...lines,
+    ...stillSatisfied(result, paint, width),
     ...metricsLine(result),
     ...broadcastLines(plan, result),
     ...errorLines(result, paint),
@@ -171,15 +173,29 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
   ];
 }
 
+/** The weaker consistency models that hold after a violation. They tell lag from loss. */
+function stillSatisfied({ verdict, map = [] }: Result, paint: Paint, width: number): string[] {
+  const models = strongestSatisfied(map).map((model) => formatName(model, 60));
+  if (verdict !== 'violation' || models.length === 0 || map.every(({ proof }) => proof === 'proven'))
+    return [];
+  return wrapped(
+    [{ text: `The history still satisfies: ${models.join(', ')}.`, kind: 'plain' }],
+    paint,
+    width,
+  );
+}
+
 function metricsLine({ metrics }: Result): string[] {
-  const { operations, ok, failed, unknown, overlappedFaults, faults, faultsConfirmed } = metrics;
+  const { operations, ok, failed, unknown, overlappedFaults, faults, faultsConfirmed, faultsSkipped } =
+    metrics;
   if (operations === 0) return [];
   const injected =
     faults === 0
       ? 'No fault was injected.'
       : `${formatCount(overlappedFaults)} overlapped a fault. ${faultsConfirmed} of ${plural(faults, 'fault')} confirmed.`;
+  const skipped = faultsSkipped === undefined ? '' : ` ${formatCount(faultsSkipped)} skipped.`;
   return [
-    `  ${formatCount(operations)} operations: ${formatCount(ok)} ok, ${formatCount(failed)} failed, ${formatCount(unknown)} unknown. ${injected}`,
+    `  ${formatCount(operations)} operations: ${formatCount(ok)} ok, ${formatCount(failed)} failed, ${formatCount(unknown)} unknown. ${injected}${skipped}`,
   ];
 }
 

@@ -71,7 +71,15 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
   const node = impossible.node === undefined ? undefined : formatName(impossible.node);
   const { faults, otherFaults = [] } = proof.counterexample;
   const earlier = [...faults, ...otherFaults].filter((one) => one !== fault && one.from <= impossible.call);
-  if (fault !== undefined)
+  if (
+    fault?.restart !== undefined &&
+    fault.restart <= impossible.call &&
+    fault.nodes.includes(impossible.node ?? '')
+  )
+    sentences.push(
+      `${node} answered ${formatDuration(impossible.call - fault.restart)} after its restart, before ${fault.nodes.length > 1 ? 'all restarted nodes were' : 'it was'} ready (${formatFault(fault)}).`,
+    );
+  else if (fault !== undefined)
     sentences.push(
       `${node === undefined ? 'It was invoked' : `${node} answered,`} ${formatDuration(impossible.call - fault.from)} into ${formatFault(fault)}.`,
     );
@@ -84,7 +92,7 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
   const verdict = leaves(result.checks).find((one) => one.checker === checker && one.valid === false);
   sentences.push(...(verdict === undefined ? [] : otherExtents(verdict, result.extent)));
   // A client that reports an unknown outcome as a failure makes a correct system look wrong. It is the most common client bug.
-  if (/\b(rejected|failed)\b/.test(proof.counterexample.anomaly.explanation))
+  if (/\b(rejected|failed)\b/.test(proof.counterexample.anomaly.explanation.replace(/ is unknown \(.*/s, '')))
     sentences.push(
       'If the operation may have taken effect after all, the client must not throw NotApplied for it.',
     );

@@ -12,6 +12,10 @@ export function explain(history: History, records: ElementRecords, element: numb
   const value = print(records.values[element]);
   const row = (column: readonly number[]): number => column[element];
   const operation = (column: readonly number[]): Operation => history.operation(row(column));
+  // If only a read shows the element, the outcome of its add tells a broken promise from a write that was never confirmed.
+  const ofAdd = [NONE, row(records.known)].includes(row(records.add))
+    ? ''
+    : describeAdd(operation(records.add));
   switch (kind) {
     case 'lost': {
       const known = operation(records.known);
@@ -22,13 +26,13 @@ export function explain(history: History, records: ElementRecords, element: numb
         return anomaly(
           'lost',
           [known, missed],
-          `${subject(known)}’s ${describeEvidence(known, value)} completed${atTime(known.returnTime)}; ${reads} ${value}.`,
+          `${subject(known)}’s ${describeEvidence(known, value)} completed${atTime(known.returnTime)}; ${reads} ${value}.${ofAdd}`,
         );
       const found = operation(records.lastFound);
       return anomaly(
         'lost',
         [known, found, missed],
-        `${value} was ${found.key === undefined ? 'there' : `in${keyPhrase(found)}`}${atTime(found.callTime)}, when ${clientName(found)} read it; ${reads} it.`,
+        `${value} was ${found.key === undefined ? 'there' : `in${keyPhrase(found)}`}${atTime(found.callTime)}, when ${clientName(found)} read it; ${reads} it.${ofAdd}`,
       );
     }
     case 'stale': {
@@ -38,7 +42,7 @@ export function explain(history: History, records: ElementRecords, element: numb
       return anomaly(
         'stale',
         [known, missed, operation(records.lastFound)],
-        `${subject(missed)} read${keyPhrase(missed)}${atTime(missed.callTime)} and did not find ${value}, although ${clientName(known)}’s ${describeEvidence(known, value)} had completed ${ago}.`,
+        `${subject(missed)} read${keyPhrase(missed)}${atTime(missed.callTime)} and did not find ${value}, although ${clientName(known)}’s ${describeEvidence(known, value)} had completed ${ago}.${ofAdd}`,
       );
     }
     case 'duplicated': {
@@ -70,6 +74,14 @@ function describeEvidence(known: Operation, value: string): string {
   if (known.f !== 'add')
     return `read${known.key === undefined ? '' : ` of${keyPhrase(known)}`} with ${value}`;
   return known.key === undefined ? `add of ${value}` : `add of ${value} to${keyPhrase(known)}`;
+}
+
+function describeAdd({ f, outcome, error, returnTime }: Operation): string {
+  const reason = error === undefined ? '' : ` (${error})`;
+  if (outcome === 'ok') return ` Its ${f} was acknowledged${atTime(returnTime)}.`;
+  return outcome === 'fail'
+    ? ` Its ${f} was rejected${reason}.`
+    : ` Its ${f} was never acknowledged: the outcome is unknown${reason}.`;
 }
 
 function describeRead(read: Operation): string {

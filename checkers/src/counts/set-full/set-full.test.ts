@@ -193,3 +193,15 @@ test('missing elements are no violation if elements were also removed', () => {
     reason: expect.stringContaining('use the model set instead') as string,
   });
 });
+
+test.each([
+  ['+1? {1} {} {1}', / earlier\. Its add was never acknowledged: the outcome is unknown\.$/],
+  ['+1? {1} {}', /did not return 1\. Its add was never acknowledged/],
+  ['+1! {1} {}', / Its add was rejected\.$/],
+  ['+1 {} {1}', / earlier\.$/],
+])(
+  'a missing element that only a read proves is explained with the outcome of its add: %s',
+  (text, explanation) => {
+    expect(judge(text).anomalies[0]?.explanation).toMatch(explanation);
+  },
+);
