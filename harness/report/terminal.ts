@@ -3,6 +3,7 @@ import { escapeControls } from 'knossos-js/results';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
+import { consistencyModels } from './consistency/models.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
 import { proofOf } from './proof.ts';
@@ -175,7 +176,10 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
 
 /** The weaker consistency models that hold after a violation. They tell lag from loss. */
 function stillSatisfied({ verdict, map = [] }: Result, paint: Paint, width: number): string[] {
-  const models = strongestSatisfied(map).map((model) => formatName(model, 60));
+  // Abbreviations, such as CCv, are explained.
+  const models = strongestSatisfied(map).map((model) =>
+    /^[A-Z]/.test(model) ? `${model} (${consistencyModels.get(model)?.meaning})` : model,
+  );
   if (verdict !== 'violation' || models.length === 0 || map.every(({ proof }) => proof === 'proven'))
     return [];
   return wrapped(
