@@ -6,7 +6,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund --legacy-peer-deps @automerge/automerge@3.5.0
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund --legacy-peer-deps @automerge/automerge@3.5.0 > /dev/null || exit 2
 cat > check.mjs << 'JS'
 import { change, Counter, from, load, merge, save } from '@automerge/automerge';
 

@@ -5,7 +5,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'kill "$(cat "$folder/pid")" 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq beanstalkd=1.12-2+b1
+apt-get -o APT::Sandbox::User=root download -qq beanstalkd=1.12-2+b1 || exit 2
 dpkg -x ./*.deb . && mkdir binlog
 cat > check.py << 'PYTHON'
 import socket, subprocess, time
@@ -43,5 +43,5 @@ after = priorities(stream)
 print(f'put with priority 9, released with priority 1 (without a delay, with one): {before}; after a restart: {after}')
 assert (before, after) == ([1, 1], [9, 1])
 PYTHON
-python3 check.py
+timeout 60 python3 check.py
 # Output: put with priority 9, released with priority 1 (without a delay, with one): [1, 1]; after a restart: [9, 1]

@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
 # The HyperLogLog of bloom-filters 3.0.4 counts about half of the elements while they are few: 100 of 200, where `accuracy()`
 # promises an error of 3 %. It numbers the first bit of a hash 0 instead of 1, which is also the value of an empty register,
-# so that every other element leaves no trace. For large sets, its formula has a factor of 2 that makes up for this.
+# so that every other element leaves no trace. Larger sets are counted too high instead: 2,000 elements as more than 2,500.
 set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund bloom-filters@3.0.4
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund bloom-filters@3.0.4 > /dev/null || exit 2
 node -e '
   const { HyperLogLog } = require("bloom-filters");
-  for (const elements of [10, 50, 200]) {
+  for (const elements of [10, 50, 200, 2000]) {
     const sketch = new HyperLogLog(1024);
     for (let i = 0; i < elements; i++) sketch.update(`element ${i}`);
     console.log(`${elements} elements: ${sketch.count(true)}, promised error ${(100 * sketch.accuracy()).toFixed(0)} %`);
   }
 ' | tee output
-awk '$3 > 0.7 * $1 { wrong = 1 } END { exit wrong || NR != 3 }' output
+awk '$1 < 2000 ? $3 + 0 > 0.7 * $1 : $3 + 0 < 2500 { wrong = 1 } END { exit wrong || NR != 4 }' output

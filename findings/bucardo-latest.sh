@@ -4,19 +4,21 @@
 # the table last wins for all rows. Row 1 was changed on the first server, and a second later on the other. The later value is
 # lost on both, because the first server has changed row 2 since.
 set -euo pipefail
-# Bucardo stores its settings in lower case.
-folder=$(mktemp -u | tr '[:upper:]' '[:lower:]')
+# Bucardo stores its settings in lower case, and cuts the path of a log at its first dot.
+folder=$(mktemp -u -t bucardo-XXXXXXXX | tr '[:upper:]' '[:lower:]')
 mkdir "$folder"
 as=()
 [ "$(id -u)" = 0 ] && as=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
+trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 apt-get -o APT::Sandbox::User=root download -qq bucardo=5.6.0-4 postgresql-15 postgresql-client-15 postgresql-plperl-15 \
-  libpq5 libperl5.36 libdbi-perl libdbd-pg-perl libdbix-safe-perl libboolean-perl libencode-locale-perl
+  libpq5 libxml2 libicu72 libperl5.36 libdbi-perl libdbd-pg-perl libdbix-safe-perl libboolean-perl libencode-locale-perl || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
 cp usr/share/bucardo/bucardo.schema .
-export HOME=$folder PGHOST=127.0.0.1 PGUSER=postgres PATH=$folder/usr/lib/postgresql/15/bin:$PATH
+export HOME=$folder TMPDIR=$folder PGCONNECT_TIMEOUT=10 PGHOST=127.0.0.1 PGUSER=postgres PATH=$folder/usr/lib/postgresql/15/bin:$PATH
 export LD_LIBRARY_PATH=$folder/usr/lib/x86_64-linux-gnu
 export PERL5LIB=$folder/usr/share/perl5:$folder/usr/lib/x86_64-linux-gnu/perl5/5.36
+postgres --version
 mkdir run log one two
 [ "$(id -u)" = 0 ] && chown -R nobody . && chmod 755 .
 

@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
 # Two clients of npm with their default settings, each the only one of its server, behind a proxy that loses answers:
+# - ioredis 6.2.0 increments a counter once, and answers are lost for eight seconds. The counter grows by more than 20: the limit
+#   of 20 in `maxRetriesPerRequest` counts anew for each connection, and the client repeats the command with each.
 # - etcd3 1.1.2 creates a key if it is absent, and one answer is lost. The client repeats the transaction and reports that
 #   the key existed. It is the client's own: a lock that nobody has.
-# - ioredis 6.2.0 increments a counter once, and answers are lost for eight seconds. The client repeats the command with each
-#   new connection, beyond the limit of 20 in `maxRetriesPerRequest`, which counts anew for each.
 set -euo pipefail
 folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq etcd-server redis-server redis-tools
+apt-get -o APT::Sandbox::User=root download -qq 'etcd-server=3.4.23-*' 'redis-server=5:7.0.15-*' 'redis-tools=5:7.0.15-*' \
+  libatomic1 libjemalloc2 liblzf1 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
-npm install --silent --no-audit --no-fund etcd3@1.1.2 ioredis@6.2.0
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund etcd3@1.1.2 ioredis@6.2.0 > /dev/null || exit 2
 cat > lose.mjs << 'JS'
 import { connect, createServer } from 'node:net';
 import { Etcd3 } from 'etcd3';
@@ -55,10 +56,10 @@ JS
 usr/bin/etcd --data-dir "$folder/etcd" --listen-client-urls http://127.0.0.1:14379 \
   --advertise-client-urls http://127.0.0.1:14379 --listen-peer-urls http://127.0.0.1:14381 2> etcd.log &
 pids+=($!)
-usr/bin/redis-server --port 14380 --bind 127.0.0.1 --dir "$folder" --save '' > redis.log &
+LD_LIBRARY_PATH=usr/lib/x86_64-linux-gnu usr/bin/redis-server --port 14380 --bind 127.0.0.1 --dir "$folder" --save '' > redis.log &
 pids+=($!)
 sleep 3
-node lose.mjs | tee output
+timeout 120 node lose.mjs | tee output
 diff output - << 'EXPECTED'
 etcd3: refused, and the value is mine
 ioredis: one increment counted more than 20 times

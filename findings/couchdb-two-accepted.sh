@@ -8,12 +8,15 @@ folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels couchdb=3.3.1 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels couchdb=3.3.1 > /dev/null || exit 2
+SECONDS=0
+# Pauses in a wait. 240 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 240)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 couchdb=$folder/packages/lib/couchdb
 export ERL_EPMD_PORT=14369 ERL_EPMD_ADDRESS=127.0.0.1
 "$couchdb"/erts-*/bin/epmd &
 pids+=($!)
-request() { curl -sS -u admin:secret -H 'Content-Type: application/json' "127.0.0.1:1598$1/$2" "${@:3}"; }
+request() { curl -sS -m 60 -u admin:secret -H 'Content-Type: application/json' "127.0.0.1:1598$1/$2" "${@:3}"; }
 for node in 1 2 3; do
   mkdir "$node"
   cat > "$node/vm.args" << EOF
@@ -21,6 +24,7 @@ for node in 1 2 3; do
 -setcookie secret
 -kernel inet_dist_use_interface {127,0,0,1}
 -noinput
++sbwt none +sbwtdcpu none +sbwtdio none
 EOF
   cat > "$node/settings.ini" << EOF
 [couchdb]
@@ -37,7 +41,7 @@ EOF
   pids+=($!)
 done
 for node in 1 2 3; do
-  until request $node _up -f > /dev/null 2>&1; do sleep 0.2; done
+  until request $node _up -f > /dev/null 2>&1; do retry $node/log; done
 done
 for node in 2 3; do request 1 "_node/_local/_nodes/node$node@127.0.0.1" -X PUT -d '{}'; done > /dev/null
 request 1 documents -X PUT > /dev/null
@@ -61,11 +65,12 @@ const create = async () => {
 const seen = new Set();
 while (!seen.has('201 202 409: read 201, later 202') && id < 10_000) {
   const created = [];
-  while (created.length < 300) created.push(await create());
+  while (created.length < 100) created.push(await create());
   await new Promise((resolve) => setTimeout(resolve, 5000));
   for (const { answers, before, read } of created) seen.add(`${answers}: read ${before}, later ${await read()}`);
+  console.error(`${id} documents so far, with ${seen.size} different outcomes`);
 }
 console.log(`${id} documents\n${[...seen].sort().join('\n')}`);
 JS
-node create.mjs | tee output
+timeout 900 node create.mjs | tee output
 grep -q '201 202 409: read 201, later 202' output

@@ -7,7 +7,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund --ignore-scripts delta-crdts@0.10.3
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund --ignore-scripts delta-crdts@0.10.3 > /dev/null || exit 2
 cat > check.cjs << 'JS'
 const type = require('delta-crdts');
 

@@ -9,11 +9,17 @@ folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq bind9 bind9-dnsutils bind9-libs knot=3.2.6-1 libknot13=3.2.6-1 \
+apt-get -o APT::Sandbox::User=root download -qq 'bind9=1:9.18.*' 'bind9-dnsutils=1:9.18.*' 'bind9-libs=1:9.18.*' \
+  knot=3.2.6-1 libknot13=3.2.6-1 \
   libzscanner4=3.2.6-1 libdnssec9=3.2.6-1 pdns-server=4.7.3-2 pdns-backend-sqlite3=4.7.3-2 liburcu8 liblmdb0 libmaxminddb0 \
-  libfstrm0 libprotobuf-c1 libluajit-5.1-2 libsqlite3-0
+  libfstrm0 libprotobuf-c1 libluajit-5.1-2 libsqlite3-0 libjemalloc2 libxdp1 libbpf1 libelf1 libsodium23 libuv1 \
+  libboost-program-options1.74.0 libxml2 libicu72 libjson-c5 libedit2 libbsd0 libluajit-5.1-common || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 export LD_LIBRARY_PATH=$folder/usr/lib/x86_64-linux-gnu
+usr/sbin/named -v
 mkdir bind knot knot/db pdns
 cat > zone << 'ZONE'
 $ORIGIN test.
@@ -73,7 +79,7 @@ usr/sbin/pdns_server --config-dir=pdns --guardian=no --daemon=no > pdns.log 2>&1
 
 addresses() { usr/bin/dig +noall +answer "@127.0.0.1" -p "$1" "$2.test" A | awk '$4 == "A" { print $5, "for", $2, "s" }'; }
 for port in 5301 5302 5303; do
-  for _ in $(seq 100); do [ -n "$(addresses "$port" host)" ] && break; sleep 0.2; done
+  until addresses "$port" host | grep -q 192; do retry ./*.log; done
 done
 
 update() {

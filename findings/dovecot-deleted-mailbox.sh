@@ -6,7 +6,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq dovecot-core=1:2.3.19.1+dfsg1-2.1+deb12u7 libsodium23 libunwind8
+apt-get -o APT::Sandbox::User=root download -qq 'dovecot-core=1:2.3.19.1+dfsg1-*' libsodium23 libunwind8 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
 mkdir mail && chown nobody mail && chmod 755 .
 # DOVECONF_ENV makes it read its settings from the environment, not from /etc/dovecot.

@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
 # Two proxies of etcd 3.4.23 (`etcd grpc-proxy`) serve one cluster, so that it has fewer connections. A key is changed through
 # the first. The second answers serializable reads with the old value for good, not just for a moment as etcd's members may: it
-# stores the answer, and only a change or a linearizable read through itself removes it.
+# stores the answer, and only a change or a linearizable read through itself removes it. Known: etcd-io/etcd#10909 and #14665.
 set -euo pipefail
 folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq etcd-server=3.4.23-4+b4 etcd-client=3.4.23-4+b4
+apt-get -o APT::Sandbox::User=root download -qq etcd-server=3.4.23-4+b4 etcd-client=3.4.23-4+b4 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 usr/bin/etcd --data-dir data --listen-client-urls http://127.0.0.1:24981 --advertise-client-urls http://127.0.0.1:24981 \
   --listen-peer-urls http://127.0.0.1:24982 > server.log 2>&1 &
 pids+=($!)
@@ -19,7 +22,7 @@ done
 export ETCDCTL_API=3
 ask() { usr/bin/etcdctl --endpoints "127.0.0.1:$1" "${@:2}"; }
 value() { ask "$1" get key --print-value-only "${@:2}"; }
-until ask 24983 endpoint health && ask 24984 endpoint health; do sleep 0.5; done > /dev/null 2>&1
+until { ask 24983 endpoint health && ask 24984 endpoint health; } > /dev/null 2>&1; do retry ./*.log; done
 
 {
   ask 24983 put key old > /dev/null

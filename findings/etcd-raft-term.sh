@@ -1,14 +1,16 @@
 #!/usr/bin/env bash
 # etcd 3.4.23 reports as `raftTerm` the term of the last entry that the member applied, not the term that its Raft is in.
-# A member without a majority starts one election after another: its term grows, and `raftTerm` stays at the
-# old one. For the same reason a new leader reports its predecessor's term for a moment.
+# A member without a majority starts one election after another: its term grows, and `raftTerm` stays at the old one.
 set -euo pipefail
 folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq etcd-server=3.4.23-4+b4
+apt-get -o APT::Sandbox::User=root download -qq etcd-server=3.4.23-4+b4 || exit 2
 dpkg -x ./*.deb .
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 cluster=n1=http://127.0.0.1:23911,n2=http://127.0.0.1:23912,n3=http://127.0.0.1:23913
 for i in 1 2 3; do
   usr/bin/etcd --name "n$i" --data-dir "n$i" --initial-cluster "$cluster" \
@@ -19,12 +21,13 @@ done
 terms() {
   python3 - << 'PYTHON'
 import json, urllib.request as http
-status = json.load(http.urlopen('http://127.0.0.1:23901/v3/maintenance/status', b'{}'))
-raft = json.load(http.urlopen('http://127.0.0.1:23901/debug/vars'))['raft.status']
+status = json.load(http.urlopen('http://127.0.0.1:23901/v3/maintenance/status', b'{}', timeout=30))
+raft = json.load(http.urlopen('http://127.0.0.1:23901/debug/vars', timeout=30))['raft.status']
 print(status['raftTerm'], raft['term'])
 PYTHON
 }
-sleep 5
+until curl -sf -m 5 127.0.0.1:23901/health > /dev/null; do retry log?; done
+sleep 2
 read -r status raft <<< "$(terms)"
 echo "with a leader: raftTerm $status, term of Raft's own status $raft"
 [ "$status" = "$raft" ]

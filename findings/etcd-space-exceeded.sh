@@ -7,22 +7,25 @@ folder=$(mktemp -d)
 pid=
 trap 'kill $pid 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq etcd-server
+apt-get -o APT::Sandbox::User=root download -qq 'etcd-server=3.4.23-*' || exit 2
 dpkg -x ./*.deb .
+SECONDS=0
+# Pauses in a wait. 300 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 300)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 cat > fill.mjs << 'JS'
 const ask = async (method, body) => {
   const response = await fetch(`http://127.0.0.1:14379/v3/kv/${method}`, { method: 'POST', body: JSON.stringify(body) });
   return { status: response.status, ...(await response.json()) };
 };
 const encode = (text) => Buffer.from(text).toString('base64');
-const value = encode('x'.repeat(20_000));
+const value = encode('x'.repeat(200_000));
 const refused = [];
 let keys = 0;
 const fill = async () => {
-  while (refused.length < 500) {
+  while (refused.length < 100) {
     const key = encode(`key ${keys++}`);
     const { status, error } = await ask('put', { key, value });
-    if (status !== 200) refused.push({ key, error: `${status} ${error}` });
+    if (status === 429) refused.push({ key, error: `${status} ${error}` });
   }
 };
 await Promise.all(Array.from({ length: 40 }, fill));
@@ -37,8 +40,8 @@ for _ in $(seq 10); do
   usr/bin/etcd --data-dir data --quota-backend-bytes 8388608 --listen-client-urls http://127.0.0.1:14379 \
     --advertise-client-urls http://127.0.0.1:14379 --listen-peer-urls http://127.0.0.1:14380 2> log &
   pid=$!
-  sleep 3
-  node fill.mjs | tee output
+  until curl -sf -m 5 127.0.0.1:14379/health > /dev/null; do retry log; done
+  timeout 120 node fill.mjs | tee output
   kill $pid && wait $pid || true
   [ ! -s output ] || break
 done

@@ -7,8 +7,9 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq libfaketime=0.9.10-2.1
+apt-get -o APT::Sandbox::User=root download -qq libfaketime=0.9.10-2.1 || exit 2
 dpkg -x ./*.deb .
+/usr/bin/python3 --version
 cat > waits.py << 'PYTHON'
 import threading, time
 

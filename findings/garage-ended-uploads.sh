@@ -2,13 +2,15 @@
 # Garage 2.2.0 stores objects behind the interface of S3. An upload in parts should go on until it is completed or aborted. In
 # Garage, another client ends it by writing the object, or by deleting it, even if there is none: the deletion answers 204,
 # and the upload fails in the end with `NoSuchUpload`. Of two uploads, the earlier fails if the later is completed first.
-# `If-None-Match: *`, with which clients take a lock by creating an object if there is none, is ignored: all succeed.
 set -euo pipefail
 folder=$(mktemp -d)
 pid=
 trap 'kill $pid 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels garage=2.2.0 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels garage=2.2.0 > /dev/null || exit 2
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 cat > garage.toml << EOF
 metadata_dir = "$folder/metadata"
 data_dir = "$folder/data"
@@ -21,10 +23,10 @@ rpc_secret = "$(printf '%064d' 1)"
 api_bind_addr = "127.0.0.1:13900"
 s3_region = "garage"
 EOF
-garage() { packages/bin/garage -c garage.toml "$@" 2>> log; }
+garage() { timeout 30 packages/bin/garage -c garage.toml "$@" 2>> log; }
 packages/bin/garage -c garage.toml server > log 2>&1 &
 pid=$!
-until garage status > /dev/null; do sleep 0.2; done
+until garage status > /dev/null; do retry log; done
 id=$(garage node id -q)
 garage layout assign -z zone -c 1G "${id%@*}" > /dev/null
 garage layout apply --version 1 > /dev/null
@@ -33,7 +35,7 @@ key=$(garage key create client | awk '/Key ID/ { id = $3 } /Secret key/ { print 
 garage bucket allow bucket --read --write --key "${key%:*}" > /dev/null
 
 request() {
-  curl -sS --aws-sigv4 aws:amz:garage:s3 --user "$key" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -X "$1" \
+  curl -sS -m 30 --aws-sigv4 aws:amz:garage:s3 --user "$key" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -X "$1" \
     "127.0.0.1:13900/bucket/$2" "${@:3}"
 }
 status() { request "$@" -o /dev/null -w '%{http_code}'; }
@@ -58,15 +60,10 @@ complete() {
   echo "the later of two uploads: $(complete "$second"), then the earlier: $(complete "$first")"
   first=$(upload other first) second=$(upload other second)
   echo "the earlier of two uploads: $(complete "$first"), then the later: $(complete "$second")"
-  for client in 1 2; do
-    echo "client $client creates a lock if there is none: $(status PUT lock -d "$client" -H 'If-None-Match: *')"
-  done
 } | tee output
 diff output - << 'EXPECTED'
 another client writes: 200, then the upload: NoSuchUpload
 another client deletes nothing: 204, then the upload: NoSuchUpload
 the later of two uploads: completed, then the earlier: NoSuchUpload
 the earlier of two uploads: completed, then the later: completed
-client 1 creates a lock if there is none: 200
-client 2 creates a lock if there is none: 200
 EXPECTED

@@ -7,7 +7,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'chmod -R u+w "$folder"; rm -rf "$folder"' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels git-annex=10.20260316 git=2.54.0 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels git-annex=10.20260316 git=2.54.0 > /dev/null || exit 2
 export PATH=$folder/packages/bin:$PATH HOME=$folder GIT_CONFIG_NOSYSTEM=1
 git config --global user.name user
 git config --global user.email user@localhost

@@ -5,7 +5,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund jsedn@0.4.1
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund jsedn@0.4.1 > /dev/null || exit 2
 node -e '
   const { parse, toJS } = require("jsedn");
   for (const text of [`[1 #_"old" 2 3]`, `[1 #_ "old" 2 3]`, `[1 #_:old 2 3]`]) console.log(text, "->", ...toJS(parse(text)));

@@ -9,9 +9,10 @@ pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
 apt-get -o APT::Sandbox::User=root download -qq memcached=1.6.18-1 libmemcached11=1.1.4-1 libhashkit2=1.1.4-1 \
-  python3-pylibmc=1.6.3-1+b1 libcache-memcached-fast-perl=0.28-2
+  libevent-2.1-7 python3-pylibmc=1.6.3-1+b1 libcache-memcached-fast-perl=0.28-2 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
-npm install --silent --no-audit --no-fund memcached@2.2.2
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund memcached@2.2.2 > /dev/null || exit 2
+export LD_LIBRARY_PATH=usr/lib/x86_64-linux-gnu
 for port in 11391 11392 11393; do
   usr/bin/memcached -u nobody -l 127.0.0.1 -p "$port" &
   pids+=($!)
@@ -23,8 +24,8 @@ const client = new Memcached([11391, 11392, 11393].map((port) => `127.0.0.1:${po
 const write = (i) => new Promise((done, fail) => client.set(`key${i}`, 'x', 0, (e) => (e ? fail(e) : done())));
 Promise.all(Array.from({ length: 1000 }, (_, i) => write(i))).then(() => client.end());
 JS
-node write.cjs
-export LD_LIBRARY_PATH=usr/lib/x86_64-linux-gnu PYTHONPATH=usr/lib/python3/dist-packages PERL5LIB=usr/lib/x86_64-linux-gnu/perl5/5.36
+timeout 120 node write.cjs
+export PYTHONPATH=usr/lib/python3/dist-packages PERL5LIB=usr/lib/x86_64-linux-gnu/perl5/5.36
 /usr/bin/python3 - << 'PYTHON' | tee output
 import pylibmc
 servers = [f'127.0.0.1:{port}' for port in (11391, 11392, 11393)]

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Litestream 0.5.10 saves a SQLite database continuously. Server A stops, and B goes on with the restored database. Later A
-# and its Litestream start again, and nobody writes there. From then on a restore gives A's old database: Litestream takes it
-# for one that was just restored, and saves it as the newest. B's next transaction is not in the restored database either.
-# After another one, the restored database has pages of both servers: the accounts' sum is 350, which neither ever had, and
-# `-integrity-check full` finds no fault.
+# Litestream 0.5.10 saves a SQLite database continuously. It can restore a database that has pages of two servers, and
+# `-integrity-check full` finds no fault: the accounts' sum is 350, which neither server ever had. For this, server A stops, and
+# B goes on with the restored database. Later A and its Litestream start again, and nobody writes there. Litestream takes A's
+# old database for one that was just restored, and saves it as the newest. B's next transaction is not in the restored database,
+# and the one after that mixes the pages.
 set -euo pipefail
 folder=$(mktemp -d)
 declare -A pid
 trap 'kill "${pid[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels litestream=0.5.10 sqlite=3.53.4 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels litestream=0.5.10 sqlite=3.53.4 > /dev/null || exit 2
 PATH=$folder/packages/bin:$PATH
 mkdir A B
 

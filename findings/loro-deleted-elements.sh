@@ -6,7 +6,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund loro-crdt@1.20.0
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund loro-crdt@1.20.0 > /dev/null || exit 2
 cat > check.mjs << 'JS'
 import assert from 'node:assert/strict';
 import { LoroDoc } from 'loro-crdt';

@@ -12,8 +12,9 @@ as=()
 [ "$(id -u)" = 0 ] && as=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
 cd "$folder"
 install() {
-  apt-get -o APT::Sandbox::User=root download -qq mariadb-server-core=1:10.11.19-0+deb12u1 \
-    mariadb-client-core=1:10.11.19-0+deb12u1 libmariadb3 libaio1 libnuma1 liburing2 libncurses6 strace=6.1-0.1 libunwind8 &&
+  apt-get -o APT::Sandbox::User=root download -qq 'mariadb-server-core=1:10.11.19-*' \
+    'mariadb-client-core=1:10.11.19-*' libmariadb3 libaio1 libnuma1 liburing2 libncurses6 libedit2 libbsd0 \
+    strace=6.1-0.1 libunwind8 &&
     for package in ./*.deb; do dpkg -x "$package" . || return; done
 }
 install || { echo 'The packages could not be installed.' >&2 && exit 2; }
@@ -26,7 +27,7 @@ wait_for() {
     sleep 0.5
   done
   tail "$1.log" >&2
-  return 1
+  exit 2
 }
 mkdir 21983 21984
 [ "$(id -u)" = 0 ] && chown nobody 21983 21984 && chmod 755 .

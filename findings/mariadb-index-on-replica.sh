@@ -10,11 +10,15 @@ trap 'kill "${pids[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 as=()
 [ "$(id -u)" = 0 ] && as=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq mariadb-server-core=1:10.11.19-0+deb12u1 \
-  mariadb-client-core=1:10.11.19-0+deb12u1 libmariadb3 libaio1 libnuma1 liburing2
+apt-get -o APT::Sandbox::User=root download -qq 'mariadb-server-core=1:10.11.19-*' \
+  'mariadb-client-core=1:10.11.19-*' libmariadb3 libaio1 libnuma1 liburing2 \
+  libncurses6 libedit2 libbsd0 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 export LD_LIBRARY_PATH=$folder/usr/lib/x86_64-linux-gnu:$folder/lib/x86_64-linux-gnu PATH=$folder/usr/bin:$PATH
-sql() { mariadb --no-defaults --host 127.0.0.1 --port "$1" --user root --skip-column-names --execute "$2"; }
+sql() { timeout 30 mariadb --no-defaults --host 127.0.0.1 --port "$1" --user root --skip-column-names --execute "$2"; }
 
 mkdir 21981 21982
 [ "$(id -u)" = 0 ] && chown nobody 21981 21982 && chmod 755 .
@@ -24,10 +28,10 @@ for port in 21981 21982; do
   "${as[@]}" usr/sbin/mariadbd --no-defaults --basedir="$folder/usr" --datadir="$folder/$port" --socket="$folder/$port/socket" \
     --bind-address=127.0.0.1 --port="$port" --server-id="$port" --log-bin=log 2> "$port.log" &
   pids+=($!)
-  until sql "$port" 'select 1' > /dev/null 2>&1; do sleep 0.5; done
+  until sql "$port" 'select 1' > /dev/null 2>&1; do retry "$port.log"; done
 done
 sql 21982 "change master to master_host='127.0.0.1', master_port=21981, master_user='root', master_use_gtid=slave_pos; start slave"
-replicated() { until [ "$(sql 21982 'select @@gtid_slave_pos')" = "$(sql 21981 'select @@gtid_binlog_pos')" ]; do sleep 0.2; done; }
+replicated() { until [ "$(sql 21982 'select @@gtid_slave_pos')" = "$(sql 21981 'select @@gtid_binlog_pos')" ]; do retry 21982.log; done; }
 
 sql 21981 "create database app; use app;
   create table players (id int primary key, name varchar(20));

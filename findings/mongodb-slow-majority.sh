@@ -7,8 +7,8 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap '{ kill -9 $(jobs -p); wait; } 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels mongodb=8.3.7 > /dev/null
-npm install --silent --no-fund --no-audit mongodb@7.10.1 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels mongodb=8.3.7 > /dev/null || exit 2
+npm install --loglevel=error --no-update-notifier --no-fund --no-audit mongodb@7.10.1 > /dev/null || exit 2
 for port in 29031 29032 29033; do
   mkdir "$port"
   packages/bin/mongod --replSet set --port "$port" --dbpath "$port" --bind_ip 127.0.0.1 --nounixsocket \
@@ -53,4 +53,4 @@ const slow = await write(28);
 console.log(`then: ${slow} ms\nafter 45 s: ${(await write(45), await write(50))} ms`);
 process.exit(slow > 1000 ? 0 : 1);
 EOF
-node test.mjs $(jobs -p)
+timeout 240 node test.mjs $(jobs -p)

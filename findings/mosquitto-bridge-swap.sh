@@ -8,9 +8,12 @@ folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq mosquitto=2.0.11-1.2+deb12u2 mosquitto-clients=2.0.11-1.2+deb12u2 \
-  libmosquitto1=2.0.11-1.2+deb12u2 libcjson1 libdlt2 libwrap0
+apt-get -o APT::Sandbox::User=root download -qq 'mosquitto=2.0.11-*' 'mosquitto-clients=2.0.11-*' \
+  'libmosquitto1=2.0.11-*' libcjson1 libdlt2 libwrap0 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 export LD_LIBRARY_PATH=usr/lib/x86_64-linux-gnu
 for i in 1 2; do
   mkdir "data$i"
@@ -23,7 +26,7 @@ start() {
   usr/sbin/mosquitto -c "broker$1.conf" 2> "log$1" &
   pids[$1]=$!
 }
-retain() { usr/bin/mosquitto_pub -p 18831 -q 1 -r -t "$@"; }
+retain() { timeout 30 usr/bin/mosquitto_pub -p 18831 -q 1 -r -t "$@"; }
 show() {
   for i in 1 2; do
     echo "$1, broker $i: $(usr/bin/mosquitto_sub -p "1883$i" -t '#' -F '%t=%p' -W 1 2> /dev/null | sort | xargs)"
@@ -35,7 +38,7 @@ show 'linked' | tee output
 kill "${pids[2]}" && wait "${pids[2]}"
 retain changed -m new && retain deleted -n
 start 2
-until usr/bin/mosquitto_sub -p 18832 -t changed -C 1 -W 1 2> /dev/null | grep -q new; do sleep 1; done
+until usr/bin/mosquitto_sub -p 18832 -t changed -C 1 -W 1 2> /dev/null | grep -q new; do retry log?; done
 sleep 2
 show 'linked again' | tee -a output
 diff output - << 'EXPECTED'

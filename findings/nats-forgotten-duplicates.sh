@@ -2,15 +2,15 @@
 # JetStream of NATS 2.9.10 ignores a message whose `Nats-Msg-Id` it received in the last two minutes, so that publishers can
 # repeat safely. If the message has left the stream, as every acknowledged message of a work queue does, this holds until the
 # server restarts only: then a repeated message is delivered again. On starting, the server reads the ids of the last two
-# minutes from the messages that are still there.
+# minutes from the messages that are still there. Known: nats-io/nats-server#3272.
 set -euo pipefail
 folder=$(mktemp -d)
 pid=
 trap 'kill $pid 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq nats-server=2.9.10-1+b3
+apt-get -o APT::Sandbox::User=root download -qq nats-server=2.9.10-1+b3 || exit 2
 dpkg -x ./*.deb .
-npm install --silent --no-audit --no-fund @nats-io/transport-node@3.4.0 @nats-io/jetstream@3.4.0
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund @nats-io/transport-node@3.4.0 @nats-io/jetstream@3.4.0 > /dev/null || exit 2
 cat > repeat.mjs << 'JS'
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
@@ -30,11 +30,11 @@ start() {
   pid=$!
 }
 start
-node repeat.mjs published | tee output
-node repeat.mjs repeated | tee -a output
+timeout 120 node repeat.mjs published | tee output
+timeout 120 node repeat.mjs repeated | tee -a output
 kill $pid && wait $pid || true
 start
-node repeat.mjs 'repeated after a restart' | tee -a output
+timeout 120 node repeat.mjs 'repeated after a restart' | tee -a output
 diff output - << 'EXPECTED'
 published: accepted, delivered
 repeated: ignored as a duplicate, not delivered

@@ -7,9 +7,9 @@ folder=$(mktemp -d)
 pid=
 trap 'kill $pid 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq nats-server=2.9.10-1+b3
+apt-get -o APT::Sandbox::User=root download -qq nats-server=2.9.10-1+b3 || exit 2
 dpkg -x ./*.deb .
-npm install --silent --no-audit --no-fund @nats-io/transport-node@3.4.0 @nats-io/jetstream@3.4.0
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund @nats-io/transport-node@3.4.0 @nats-io/jetstream@3.4.0 > /dev/null || exit 2
 cat > publish.mjs << 'JS'
 import { setTimeout } from 'node:timers/promises';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
@@ -40,11 +40,11 @@ start() {
   pid=$!
 }
 start
-node publish.mjs old 5 | tee output
+timeout 120 node publish.mjs old 5 | tee output
 kill $pid && wait $pid || true
 echo 'after a restart:' | tee -a output
 start
-node publish.mjs new 4 4 | tee -a output
+timeout 120 node publish.mjs new 4 4 | tee -a output
 diff output - << 'EXPECTED'
 orders: old1 old2 old3 old4 old5
 copy: old1 old2 old3 old4 old5, lag 0, error: none

@@ -16,12 +16,12 @@ if [ -z "${NATS_SERVER:-}" ]; then
   echo "deb ${mirror:?} sid main" > sid.list
   options=(-qq -o APT::Sandbox::User=root -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache=
     -o Dir::Etc::SourceList="$folder/sid.list" -o Dir::Etc::SourceParts=- -o Dir::State::Lists="$folder/lists")
-  apt-get "${options[@]}" update
-  apt-get "${options[@]}" download nats-server=2.15.1-1
+  apt-get "${options[@]}" update || exit 2
+  apt-get "${options[@]}" download 'nats-server=2.15.1-*' || exit 2
   dpkg -x ./*.deb .
   NATS_SERVER=$folder/usr/sbin/nats-server
 fi
-npm install --silent --no-audit --no-fund @nats-io/transport-node@3.4.0 @nats-io/jetstream@3.4.0
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund @nats-io/transport-node@3.4.0 @nats-io/jetstream@3.4.0 > /dev/null || exit 2
 cat > test.mjs << 'JS'
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
@@ -88,6 +88,6 @@ const seconds = Math.round((performance.now() - began) / 1000);
 console.log(`${unconfirmed} unconfirmed messages: two of three servers accepted nothing for ${seconds} s`);
 process.exit(unconfirmed > 0 === seconds > 5 ? 0 : 1);
 JS
-node test.mjs "$NATS_SERVER" 0
+timeout 240 node test.mjs "$NATS_SERVER" 0
 rm -r data-*
-node test.mjs "$NATS_SERVER" 10
+timeout 240 node test.mjs "$NATS_SERVER" 10

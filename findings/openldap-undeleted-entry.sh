@@ -9,7 +9,7 @@ pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; rm -rf "$folder"' EXIT
 cd "$folder"
 apt-get -o APT::Sandbox::User=root download -qq slapd=2.5.13+dfsg-5 ldap-utils=2.5.13+dfsg-5 libldap-2.5-0=2.5.13+dfsg-5 \
-  libltdl7 libodbc2 libwrap0 libsasl2-2
+  libltdl7 libodbc2 libwrap0 libsasl2-2 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
 export LD_LIBRARY_PATH=usr/lib/x86_64-linux-gnu
 # The first connects to the second at once, the second to the first up to three seconds later.
@@ -56,9 +56,9 @@ start() {
 }
 stop() { kill "${pids[$1]}" && wait "${pids[$1]}" || true; }
 change() {
-  printf '%s\n' "${@:2}" | usr/bin/ldapmodify -x -H "ldap://127.0.0.1:1389$1" -D cn=admin,dc=test -w secret > /dev/null
+  printf '%s\n' "${@:2}" | timeout 30 usr/bin/ldapmodify -x -H "ldap://127.0.0.1:1389$1" -D cn=admin,dc=test -w secret > /dev/null
 }
-search() { usr/bin/ldapsearch -x -LLL -H "ldap://127.0.0.1:1389$1" -b dc=test "${@:2}"; }
+search() { timeout 30 usr/bin/ldapsearch -x -LLL -H "ldap://127.0.0.1:1389$1" -b dc=test "${@:2}"; }
 show() {
   for i in 1 2; do
     entry=$(search "$i" '(cn=group)' member | xargs)

@@ -6,7 +6,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund ot-json1@1.0.2
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund ot-json1@1.0.2 > /dev/null || exit 2
 node -e '
   const { moveOp, type } = require("ot-json1");
   const start = { a: { text: "one" }, b: { text: "two" } };

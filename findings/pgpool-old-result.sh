@@ -7,12 +7,17 @@ set -euo pipefail
 folder=$(mktemp -d)
 as=()
 [ "$(id -u)" = 0 ] && as=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
+trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq pgpool2=4.3.5-1+deb12u1 libpgpool2=4.3.5-1+deb12u1 libmemcached11 libhashkit2 \
-  postgresql-15 postgresql-client-15 libpq5
+apt-get -o APT::Sandbox::User=root download -qq 'pgpool2=4.3.5-*' 'libpgpool2=4.3.5-*' libmemcached11 libhashkit2 \
+  postgresql-15 postgresql-client-15 libpq5 libxml2 libicu72 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 export PATH=$folder/usr/lib/postgresql/15/bin:$PATH LD_LIBRARY_PATH=$folder/usr/lib/x86_64-linux-gnu
-export PGHOST=127.0.0.1 PGUSER=postgres
+export PGHOST=127.0.0.1 PGUSER=postgres PGCONNECT_TIMEOUT=10
+postgres --version
 mkdir run
 [ "$(id -u)" = 0 ] && chown -R nobody . && chmod 755 .
 stop() {
@@ -42,7 +47,7 @@ memqcache_oiddir = '$folder/run'
 EOF
 "${as[@]}" usr/sbin/pgpool -n -f pgpool.conf -a /dev/null -F /dev/null 2> run/log &
 pid=$!
-until psql -p 5472 -c 'select 1' > /dev/null 2>&1; do sleep 0.5; done
+until psql -p 5472 -c 'select 1' > /dev/null 2>&1; do retry run/log; done
 
 psql -q -p 5471 << 'SQL'
 create table accounts (id int primary key, balance int);
@@ -57,10 +62,10 @@ read_both() { echo "$1: $(psql -At -p 5472 -c "$2"), in fact $(psql -At -p 5471 
   query='select balance from accounts where id = 1;'
   coproc client { psql -qAt -p 5472; }
   echo "begin; $query" >&"${client[1]}"
-  read -r balance <&"${client[0]}"
+  read -t 30 -r balance <&"${client[0]}"
   psql -q -p 5472 -c 'update accounts set balance = 50 where id = 1'
   echo "commit; select 'committed';" >&"${client[1]}"
-  read -r _ <&"${client[0]}"
+  read -t 30 -r _ <&"${client[0]}"
   read_both 'after the transaction' "$query"
 
   query='select balance from accounts where id = 2'

@@ -7,7 +7,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq python3-pysyncobj=0.3.11-1 libfaketime=0.9.10-2.1
+apt-get -o APT::Sandbox::User=root download -qq python3-pysyncobj=0.3.11-1 libfaketime=0.9.10-2.1 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
 cat > nodes.py << 'PYTHON'
 import os, subprocess, sys, time
@@ -23,7 +23,7 @@ def join(i):
 
 def run_third(seconds):
     faketime = 'usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1'
-    clock = {'LD_PRELOAD': faketime, 'FAKETIME': f'+{seconds}s'}
+    clock = {'LD_PRELOAD': faketime, 'FAKETIME': f'+{seconds}s', 'FAKETIME_DISABLE_SHM': '1'}
     return subprocess.Popen([sys.executable, 'nodes.py', 'third'], env={**os.environ, **clock})
 
 if len(sys.argv) > 1:
@@ -45,7 +45,7 @@ for seconds in [0, 15]:
 sys.stdout.flush()
 os._exit(0)
 PYTHON
-PYTHONPATH=usr/lib/python3/dist-packages /usr/bin/python3 nodes.py | tee output
+PYTHONPATH=usr/lib/python3/dist-packages timeout 180 /usr/bin/python3 nodes.py | tee output
 diff output - << 'EXPECTED'
 first node gets the lock: True
 20 s after the third node joined with a clock 0 s fast:

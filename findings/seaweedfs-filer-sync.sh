@@ -8,9 +8,14 @@ folder=$(mktemp -d)
 declare -A pid
 trap 'kill -9 "${pid[@]}" 2> /dev/null || true; wait 2> /dev/null; rm -rf "$folder" /tmp/seaweedfs-*[12]888[12].sock /tmp/seaweedfs-*-{2834,2933}[12].sock' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels seaweedfs=4.18 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels seaweedfs=4.18 > /dev/null || exit 2
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
+# Its logs go there.
+export TMPDIR=$folder
 weed() { exec "$folder/packages/bin/weed" "$@"; }
-request() { curl -sS "127.0.0.1:1888$1/$2" "${@:3}"; }
+request() { curl -sS -m 60 "127.0.0.1:1888$1/$2" "${@:3}"; }
 write() { request "$1" "$2" -F "file=@-;filename=$2" -o /dev/null <<< "$3"; }
 delete() { request "$1" "$2?recursive=true" -X DELETE; }
 synchronize() {
@@ -26,7 +31,7 @@ for cluster in 1 2; do
   pid[$cluster]=$!
 done
 for cluster in 1 2; do
-  until request "$cluster" '' -f > /dev/null 2>&1; do sleep 0.5; done
+  until request "$cluster" '' -f > /dev/null 2>&1; do retry "$cluster/log"; done
 done
 for file in changed changed-at-once deleted-last deleted-first directory/old; do write 1 $file old; done
 synchronize

@@ -2,20 +2,26 @@
 # A healthy cluster of SeaweedFS 4.18 has two filers, each with a store of its own, which is the default. They tell each other
 # their changes. Two clients write each of a hundred files at once, each at another filer. Afterwards the filers disagree on
 # some of the files, and stay so: each has what was written at the other, because it applied that after its own change.
+# Unlike in `seaweedfs-filer-sync.sh`, this is one cluster, and its parts are never apart.
 set -euo pipefail
 folder=$(mktemp -d)
 declare -A pid
 trap 'kill -9 "${pid[@]}" 2> /dev/null || true; wait 2> /dev/null; rm -rf "$folder" /tmp/seaweedfs-*[12]889[12].sock /tmp/seaweedfs-*-{28345,29335}.sock' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels seaweedfs=4.18 > /dev/null
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels seaweedfs=4.18 > /dev/null || exit 2
+SECONDS=0
+# Pauses in a wait. 240 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 240)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
+# Its logs go there.
+export TMPDIR=$folder
 weed() { exec "$folder/packages/bin/weed" "$@"; }
-request() { curl -sS "127.0.0.1:1889$1/$2" "${@:3}"; }
+request() { curl -sS -m 60 "127.0.0.1:1889$1/$2" "${@:3}"; }
 
 mkdir data 1 2
 weed server -ip 127.0.0.1 -dir data -master.port 19335 -volume.port 18345 -master.volumeSizeLimitMB 64 > log 2>&1 &
 pid[server]=$!
 # Filers need a leader when they start.
-until curl -sf 127.0.0.1:19335/cluster/status | grep -q '"Leader"'; do sleep 0.5; done
+until curl -sf -m 5 127.0.0.1:19335/cluster/status | grep -q '"Leader"'; do retry log; done
 start() {
   weed filer -ip 127.0.0.1 -port "1889$1" -master 127.0.0.1:19335 -defaultStoreDir "$1" > "$1/log" 2>&1 &
   pid[$1]=$!
@@ -23,14 +29,14 @@ start() {
 for filer in 1 2; do
   start "$filer"
   until request "$filer" '' -f -m 2 > /dev/null 2>&1; do
-    sleep 0.5
+    retry "$filer/log"
     # A filer sometimes ends while it starts.
     kill -0 "${pid[$filer]}" 2> /dev/null || start "$filer"
   done
 done
 # From now on, the filers know each other.
 request 1 first -F 'file=first' -f > /dev/null
-until request 2 first -f > /dev/null 2>&1; do sleep 0.5; done
+until request 2 first -f > /dev/null 2>&1; do retry 2/log; done
 
 for file in {1..100}; do
   request 1 "$file" -F 'file=written at 1' -f -o /dev/null &

@@ -5,18 +5,21 @@
 # blames ignore patterns, of which there are none.
 set -euo pipefail
 folder=$(mktemp -d)
-cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels syncthing=2.0.15 > /dev/null
-export PATH=$folder/packages/bin:$PATH HOME=$folder STNOUPGRADE=1
 declare -A pid
+trap 'kill "${pid[@]}" 2> /dev/null || true; wait; cd / && rm -rf "$folder"' EXIT
+cd "$folder"
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels syncthing=2.0.15 > /dev/null || exit 2
+SECONDS=0
+# Pauses in a wait. 240 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 240)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
+export PATH=$folder/packages/bin:$PATH HOME=$folder STNOUPGRADE=1
 stop() { kill "${pid[$1]}" && wait "${pid[$1]}" || true; }
-trap 'stop 1; stop 2; cd / && rm -rf "$folder"' EXIT
 
-api() { curl -sf -H 'X-API-Key: key' "127.0.0.1:4711$1/rest/$2" "${@:3}"; }
+api() { curl -sf -m 30 -H 'X-API-Key: key' "127.0.0.1:2711$1/rest/$2" "${@:3}"; }
 start() {
   syncthing serve --home="home$1" --no-browser --no-restart > "log$1" 2>&1 &
   pid[$1]=$!
-  until api "$1" system/ping > /dev/null; do sleep 0.2; done
+  until api "$1" system/ping > /dev/null; do retry "log$1"; done
 }
 # Wait until the other device's changes are here, or cannot be applied.
 synchronize() {
@@ -39,11 +42,11 @@ for device in 1 2; do
   <folder id="shared" path="$folder/device$device" rescanIntervalS="0" fsWatcherEnabled="false">
     <device id="${id[1]}"/><device id="${id[2]}"/><maxConflicts>10</maxConflicts>
   </folder>
-  <device id="${id[1]}"><address>tcp://127.0.0.1:47221</address></device>
-  <device id="${id[2]}"><address>tcp://127.0.0.1:47222</address></device>
-  <gui enabled="true"><address>127.0.0.1:4711$device</address><apikey>key</apikey></gui>
+  <device id="${id[1]}"><address>tcp://127.0.0.1:27221</address></device>
+  <device id="${id[2]}"><address>tcp://127.0.0.1:27222</address></device>
+  <gui enabled="true"><address>127.0.0.1:2711$device</address><apikey>key</apikey></gui>
   <options>
-    <listenAddress>tcp://127.0.0.1:4722$device</listenAddress><reconnectionIntervalS>1</reconnectionIntervalS>
+    <listenAddress>tcp://127.0.0.1:2722$device</listenAddress><reconnectionIntervalS>1</reconnectionIntervalS>
     <globalAnnounceEnabled>false</globalAnnounceEnabled><localAnnounceEnabled>false</localAnnounceEnabled>
     <relaysEnabled>false</relaysEnabled><natEnabled>false</natEnabled><stunServer/>
     <urAccepted>-1</urAccepted><crashReportingEnabled>false</crashReportingEnabled>

@@ -7,7 +7,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-npm install --silent --no-audit --no-fund --legacy-peer-deps tinybase@10.0.1
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund --legacy-peer-deps tinybase@10.0.1 > /dev/null || exit 2
 cat > check.mjs << 'JS'
 import { createMergeableStore } from 'tinybase';
 

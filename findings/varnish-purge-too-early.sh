@@ -1,15 +1,19 @@
 #!/usr/bin/env bash
-# A page changes, and its server then purges it from Varnish 7.1.1, so that the next reader gets the new page. If a reader's
-# request was on its way to the server just then, Varnish answers `200 Purged` and stores the old page when it arrives, for as
-# long as its `max-age` says, here an hour. A ban does not help either: it holds for objects that are older than itself only.
-# Once the answer's headers have arrived, both remove the page.
+# Neither a ban nor a purge removes a page that Varnish 7.1.1 is just fetching. A page changes, and its server then bans it, so that
+# the next reader gets the new page. If a reader's request was on its way to the server just then, Varnish answers 200 and
+# stores the old page when it arrives, for as long as its `max-age` says, here an hour: a ban holds only for objects that are
+# older than itself. Once the answer's headers have arrived, both remove the page. Varnish needs `gcc` and `libc6-dev`.
 set -euo pipefail
+command -v gcc > /dev/null || { echo 'Varnish compiles its settings: install gcc and libc6-dev.' >&2 && exit 2; }
 folder=$(mktemp -d)
 pids=()
 trap 'kill "${pids[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq varnish=7.1.1-2+deb12u1 libvarnishapi3=7.1.1-2+deb12u1 libjemalloc2 libedit2
+apt-get -o APT::Sandbox::User=root download -qq 'varnish=7.1.1-*' 'libvarnishapi3=7.1.1-*' libjemalloc2 libedit2 libbsd0 libncursesw6 || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
+SECONDS=0
+# Pauses in a wait. 120 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 120)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
 export LD_LIBRARY_PATH=$folder/usr/lib/x86_64-linux-gnu:$folder/usr/lib/x86_64-linux-gnu/varnish
 cat > pages.mjs << 'JS'
 import { createServer } from 'node:http';
@@ -38,19 +42,19 @@ node pages.mjs &
 pids+=($!)
 usr/sbin/varnishd -F -n "$folder/run" -a 127.0.0.1:21952 -f "$folder/settings.vcl" -s malloc,32m -T none > log 2>&1 &
 pids+=($!)
-until curl -sf 127.0.0.1:21952/ -o /dev/null; do sleep 0.5; done
+until curl -sf -m 5 127.0.0.1:21952/ -o /dev/null; do retry log; done
 
 for method in PURGE BAN; do
   for slow in headers body; do
     url=127.0.0.1:21952/slow-$slow-$method
-    curl -s -X PUT 127.0.0.1:21951/old -o /dev/null
-    curl -s "$url" -o /dev/null &
+    curl -s -m 30 -X PUT 127.0.0.1:21951/old -o /dev/null
+    curl -s -m 30 "$url" -o /dev/null &
     reader=$!
     sleep 1
-    curl -s -X PUT 127.0.0.1:21951/new -o /dev/null
-    answer=$(curl -s -X "$method" "$url" -o /dev/null -w '%{http_code}')
+    curl -s -m 30 -X PUT 127.0.0.1:21951/new -o /dev/null
+    answer=$(curl -s -m 30 -X "$method" "$url" -o /dev/null -w '%{http_code}')
     wait "$reader"
-    echo "$method while waiting for the $slow: $answer, then the $(curl -s "$url") page"
+    echo "$method while waiting for the $slow: $answer, then the $(curl -s -m 30 "$url") page"
   done
 done | tee output
 diff output - << 'EXPECTED'

@@ -6,7 +6,7 @@ set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-apt-get -o APT::Sandbox::User=root download -qq python3-whisper=1.1.4-2.2 python3-six
+apt-get -o APT::Sandbox::User=root download -qq python3-whisper=1.1.4-2.2 python3-six || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
 PYTHONPATH=usr/lib/python3/dist-packages /usr/bin/python3 - << 'PYTHON' | tee output
 import time, whisper

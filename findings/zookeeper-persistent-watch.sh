@@ -2,16 +2,20 @@
 # A client of ZooKeeper 3.8.0 watches two nodes, one with a persistent watch and one with an ordinary watch. Both nodes change
 # while the client is disconnected for seconds. When it is back in the same session, the ordinary watch reports the change.
 # The persistent one does not, though the manual promises the same for both. It reports the next change again.
+# Known: see the discussion of apache/zookeeper#1950.
 set -euo pipefail
 folder=$(mktemp -d)
 declare -A pid
 trap 'kill "${pid[@]}" 2> /dev/null || true; wait; rm -rf "$folder"' EXIT
 cd "$folder"
-micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels openjdk=17.0.18 > /dev/null
-apt-get -o APT::Sandbox::User=root download -qq libzookeeper-java=3.8.0-11+deb12u2 libslf4j-java libcommons-cli-java \
-  libdropwizard-metrics-java libsnappy-java
+micromamba create -r "$folder" -p "$folder/packages" -qy -c conda-forge --override-channels openjdk=17.0.18 > /dev/null || exit 2
+apt-get -o APT::Sandbox::User=root download -qq 'libzookeeper-java=3.8.0-*' libslf4j-java libcommons-cli-java \
+  libdropwizard-metrics-java libsnappy-java || exit 2
 for package in ./*.deb; do dpkg -x "$package" .; done
-java() { exec "$folder/packages/bin/java" -cp "$folder/usr/share/java/*" "$@"; }
+SECONDS=0
+# Pauses in a wait. 240 s after the installation, prints these logs and gives up.
+retry() { sleep 0.3 && ((SECONDS < 240)) || { tail "$@" >&2; echo 'Timed out.' >&2; exit 2; }; }
+java() { exec timeout 300 "$folder/packages/bin/java" -XX:-UsePerfData -cp "$folder/usr/share/java/*" "$@"; }
 client() { java org.apache.zookeeper.ZooKeeperMain -server "127.0.0.1:$1" "${@:2}"; }
 cat > server.properties << EOF
 dataDir=$folder/data
@@ -29,11 +33,11 @@ createServer((client) => {
 }).listen(21932, '127.0.0.1');
 JS
 change() { (client 21931 set "/$1" new) > /dev/null 2>&1; }
-seen() { until grep -q "$1" events; do sleep 0.2; done; }
+seen() { until grep -q "$1" events; do retry events client.log; done; }
 
 java org.apache.zookeeper.server.quorum.QuorumPeerMain server.properties > server.log 2>&1 &
 pid[server]=$!
-until (client 21931 create /persistent) 2>&1 | grep -q Created; do sleep 1; done
+until (client 21931 create /persistent) 2>&1 | grep -q Created; do retry server.log; done
 (client 21931 create /ordinary) > /dev/null 2>&1
 node proxy.mjs &
 pid[proxy]=$!

@@ -36,6 +36,7 @@ memcached is not in the list: a cache that was restarted is empty, so a value th
 
 An error that is not listed did not occur in these runs. Some need other conditions: when the database of etcd is full, some of
 the puts that it refuses with \`mvcc: database space exceeded\` [take effect](../../findings/etcd-space-exceeded.sh).
+The [findings](../../findings/README.md#errors-and-confirmations) have more such errors, of MariaDB, CouchDB and others.
 
 ${sections.join('\n')}`;
 }
