@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Two clients of npm with their default settings, each the only one of its server, behind a proxy that loses answers:
-# - ioredis 6.2.0 increments a counter once, and answers are lost for eight seconds. The counter grows by more than 20: the limit
+# - ioredis 6.2.0 increments a counter once, and the first 24 answers are lost. The counter grows by more than 20: the limit
 #   of 20 in `maxRetriesPerRequest` counts anew for each connection, and the client repeats the command with each.
 # - etcd3 1.1.2 creates a key if it is absent, and one answer is lost. The client repeats the transaction and reports that
 #   the key existed. It is the client's own: a lock that nobody has.
@@ -44,8 +44,8 @@ const etcd = new Etcd3({
 const { succeeded } = await etcd.if('lock', 'Create', '==', 0).then(etcd.put('lock').value('mine')).commit();
 console.log(`etcd3: ${succeeded ? 'created' : 'refused'}, and the value is ${await etcd.get('lock')}`);
 
-const end = Date.now() + 8000;
-const redis = new Redis(await proxy(14380, (data) => data.includes('incr') && Date.now() < end));
+let lost = 0;
+const redis = new Redis(await proxy(14380, (data) => data.includes('incr') && lost++ < 24));
 redis.on('error', () => {});
 await redis.incr('counter');
 const count = Number(await redis.get('counter'));

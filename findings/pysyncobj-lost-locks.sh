@@ -23,7 +23,7 @@ def join(i):
 
 def run_third(seconds):
     faketime = 'usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1'
-    clock = {'LD_PRELOAD': faketime, 'FAKETIME': f'+{seconds}s', 'FAKETIME_DISABLE_SHM': '1'}
+    clock = {'LD_PRELOAD': faketime, 'FAKETIME': f'+{seconds}s'}
     return subprocess.Popen([sys.executable, 'nodes.py', 'third'], env={**os.environ, **clock})
 
 if len(sys.argv) > 1:
@@ -42,6 +42,9 @@ for seconds in [0, 15]:
     print('  second node gets the lock:', second_locks.tryAcquire('backup', sync=True))
     third.kill()
     third.wait()
+    # libfaketime removes these only at a normal exit.
+    for name in ('faketime_shm', 'sem.faketime_sem'):
+        os.remove(f'/dev/shm/{name}_{third.pid}')
 sys.stdout.flush()
 os._exit(0)
 PYTHON
