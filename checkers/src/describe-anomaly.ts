@@ -1,21 +1,36 @@
-import type { Anomaly } from './checker.ts';
+import type { Anomaly, PossibleStates } from './checker.ts';
 import { escapeControls } from './escape-controls.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 
-/** The explanation, then one operation a line, up to 40. */
+/** The explanation, then up to 40 operations with the possible states, and the longest legal order. */
 export function describeAnomaly(
-  { kind, key, operations, explanation }: Anomaly,
+  { kind, key, operations, explanation, impossible, canBe = [], longestOrder }: Anomaly,
   history?: History,
   countedIn: string = 'events',
 ): string {
   const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
   if (!history) return title;
-  const shown = operations
-    .slice(0, 40)
-    .map((id) => `    ${escapeControls(describeOperation(history.operation(id), countedIn))}\n`);
-  const more = operations.length > shown.length ? `    and ${operations.length - shown.length} more\n` : '';
-  return `${title}${shown.join('')}${more}`;
+  const states = ({ states: listed, count }: PossibleStates): string =>
+    `can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
+  const lines = operations.slice(0, 40).flatMap((id) => {
+    const line = describeOperation(history.operation(id), countedIn);
+    const at = canBe.findLastIndex(({ operation }) => operation === id);
+    if (id === impossible)
+      return [`${line}  ✗`, ...(at > 0 ? [`  before its return: ${states(canBe[at - 1])}`] : [])];
+    const change = canBe[at]?.change;
+    return at < 0
+      ? line
+      : [line, `  ${change === undefined ? '' : `changes ${change}; `}then ${states(canBe[at])}`];
+  });
+  if (canBe.length > 0) lines.unshift(`at first: ${states(canBe[0])}`);
+  if (operations.length > 40) lines.push(`and ${operations.length - 40} more`);
+  if (longestOrder && longestOrder.operations.length > 0) {
+    const { operations: ids, state } = longestOrder;
+    const order = `${ids.length > 8 ? '… ' : ''}${ids.slice(-8).join(', ')}`;
+    lines.push(`the longest legal order, of length ${ids.length}: ${order}; it leaves ${state}`);
+  }
+  return `${title}${lines.map((line) => `    ${escapeControls(line)}\n`).join('')}`;
 }
 
 function describeOperation(

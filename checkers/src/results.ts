@@ -6,3 +6,4 @@ export { parseJson, parseJsonForPrinting, printJson } from './exact-json.ts';
 export { escapeControls } from './escape-controls.ts';
 export { describeExtent } from './extent.ts';
 export { inferredMap } from './registers/map/inferred.ts';
+export { partsOfState } from './linearizable/state-text.ts';

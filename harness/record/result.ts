@@ -57,6 +57,15 @@ export const Counterexample = record({
   operations: list(ShownOperation),
   /** The operations that are left out, because they would fill several screens: `284 earlier adds, 1,204 in total`. */
   omitted: v.optional(string),
+  /** The end of the longest legal order of the key's operations. */
+  longestOrder: v.optional(
+    record({
+      length: number,
+      /** Its last operations, each with what it changed. */
+      last: list(record({ operation: ShownOperation, change: string })),
+      state: string,
+    }),
+  ),
   /** The faults that were active during the operations, or shortly before. */
   faults: list(FaultInterval),
   /** All other faults between the first operation and the last. Absent if there are none. */

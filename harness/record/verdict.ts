@@ -23,10 +23,28 @@ export const Precedence = recordOf<knossos.Precedence>({
   reason: string,
 });
 
+const PossibleStates = recordOf<knossos.PossibleStates>({
+  operation: v.optional(number),
+  edge: v.optional(oneOf('call', 'return')),
+  states: list(string),
+  count: number,
+  change: v.optional(string),
+});
+
 export const Anomaly = recordOf<knossos.Anomaly>({
   kind: string,
   key: v.optional(Key),
   operations: list(number),
+  impossible: v.optional(number),
+  since: v.optional(number),
+  canBe: v.optional(list(PossibleStates)),
+  longestOrder: v.optional(
+    recordOf<NonNullable<knossos.Anomaly['longestOrder']>>({
+      operations: list(number),
+      lastChanges: list(string),
+      state: string,
+    }),
+  ),
   explanation: string,
   summary: v.optional(string),
   cycle: v.optional(list(Precedence)),

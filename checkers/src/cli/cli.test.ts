@@ -50,8 +50,12 @@ test('a violation gives exit code 1 and is printed with its operations', async (
   expect(out).toContain('\n  consistency map\n    refuted  linearizable\n    refuted  strongly regular\n');
   expect(out.slice(out.lastIndexOf('\n\n') + 2)).toBe(
     '  stale read: Client 1 read at 0.003 s and got ∅, the initial value, although client 0’s write of 1 had completed 1 ms earlier.\n' +
+      '    at first: can be ∅\n' +
       '    operation 0, client 0: write 1  (lines 1 to 2)\n' +
-      '    operation 1, client 1: read → ∅  (lines 3 to 4)\n',
+      '      changes ∅ → 1; then can be 1\n' +
+      '    operation 1, client 1: read → ∅  (lines 3 to 4)  ✗\n' +
+      '      before its return: can be 1\n' +
+      '    the longest legal order, of length 1: 0; it leaves 1\n',
   );
 });
 

@@ -24,7 +24,7 @@ function concurrentEnqueues(
   ms: number,
   tick: (ms: number) => void,
 ): { model: Model<QueueOps, readonly string[]>; history: History<QueueOps> } {
-  const { closure: _closure, container: _container, ...rest } = queue;
+  const { container: _container, ...rest } = queue;
   const model: Model<QueueOps, readonly string[]> = {
     ...rest,
     step: (state, op) => {
@@ -98,17 +98,11 @@ test('a violation is reported without minimising it if time runs out, by operati
   const model = { ...casRegister, step: casRegister.step.bind(undefined) };
   const { history } = registerHistory({ operations: 2000, clients: 3, stale: 1, seed: 3 });
   let isOver = false;
-  const slow: typeof model = {
-    ...model,
-    closure: (all) => {
-      isOver = true;
-      return model.closure!(all);
-    },
-  };
   // The deadline passes as soon as the search is over.
   const now = (): number => (isOver ? 100_001 : 0);
-  const verdict = linearizable(slow).check(history, {
+  const verdict = linearizable(model).check(history, {
     deadline: 100_000,
+    progress: () => (isOver = true),
     now,
     memoryBytes: 2 ** 31,
   }) as Verdict;

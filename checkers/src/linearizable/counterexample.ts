@@ -1,6 +1,6 @@
 import type { History, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
-import { withoutOwnEquality } from './models/named.ts';
+import { behaviourOf, withoutOwnEquality } from './models/named.ts';
 import { select } from '../history/table.ts';
 import { minimise } from '../tools/minimise.ts';
 import { linearize } from './reference.ts';
@@ -21,7 +21,7 @@ const BRUTE_FORCE_STEPS = 20_000;
 
 /**
  * Shrinks an illegal history of one object to a set of operations that is still illegal, and closed (see
- * {@link Model.closure}). Returns `undefined` if brute force finds a legal order after all, which only a bug
+ * {@link KnownModel.closure}), if the model has a closure. Returns `undefined` if brute force finds a legal order after all, which only a bug
  * can cause.
  */
 export function counterexample<Ops extends Operations, State>(
@@ -35,9 +35,10 @@ export function counterexample<Ops extends Operations, State>(
   const whole = Array.from({ length: history.length }, (_, row) => row);
   let rows: readonly number[] = whole;
   let minimal = false;
-  if (model.closure) {
+  const { closure: closureOf } = behaviourOf(model);
+  if (closureOf) {
     const operations = whole.map((row) => history.operation(row));
-    const closure = model.closure(operations);
+    const closure = closureOf(operations);
     const closed = (part: readonly number[]): readonly number[] =>
       closure(part.map((row) => operations[row]))
         .map(({ id }) => id)

@@ -135,8 +135,8 @@ function inWhole(decision: KeyDecision, rows: Int32Array | undefined): KeyDecisi
   if (decision.valid === true) return { ...decision, order: () => decision.order().map(toWhole) };
   if (decision.valid === 'unknown') return decision;
   const evidence = (): Evidence => {
-    const { rows: own, closed } = decision.evidence();
-    return { rows: own.map(toWhole), closed };
+    const { rows: own, closed, blockedAt } = decision.evidence();
+    return { rows: own.map(toWhole), closed, ...(blockedAt !== undefined && { blockedAt: rows[blockedAt] }) };
   };
   return { ...decision, evidence };
 }

@@ -1,5 +1,7 @@
 import type { History, Operation, Operations } from '../history.ts';
-import { ILLEGAL, type Model, type RegisterAction } from '../model.ts';
+import type { PossibleStates } from '../checker.ts';
+import type { Model, RegisterAction } from '../model.ts';
+import type { Explanation } from './judgement.ts';
 import { behaviourOf } from './models/named.ts';
 import { print } from './models/print.ts';
 import { anyHistory } from '../history/table.ts';
@@ -7,30 +9,22 @@ import { timeApart, atTime, keyPhrase, clientName, subject } from '../phrases.ts
 import { READ, registerSteps, CAS_OK, CAS_UNKNOWN, WRITE } from './register/steps.ts';
 import { explainContainer } from './container/explain-container.ts';
 
-/** The name of a violation in the literature, and its description in a sentence. */
-export interface Explanation {
-  readonly kind: string;
-  readonly explanation: string;
-}
-
 /**
  * Names and describes the violation that a counterexample shows. The description states only observations:
  * who read what, when, and which value had been there before. `history` is the whole history of the object,
- * for statements about all of it ("this history contains no write of 3").
+ * for statements about all of it ("this history contains no write of 3"). `undefined` unless the violation is one of the
+ * known ones of a model of this package.
  */
 export function explain<Ops extends Operations, State>(
   set: readonly Operation<Ops>[],
   history: History<Ops>,
   model: Model<Ops, State>,
-  /** A legal order of some of the operations, if one is found quickly. */
-  orderOf: (some: readonly Operation<Ops>[]) => readonly Operation<Ops>[] | undefined,
-): Explanation {
-  const { register, container } = behaviourOf(model);
+): Explanation | undefined {
+  const { register, container, growth } = behaviourOf(model);
   return (
     (register && explainRegister(set, anyHistory(history), register, model.initial)) ??
     (container && explainContainer(set, anyHistory(history), container)) ??
-    explainStaleList(set) ??
-    explainAny(set, model, orderOf)
+    (growth && explainStaleList(set))
   );
 }
 
@@ -47,6 +41,7 @@ function explainStaleList(set: readonly Operation[]): Explanation | undefined {
     if (missing)
       return {
         kind: 'not linearizable',
+        impossible: read.id,
         explanation: `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} without ${print(missing.input)}, although ${missing.process === read.process ? 'it' : clientName(missing)} had appended it ${timeApart(read.callTime - missing.returnTime, 'earlier')}.`,
       };
   }
@@ -56,38 +51,41 @@ function explainStaleList(set: readonly Operation[]): Explanation | undefined {
 /** Up to this size a violation is described by two of its operations. */
 const PAIR_DESCRIPTION_MAX = 6;
 
-/** The number of operations, from the one invoked last, that are tried as the impossible one. */
-const TRIED_OPERATIONS = 6;
+/** Longer states are cut off in a sentence. */
+const STATE_CHARACTERS = 160;
 
-function explainAny<Ops extends Operations, State>(
-  set: readonly Operation<Ops>[],
+/**
+ * Why the answer of `op` is impossible in the states before its return, of which `state` is one, and which other operations of
+ * the counterexample rule it out.
+ */
+export function explainAnswer<Ops extends Operations, State>(
+  op: Operation<Ops>,
+  others: readonly Operation<Ops>[],
   model: Model<Ops, State>,
-  orderOf: (some: readonly Operation<Ops>[]) => readonly Operation<Ops>[] | undefined,
-): Explanation {
-  const latestFirst = set.toSorted((a, b) => b.call - a.call);
-  for (const op of latestFirst.slice(0, TRIED_OPERATIONS)) {
-    const order = orderOf(set.filter((other) => other !== op));
-    if (!order) continue;
-    let state = model.initial;
-    for (const step of order) state = model.step(state, step) as State;
-    // It may be legal after all others, and illegal only where real time puts it.
-    if (model.step(state, op) !== ILLEGAL) continue;
-    const rest = set.length - 1;
-    if (op.f === 'read' && model.describe)
-      return {
-        kind: 'not linearizable',
-        explanation: `${operationPhrase(op)}, but the other ${rest === 1 ? 'operation leaves' : `${rest} operations leave`} ${model.describe(state)}. No order of ${rest === 1 ? 'both' : `all ${rest + 1}`} is legal.`,
-      };
-    const why = model.explain ? `: ${model.explain(state, op)}` : '';
-    return {
-      kind: 'not linearizable',
-      explanation: `${operationPhrase(op)}${why}. No order of these ${rest + 1} operations is legal, although ${rest === 1 ? 'the other one alone is' : `the other ${rest} have a legal order`}.`,
-    };
-  }
-  return {
-    kind: 'not linearizable',
-    explanation: `No order of these ${set.length} operations explains all their results.`,
-  };
+  state: State,
+  canBe: readonly PossibleStates[],
+): string {
+  const { states, count: possible } = canBe[canBe.length - 2];
+  const listed = shortened(possible <= 3 ? states.join(' or ') : states[0]);
+  // Beside the result of a read, the state says enough.
+  const why =
+    model.explain && !(op.f === 'read' && model.describe)
+      ? `: ${model.explain(state, op)}${possible > 1 ? `, and none of the ${possible} possible states allows it` : ''}`
+      : `, which is impossible in ${possible <= 3 ? 'the state' : `all ${possible} possible states, such as`} ${listed}`;
+  const answer = `${operationPhrase(op)}${why}.`;
+  if (others.length === 0) return answer;
+  if (others.length > 1) return `${answer} No order of these ${others.length + 1} operations is legal.`;
+  const [other] = others;
+  const when =
+    other.return < op.call
+      ? `had completed ${timeApart(op.callTime - other.returnTime, 'earlier')}`
+      : 'overlapped it';
+  const change = canBe.findLast(({ operation }) => operation === other.id)?.change;
+  return `${answer} ${subject(other)}’s ${shortened(callAndAnswer(other))} ${when}${change === undefined ? '' : ` (${shortened(change)})`}.`;
+}
+
+function shortened(text: string): string {
+  return text.length > STATE_CHARACTERS ? `${text.slice(0, STATE_CHARACTERS)}…` : text;
 }
 
 /** A register operation with the values that it read and wrote, as text. */
@@ -113,10 +111,12 @@ function explainRegister(
     if (first.op.call > op.return)
       return {
         kind: 'read from the future',
+        impossible: op.id,
         explanation: `${readPhrase(op, read)}, which had not been written yet: the ${first.op.f} of ${read} began ${timeApart(first.op.callTime - op.returnTime, 'later')}.`,
       };
   }
-  if (accesses.some(({ op }) => op.f === 'acquire')) return describeLockViolation(accesses);
+  if (accesses.some(({ op }) => op.f === 'acquire'))
+    return describeLockViolation(accesses.toSorted((a, b) => a.op.return - b.op.return || 0));
   const swaps = accesses.filter(
     ({ op, read, written }) => op.outcome === 'ok' && read !== undefined && written !== undefined,
   );
@@ -127,6 +127,7 @@ function explainRegister(
     if (writes <= (first.read === start ? 0 : 1))
       return {
         kind: 'lost update',
+        impossible: (first.op.return > other.op.return ? first : other).op.id,
         explanation: `${subject(first.op)} and ${clientName(other.op)} both replaced ${first.read}${keyPhrase(first.op, 'on')}, by ${first.written} and ${other.written}, although it was written only once.`,
       };
   }
@@ -163,11 +164,13 @@ function describeUnwritten(
     const why = other.error === undefined ? '' : ` (${other.error})`;
     return {
       kind: 'aborted read',
+      impossible: op.id,
       explanation: `${readPhrase(op, read)}, but the ${other.f} of ${read} was ${refused ? 'refused' : 'rejected'}${why}.`,
     };
   }
   return {
     kind: 'never written',
+    impossible: op.id,
     explanation: `${readPhrase(op, read)}, which was never written: this history contains no write of ${read}.`,
   };
 }
@@ -203,16 +206,19 @@ function describeStaleRead(
   if (newer.written === undefined)
     return {
       kind: 'stale read',
+      impossible: op.id,
       explanation: `${observation}, although ${timeBefore} ${newer.op.process === op.process ? 'it' : clientName(newer.op)} had already read ${value}.`,
     };
   const readsWithoutIt = readsMissing(newer.op, history, actions, initial);
   if (readsWithoutIt > 1)
     return {
       kind: 'lost write',
+      impossible: op.id,
       explanation: `The ${newer.op.f} of ${value} was acknowledged${atTime(newer.op.returnTime)}; none of the ${readsWithoutIt} later reads${keyPhrase(op, 'of')} ever returned ${value} or anything newer.`,
     };
   return {
     kind: 'stale read',
+    impossible: op.id,
     explanation: `${observation}, although ${clientName(newer.op)}’s ${newer.op.f} of ${value} had completed ${timeBefore}.`,
   };
 }
@@ -250,6 +256,7 @@ function describeLockViolation(accesses: readonly Access[]): Explanation {
     const [before, last] = accesses.flatMap(({ op }) => (op.f === 'release' ? [op] : [])).slice(-2);
     return {
       kind: 'released twice',
+      impossible: (last ?? before ?? accesses[0].op).id,
       explanation:
         before && last
           ? `${subject(last)} released${keyPhrase(last)}${atTime(last.returnTime)}, although ${before.process === last.process ? 'it' : clientName(before)} had released it${atTime(before.returnTime)} and it had not been acquired since.`
@@ -258,6 +265,7 @@ function describeLockViolation(accesses: readonly Access[]): Explanation {
   }
   return {
     kind: 'mutual exclusion',
+    impossible: second.id,
     explanation: `${subject(second)} acquired${keyPhrase(second)}${atTime(second.returnTime)} although ${clientName(first)}, which had acquired it${atTime(first.returnTime)}, had not released it.`,
   };
 }
@@ -270,10 +278,15 @@ function readPhrase(op: Operation, read: string): string {
   return `${subject(op)} ${verb}`;
 }
 
-function operationPhrase(op: Operation): string {
-  const input = op.input === undefined ? '' : ` ${print(op.input)}`;
-  const output = op.outcome === 'ok' && op.output !== undefined ? ` → ${print(op.output)}` : '';
-  return op.f === 'read'
+/** `reserve 3 → true` */
+function callAndAnswer({ f, input, output, outcome }: Operation): string {
+  return `${f}${input === undefined ? '' : ` ${print(input)}`}${outcome === 'ok' && output !== undefined ? ` → ${print(output)}` : ''}`;
+}
+
+/** `Client 1 did reserve 3 → true on x at 1.250 s` */
+export function operationPhrase(op: Operation): string {
+  const done = callAndAnswer(op);
+  return op.f === 'read' && op.input === undefined
     ? `${subject(op)} read${keyPhrase(op)}${atTime(op.callTime)}${op.outcome === 'ok' ? ` and got ${print(op.output)}` : ''}`
-    : `${subject(op)} did ${op.f}${input}${output}${input === '' && output === '' ? keyPhrase(op) : keyPhrase(op, 'on')}${atTime(op.callTime)}`;
+    : `${subject(op)} did ${done}${done === op.f ? keyPhrase(op) : keyPhrase(op, 'on')}${atTime(op.callTime)}`;
 }

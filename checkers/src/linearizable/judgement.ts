@@ -18,6 +18,8 @@ export type Judgement = {
 export interface Evidence {
   readonly rows: readonly number[];
   readonly closed: boolean;
+  /** The first impossible answer, if the algorithm knows it. */
+  readonly blockedAt?: number;
 }
 
 /** A violation shown by rows that are illegal on their own, whatever else the history contains. */
@@ -37,5 +39,13 @@ export function judgementOf<Ops extends Operations>(
   const { explored, blockedAt } = found;
   const invokedBefore = (): number[] =>
     Array.from(call.keys()).filter((row) => call[row] < returned[blockedAt]);
-  return { valid: false, explored, evidence: () => ({ rows: invokedBefore(), closed: false }) };
+  return { valid: false, explored, evidence: () => ({ rows: invokedBefore(), closed: false, blockedAt }) };
+}
+
+/** The name of a violation in the literature, and its description in a sentence. */
+export interface Explanation {
+  readonly kind: string;
+  readonly explanation: string;
+  /** The id of the operation that the sentence calls wrong. */
+  readonly impossible: number;
 }

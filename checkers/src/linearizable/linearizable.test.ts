@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Verdict } from '../checker.ts';
 import type { Operation } from '../history.ts';
-import type { Model } from '../model.ts';
+import type { KnownModel, Model } from '../model.ts';
 import * as models from './models/index.ts';
 import { linearizable } from './linearizable.ts';
 import { historyFromPicture } from '../testing/history-from-picture.ts';
@@ -146,26 +146,27 @@ test.each(objects.map(([model, choices]) => [model.name, model, choices] as cons
   },
 );
 
-test.each(objects.map(([model, choices]) => [model.name, model, choices] as const))(
-  'the closure of a %s selects a legal part of a legal history',
-  (_, model, choices) => {
-    fc.assert(
-      fc.property(
-        histories(model, choices, { operations: 8, correctShare: 0.97 }),
-        fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }),
-        (history, choice) => {
-          const all = [...history];
-          if (linearize(model, all) === false) return;
-          const closure = model.closure?.(all);
-          const part = closure?.(all.filter((_op, i) => choice[i])) ?? [];
-          expect(linearize(model, part)).not.toBe(false);
-          expect(closure?.(part)).toHaveLength(part.length);
-        },
-      ),
-      { numRuns: runs(1500) },
-    );
-  },
-);
+test.each(
+  objects
+    .filter(([model]) => 'closure' in model)
+    .map(([model, choices]) => [model.name, model, choices] as const),
+)('the closure of a %s selects a legal part of a legal history', (_, model, choices) => {
+  fc.assert(
+    fc.property(
+      histories(model, choices, { operations: 8, correctShare: 0.97 }),
+      fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }),
+      (history, choice) => {
+        const all = [...history];
+        if (linearize(model, all) === false) return;
+        const closure = (model as KnownModel<never, unknown>).closure?.(all);
+        const part = closure?.(all.filter((_op, i) => choice[i])) ?? [];
+        expect(linearize(model, part)).not.toBe(false);
+        expect(closure?.(part)).toHaveLength(part.length);
+      },
+    ),
+    { numRuns: runs(1500) },
+  );
+});
 
 /** Every write has its own value, which zones require. */
 const distinct = Array.from({ length: 9 }, (_, i) => i);

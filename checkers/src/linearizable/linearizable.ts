@@ -1,14 +1,13 @@
 import { groupBy } from '../tools/groups.ts';
 import type { Anomaly, CheckContext, Checker, Order, Verdict } from '../checker.ts';
-import type { History, Key, Operation, Operations } from '../history.ts';
+import type { History, Key, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
 import { builtIn } from './models/named.ts';
-import { anyHistory, select, rowsByKey } from '../history/table.ts';
-import { counterexample } from './counterexample.ts';
+import { anyHistory } from '../history/table.ts';
+import { anomalyOf } from './anomaly.ts';
 import { decide, type KeyDecision } from './decide.ts';
-import { explain } from './explain.ts';
 import { withExtents } from './extents.ts';
-import { whyUnknown } from '../tools/budget.ts';
+import { extraBudget, whyUnknown } from '../tools/budget.ts';
 import { defineChecker } from '../supported-operations.ts';
 
 export interface LinearizableOptions {
@@ -28,16 +27,18 @@ export interface LinearizableOptions {
    * Default 8.
    */
   readonly explained?: number;
+  /**
+   * With a model that has a fast algorithm, the {@link Anomaly.longestOrder} of a violation takes much longer than the verdict. `true`
+   * allows seconds for it. Default: it is absent unless some milliseconds suffice. Other models always have it.
+   */
+  readonly longestOrder?: boolean;
 }
 
 const PROOF_OPERATIONS_MAX = 20_000;
 const EXPLAINED_KEYS = 8;
 const EXPLANATION_MS = 1000;
-const EXPLANATION_BYTES = 2 ** 20;
-/** The time that minimising takes per row. */
-const MS_PER_ROW = 0.003;
-/** Sets up to this size are always minimised. */
-const SMALL_SET = 64;
+/** Following all possible states may take as long as the verdict took, or this long. */
+const STATES_MS = 5000;
 const CONCURRENCY_ROWS_MAX = 200_000;
 
 /**
@@ -66,13 +67,10 @@ export function linearizable<
 function check<Ops extends Operations>(
   history: History<Ops>,
   model: Model<Ops, unknown>,
-  {
-    proof = history.length <= PROOF_OPERATIONS_MAX,
-    explained = EXPLAINED_KEYS,
-    witness,
-  }: LinearizableOptions,
+  options: LinearizableOptions,
   context: CheckContext,
 ): Verdict {
+  const { proof = history.length <= PROOF_OPERATIONS_MAX, explained = EXPLAINED_KEYS, witness } = options;
   const began = context.now();
   // Reserve time to explain a violation that is found just before the deadline.
   const deadline = context.deadline - Math.min(EXPLANATION_MS, (context.deadline - began) / 10);
@@ -84,9 +82,14 @@ function check<Ops extends Operations>(
     context.progress?.((operations += one.length) / history.length);
   }
   const anomalies: Anomaly[] = [];
+  const effort = {
+    context,
+    forStates: extraBudget(context, began, STATES_MS),
+    needsOrder: options.longestOrder === true,
+  };
   for (const [i, one] of found.entries()) {
     if (one.valid !== false || anomalies.length >= explained) continue;
-    const anomaly = anomalyOf(history, one.key, one.evidence(), model, context);
+    const anomaly = anomalyOf(history, one.key, one.evidence(), model, effort);
     if (anomaly) anomalies.push(anomaly);
     else found[i] = { ...one, valid: 'unknown', reason: DISAGREEMENT, reached: 0 };
   }
@@ -120,69 +123,6 @@ function check<Ops extends Operations>(
 
 const DISAGREEMENT =
   'two algorithms of this package disagree: `equals` of your model contradicts its `step`, or, for a model of this package, please report the history';
-
-/** A minimal set of operations that shows the violation of a key, with its explanation. */
-function anomalyOf<Ops extends Operations>(
-  history: History<Ops>,
-  key: number,
-  { rows: evidence, closed }: { readonly rows: readonly number[]; readonly closed: boolean },
-  model: Model<Ops, unknown>,
-  context: CheckContext,
-): Anomaly | undefined {
-  const rows = [...(rowsByKey(history).find((group) => group.key === key)?.rows ?? [])];
-  // Closed evidence is illegal on its own, and smaller than the key's history.
-  const ids = closed ? evidence : rows;
-  const takesTooLong = ({ length }: readonly number[]): boolean =>
-    length > SMALL_SET && length * MS_PER_ROW > context.deadline - context.now();
-  if (takesTooLong(ids)) return unminimised(anyHistory(history), key, ids);
-  const object = rows.length === history.length ? history : select(history, rows);
-  const part = closed ? select(history, evidence) : object;
-  const indexOf = new Map(ids.map((row, i) => [row, i]));
-  const minimal = counterexample(
-    part,
-    evidence.map((row) => indexOf.get(row) as number),
-    model,
-    (smaller) => [...decide(smaller, model, context)].some(({ valid }) => valid === false),
-    () => context.now() > context.deadline,
-  );
-  if (!minimal) return closed ? anomalyOf(history, key, { rows, closed: false }, model, context) : undefined;
-  const minimalIds = minimal.rows.map((row) => ids[row]);
-  if (takesTooLong(minimalIds)) return unminimised(anyHistory(history), key, minimalIds);
-  const set = minimal.rows.map((row) => part.operation(row));
-  const orderOf = (some: readonly Operation<Ops>[]): readonly Operation<Ops>[] | undefined => {
-    const selected = select(
-      part,
-      some.map(({ id }) => id),
-    );
-    const order: Operation<Ops>[] = [];
-    for (const one of decide(selected, model, { ...context, memoryBytes: EXPLANATION_BYTES })) {
-      if (one.valid !== true) return undefined;
-      for (const row of one.order()) order.push(some[row]);
-    }
-    return order;
-  };
-  return {
-    ...explain(set, object, model, orderOf),
-    ...keyOf(anyHistory(history), key),
-    operations: minimalIds,
-  };
-}
-
-/**
- * The anomaly reported if time runs out before the set is minimised. The operations are closed and illegal,
- * but not the fewest that are.
- */
-function unminimised(history: History, key: number, operations: readonly number[]): Anomaly {
-  const { key: name } = keyOf(history, key);
-  return {
-    kind: 'not linearizable',
-    ...(name !== undefined && { key: name }),
-    operations,
-    explanation:
-      `No order of ${operations.length === 1 ? 'this operation' : `these ${operations.length} operations`}${name === undefined ? '' : ` on ${name}`} ` +
-      'is legal and respects real time. Time ran out before the set could be minimised.',
-  };
-}
 
 function algorithmsOf(found: readonly KeyDecision[]): string {
   const algorithms = groupBy(found, ({ algorithm }) => algorithm);

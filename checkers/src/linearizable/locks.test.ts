@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Verdict } from '../checker.ts';
 import { lockHistory } from '../testing/lock-history.ts';
 import type { History, HistoryEvent, Operation, Operations } from '../history.ts';
-import type { Model } from '../model.ts';
+import type { KnownModel } from '../model.ts';
 import { lock, mutex } from './models/index.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { linearizable } from './linearizable.ts';
@@ -11,7 +11,7 @@ import { linearize } from './reference.ts';
 import { compareWithReference, unlimited, runs } from './testing/reference-comparison.ts';
 import { verify } from './verify/verify.ts';
 
-type Lock = Model<Operations, unknown>;
+type Lock = KnownModel<Operations, unknown>;
 // The models have different operation types; the tests treat both alike.
 const locks = [lock, mutex].map((model) => [model.name, model as unknown as Lock] as const);
 

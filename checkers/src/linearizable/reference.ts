@@ -1,5 +1,6 @@
 import type { Operation, Operations } from '../history.ts';
-import { ILLEGAL, type Model } from '../model.ts';
+import type { Model } from '../model.ts';
+import { identityOf, successors } from './successors.ts';
 
 /**
  * The reference algorithm: tries every order and remembers visited configurations (Wing and Gong's search
@@ -18,24 +19,20 @@ export function linearize<Ops extends Operations, State>(
   const states: State[] = [];
   const byHash = new Map<unknown, number[]>();
   const intern = (state: State): number => {
-    const hash = model.hash ? model.hash(state) : model.equals ? undefined : state;
+    const hash = model.equals ? model.hash?.(state) : identityOf(state);
     const bucket = byHash.get(hash) ?? [];
     byHash.set(hash, bucket);
-    const known = bucket.find((i) =>
-      model.equals ? model.equals(states[i], state) : Object.is(states[i], state),
-    );
+    const known = bucket.find((i) => model.equals?.(states[i], state) ?? true);
     if (known !== undefined) return known;
     bucket.push(states.length);
     return states.push(state) - 1;
   };
-  /** The state after operation `i`; −1 if it is illegal. The model is called once for each pair. */
-  const steps = new Map<number, number>();
-  const step = (state: number, i: number): number => {
+  /** The states after operation `i`. The model is called once for each pair. */
+  const steps = new Map<number, readonly number[]>();
+  const step = (state: number, i: number): readonly number[] => {
     const key = state * ops.length + i;
     let to = steps.get(key);
-    if (to !== undefined) return to;
-    const after = model.step(states[state], ops[i]);
-    steps.set(key, (to = after === ILLEGAL ? -1 : intern(after)));
+    if (!to) steps.set(key, (to = successors(model, states[state], ops[i]).map(intern)));
     return to;
   };
   const visited = new Set<string | number>();
@@ -59,15 +56,16 @@ export function linearize<Ops extends Operations, State>(
       const op = ops[i];
       if (op.call > deadline) break;
       if (isApplied(current, i)) continue;
-      const state = step(current.state, i);
-      // An operation of unknown outcome that changes nothing can be omitted.
-      if (state < 0 || (op.outcome === 'info' && state === current.state)) continue;
-      const applied = current.applied.slice();
-      applied[i >> 5] |= 1 << (i & 31);
-      const key = keyOfConfiguration(applied, state);
-      if (visited.has(key)) continue;
-      visited.add(key);
-      stack.push({ applied, state, last: i, before: current });
+      for (const state of step(current.state, i)) {
+        // An operation of unknown outcome that changes nothing can be omitted.
+        if (op.outcome === 'info' && state === current.state) continue;
+        const applied = current.applied.slice();
+        applied[i >> 5] |= 1 << (i & 31);
+        const key = keyOfConfiguration(applied, state);
+        if (visited.has(key)) continue;
+        visited.add(key);
+        stack.push({ applied, state, last: i, before: current });
+      }
     }
   }
 }

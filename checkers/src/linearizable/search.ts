@@ -21,7 +21,7 @@ export type SearchResult =
 
 /** What makes the search faster. If `step` contradicts it, the search begins again without it. */
 interface Assumptions {
-  /** `step` does not depend on the process, so operations of different processes are interchangeable. */
+  /** `step` does not depend on the process or the time, so operations with the same name and values are interchangeable. */
   readonly isAnonymous: boolean;
   /** {@link Model.readOnly} is right. */
   readonly hasReadOnly: boolean;
@@ -90,9 +90,9 @@ export function search<Ops extends Operations, State>(
   };
   /** What `step` has contradicted. */
   const corrected = (): Assumptions | undefined =>
-    isReadOnlyWrong || (known.isAnonymous && states.readsProcess)
+    isReadOnlyWrong || (known.isAnonymous && states.readsMore)
       ? {
-          isAnonymous: known.isAnonymous && !states.readsProcess,
+          isAnonymous: known.isAnonymous && !states.readsMore,
           hasReadOnly: known.hasReadOnly && !isReadOnlyWrong,
         }
       : undefined;
@@ -238,12 +238,9 @@ function replay(
 }
 
 /** Numbers the operations so that those with the same number do the same in every state. */
-class Kinds<Ops extends Operations> {
+export class Kinds<Ops extends Operations> {
   readonly #of: Int32Array;
-  /**
-   * Maps (number of a prefix, next part) to a number. The parts are name and outcome, process, input and
-   * output.
-   */
+  /** Maps (number of a prefix, next part) to a number. The parts are name and outcome, input and output. */
   readonly #numbers = new PairMap();
   readonly #history: History<Ops>;
   readonly #anonymous: boolean;
@@ -256,12 +253,12 @@ class Kinds<Ops extends Operations> {
   }
 
   of(row: number): number {
+    if (!this.#anonymous) return row;
     const known = this.#of[row];
     if (known > 0) return known;
-    const { f, input, output, outcome, process } = this.#history;
+    const { f, input, output, outcome } = this.#history;
     const withName = this.#after(0, 4 * f[row] + outcome[row]);
-    const withProcess = this.#anonymous ? withName : this.#after(withName, process[row]);
-    return (this.#of[row] = this.#after(this.#after(withProcess, input[row]), output[row]));
+    return (this.#of[row] = this.#after(this.#after(withName, input[row]), output[row]));
   }
 
   #after(number: number, part: number): number {

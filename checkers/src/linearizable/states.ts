@@ -1,26 +1,34 @@
 import type { History, Operation, Operations } from '../history.ts';
-import { ILLEGAL, type Model } from '../model.ts';
+import { AnyOf, type Model } from '../model.ts';
 import { canonical } from '../history/values.ts';
 import { ABSENT, PairMap } from '../tools/pair-map.ts';
+import { stateText } from './state-text.ts';
+import { identityOf, successors } from './successors.ts';
 
 /** The operation is illegal in this state. */
 export const NO_STATE: number = -1;
 
+const SAME_IN_KIND: ReadonlySet<unknown> = new Set(['f', 'key', 'input', 'output', 'outcome']);
+
 /**
  * Numbers a model's states in order of discovery, and caches the transitions between them. The model is
- * called once for each pair of state and kind of operation.
+ * called once for each pair of state and kind of operation. If it has several next states, their set has a number too, as
+ * in the subset construction of automata, so that searches need not branch.
  */
 export class States<Ops extends Operations, State> {
   readonly #model: Model<Ops, State>;
   readonly #history: Pick<History<Ops>, 'operation'>;
-  readonly #states: State[] = [];
-  readonly #byIdentity = new Map<State, number>();
+  readonly #states: (State | AnyOf<number>)[] = [];
+  readonly #byIdentity = new Map<unknown, number>();
+  readonly #byMembers = new Map<string, number>();
   readonly #byHash = new Map<number, number[]>();
   /** (state, kind of operation) → next state. */
   readonly #transitions = new PairMap();
 
-  /** Whether `step` has read the process of an operation. */
-  readsProcess = false;
+  #textBytes = 0;
+
+  /** Whether `step` has read something in which operations of a kind differ: the process, the node, a time. */
+  readsMore = false;
 
   constructor(model: Model<Ops, State>, history: Pick<History<Ops>, 'operation'>) {
     this.#model = model;
@@ -34,11 +42,18 @@ export class States<Ops extends Operations, State> {
 
   /** An estimate, because the size of a user's state is unknown. */
   get bytes(): number {
-    return 200 * this.#states.length + this.#transitions.bytes;
+    return 200 * this.#states.length + this.#textBytes + this.#transitions.bytes;
   }
 
-  state(number: number): State {
-    return this.#states[number];
+  /** The states that a number stands for: usually one. */
+  members(number: number): State[] {
+    const state = this.#states[number];
+    return state instanceof AnyOf ? state.states.map((one) => this.#states[one as number] as State) : [state];
+  }
+
+  /** The {@link States.members} in the words of the model. */
+  texts(number: number): string[] {
+    return this.members(number).map((state) => this.#model.describe?.(state) ?? stateText(state));
   }
 
   /**
@@ -48,26 +63,35 @@ export class States<Ops extends Operations, State> {
   step(from: number, row: number, kind: number): number {
     const known = this.#transitions.get(from, kind);
     if (known !== ABSENT) return known;
-    const before = this.state(from);
-    const after = this.#model.step(before, this.#observed(this.#history.operation(row)));
-    if (after === undefined)
-      throw new TypeError(
-        `the model ${this.#model.name} returned undefined after ${this.#history.operation(row).f}: \`step\` must return the next state, or ILLEGAL`,
-      );
-    const to = after === ILLEGAL ? NO_STATE : after === before ? from : this.number(after);
+    const operation = this.#observed(this.#history.operation(row));
+    const before = this.#states[from];
+    const next: number[] = [];
+    for (const state of this.members(from))
+      for (const after of successors(this.#model, state, operation))
+        next.push(after === before ? from : this.number(after));
+    const to = next.length > 1 ? this.#numberOfSet(next) : (next[0] ?? NO_STATE);
     this.#transitions.add(from, kind, to);
     return to;
   }
 
+  #numberOfSet(numbers: readonly number[]): number {
+    const members = [...new Set(numbers)].toSorted((a, b) => a - b);
+    if (members.length === 1) return members[0];
+    const name = members.join();
+    if (!this.#byMembers.has(name)) {
+      this.#byMembers.set(name, this.#states.push(new AnyOf(members)) - 1);
+      this.#textBytes += name.length + 8 * members.length;
+    }
+    return this.#byMembers.get(name) as number;
+  }
+
   #observed(operation: Operation<Ops>): Operation<Ops> {
-    if (this.readsProcess) return operation;
-    const { process } = operation;
-    return Object.defineProperty(operation, 'process', {
-      get: () => {
-        this.readsProcess = true;
-        return process;
+    if (this.readsMore) return operation;
+    return new Proxy(operation, {
+      get: (target, name) => {
+        this.readsMore ||= !SAME_IN_KIND.has(name);
+        return target[name as 'f'];
       },
-      enumerable: true,
     });
   }
 
@@ -78,13 +102,15 @@ export class States<Ops extends Operations, State> {
       const bucket = this.#byHash.get(name);
       if (!bucket) this.#byHash.set(name, [this.#states.length]);
       else {
-        for (const candidate of bucket) if (equals(this.state(candidate), state)) return candidate;
+        for (const candidate of bucket) if (equals(this.#states[candidate] as State, state)) return candidate;
         bucket.push(this.#states.length);
       }
     } else {
-      const known = this.#byIdentity.get(state);
+      const identity = identityOf(state);
+      const known = this.#byIdentity.get(identity);
       if (known !== undefined) return known;
-      this.#byIdentity.set(state, this.#states.length);
+      this.#byIdentity.set(identity, this.#states.length);
+      if (typeof identity === 'string') this.#textBytes += identity.length;
     }
     return this.#states.push(state) - 1;
   }

@@ -1,5 +1,6 @@
 import type { History, Operations } from '../history.ts';
-import { ILLEGAL, type Model } from '../model.ts';
+import type { Model } from '../model.ts';
+import { successorsOfAll } from './successors.ts';
 
 /**
  * Whether `order` is a linearization of the object: every step is legal, real time is respected, and every
@@ -12,15 +13,14 @@ export function isLinearization<Ops extends Operations, State>(
 ): boolean {
   const { call, return: returned, outcome, length } = object;
   const isPlaced = new Uint8Array(length);
-  let state = model.initial;
+  let states: readonly State[] = [model.initial];
   let latestCall = -1;
   for (const row of order) {
     if (isPlaced[row] || outcome[row] === 1 || returned[row] < latestCall) return false;
     isPlaced[row] = 1;
     latestCall = Math.max(latestCall, call[row]);
-    const after = model.step(state, object.operation(row));
-    if (after === ILLEGAL) return false;
-    state = after;
+    states = successorsOfAll(model, states, object.operation(row));
+    if (states.length === 0) return false;
   }
   return outcome.every((ended, row) => ended !== 0 || isPlaced[row] === 1);
 }

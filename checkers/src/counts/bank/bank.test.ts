@@ -9,6 +9,7 @@ import { eventsOf } from '../../testing/events.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { balancesOf } from './balances.ts';
 import { bank, type BankOptions } from './bank.ts';
+import { accounts as model } from './order-of-transfers.ts';
 import { impossibleReads } from './impossible-reads.ts';
 
 describe('a picture of each anomaly:', () => {
@@ -104,7 +105,7 @@ describe('a picture of each anomaly:', () => {
       explanation: 'Client 1 read at 0.039 s and found an unknown account c with balance 0.',
     },
   ])('$title', ({ options, picture, kind, operations, explanation }) => {
-    const { valid, anomalies } = checkWithCounterexamples(bank(options), historyFromPicture(picture));
+    const { valid, anomalies } = checkWithCounterexamples(bank(options), historyFromPicture(picture), model);
     expect(valid).toBe(false);
     expect(anomalies).toEqual([{ kind, operations, explanation }]);
   });
@@ -113,7 +114,7 @@ describe('a picture of each anomaly:', () => {
     const history = historyFromPicture(`
         A  |─ transfer ["a","b",10] ─|
         B  |─ read → {"a":50,"b":40} ─| |─ read → {"a":60,"b":40} ─| |─ read → {"a":60,"b":50} ─|`);
-    const [first] = checkWithCounterexamples(bank({ total: 100 }), history).anomalies;
+    const [first] = checkWithCounterexamples(bank({ total: 100 }), history, model).anomalies;
     expect(first?.explanation).toMatch(
       /only 1 of 2 later reads found the correct total, which suggests lost updates.$/,
     );
@@ -269,7 +270,7 @@ test('correct banks pass; partially visible transfers are found with and without
             f === 'read' &&
             Object.values(output as object).reduce((a: number, b: number) => a + b, 0) !== 200,
         );
-        const { facts, anomalies } = checkWithCounterexamples(bank(options), history);
+        const { facts, anomalies } = checkWithCounterexamples(bank(options), history, model);
         expect(facts['wrong total']).toBe(wrong.length);
         expect(anomalies.flatMap(({ operations }) => operations)).toEqual(
           expect.arrayContaining(wrong.map(({ id }) => id)),
@@ -354,7 +355,7 @@ test('with `latest`, a bank is correct exactly if some order of the transfers ex
       );
       expect(impossible).toBeLessThanOrEqual(expected ? 0 : 1);
       found.counted += impossible;
-      const { valid } = checkWithCounterexamples(bank({ latest: true, total: 200 }), history);
+      const { valid } = checkWithCounterexamples(bank({ latest: true, total: 200 }), history, model);
       if (valid === 'unknown') return;
       expect(valid).toBe(expected);
       found[`${expected}`]++;

@@ -1,4 +1,4 @@
-import type { Operation, Operations } from '../../history.ts';
+import type { Operations } from '../../history.ts';
 import { ILLEGAL, type Model } from '../../model.ts';
 import { decimalSum } from '../../decimal-sum.ts';
 import { print } from '../../linearizable/models/print.ts';
@@ -58,17 +58,7 @@ export const accounts: Model<Operations, Accounts> = {
     ) | 0,
   describe: (state) => print(balances(state)),
   explain: (state, op) => `can't read ${print(op.output)}: the balances are ${print(balances(state))}`,
-  /** A read depends on every transfer that was invoked before it returned. */
-  closure: (all) => (kept) => {
-    const keptIds = new Set(kept.map(({ id }) => id));
-    const until = Math.max(-1, ...kept.filter(isRead).map((op) => op.return));
-    return all.filter(
-      (op) => keptIds.has(op.id) || (!isRead(op) && op.outcome !== 'fail' && op.call < until),
-    );
-  },
 };
-
-const isRead = ({ f }: Operation): boolean => f === 'read';
 
 function apply({ received, initial }: Accounts, { from, to, amount }: Transfer): Accounts {
   const debited = { ...received, [from]: decimalSum(amountOf(received, from) - amount) };

@@ -2,7 +2,7 @@ import type { History, Operation } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { print } from '../models/print.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
-import type { Anomaly } from '../../checker.ts';
+import type { Explanation } from '../judgement.ts';
 
 /**
  * Names and describes the violation that a few operations of a container show, if it has a name. For queues
@@ -12,7 +12,7 @@ export function explainContainer(
   set: readonly Operation[],
   history: History,
   operations: ContainerOperations,
-): Pick<Anomaly, 'kind' | 'explanation'> | undefined {
+): Explanation | undefined {
   const puts = set.filter(({ f }) => f === operations.put);
   const takes = set.filter(({ f, outcome }) => f === operations.take && outcome === 'ok');
   if (set.length !== puts.length + takes.length) return undefined;
@@ -20,9 +20,10 @@ export function explainContainer(
     const element = print(take.output);
     if (element === print(null)) continue;
     const duplicate = takes.find((other) => other !== take && print(other.output) === element);
-    if (duplicate && duplicate.call < take.call)
+    if (duplicate && duplicate.return < take.return)
       return {
         kind: 'taken twice',
+        impossible: take.id,
         explanation: `${takePhrase(take)}, although ${clientName(duplicate)} had already got it and it was put in only once.`,
       };
     const put = puts.find(({ input }) => print(input) === element);
@@ -30,6 +31,7 @@ export function explainContainer(
     if (put.call > take.return)
       return {
         kind: 'taken before it was put in',
+        impossible: take.id,
         explanation: `${takePhrase(take)} before it was put in: the ${put.f} of ${element} began ${timeApart(put.callTime - take.returnTime, 'later')}.`,
       };
   }
@@ -43,17 +45,19 @@ function describeUnknownElement(
   element: string,
   history: History,
   { put }: ContainerOperations,
-): Pick<Anomaly, 'kind' | 'explanation'> {
+): Explanation {
   for (const other of history) {
     if (other.f !== put || other.outcome !== 'fail' || print(other.input) !== element) continue;
     const why = other.error === undefined ? '' : ` (${other.error})`;
     return {
       kind: 'rejected, and taken',
+      impossible: take.id,
       explanation: `${takePhrase(take)}, but the ${put} of ${element} was rejected${why}.`,
     };
   }
   return {
     kind: 'never put in',
+    impossible: take.id,
     explanation: `${takePhrase(take)}, which was never put in: this history contains no ${put} of ${element}.`,
   };
 }
@@ -62,18 +66,20 @@ function describeNotEmpty(
   emptyTake: Operation,
   puts: readonly Operation[],
   takes: readonly Operation[],
-): Pick<Anomaly, 'kind' | 'explanation'> {
+): Explanation {
   const [put, ...others] = puts;
   const observation = `${subject(emptyTake)} found${emptyTake.key === undefined ? ' it' : keyPhrase(emptyTake)} empty${atTime(emptyTake.callTime)}`;
   if (!put || others.length > 0)
     return {
       kind: 'not empty',
+      impossible: emptyTake.id,
       explanation: `${observation}, although at every moment at least one of ${puts.map(({ input }) => print(input)).join(', ')} was certainly inside.`,
     };
   const element = print(put.input);
   const taken = takes.some(({ output }) => print(output) === element);
   return {
     kind: taken ? 'not empty' : 'lost',
+    impossible: emptyTake.id,
     explanation: `${observation}, although ${clientName(put)}’s ${put.f} of ${element} had completed ${timeApart(emptyTake.callTime - put.returnTime, 'earlier')} and ${element} was ${taken ? 'taken out only later' : 'never taken out'}.`,
   };
 }
@@ -89,13 +95,14 @@ function describeOrder(
   puts: readonly Operation[],
   takes: readonly Operation[],
   { order }: ContainerOperations,
-): Pick<Anomaly, 'kind' | 'explanation'> | undefined {
+): Explanation | undefined {
   const [first, second] = takes.toSorted((a, b) => a.call - b.call);
   if (!first) return undefined;
   const other = puts.find(({ input }) => print(input) !== print(first.output)) as Operation;
   const then = second ? 'was taken out only later' : 'was never taken out';
   return {
     kind: second ? 'out of order' : 'lost',
+    impossible: first.id,
     explanation: `${takePhrase(first)}, although ${print(other.input)}, put in by ${clientName(other)}, ${PRECEDENCE[order]}; it ${then}.`,
   };
 }

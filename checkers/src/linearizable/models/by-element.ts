@@ -12,7 +12,7 @@ interface ElementAccess {
 }
 
 /**
- * The closure for containers (see {@link Model.closure}): an element is kept or removed entirely, with all
+ * The closure for containers (see {@link KnownModel.closure}): an element is kept or removed entirely, with all
  * operations that may have inserted or removed it.
  *
  * A take of unknown outcome is kept if it may have removed an element that was inserted more often than it is

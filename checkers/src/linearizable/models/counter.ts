@@ -25,20 +25,6 @@ export const counter: Model<CounterOps, number> = {
     op.f === 'read'
       ? `can't read ${String(op.output)}: it is ${total}`
       : `can't ${op.f} to ${String(op.output)}: it is ${total}`,
-  /**
-   * A read depends on every earlier addition, so only additions invoked after the last kept read may be
-   * removed.
-   */
-  closure: (all) => (kept) => {
-    const keptIds = new Set(kept.map((op) => op.id));
-    const until = Math.max(
-      -1,
-      ...kept.filter((op) => valueReturned(op) !== undefined).map((op) => op.return),
-    );
-    return all.filter(
-      (op) => keptIds.has(op.id) || (op.f !== 'read' && op.outcome !== 'fail' && op.call < until),
-    );
-  },
 };
 
 /** By how much an operation changes a counter. */

@@ -1,4 +1,3 @@
-import { groupBy } from '../../tools/groups.ts';
 import type { Operation } from '../../history.ts';
 import { ILLEGAL, type Model } from '../../model.ts';
 import { print } from './print.ts';
@@ -30,32 +29,6 @@ export const multiRegister: Model<MultiRegisterOps, Registers> = {
   equals: (a, b) => print(a) === print(b),
   describe: print,
   explain: (registers, op) => `can't do ${print(op.output ?? op.input)} in ${print(registers)}`,
-  closure(all) {
-    const writes = all
-      .filter((op) => op.outcome !== 'fail')
-      .flatMap((op) =>
-        microOperations(op).map(([f, register, value]) => ({ op, f, name: print([register, value]) })),
-      );
-    const writers = groupBy(
-      writes.filter(({ f }) => f === 'w'),
-      ({ name }) => name,
-    );
-    return (kept) => {
-      const closed = new Map(kept.map((op) => [op.id, op]));
-      const pending = kept.filter((op) => op.outcome === 'ok');
-      for (let op = pending.pop(); op; op = pending.pop()) {
-        for (const [f, register, value] of microOperations(op)) {
-          if (f === 'w') continue;
-          for (const { op: writer } of writers.get(print([register, value])) ?? []) {
-            if (closed.has(writer.id)) continue;
-            closed.set(writer.id, writer);
-            if (writer.outcome === 'ok') pending.push(writer);
-          }
-        }
-      }
-      return [...closed.values()];
-    };
-  },
 };
 
 /** A {@link multiRegister} with the given initial values. Other registers are initially `null`. */

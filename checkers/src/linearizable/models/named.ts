@@ -49,10 +49,10 @@ export function builtIn<Ops extends Operations, State>({
  */
 export function behaviourOf<Ops extends Operations, State>(
   model: Model<Ops, State>,
-): Pick<KnownModel<Operations, unknown>, 'register' | 'container' | 'set' | 'growth'> {
+): Pick<KnownModel<Operations, unknown>, 'register' | 'container' | 'set' | 'growth' | 'closure'> {
   const known = builtIn(model);
   if (!known || Object.is(known.initial, model.initial)) return known ?? {};
-  return known.register ? { register: known.register } : {};
+  return known.register ? known : {};
 }
 
 /**

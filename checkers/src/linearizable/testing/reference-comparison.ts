@@ -2,10 +2,11 @@ import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { CheckContext, Verdict } from '../../checker.ts';
 import type { History, HistoryEvent, Operations } from '../../history.ts';
-import { ILLEGAL, type Model } from '../../model.ts';
+import type { Model } from '../../model.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { linearizable } from '../linearizable.ts';
 import { linearize } from '../reference.ts';
+import { successors } from '../successors.ts';
 import { verify } from '../verify/verify.ts';
 
 /** A context without limits. */
@@ -115,7 +116,7 @@ function simulate<Ops extends Operations, State>(
       events.push({ ...common, type: 'invoke', ...(input !== undefined && { value: input }) });
       running.push(op);
     } else if (op.stage === 1) {
-      const { after, answer } = execute(model, state, choice, input);
+      const { after, answer } = execute(model, state, choice, input, op.turn.answer);
       answers.set(op, answer);
       if (op.turn.outcome === 'ok' || op.turn.outcome === 'info that happened') state = after;
     } else {
@@ -136,6 +137,7 @@ function execute<Ops extends Operations, State>(
   state: State,
   choice: OperationChoices,
   input: unknown,
+  draw: number,
 ): { readonly after: State; readonly answer: unknown } {
   for (const answer of choice.answers) {
     const operation = {
@@ -153,8 +155,8 @@ function execute<Ops extends Operations, State>(
       returnTime: 1,
       error: undefined,
     };
-    const after = model.step(state, operation as never);
-    if (after !== ILLEGAL) return { after, answer };
+    const next = successors(model, state, operation as never);
+    if (next.length > 0) return { after: next[draw % next.length], answer };
   }
   return { after: state, answer: choice.answers[0] };
 }

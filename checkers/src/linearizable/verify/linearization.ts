@@ -1,14 +1,14 @@
 import type { Verdict } from '../../checker.ts';
 import type { History, Operation, Operations } from '../../history.ts';
-import { ILLEGAL, type Model } from '../../model.ts';
-import { models } from '../models/named.ts';
+import { anyOf, type Model } from '../../model.ts';
+import { behaviourOf, models } from '../models/named.ts';
 import { linearize } from '../reference.ts';
+import { successors, successorsOfAll } from '../successors.ts';
 
 /**
  * Checks a verdict on linearizability. A `true` is correct if its orders contain every successful operation,
  * respect real time, and are legal step by step. A `false` is correct if the operations of each anomaly have
- * no legal order, and still have none together with the operations that they depend on (see
- * {@link Model.closure}).
+ * no legal order, whatever else the history contains: see {@link Anomaly.since} and {@link KnownModel.closure}.
  */
 export function findLinearizationError<Ops extends Operations, State>(
   verdict: Verdict,
@@ -16,17 +16,19 @@ export function findLinearizationError<Ops extends Operations, State>(
   model: Model<Ops, State> = named(String(verdict.facts['model'])) as Model<Ops, State>,
 ): string | undefined {
   if (verdict.valid === false) {
-    for (const { operations: ids, kind, key } of verdict.anomalies) {
+    for (const { operations: ids, kind, key, since } of verdict.anomalies) {
       const unknown = ids.find((id) => !(id >= 0 && id < history.length));
       if (unknown !== undefined) return `there is no operation ${unknown}`;
       const operations = ids.map((id) => history.operation(id));
       if (operations.some((op) => op.key !== key)) return `the operations of the ${kind} are on several keys`;
       const all = withDependencies(model, history, operations);
-      for (const some of all.length > operations.length ? [operations, all] : [operations]) {
-        const order = linearize(model, some);
+      const judged = since === undefined ? model : withOptional(model, new Set(ids), since);
+      const isAloneIllegal = since === undefined && all.length > operations.length;
+      for (const some of isAloneIllegal ? [operations, all] : [all]) {
+        const order = linearize(judged, some);
         if (order === undefined) return `the operations of the ${kind} have too many orders to try them all`;
         if (order)
-          return `the operations of the ${kind} have a legal order${some === all ? ' together with those that they depend on' : ''}`;
+          return `the operations of the ${kind} have a legal order${some === all && all.length > operations.length ? ' together with those that they depend on' : ''}`;
       }
     }
     return undefined;
@@ -35,7 +37,7 @@ export function findLinearizationError<Ops extends Operations, State>(
     return 'it carries no proof: ask for one by `linearizable(model, { proof: true })`, or by --proof';
   const placed = new Uint8Array(history.length);
   for (const { operations, key } of verdict.proof) {
-    let state = model.initial;
+    let states: readonly State[] = [model.initial];
     let latestCall = -1;
     for (const id of operations) {
       const op = history.operation(id);
@@ -45,10 +47,10 @@ export function findLinearizationError<Ops extends Operations, State>(
       if (op.return < latestCall)
         return `operation ${id} had returned before an operation was called that takes effect earlier`;
       latestCall = Math.max(latestCall, op.call);
-      const after = model.step(state, op);
-      if (after === ILLEGAL)
-        return `operation ${id}: ${model.explain?.(state, op) ?? 'not possible at its position'}`;
-      state = after;
+      const [before] = states;
+      states = successorsOfAll(model, states, op);
+      if (states.length === 0)
+        return `operation ${id}: ${model.explain?.(before, op) ?? 'not possible at its position'}`;
     }
   }
   for (const op of history)
@@ -56,9 +58,22 @@ export function findLinearizationError<Ops extends Operations, State>(
   return undefined;
 }
 
+/** The model in which the operations that return from the event `since` on may have no effect, except the `required` ones. */
+function withOptional<Ops extends Operations, State>(
+  model: Model<Ops, State>,
+  required: ReadonlySet<number>,
+  since: number,
+): Model<Ops, State> {
+  const step: typeof model.step = (state, op) =>
+    op.return < since || required.has(op.id)
+      ? model.step(state, op)
+      : anyOf(state, ...successors(model, state, op));
+  return { ...model, step };
+}
+
 /**
  * These operations and those they depend on: without them, part of a legal history could be illegal (see
- * {@link Model.closure}).
+ * {@link KnownModel.closure}).
  */
 function withDependencies<Ops extends Operations, State>(
   model: Model<Ops, State>,
@@ -69,7 +84,7 @@ function withDependencies<Ops extends Operations, State>(
   const key = operations[0]?.key;
   const at = key === undefined ? -1 : history.keys.indexOf(key);
   for (let id = 0; id < history.length; id++) if (history.key[id] === at) all.push(history.operation(id));
-  return model.closure ? model.closure(all)(operations) : all;
+  return (behaviourOf(model).closure?.(all)(operations) as Operation<Ops>[] | undefined) ?? all;
 }
 
 function named(name: string): unknown {

@@ -1,0 +1,130 @@
+import type { Anomaly } from '../checker.ts';
+import type { History, Operations } from '../history.ts';
+import { rowsByKey, select } from '../history/table.ts';
+import type { Model } from '../model.ts';
+import { Budget, type Limits } from '../tools/budget.ts';
+import { counterexample } from './counterexample.ts';
+import { decide } from './decide.ts';
+import { longestOrder, possibleStates } from './describe-states.ts';
+import { explain, explainAnswer, operationPhrase } from './explain.ts';
+import type { Evidence } from './judgement.ts';
+import { behaviourOf } from './models/named.ts';
+import { deadEnd, refutationOf, type DeadEnd, type Refutation } from './refutation.ts';
+import type { Moment } from './sweep.ts';
+
+/** What an explanation may cost. */
+interface Effort {
+  readonly context: Limits;
+  readonly forStates: Limits;
+  readonly needsOrder: boolean;
+}
+
+const KIND = 'not linearizable';
+/** The time that minimising takes per row. */
+const MS_PER_ROW = 0.003;
+/** Sets up to this size are always minimised. */
+const SMALL_SET = 64;
+/** The work of following all states, where the counterexample does not depend on it. A few milliseconds. */
+const EXTRA_STEPS = 20_000;
+
+/**
+ * A minimal set of operations that shows the violation of a key, with its explanation. `undefined` if another algorithm finds
+ * a legal order.
+ */
+export function anomalyOf<Ops extends Operations>(
+  history: History<Ops>,
+  key: number,
+  { rows: evidence, closed, blockedAt }: Evidence,
+  model: Model<Ops, unknown>,
+  effort: Effort,
+): Anomaly | undefined {
+  const { context, forStates, needsOrder } = effort;
+  const rows = [...(rowsByKey(history).find((group) => group.key === key)?.rows ?? [])];
+  const common = { kind: KIND, ...(key >= 0 && { key: history.keys[key] }) };
+  const unminimised = (operations: readonly number[], impossible?: number): Anomaly => ({
+    ...common,
+    operations,
+    ...(impossible !== undefined && { impossible }),
+    explanation:
+      (impossible === undefined
+        ? ''
+        : `${operationPhrase(history.operation(impossible))}, which is impossible. `) +
+      `No order of ${operations.length === 1 ? 'this operation' : `these ${operations.length} operations`}${key < 0 ? '' : ` on ${common.key}`} ` +
+      'is legal and respects real time. Time ran out before the set could be minimised.',
+  });
+  // Closed evidence is illegal on its own, and smaller than the key's history.
+  const ids = closed ? evidence : rows;
+  const takesTooLong = ({ length }: readonly number[]): boolean =>
+    length > SMALL_SET && length * MS_PER_ROW > context.deadline - context.now();
+  if (takesTooLong(ids)) return unminimised(ids, blockedAt);
+  const object = rows.length === history.length ? history : select(history, rows);
+  const part = closed ? select(history, evidence) : object;
+  const indexOf = new Map(ids.map((row, i) => [row, i]));
+  const minimal = counterexample(
+    part,
+    evidence.map((row) => indexOf.get(row) as number),
+    model,
+    (smaller) => [...decide(smaller, model, context)].some(({ valid }) => valid === false),
+    () => context.now() > context.deadline,
+  );
+  if (!minimal) return closed ? anomalyOf(history, key, { rows, closed: false }, model, effort) : undefined;
+
+  const budget = new Budget(forStates);
+  if (!behaviourOf(model).closure) {
+    const refuted = refutationOf(object, model, budget);
+    if (refuted === 'legal') return undefined;
+    if (!refuted) return unminimised(evidence, blockedAt);
+    const [found, refutation] = refuted;
+    const shown = described(history, model, found, refutation, rows);
+    if (!shown) return unminimised(evidence, blockedAt);
+    return {
+      ...common,
+      ...shown,
+      ...(!refutation.isMinimal && { explanation: `${shown.explanation} Fewer operations may suffice.` }),
+      since: found.sweep.edges[refutation.since].at,
+      longestOrder: longestOrder(found, rows),
+    };
+  }
+
+  const operations = minimal.rows.map((row) => ids[row]);
+  if (takesTooLong(operations)) return unminimised(operations);
+  const follow = (some: History<Ops>, steps: number): DeadEnd<Ops, unknown> | undefined => {
+    const found = some.length > steps ? undefined : deadEnd(some, model, budget, steps);
+    return found === 'legal' ? undefined : found;
+  };
+  const inSet = follow(select(history, operations), EXTRA_STEPS);
+  const shown =
+    inSet && described(history, model, inSet, { since: 0, rows: [...operations.keys()] }, operations);
+  const inWhole = follow(object, needsOrder ? Infinity : EXTRA_STEPS);
+  const set = minimal.rows.map((row) => part.operation(row));
+  const known = explain(set, object, model);
+  // A known pattern may name another operation than the one that leaves no possible state.
+  const isOther = known && shown && ids[known.impossible] !== shown.impossible;
+  return {
+    ...common,
+    explanation: `No order of these ${operations.length} operations explains all their results.`,
+    ...shown,
+    ...(isOther ? { kind: known.kind } : known && { ...known, impossible: ids[known.impossible] }),
+    operations,
+    ...(inWhole && { longestOrder: longestOrder(inWhole, rows) }),
+  };
+}
+
+/** A counterexample with its states and its sentence. `ids` are those of the rows that were followed. */
+function described<Ops extends Operations>(
+  history: History<Ops>,
+  model: Model<Ops, unknown>,
+  found: DeadEnd<Ops, unknown>,
+  shown: Pick<Refutation, 'since' | 'rows'>,
+  ids: readonly number[],
+): Omit<Anomaly, 'kind'> | undefined {
+  const { sweep, end, moments } = found;
+  const canBe = possibleStates(found, shown, ids);
+  if (canBe.length === 0) return undefined;
+  const impossible = ids[sweep.edges[end].row];
+  const operations = shown.rows.map((row) => ids[row]);
+  const others = operations.filter((id) => id !== impossible).map((id) => history.operation(id));
+  const [state] = sweep.states.members((moments.get(end) as Moment).configurations[0].state);
+  const explanation = explainAnswer(history.operation(impossible), others, model, state, canBe);
+  return { operations, impossible, explanation, canBe };
+}

@@ -1,0 +1,65 @@
+import type { Anomaly, PossibleStates } from '../checker.ts';
+import type { Operations } from '../history.ts';
+import type { DeadEnd, Refutation } from './refutation.ts';
+import { difference } from './state-text.ts';
+import { orderOf, type Moment, type Step } from './sweep.ts';
+
+/** Further states of a moment are only counted. */
+const LISTED_STATES = 8;
+/** The number of operations at the end of the longest order whose changes are described. */
+const LISTED_CHANGES = 8;
+const NOTHING: Moment = { pending: [], configurations: [] };
+
+/**
+ * The possible states at the beginning of a counterexample, and after each call and return of its operations. They follow from
+ * all operations, also from those that are left out. `ids` are those of the rows. Empty if the budget is exceeded.
+ */
+export function possibleStates<Ops extends Operations, State>(
+  found: DeadEnd<Ops, State>,
+  { since, rows }: Pick<Refutation, 'since' | 'rows'>,
+  ids: readonly number[],
+): PossibleStates[] {
+  const { sweep, end, moments } = found;
+  const shown = new Set(rows);
+  const [survivor] = (moments.get(end) as Moment).configurations;
+  const steps = new Map(orderOf(survivor).map((step) => [step.row, step]));
+  const listed = (moment: Moment): PossibleStates => {
+    const all = [...new Set(moment.configurations.flatMap(({ state }) => sweep.states.texts(state)))];
+    all.sort(new Intl.Collator('en', { numeric: true }).compare);
+    return { states: all.slice(0, LISTED_STATES), count: all.length };
+  };
+  let moment = moments.get(since) as Moment;
+  const all = [listed(moment)];
+  for (let t = since; t <= end; t++) {
+    const { row, isCall } = sweep.edges[t];
+    const next =
+      t === end ? NOTHING : (moments.get(t + 1) ?? sweep.after(moment, sweep.edges[t], true, Infinity));
+    if (!next) return [];
+    if (shown.has(row)) {
+      const [before, last] = [listed(moment), all[all.length - 1]];
+      if (before.count !== last.count || before.states.join() !== last.states.join()) all.push(before);
+      const change = isCall ? '' : changeOf(found, steps.get(row));
+      const edge = isCall ? 'call' : 'return';
+      all.push({ operation: ids[row], edge, ...listed(next), ...(change !== '' && { change }) });
+    }
+    moment = next;
+  }
+  return all;
+}
+
+export function longestOrder<Ops extends Operations, State>(
+  found: DeadEnd<Ops, State>,
+  ids: readonly number[],
+): NonNullable<Anomaly['longestOrder']> {
+  const steps = orderOf(found.longest);
+  return {
+    operations: steps.map(({ row }) => ids[row]),
+    lastChanges: steps.slice(-LISTED_CHANGES).map((step) => changeOf(found, step)),
+    state: found.sweep.states.texts(found.longest.state).join(' or '),
+  };
+}
+
+function changeOf<Ops extends Operations, State>({ sweep }: DeadEnd<Ops, State>, step?: Step): string {
+  const text = (state: number): string => sweep.states.texts(state).join(' or ');
+  return step ? difference(text(step.from), text(step.to)) : '';
+}
