@@ -1,6 +1,6 @@
 import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
 import type { Counterexample } from '../record/result.ts';
-import { mostTelling, operationsOf, withRejectedWrite } from './counterexample.ts';
+import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
 import { withDecisiveAppends } from './decisive-appends.ts';
 import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
@@ -28,7 +28,7 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
   const anomaly = chosen && withRejectedWrite(withDecisiveAppends(chosen, history), history);
   // The order that proves a valid history is as long as the history, and can be computed again.
   const { proof: _, order: __, anomalies, ...rest } = verdict as Verdict & { readonly order?: unknown };
-  const kept = anomalies.slice(0, MAX_ANOMALIES);
+  const kept = anomalies.slice(0, MAX_ANOMALIES).map(({ longestOrder: ___, canBe: ____, ...brief }) => brief);
   return {
     verdict: {
       ...rest,
@@ -36,9 +36,7 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
       ...(rest.allowed && { allowed: rest.allowed.slice(0, MAX_ANOMALIES) }),
       ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
-    ...(anomaly && {
-      shown: { anomaly, ...operationsOf(anomaly, history) },
-    }),
+    ...(anomaly && { shown: shownOf(anomaly, history) }),
   };
 }
 

@@ -76,12 +76,26 @@ export function withRejectedWrite(anomaly: Anomaly, history: History): Anomaly {
   return anomaly;
 }
 
+/** An anomaly with all that a report shows of the history. Of the longest order, that is only the end. */
+export function shownOf(
+  { longestOrder, ...anomaly }: Anomaly,
+  history: History,
+): Omit<Counterexample, 'checker' | 'faults'> {
+  const shown = { anomaly, ...operationsOf(anomaly, history) };
+  if (longestOrder === undefined || longestOrder.operations.length === 0) return shown;
+  const { operations, lastChanges, state } = longestOrder;
+  const last = operations
+    .slice(-lastChanges.length)
+    .map((id, i) => ({ operation: shownOperation(history.operation(id)), change: lastChanges[i] ?? '' }));
+  return { ...shown, longestOrder: { length: operations.length, last, state } };
+}
+
 /**
- * The operations of an anomaly, by the time of their invocation. If they do not fit on a screen, those that returned a
- * value, and the latest others.
+ * The operations of an anomaly, by the time of their invocation. If they do not fit on a screen, the impossible one, those that
+ * returned a value, and the latest others.
  */
 export function operationsOf(
-  { operations: ids, cycle = [] }: Anomaly,
+  { operations: ids, cycle = [], impossible }: Anomaly,
   history: History,
 ): Pick<Counterexample, 'operations' | 'omitted'> {
   const all = ids
@@ -90,8 +104,9 @@ export function operationsOf(
     .toSorted((a, b) => a.call - b.call);
   const most = cycle.length > 0 ? MAX_ON_CYCLE : MAX_OPERATIONS;
   if (all.length <= most) return { operations: all };
-  const returnedValue = ({ output }: ShownOperation): boolean => output !== undefined && output !== null;
-  const byInterest = all.toReversed().toSorted((a, b) => Number(returnedValue(b)) - Number(returnedValue(a)));
+  const interest = ({ id, output }: ShownOperation): number =>
+    id === impossible ? 2 : Number(output !== undefined && output !== null);
+  const byInterest = all.toReversed().toSorted((a, b) => interest(b) - interest(a));
   const shown = new Set(byInterest.slice(0, most));
   const rest = all.filter((operation) => !shown.has(operation));
   return { operations: all.filter((operation) => shown.has(operation)), omitted: describeOmitted(rest) };

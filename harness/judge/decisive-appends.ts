@@ -23,7 +23,7 @@ interface Contradiction {
  * is. O(reads² × entries).
  */
 export function withDecisiveAppends(anomaly: Anomaly, history: History): Anomaly {
-  if (anomaly.kind !== 'not linearizable') return anomaly;
+  if (anomaly.kind !== 'not linearizable' || anomaly.since !== undefined) return anomaly;
   const operations = anomaly.operations.map((id) => history.operation(id));
   if (operations.some(({ f }) => f !== 'append' && f !== 'read')) return anomaly;
   const reads = operations.flatMap((read) =>
@@ -37,7 +37,7 @@ export function withDecisiveAppends(anomaly: Anomaly, history: History): Anomaly
     ...reads.flatMap((one) => againstRealTime(one, appends) ?? []),
   ];
   if (found === undefined || found.operations.length >= operations.length) return anomaly;
-  const { summary: _, ...rest } = anomaly;
+  const { summary: _, impossible: __, canBe: ___, ...rest } = anomaly;
   const ids = found.operations.map(({ id }) => id).toSorted((a, b) => a - b);
   return { ...rest, operations: ids, explanation: found.explanation };
 }

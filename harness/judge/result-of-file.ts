@@ -40,7 +40,7 @@ export function resultOfFile({
     {
       checker,
       valid,
-      anomalies: anomalies.slice(0, MAX_ANOMALIES),
+      anomalies: examined.verdict.anomalies.slice(0, MAX_ANOMALIES),
       facts,
       ...(reason !== undefined && { reason }),
       ...(extents && { extents }),

@@ -15,9 +15,13 @@ import {
   formatDuration,
 } from './format.ts';
 
+/** The most characters for possible states. */
+const STATES = 160;
+
 export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
   return [
     ...surroundings(proof, marks),
+    ...givenStates(proof),
     ...proof.operations.map((operation) => stepOf(operation, proof)),
   ].toSorted((a, b) => a.at - b.at);
 }
@@ -30,10 +34,26 @@ export function conclusion({ operations, counterexample, object }: Proof, senten
   const subject = length === 1 ? 'This operation shows' : `These ${plural(length, 'operation')} show`;
   // Not every anomaly is about the order of operations: a transaction may stay in doubt, say.
   const claim =
-    object !== undefined && length > 1
-      ? `No order of these ${plural(length, 'operation')} explains all responses.`
-      : `${subject} the anomaly “${formatName(anomaly.kind, 80)}”.`;
+    anomaly.since !== undefined
+      ? `From these states, ${length === 1 ? 'this response is impossible' : `no order of these ${plural(length, 'operation')} explains all responses`}, whichever other operations took effect.`
+      : object !== undefined && length > 1
+        ? `No order of these ${plural(length, 'operation')} explains all responses.`
+        : `${subject} the anomaly “${formatName(anomaly.kind, 80)}”.`;
   return html`${omitted !== undefined && `${omitted} `}${claim}${!sentence.includes(explanation) && ` ${explanation}`}`;
+}
+
+/** The states that follow from operations which are not shown. */
+function givenStates({ object, stateChanges }: Proof): ProofStep[] {
+  return stateChanges.flatMap(({ from, states, count, cause }, i) =>
+    cause !== undefined || object === undefined
+      ? []
+      : {
+          at: from,
+          isUntimed: true,
+          text: html`${i === 0 ? 'At first' : 'After other operations,'} ${object.subject} can be
+          ${object.formatStates(states, STATES, count)}.`,
+        },
+  );
 }
 
 function stepOf(operation: ShownOperation, proof: Proof): ProofStep {
@@ -59,13 +79,15 @@ function stepOf(operation: ShownOperation, proof: Proof): ProofStep {
 function response(operation: ShownOperation, proof: Proof): Html {
   const reply = replyOf(proof, operation);
   const node = operation.node === undefined ? '' : html` from <b>${formatName(operation.node)}</b>`;
-  return operation.f === 'read'
+  return operation.f === 'read' && (operation.input ?? null) === null
     ? html`Client ${operation.process} reads${key(operation)}${node} and gets <b>${reply}</b>`
     : html`Client ${operation.process} gets <b>${reply}</b> for ${invocation(operation)}${node}`;
 }
 
 /** Names the operation that wrote the returned value. */
-function origin(operation: ShownOperation, { operations, decimals }: Proof): Html | '' {
+function origin(operation: ShownOperation, { operations, decimals, counterexample }: Proof): Html | '' {
+  // Nothing is known about what the operations of any other model write.
+  if (counterexample.anomaly.since !== undefined) return '';
   const returned = printJson(operation.output);
   const source = operations.find((other) => other !== operation && printJson(writtenBy(other)) === returned);
   if (returned === '' || !revealsState(operation)) return '';
@@ -99,18 +121,22 @@ function delay({ contradicted }: Proof): Html | '' {
 /** The possible states of the object after this step, if the step changed them. */
 function newStates(operation: ShownOperation, { object, stateChanges }: Proof): Html | '' {
   const returned = stateChanges.findIndex(
-    ({ cause }) => cause.operation === operation && cause.edge === 'return',
+    ({ cause }) => cause?.operation === operation && cause.edge === 'return',
   );
-  const i = returned < 0 ? stateChanges.findIndex(({ cause }) => cause.operation === operation) : returned;
+  const i = returned < 0 ? stateChanges.findIndex(({ cause }) => cause?.operation === operation) : returned;
   const now = stateChanges[i];
   if (object === undefined || now === undefined) return '';
-  const before = stateChanges.findLast(({ cause }, j) => j < i && cause.operation !== operation);
+  const changed =
+    now.change === undefined ? '' : html` Change: <code>${formatName(now.change, STATES)}</code>.`;
+  const before = stateChanges.findLast(({ cause }, j) => j < i && cause?.operation !== operation);
   if (
     before !== undefined &&
     [...before.states].toSorted().join('\n') === [...now.states].toSorted().join('\n')
   )
-    return '';
-  return html` From now on ${object.subject} can be ${object.formatStates(now.states, 40)}.`;
+    return changed;
+  const limit = now.count === undefined ? 40 : 60;
+  return html`${changed} From now on ${object.subject} can be
+  ${object.formatStates(now.states, limit, now.count)}.`;
 }
 
 /** `write 15 to x246`, `cas 3 → 4 on x246`. */

@@ -1,13 +1,14 @@
 import type { Anomaly } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
-import { replay, type StateChange, type SequentialSpec } from './replay.ts';
+import { replay, type StateChange, type ShownObject } from './replay.ts';
 import { omitsWrites, sequentialSpecOf } from './sequential-specs.ts';
+import { modelStates } from './model-states.ts';
 import { compareLists } from './compared-lists.ts';
 import { holdsOf, type Hold } from './holds.ts';
 import { formatResponse, revealsState, type FormatList } from './format.ts';
 
-/** A counterexample with the reason why it is impossible. Computed from its operations alone, by {@link replay}. */
+/** A counterexample with the reason why it is impossible. The states are the checker's, or computed by {@link replay}. */
 export interface Proof {
   readonly counterexample: Counterexample;
   /** In order of call. */
@@ -16,7 +17,7 @@ export interface Proof {
   readonly impossible: ShownOperation;
   /** The operation that the impossible one contradicts. */
   readonly contradicted?: Contradiction;
-  readonly object?: SequentialSpec;
+  readonly object?: ShownObject;
   readonly stateChanges: readonly StateChange[];
   /** The faults that were active when the impossible operation was invoked. */
   readonly activeFaults: readonly FaultInterval[];
@@ -40,26 +41,24 @@ interface Contradiction {
 
 export function proofOf(counterexample: Counterexample): Proof | undefined {
   const operations = counterexample.operations.toSorted((a, b) => a.call - b.call || a.id - b.id);
-  // The possible states would depend on the operations that are left out.
-  const isComplete = counterexample.omitted === undefined && !omitsWrites(operations);
-  const object = isComplete ? sequentialSpecOf(operations) : undefined;
-  const replayed = object && replay(operations, object);
+  const { anomaly } = counterexample;
+  const states = guessedStates(counterexample, operations) ?? modelStates(anomaly, operations);
   const impossible =
-    replayed?.impossible ?? tooEarly(counterexample.anomaly, operations) ?? lastToReturn(operations);
+    operations.find(({ id }) => id === anomaly.impossible) ??
+    states?.impossible ??
+    tooEarly(anomaly, operations) ??
+    lastToReturn(operations);
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   // Two holds contradict each other by their overlap, not by their order.
   const contradicted = holds.length > 1 ? undefined : contradiction(operations, impossible);
-  const explained = replayed?.impossible !== undefined && object !== undefined;
   return {
     counterexample,
     operations,
     impossible,
     ...(contradicted && { contradicted }),
-    // If the replay explains every response, the violated model is not linearizability. Showing possible states would then
-    // seem to contradict the verdict.
-    ...(explained && { object }),
-    stateChanges: explained ? replayed.stateChanges : [],
+    ...(states && { object: states.object }),
+    stateChanges: states?.stateChanges ?? [],
     activeFaults: [...counterexample.faults, ...(counterexample.otherFaults ?? [])].filter(
       ({ from, to }) => from <= impossible.call && (to === undefined || to > impossible.call),
     ),
@@ -67,6 +66,20 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
     holds,
     decimals: decimals(operations),
   };
+}
+
+/** The states of an object that is known by the names of its operations, unless the checker has followed the whole history. */
+function guessedStates({ anomaly, omitted }: Counterexample, operations: readonly ShownOperation[]) {
+  // The possible states would depend on the operations that are left out.
+  const isComplete = anomaly.since === undefined && omitted === undefined && !omitsWrites(operations);
+  const object = isComplete ? sequentialSpecOf(operations) : undefined;
+  const replayed = object && replay(operations, object);
+  // If the replay explains every response, the violated model is not linearizability. Showing possible states would then
+  // seem to contradict the verdict.
+  if (replayed?.impossible === undefined || object === undefined) return undefined;
+  return (anomaly.impossible ?? replayed.impossible.id) === replayed.impossible.id
+    ? { object, ...replayed }
+    : undefined;
 }
 
 /** The response, in the short form of its object if there is one. */

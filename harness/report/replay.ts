@@ -26,7 +26,12 @@ export interface Replay {
 export interface StateChange {
   readonly from: number;
   readonly states: readonly string[];
-  readonly cause: { readonly operation: ShownOperation; readonly edge: 'call' | 'return' };
+  /** The number of possible states, if not all are listed. */
+  readonly count?: number;
+  /** Absent at the beginning, and after operations that the counterexample leaves out. */
+  readonly cause?: { readonly operation: ShownOperation; readonly edge: 'call' | 'return' };
+  /** At a return, what the operation changed: `10 → 2`. */
+  readonly change?: string;
 }
 
 /** The sequential specification of an object. States are strings, so that they can be compared. */
@@ -37,12 +42,15 @@ export interface SequentialSpec {
   /** The state after the operation, or `undefined` if the operation cannot return its response in this state. */
   step(state: string, operation: ShownOperation): string | undefined;
   /** Formats possible states in at most `limit` characters: `14 or 15`. */
-  formatStates(states: readonly string[], limit: number): string;
+  formatStates(states: readonly string[], limit: number, count?: number): string;
   /** The kind of operation that can change the state: `the next write`. */
   readonly changedBy?: string;
   /** A short form of a response: `900 elements, without 17`. */
   formatResponse?(operation: ShownOperation): string | undefined;
 }
+
+/** What a report needs to show the states of an object. */
+export type ShownObject = Omit<SequentialSpec, 'initial' | 'step'>;
 
 /** Limits the search, which is exponential in the number of concurrent operations. Readable counterexamples are smaller. */
 const MOST_OPERATIONS = 20;

@@ -11,6 +11,8 @@ import { formatFault } from './verdict-sentence.ts';
 export interface ProofStep {
   /** Seconds since the run began. */
   readonly at: number;
+  /** {@link at} only orders it, and is not shown. */
+  readonly isUntimed?: boolean;
   readonly text: Html;
   /** `impossible`: see {@link Proof.impossible}. `finding`: a node reported it. `event`: the figure does not show it. */
   readonly kind?: 'impossible' | 'finding' | 'event';

@@ -10,8 +10,16 @@ import { proofOf } from './proof.ts';
 import { nodeFindings } from './node-findings.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './text-figure.ts';
-import { truncate, formatCount, formatName, plural, formatDuration } from './format.ts';
 import { shrinkCommand } from './shrink-command.ts';
+import {
+  truncate,
+  formatCount,
+  formatInvocation,
+  formatKey,
+  formatName,
+  plural,
+  formatDuration,
+} from './format.ts';
 
 export interface BlockOptions {
   readonly colour: boolean;
@@ -30,6 +38,7 @@ export function verdictBlock(plan: Plan, result: Result, options: BlockOptions):
     sentence(result, paint, width),
     findings(result, paint, width),
     figure(result, paint, width),
+    longestOrder(result, paint, width),
     checkLines(plan, result, paint, width),
     commands(plan, result, paint, options.folder ?? `results/${result.run}`),
   ];
@@ -125,6 +134,17 @@ const styles: Record<TextStyle, Style | undefined> = {
   bad: 'red',
   worst: ['bold', 'red'],
 };
+
+/** How far the history can be explained. The page lists the last operations. */
+function longestOrder({ counterexample }: Result, paint: Paint, width: number): string[] {
+  const { length = 0, last = [], state = '' } = counterexample?.longestOrder ?? {};
+  const end = last.at(-1)?.operation;
+  if (end === undefined) return [];
+  const text =
+    `The longest legal order${end.key === undefined ? '' : ` on ${formatKey(end.key)}`} has ${plural(length, 'operation')}. ` +
+    `It ends with client ${end.process}’s ${formatInvocation(end)} and leaves ${formatName(state, 160)}.`;
+  return wrapped([{ text, kind: 'plain' }], paint, width);
+}
 
 function figure(result: Result, paint: Paint, width: number): string[] {
   const proof = result.counterexample && proofOf(result.counterexample);

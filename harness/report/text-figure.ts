@@ -1,6 +1,7 @@
 import { escapeControls } from 'knossos-js/results';
 import type { ShownOperation } from '../record/result.ts';
 import { replyOf, type Proof } from './proof.ts';
+import type { StateChange } from './replay.ts';
 import { formatFault } from './verdict-sentence.ts';
 import { formatInvocation, formatTime, formatName } from './format.ts';
 
@@ -33,10 +34,13 @@ export function textFigure(proof: Proof, width: number): StyledText[][] {
   const columns = columnsOf(proof, rows);
   const lead = 10 + proof.decimals - 3;
   const body = columns.reduce((sum, column) => sum + column.width, 0);
-  const wide = lead + 4 + body + (proof.object ? 24 : 0) <= width;
+  const rest = width - lead - 4 - body;
+  // The states of a model may be long. Lines have more room for them than columns.
+  const longest = Math.max(...rows.map((row) => formatStates(proof, row, Infinity).length));
+  const wide = rest >= (proof.object ? Math.max(24, Math.min(longest, 40)) : 0);
   const { omitted } = proof.counterexample;
   return [
-    ...(wide ? inColumns(proof, rows, columns, lead) : inLines(proof, rows, lead)),
+    ...(wide ? inColumns(proof, rows, columns, lead, rest) : inLines(proof, rows, lead, width)),
     ...(omitted === undefined
       ? []
       : [[{ text: `${' '.repeat(lead + 2)}${escapeControls(omitted)}`, style: 'quiet' } as const]]),
@@ -51,7 +55,7 @@ interface Row {
   /** A fault's row spans all columns. */
   readonly fault?: boolean;
   /** The object's possible states after this row. */
-  readonly states: string;
+  readonly states?: StateChange | undefined;
 }
 
 interface Column {
@@ -63,7 +67,7 @@ interface Column {
 function rowsOf(proof: Proof): Row[] {
   const { operations, impossible, contradicted, counterexample } = proof;
   const rows: Row[] = counterexample.faults.flatMap((fault): Row[] => [
-    { at: fault.from, text: formatFault(fault), style: 'fault', fault: true, states: '' },
+    { at: fault.from, text: formatFault(fault), style: 'fault', fault: true },
     ...(fault.to !== undefined && fault.to < (impossible.return ?? impossible.call)
       ? [
           {
@@ -71,17 +75,20 @@ function rowsOf(proof: Proof): Row[] {
             text: `${formatFault(fault)} healed`,
             style: 'fault',
             fault: true,
-            states: '',
           } as const,
         ]
       : []),
   ]);
+  for (const [i, states] of proof.stateChanges.entries())
+    if (states.cause === undefined)
+      rows.push({ at: states.from, text: i === 0 ? 'before' : 'other operations', style: 'quiet', states });
   for (const operation of operations) {
     const style: TextStyle =
       operation === impossible ? 'bad' : operation.outcome === 'info' ? 'fault' : 'operation';
     const invocation = formatInvocation(operation);
     const reply = replyOf(proof, operation);
-    const statesAfter = (edge: 'call' | 'return') => formatStatesAfter(proof, operation, edge);
+    const statesAfter = (edge: 'call' | 'return') =>
+      proof.stateChanges.find(({ cause }) => cause?.operation === operation && cause.edge === edge);
     if (operation.return === undefined || operation.outcome === 'info') {
       rows.push({
         at: operation.call,
@@ -116,7 +123,7 @@ function rowsOf(proof: Proof): Row[] {
         operation,
         text: isImpossible ? `└ ${reply}  ✗` : `└ ${reply}`,
         style: isImpossible ? 'worst' : style,
-        states: isImpossible ? '' : statesAfter('return'),
+        states: isImpossible ? undefined : statesAfter('return'),
       });
     }
   }
@@ -134,13 +141,23 @@ function isConcurrent(operation: ShownOperation, { operations }: Proof): boolean
   );
 }
 
-function formatStatesAfter(
-  { object, stateChanges }: Proof,
-  operation: ShownOperation,
-  edge: 'call' | 'return',
-): string {
-  const found = stateChanges.find(({ cause }) => cause.operation === operation && cause.edge === edge);
-  return found && object ? object.formatStates(found.states, 22) : '';
+/** The possible states after a row. Those of a model, which are counted, may fill the `room`. */
+function formatStates({ object }: Proof, { states: now }: Row, room: number): string {
+  if (now === undefined || object === undefined) return '';
+  return object.formatStates(now.states, now.count === undefined ? 22 : room, now.count);
+}
+
+/** What the operation of a row changed, as a line below it. */
+function changeLine({ states }: Row, indent: number, room: number): StyledText[][] {
+  if (states?.change === undefined) return [];
+  return [
+    [{ text: `${' '.repeat(indent)}  changes ${formatName(states.change, room - 10)}`, style: 'quiet' }],
+  ];
+}
+
+/** A row that only has states has no time. */
+function timeOf({ at, fault, operation }: Row, { decimals }: Proof, lead: number): string {
+  return (fault || operation ? formatTime(at, decimals) : '').padStart(lead);
 }
 
 function columnsOf({ operations }: Proof, rows: readonly Row[]): Column[] {
@@ -160,6 +177,7 @@ function inColumns(
   rows: readonly Row[],
   columns: readonly Column[],
   lead: number,
+  room: number,
 ): StyledText[][] {
   const gap = '    ';
   const body = columns.reduce((sum, column) => sum + column.width, 0);
@@ -169,40 +187,44 @@ function inColumns(
     ...columns.map((column): StyledText => ({ text: column.title.padEnd(column.width), style: 'plain' })),
     { text: title, style: 'quiet' },
   ];
-  const lines = rows.map((row): StyledText[] => {
-    const time: StyledText = {
-      text: formatTime(row.at, proof.decimals).padStart(lead) + gap,
-      style: 'plain',
-    };
-    if (row.fault) return [time, { text: `░░ ${row.text} `.padEnd(body - 4, '░'), style: 'fault' }];
-    const indent = columns
-      .slice(
-        0,
-        columns.findIndex(({ process }) => process === row.operation?.process),
-      )
-      .reduce((sum, column) => sum + column.width, 0);
+  const lines = rows.flatMap((row): StyledText[][] => {
+    const time: StyledText = { text: timeOf(row, proof, lead) + gap, style: 'plain' };
+    if (row.fault) return [[time, { text: `░░ ${row.text} `.padEnd(body - 4, '░'), style: 'fault' }]];
+    const column = columns.findIndex(({ process }) => process === row.operation?.process);
+    const indent = columns.slice(0, Math.max(0, column)).reduce((sum, { width }) => sum + width, 0);
     const blank: StyledText = { text: ' '.repeat(indent), style: 'plain' };
     const text: StyledText = { text: row.text.padEnd(body - indent), style: row.style };
-    return [time, blank, text, { text: row.states, style: row.states.startsWith('only') ? 'good' : 'quiet' }];
+    const states = formatStates(proof, row, room);
+    return [
+      [time, blank, text, { text: states, style: states.startsWith('only') ? 'good' : 'quiet' }],
+      ...changeLine(row, time.text.length + indent, body - indent + room),
+    ];
   });
   return [head, ...lines];
 }
 
-function inLines(proof: Proof, rows: readonly Row[], lead: number): StyledText[][] {
-  return rows.map((row): StyledText[] => {
-    const time: StyledText = {
-      text: `${formatTime(row.at, proof.decimals).padStart(lead)}  `,
-      style: 'plain',
-    };
-    if (row.fault || row.operation === undefined) return [time, { text: `░░ ${row.text}`, style: 'fault' }];
-    const { process, node } = row.operation;
-    const client = node === undefined ? `client ${process}` : `client ${process} → ${formatName(node, 24)}`;
-    const states = row.states === '' ? '' : `  (${proof.object?.subject}: ${row.states})`;
+function inLines(proof: Proof, rows: readonly Row[], lead: number, width: number): StyledText[][] {
+  return rows.flatMap((row): StyledText[][] => {
+    const time: StyledText = { text: `${timeOf(row, proof, lead)}  `, style: 'plain' };
+    if (row.fault) return [[time, { text: `░░ ${row.text}`, style: 'fault' }]];
+    const { process, node } = row.operation ?? {};
+    const via = node === undefined ? '' : ` → ${formatName(node, 24)}`;
+    const client = process === undefined ? '' : `client ${process}${via}  `;
+    const start = `  (${proof.object?.subject}: `;
+    const indent = time.text.length + client.length;
+    const states = formatStates(
+      proof,
+      row,
+      Math.max(22, width - indent - row.text.length - start.length - 1),
+    );
     return [
-      time,
-      { text: `${client}  `, style: 'quiet' },
-      { text: row.text, style: row.style },
-      { text: states, style: 'quiet' },
+      [
+        time,
+        { text: client, style: 'quiet' },
+        { text: row.text, style: row.style },
+        { text: states === '' ? '' : `${start}${states})`, style: 'quiet' },
+      ],
+      ...changeLine(row, indent, width - indent),
     ];
   });
 }

@@ -1,7 +1,7 @@
 import { html, type Html } from '../html.ts';
 import { colour } from '../palette.ts';
 import type { Proof } from '../proof.ts';
-import type { StateChange, SequentialSpec } from '../replay.ts';
+import type { StateChange, ShownObject } from '../replay.ts';
 import { element, rect, text } from '../svg.ts';
 import { truncate } from '../format.ts';
 import { SANS, type Frame } from './frame.ts';
@@ -10,6 +10,7 @@ interface Cell {
   readonly from: number;
   readonly to: number;
   readonly states: readonly string[];
+  readonly count: number;
   readonly last: boolean;
 }
 
@@ -37,20 +38,21 @@ export function possibleStates(proof: Proof, frame: Frame): Html | '' {
 /** One cell for each change of the possible states. */
 function cellsOf(stateChanges: readonly StateChange[], { axis, right }: Frame): Cell[] {
   const changes = stateChanges.filter(({ states }, i) => !same(states, stateChanges[i - 1]?.states));
-  return changes.map(({ from, states }, i) => {
+  return changes.map(({ from, states, count = states.length }, i) => {
     const next = changes[i + 1];
     return {
       from: axis.x(from),
       to: next === undefined ? right : axis.x(next.from),
       states,
+      count,
       last: next === undefined,
     };
   });
 }
 
 function box(
-  { from, to, states, last }: Cell,
-  object: SequentialSpec,
+  { from, to, states, count, last }: Cell,
+  object: ShownObject,
   y: number,
   crossAt: number,
   { size }: Frame,
@@ -59,7 +61,7 @@ function box(
   const good = last && certain && object.formatStates(states, 60).startsWith('only');
   // The label of the last cell is to the left of the cross.
   const room = Math.floor(((last ? crossAt - 12 : to) - from - 14) / SANS);
-  const shown = object.formatStates(states, Math.max(8, room));
+  const shown = object.formatStates(states, Math.max(8, room), count);
   const until = object.changedBy === undefined ? '' : `, until ${object.changedBy}`;
   const label = good && room >= shown.length + until.length ? `${shown}${until}` : shown;
   const width = label.length * SANS + 10;
@@ -84,8 +86,11 @@ function cross(proof: Proof, y: number, frame: Frame): Html {
   return html`${element('line', { x1: x, x2: x, y1: bottom - 6, y2: y, stroke: colour('bad'), 'stroke-width': 1.6, 'stroke-dasharray': '3 3' })}${element('circle', { cx: x, cy: y + 11, r: 8.5, fill: colour('bad-fill') })}${element('path', { d: `M${middle - 3.2} ${y + 7.8}l6.4 6.4m0-6.4l-6.4 6.4`, stroke: '#ffffff', 'stroke-width': 2, 'stroke-linecap': 'round' })}`;
 }
 
-function crossing({ impossible }: Proof, { axis }: Frame): number {
-  return (axis.x(impossible.call) + axis.x(impossible.return ?? impossible.call)) / 2;
+/** Its middle, or its return if the states change after the middle. */
+function crossing({ impossible, stateChanges }: Proof, frame: Frame): number {
+  const end = frame.axis.x(impossible.return ?? impossible.call);
+  const middle = (frame.axis.x(impossible.call) + end) / 2;
+  return (cellsOf(stateChanges, frame).at(-1)?.from ?? 0) > middle ? end : middle;
 }
 
 function same(a: readonly string[], b: readonly string[] | undefined): boolean {

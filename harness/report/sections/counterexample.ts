@@ -12,7 +12,15 @@ import { surroundings } from '../surroundings.ts';
 import { comparisonOf } from '../comparison.ts';
 import { comparisonTable } from './comparison.ts';
 import { stepList } from './steps.ts';
-import { formatTime, formatName, formatDuration } from '../format.ts';
+import {
+  formatCount,
+  formatDuration,
+  formatInvocation,
+  formatName,
+  formatResponse,
+  formatTime,
+  plural,
+} from '../format.ts';
 
 /** Larger cycles do not fit into the page's width at a readable size, so they scroll. */
 const FIT = 5;
@@ -136,7 +144,30 @@ function operationsSection(proof: Proof, { marks, result, history }: RunFiles): 
       <div class="story">
         ${stepList(proofSteps(proof, marks), proof.decimals)}
         <p class="so">${conclusion(proof, result.sentence)} ${inHistory}</p>
+        ${longestOrder(proof)}
       </div>
     </div>
   </section>`;
+}
+
+/** How far the history can be explained. */
+function longestOrder({ counterexample }: Proof): Html | '' {
+  if (counterexample.longestOrder === undefined) return '';
+  const { length, last, state } = counterexample.longestOrder;
+  return html`<details class="longest">
+    <summary>The longest legal order has ${plural(length, 'operation')}</summary>
+    <ol>
+      ${last.map(
+        ({ operation, change }, i) =>
+          html`<li>
+            <time>${formatCount(length - last.length + i + 1)}.</time
+            ><span
+              >Client ${operation.process}: <code>${formatInvocation(operation)}</code> →
+              ${formatResponse(operation)}.${change !== '' && html` Change: <code>${formatName(change, 160)}</code>.`}</span
+            >
+          </li>`,
+      )}
+    </ol>
+    <p>It leaves <code>${formatName(state, 400)}</code>.</p>
+  </details>`;
 }
