@@ -69,9 +69,8 @@ export function anomalyOf<Ops extends Operations>(
   );
   if (!minimal) return closed ? anomalyOf(history, key, { rows, closed: false }, model, effort) : undefined;
 
-  const budget = new Budget(forStates);
   if (!behaviourOf(model).closure) {
-    const refuted = refutationOf(object, model, budget);
+    const refuted = refutationOf(object, model, new Budget(forStates));
     if (refuted === 'legal') return undefined;
     if (!refuted) return unminimised(evidence, blockedAt);
     const [found, refutation] = refuted;
@@ -89,6 +88,8 @@ export function anomalyOf<Ops extends Operations>(
   const operations = minimal.rows.map((row) => ids[row]);
   if (takesTooLong(operations)) return unminimised(operations);
   const follow = (some: History<Ops>, steps: number): DeadEnd<Ops, unknown> | undefined => {
+    // A limit on the steps also limits the memory, to a few megabytes.
+    const budget = new Budget(steps === Infinity ? forStates : { ...context, memoryBytes: Infinity });
     const found = some.length > steps ? undefined : deadEnd(some, model, budget, steps);
     return found === 'legal' ? undefined : found;
   };

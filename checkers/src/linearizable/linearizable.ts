@@ -38,7 +38,7 @@ const PROOF_OPERATIONS_MAX = 20_000;
 const EXPLAINED_KEYS = 8;
 const EXPLANATION_MS = 1000;
 /** Following all possible states may take as long as the verdict took, or this long. */
-const STATES_MS = 5000;
+const STATES_MS = 15_000;
 const CONCURRENCY_ROWS_MAX = 200_000;
 
 /**
