@@ -3,7 +3,7 @@ import { isCheckOfNodes } from '../record/node-reports-check.ts';
 import type { FaultInterval } from '../record/result.ts';
 import { formatName, formatTime } from './format.ts';
 import { html, type Html } from './html.ts';
-import { formatFinding, oneOfEachKind } from './node-findings.ts';
+import { formatReport, oneOfEachKind } from './node-reports.ts';
 import type { Proof } from './proof.ts';
 import { formatFault } from './verdict-sentence.ts';
 
@@ -14,8 +14,8 @@ export interface ProofStep {
   /** {@link at} only orders it, and is not shown. */
   readonly isUntimed?: boolean;
   readonly text: Html;
-  /** `impossible`: see {@link Proof.impossible}. `finding`: a node reported it. `event`: the figure does not show it. */
-  readonly kind?: 'impossible' | 'finding' | 'event';
+  /** `impossible`: see {@link Proof.impossible}. `report`: a node reported it. `event`: the figure does not show it. */
+  readonly kind?: 'impossible' | 'report' | 'event';
 }
 
 /** Earlier changes of roles rarely matter. */
@@ -53,8 +53,8 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
     ...[...between('role').slice(-MOST_ROLES), ...between('crash')].map(step('Observed')),
     ...oneOfEachKind(reports, anomaly.key).map(({ time, explanation }): ProofStep => ({
       at: time / 1e9,
-      text: html`<b>Reported:</b> ${formatFinding(explanation)}.`,
-      kind: 'finding',
+      text: html`<b>Reported:</b> ${formatReport(explanation)}.`,
+      kind: 'report',
     })),
   ].toSorted((a, b) => a.at - b.at);
 }

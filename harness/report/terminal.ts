@@ -7,7 +7,7 @@ import { consistencyModels } from './consistency/models.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
 import { proofOf } from './proof.ts';
-import { nodeFindings } from './node-findings.ts';
+import { nodeReports } from './node-reports.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './text-figure.ts';
 import { shrinkCommand } from './shrink-command.ts';
@@ -36,7 +36,7 @@ export function verdictBlock(plan: Plan, result: Result, options: BlockOptions):
   const blocks = [
     title(plan, result, paint, width),
     sentence(result, paint, width),
-    findings(result, paint, width),
+    reports(result, paint, width),
     figure(result, paint, width),
     longestOrder(result, paint, width),
     checkLines(plan, result, paint, width),
@@ -93,8 +93,8 @@ function sentence(result: Result, paint: Paint, width: number): string[] {
 }
 
 /** What the nodes reported. */
-function findings(result: Result, paint: Paint, width: number): string[] {
-  const lines = nodeFindings(result).first.flatMap((text) =>
+function reports(result: Result, paint: Paint, width: number): string[] {
+  const lines = nodeReports(result).first.flatMap((text) =>
     wrapped([{ text, kind: 'plain' }], paint, width - 2).map(
       (line, i) => `${i === 0 ? '  -' : '   '}${line.slice(1)}`,
     ),

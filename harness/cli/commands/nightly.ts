@@ -9,7 +9,7 @@ import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
-import { PASSES } from '../../report/nights/findings.ts';
+import { PASSES } from '../../report/nights/signature-states.ts';
 import { isKnown } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
 import { selectRecent } from '../../report/nights/recent.ts';
@@ -203,8 +203,8 @@ class NightRun {
 
   /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
   async #repeatAbsent(): Promise<void> {
-    const { findings } = await allNights(this.#request.record);
-    const absent = findings.filter(({ last }) => last.night !== this.#request.record.plan.night);
+    const { states } = await allNights(this.#request.record);
+    const absent = states.filter(({ last }) => last.night !== this.#request.record.plan.night);
     const last = absent.flatMap(({ open }) => open);
     /** Whether a violation that this seed has shown is still absent. */
     const isOpen = (line: TrendLine): boolean =>

@@ -1,6 +1,6 @@
 import type { Config } from '../../config.ts';
 import { formatName, plural } from '../../report/format.ts';
-import type { Finding } from '../../report/nights/findings.ts';
+import type { SignatureState } from '../../report/nights/signature-states.ts';
 import { isAccepted } from '../../report/nights/known.ts';
 import { nightLabel } from '../../report/nights/labels.ts';
 import { ranLast, type Campaign, type Night } from '../../report/nights/nights.ts';
@@ -17,7 +17,7 @@ import type { TrendLine } from '../../report/nights/trend.ts';
 
 /** What people are told about one signature. All texts are single lines without control characters, but are not escaped. */
 export interface Notice {
-  readonly kind: Finding['kind'] | 'could-not-run' | 'missed';
+  readonly kind: SignatureState['kind'] | 'could-not-run' | 'missed';
   /** False if it was seen again, or fixed in an earlier night. Only an issue tracker needs to know. */
   readonly isChange: boolean;
   /** A signature, {@link NOT_RUN} or {@link MISSED}. */
@@ -53,7 +53,7 @@ const MOST_TESTS = 10;
 /** The notices after a night. Violations that are listed as known have none, until they are fixed. */
 export function noticesOf(campaign: Campaign, addresses: Addresses): readonly Notice[] {
   const tonight = campaign.nights.at(-1) ?? '';
-  const findings = campaign.findings.filter(
+  const states = campaign.states.filter(
     ({ kind, line, signature }) =>
       kind === 'fixed' || (line.night === tonight && !isAccepted(campaign.known, signature)),
   );
@@ -64,14 +64,14 @@ export function noticesOf(campaign: Campaign, addresses: Addresses): readonly No
     });
   const missing = campaign.missing.map((test) => `${test}: The night ended before it had run.`);
   return [
-    ...findings.map((finding) => noticeOf(finding, campaign, addresses)),
+    ...states.map((state) => noticeOf(state, campaign, addresses)),
     aboutTests('could-not-run', [...testsWith('could-not-run'), ...missing], tonight, addresses),
     aboutTests('missed', testsWith('missed'), tonight, addresses),
   ];
 }
 
 function noticeOf(
-  { signature, kind, line, last }: Finding,
+  { signature, kind, line, last }: SignatureState,
   campaign: Campaign,
   addresses: Addresses,
 ): Notice {

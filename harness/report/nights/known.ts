@@ -1,5 +1,5 @@
 import type { KnownViolation } from '../../config.ts';
-import type { Finding } from './findings.ts';
+import type { SignatureState } from './signature-states.ts';
 import type { NightPlan } from './night-plan.ts';
 import { covers } from './signature.ts';
 import type { TrendLine } from './trend.ts';
@@ -10,7 +10,7 @@ export interface KnownStatus {
    * - `shown`: found in the last night, and accepted.
    * - `expired`: found in the last night, and no longer accepted.
    * - `absent`: not found, which may be chance.
-   * - `fixed`: each of its signatures is fixed, see {@link Finding}. The entry should be removed.
+   * - `fixed`: each of its signatures is fixed, see {@link SignatureState}. The entry should be removed.
    * - `not run`: no test of the last night has ever shown it.
    */
   readonly state: 'shown' | 'expired' | 'absent' | 'fixed' | 'not run';
@@ -35,7 +35,7 @@ export const isAccepted = (known: readonly KnownStatus[], signature: string): bo
 export function knownStatus(
   { known, night }: NightPlan,
   lines: readonly TrendLine[],
-  findings: readonly Finding[],
+  states: readonly SignatureState[],
 ): KnownStatus[] {
   const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
   return known.map((entry) => {
@@ -43,7 +43,7 @@ export function knownStatus(
     const stateOf = (): KnownStatus['state'] => {
       if (shown.some((line) => line.night === night)) return isOver(entry.until, night) ? 'expired' : 'shown';
       if (!shown.some(({ test, bug }) => bug === undefined && tonight.has(test))) return 'not run';
-      const open = findings.flatMap((one) => (covers(entry, one.signature) ? one.open : []));
+      const open = states.flatMap((one) => (covers(entry, one.signature) ? one.open : []));
       return open.some(({ test }) => tonight.has(test)) ? 'absent' : 'fixed';
     };
     return { entry, state: stateOf() };

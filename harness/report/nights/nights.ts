@@ -1,6 +1,6 @@
 import type { RunVerdict } from '../../record/result.ts';
 import { bySeverity } from '../headline.ts';
-import { findingsOf, type Finding } from './findings.ts';
+import { signatureStates, type SignatureState } from './signature-states.ts';
 import { isAccepted, isKnown, knownStatus, type KnownStatus } from './known.ts';
 import { joinNights, testsOf, type NightPlan } from './night-plan.ts';
 import { slower } from './slower.ts';
@@ -76,7 +76,7 @@ export interface Campaign {
   readonly missing: readonly string[];
   /** The configuration's known violations. */
   readonly known: readonly KnownStatus[];
-  readonly findings: readonly Finding[];
+  readonly states: readonly SignatureState[];
 }
 
 /**
@@ -93,9 +93,9 @@ export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaig
   const earlier = new Set(lines.map(({ night }) => night));
   if (plan !== undefined) earlier.delete(plan.night);
   const nights = [...earlier, ...(plan === undefined ? [] : [plan.night])];
-  const findings = findingsOf(lines, nights);
-  const known = plan === undefined ? [] : knownStatus(plan, lines, findings);
-  const unexpected = findings.filter(({ signature }) => !isAccepted(known, signature));
+  const states = signatureStates(lines, nights);
+  const known = plan === undefined ? [] : knownStatus(plan, lines, states);
+  const unexpected = states.filter(({ signature }) => !isAccepted(known, signature));
   const fresh = new Set(unexpected.flatMap(({ kind, line }) => (isFresh({ kind }) ? [line] : [])));
   const byTest = Map.groupBy(lines, ({ test }) => test);
   const tests = [...byTest].map(([test, linesOfTest]): Test => {
@@ -112,7 +112,7 @@ export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaig
     tests: tests.toSorted((a, b) => urgency(a) - urgency(b) || (a.test < b.test ? -1 : 1)),
     missing: plan === undefined ? [] : missingOf(plan, lines),
     known,
-    findings,
+    states,
   };
 }
 
@@ -128,7 +128,7 @@ export const ranLast = ({ nights, tests }: Campaign): readonly Test[] =>
   tests.filter((test) => test.nights.at(-1)?.night === nights.at(-1));
 
 /** Whether a violation is new, or has returned after a fix. */
-export const isFresh = (change: Pick<Change | Finding, 'kind'> | undefined): boolean =>
+export const isFresh = (change: Pick<Change | SignatureState, 'kind'> | undefined): boolean =>
   change?.kind === 'new' || change?.kind === 'returned';
 
 function missingOf(plan: NightPlan, lines: readonly TrendLine[]): readonly string[] {
@@ -157,18 +157,18 @@ export function outcomeOf({ bug, verdict, known }: TrendLine): Outcome {
 function changeOf(
   nights: readonly Night[],
   all: readonly string[],
-  findings: readonly Finding[],
+  states: readonly SignatureState[],
 ): Change | undefined {
   const last = nights.at(-1) as Night;
   if (last.night !== all.at(-1)) return last.night === all.at(-2) ? { kind: 'not run' } : undefined;
   switch (last.outcome) {
     case 'violation': {
-      const shown = findings.filter(({ signature }) =>
+      const shown = states.filter(({ signature }) =>
         last.runs.some((run) => run.signatures?.includes(signature)),
       );
       if (shown.length === 0 || shown.some(({ kind }) => kind === 'new')) return { kind: 'new' };
       if (shown.some(isFresh)) return { kind: 'returned' };
-      return { kind: 'still', nights: Math.max(...shown.map((finding) => finding.nights)) };
+      return { kind: 'still', nights: Math.max(...shown.map((state) => state.nights)) };
     }
     case 'missed':
     case 'undecided':
@@ -178,14 +178,14 @@ function changeOf(
     case 'found':
       return undefined;
     case 'pass': {
-      if (findings.some(({ kind, line }) => kind === 'fixed' && last.runs.includes(line)))
+      if (states.some(({ kind, line }) => kind === 'fixed' && last.runs.includes(line)))
         return { kind: 'fixed' };
       // Other violations may be old ones whose fix is not among the lines that were read.
       const isPending = ({ test, night, seed, known }: TrendLine): boolean =>
         test === last.worst.test &&
         !known &&
         (night === nights.at(-2)?.night || last.runs.some((run) => run.seed === seed));
-      if (findings.some(({ open }) => open.some(isPending))) return { kind: 'not seen' };
+      if (states.some(({ open }) => open.some(isPending))) return { kind: 'not seen' };
       const what = slower(nights.map(({ worst }) => worst));
       return what === undefined ? undefined : { kind: 'slower', what };
     }

@@ -1,5 +1,5 @@
 import { formatName } from '../format.ts';
-import { findingsOf } from './findings.ts';
+import { signatureStates } from './signature-states.ts';
 import { nightLabel } from './labels.ts';
 import { isNight, type TrendLine } from './trend.ts';
 
@@ -24,7 +24,7 @@ export function regressionOf(lines: readonly TrendLine[], line: TrendLine): Regr
   const nightOf = ({ night, run }: TrendLine): string => (isNight(night) ? night : run);
   const bad = new Set(runs.filter(({ verdict }) => verdict === 'violation').map(nightOf));
   // A night that passed while the violation was not fixed had luck.
-  const firsts = findingsOf(runs, [...new Set(runs.map(nightOf))]).flatMap(({ signature, first }) =>
+  const firsts = signatureStates(runs, [...new Set(runs.map(nightOf))]).flatMap(({ signature, first }) =>
     isNight(line.night) && line.signatures?.includes(signature) ? [runs.indexOf(first)] : [],
   );
   const before = firsts.length === 0 ? runs : runs.slice(0, Math.max(...firsts));

@@ -1,7 +1,7 @@
 import type { Result, RunVerdict } from '../../record/result.ts';
 import { capitalise, headline, checkOutcomes, verdictTones } from '../headline.ts';
 import { html, type Html } from '../html.ts';
-import { nodeFindings } from '../node-findings.ts';
+import { nodeReports } from '../node-reports.ts';
 import type { Proof } from '../proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
@@ -21,7 +21,7 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
         <span class="disc" aria-hidden="true"><span>${glyph}</span></span
         >${chip}
       </p>
-      ${sentences(result)} ${findings(result)}
+      ${sentences(result)} ${reports(result)}
       <ul class="facts">
         ${facts(run, proof).map((fact) => html`<li>${fact}</li>`)}
       </ul>
@@ -45,15 +45,15 @@ function sentences(result: Result): Html {
 }
 
 /** What the nodes reported. */
-function findings(result: Result): Html | false {
-  const { first, all } = nodeFindings(result);
+function reports(result: Result): Html | false {
+  const { first, all } = nodeReports(result);
   const list = (texts: readonly string[]): Html =>
     html`<ul>
       ${texts.map((text) => html`<li>${formatName(text, 2000)}</li>`)}
     </ul>`;
   return (
     first.length > 0 &&
-    html`<div class="findings">
+    html`<div class="reports">
       <h2>Reported by the nodes</h2>
       ${list(first)}
       ${

@@ -7,7 +7,7 @@ import { formatName } from './format.ts';
 const MOST_IN_VERDICT = 3;
 
 /** What the nodes reported about themselves, which often names the cause of a violation. */
-export function nodeFindings({ checks, counterexample, sentence }: Result): {
+export function nodeReports({ checks, counterexample, sentence }: Result): {
   /** The sentences below the verdict, shortened. Without the one that is the verdict itself. */
   readonly first: readonly string[];
   /** All sentences, or none if the others show everything. */
@@ -18,7 +18,7 @@ export function nodeFindings({ checks, counterexample, sentence }: Result): {
   const all = others.map(({ explanation }) => explanation);
   const first = oneOfEachKind(others, counterexample?.anomaly.key)
     .slice(0, MOST_IN_VERDICT)
-    .map(({ explanation }) => formatFinding(explanation));
+    .map(({ explanation }) => formatReport(explanation));
   return { first, all: all.every((text) => first.includes(text)) ? [] : all };
 }
 
@@ -39,6 +39,6 @@ export function oneOfEachKind<T extends Pick<Anomaly, 'kind' | 'explanation'>>(
 }
 
 /** Long data, such as a snapshot, is shortened first, so that the words after it remain. */
-export function formatFinding(text: string): string {
+export function formatReport(text: string): string {
   return formatName(text.replaceAll(/(\S{70})\S{10,}/gu, '$1…'), 400);
 }

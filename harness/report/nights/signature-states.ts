@@ -4,7 +4,7 @@ import type { TrendLine } from './trend.ts';
 export const PASSES = 3;
 
 /** What last happened to a signature. All reports and notifications take "new", "returned" and "fixed" from here. */
-export interface Finding {
+export interface SignatureState {
   readonly signature: string;
   /** `returned`: it was fixed before. `again`: it was not. It is also `new` when it is no longer listed as known. */
   readonly kind: 'new' | 'again' | 'returned' | 'fixed';
@@ -38,7 +38,7 @@ interface Evidence {
  * run {@link PASSES} times without it, in each test that showed it and still runs. If only one of n runs had shown it, the seed
  * must run n times as often.
  */
-export function findingsOf(all: readonly TrendLine[], nights: readonly string[]): readonly Finding[] {
+export function signatureStates(all: readonly TrendLine[], nights: readonly string[]): readonly SignatureState[] {
   // By name, so that the result does not depend on the order in which shards or parallel tests end.
   const lines = all
     .filter(({ bug }) => bug === undefined)
@@ -49,10 +49,10 @@ export function findingsOf(all: readonly TrendLine[], nights: readonly string[])
   return [...signatures].toSorted().flatMap((signature) => follow(signature, ordered) ?? []);
 }
 
-function follow(signature: string, nights: readonly (readonly TrendLine[])[]): Finding | undefined {
+function follow(signature: string, nights: readonly (readonly TrendLine[])[]): SignatureState | undefined {
   const shows = (line: TrendLine): boolean => line.signatures?.includes(signature) === true;
   const open = new Map<string, Evidence>();
-  let state: Omit<Finding, 'signature' | 'open'> | undefined;
+  let state: Omit<SignatureState, 'signature' | 'open'> | undefined;
   for (const runs of nights) {
     let confirmed: TrendLine | undefined;
     for (const line of runs) {

@@ -32,7 +32,7 @@ const linesOf = (nights: readonly string[]): TrendLine[] =>
 
 const kinds = (lines: readonly TrendLine[]): string =>
   campaignOf(lines)
-    .findings.map(({ signature, kind, line }) => `${signature} ${kind} ${line.run}`)
+    .states.map(({ signature, kind, line }) => `${signature} ${kind} ${line.run}`)
     .join(', ');
 
 test.each([
@@ -80,14 +80,14 @@ test('the run with the new signature is shown, not an earlier one with an old si
 
 test('the run that was shrunk is shown, not one that a killed night has left', () => {
   const [left, own] = linesOf(['A1 A2']) as [TrendLine, TrendLine];
-  const { tests, findings } = campaignOf([
+  const { tests, states } = campaignOf([
     left,
     { ...own, shrunk: { size: '', sentence: '', reproduce: '' } },
   ]);
-  expect([tests[0]?.nights[0]?.worst.seed, findings[0]?.line.seed]).toEqual([2, 2]);
+  expect([tests[0]?.nights[0]?.worst.seed, states[0]?.line.seed]).toEqual([2, 2]);
 });
 
-test('a violation that its repetitions did not show needs more passes, and a seeded bug is no finding', () => {
+test('a violation that its repetitions did not show needs more passes, and a seeded bug is no state', () => {
   const [first, ...others] = linesOf(['A1', 'p1 p1 p1']) as [TrendLine, ...TrendLine[]];
   expect(kinds([{ ...first, replays: { violations: 0, of: 3 } }, ...others])).toBe('A new 0-0');
   expect(kinds([{ ...first, bug: 'stale-read' }])).toBe('');
@@ -102,14 +102,14 @@ test('whatever share of the seeds shows a bug, it is fixed only after it is gone
         isLucky: false,
       }));
       const nights: string[] = [];
-      const finding = () => campaignOf(linesOf(nights)).findings[0];
+      const state = () => campaignOf(linesOf(nights)).states[0];
       for (const [seed, { isBroken, isLucky }] of [...drawn, ...healthy].entries()) {
-        const [open] = finding()?.open ?? [];
+        const [open] = state()?.open ?? [];
         const repeated = open === undefined ? '' : isBroken ? ` A${open.seed}` : ` p${open.seed}`.repeat(3);
         nights.push(isBroken && isLucky ? `A${seed}` : `p${seed}${repeated}`);
-        if (isBroken && open !== undefined) expect(finding()?.kind).toBe('again');
+        if (isBroken && open !== undefined) expect(state()?.kind).toBe('again');
       }
-      expect(finding()?.kind ?? 'fixed').toBe('fixed');
+      expect(state()?.kind ?? 'fixed').toBe('fixed');
     }),
     { numRuns: 30 },
   );
