@@ -1,4 +1,7 @@
-/** The processor time of a short simulated run, and of a night of four, in a results folder with 100 lines for each past night. */
+/**
+ * The processor time of a short simulated run, and of a night of four, in a results folder with 100 lines for each past night. The
+ * first command in a folder moves the old lines out of the trend, and is listed apart.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,10 +16,8 @@ const commands = {
   nightly: ['nightly', ...[1, 2, 3, 4].map((seed) => `${test} --clients ${4 + seed} --seed ${seed}`)],
 };
 
-function seconds(argv: readonly string[], nights: number): number {
-  using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
-  addToTrend(results.path, ...madeNights(nights, 100));
-  const words = [process.execPath, bin, ...argv, '--results', results.path];
+function seconds(argv: readonly string[], results: string): number {
+  const words = [process.execPath, bin, ...argv, '--results', results];
   const { stdout, stderr } = spawnSync('sh', ['-c', '"$@" >&2; times', 'sh', ...words], { encoding: 'utf8' });
   if (!stderr.includes('index.html')) throw new Error(stderr);
   // The second line has the user and system time of the children.
@@ -24,8 +25,12 @@ function seconds(argv: readonly string[], nights: number): number {
   return times.reduce((sum, [, minutes, rest]) => sum + 60 * Number(minutes) + Number(rest), 0);
 }
 
-for (const [name, argv] of Object.entries(commands))
-  for (const nights of [0, 28, 365]) {
-    const least = Math.min(...Array.from({ length: name === 'test' ? 3 : 1 }, () => seconds(argv, nights)));
-    console.log(`labrys ${name.padEnd(7)} ${String(100 * nights).padStart(6)} lines  ${least.toFixed(2)} s`);
-  }
+for (const nights of [0, 28, 365]) {
+  using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+  addToTrend(results.path, ...madeNights(nights, 100));
+  const least = (argv: readonly string[], times: number): string =>
+    Math.min(...Array.from({ length: times }, () => seconds(argv, results.path))).toFixed(2);
+  console.log(
+    `${String(100 * nights).padStart(6)} lines  first test ${least(commands.test, 1)} s  test ${least(commands.test, 3)} s  nightly ${least(commands.nightly, 2)} s`,
+  );
+}

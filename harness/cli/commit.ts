@@ -40,7 +40,7 @@ function commitIn(folder: string): string | undefined {
   if (!commits.has(path)) {
     const head = git(path, 'rev-parse', 'HEAD')?.slice(0, 12);
     // A project may keep the trend in git, and each run changes it.
-    const changes = head && git(path, 'diff', '--no-ext-diff', 'HEAD', '--', ':/', ':/!*trend.jsonl');
+    const changes = head && git(path, 'diff', '--no-ext-diff', 'HEAD', '--', ':/', ':/!*trend*.jsonl');
     const hash = changes && createHash('sha256').update(changes).digest('hex').slice(0, 4);
     commits.set(path, hash ? `${head}-dirty-${hash}` : head);
   }

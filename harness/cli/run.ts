@@ -19,6 +19,7 @@ import type { Result } from '../record/result.ts';
 import { shiftTimes } from '../record/shift-times.ts';
 import { openRunLog, type Log } from '../record/run-log.ts';
 import { caseOfRun, junitXml } from '../report/junit.ts';
+import { moveOldLines } from '../report/nights/old-lines.ts';
 import { recordVerdict, TREND, trendLine, type TrendLine } from '../report/nights/trend.ts';
 import { replaceFile } from '../report/replace-file.ts';
 import { renderRun } from '../report/report.ts';
@@ -92,7 +93,7 @@ export async function runTest(
     });
   }
   // At once, so that nothing that happens now can lose it.
-  await record(folder, { plan, result, tookSeconds: performance.now() / 1000 }, view);
+  record(folder, { plan, result, tookSeconds: performance.now() / 1000 }, view);
   await stopped;
   const isDataWanted = keepData === 'always' || (keepData === 'violation' && result.verdict === 'violation');
   if (isDataWanted && !interrupts.abandon.aborted) await teardown.keepData();
@@ -227,16 +228,19 @@ interface Judged {
 }
 
 /** Add the verdict to the trend. An error is reported and does not affect the verdict, which is on disk already. */
-export async function record(
+export function record(
   folder: string,
   { plan, result, ...more }: Judged & Pick<TrendLine, 'tookSeconds'>,
   view: Pick<ProgressView, 'print'>,
-): Promise<void> {
+): void {
   const results = dirname(folder);
-  // `labrys merge` may have renamed the folder.
-  await recordVerdict(results, { ...trendLine(plan, result), ...more, run: basename(folder) }).catch(
-    (error: unknown) => view.print(`${join(results, TREND)} cannot be written: ${writeFailure(error)}`),
-  );
+  try {
+    // `labrys merge` may have renamed the folder.
+    recordVerdict(results, { ...trendLine(plan, result), ...more, run: basename(folder) });
+  } catch (error) {
+    view.print(`${join(results, TREND)} cannot be written: ${writeFailure(error)}`);
+  }
+  if (process.env[NIGHT_VARIABLE] === undefined) moveOldLines(results);
 }
 
 /** Write the report and update the overview. Errors are reported, as those of {@link record}. */

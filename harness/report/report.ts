@@ -6,7 +6,7 @@ import { replaceFile } from './replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
 import { factsOf, regressionOf, SHRUNK } from './nights/regression.ts';
 import { sinceWhen } from './nights/since.ts';
-import { isFolderName, readUpTo, trendLine, type TrendLine } from './nights/trend.ts';
+import { isFolderName, readTrend, trendLine, type TrendLine } from './nights/trend.ts';
 
 /**
  * Writes the report of a run, `index.html`, from the files in its folder. Returns the report's path.
@@ -16,20 +16,17 @@ import { isFolderName, readUpTo, trendLine, type TrendLine } from './nights/tren
  */
 export async function renderRun(folder: string, read?: ReadHistory): Promise<string> {
   const run = await readRun(folder, read);
-  const since = await sinceOf(run, folder);
+  const since = sinceOf(run, folder);
   const path = join(folder, 'index.html');
   await replaceFile(path, reportPage({ ...run, ...since }));
   return path;
 }
 
 /** Compares the run with earlier ones of the same test in its results folder. */
-async function sinceOf(
-  { plan, result }: RunFiles,
-  folder: string,
-): Promise<Pick<RunFiles, 'since' | 'origin'>> {
+function sinceOf({ plan, result }: RunFiles, folder: string): Pick<RunFiles, 'since' | 'origin'> {
   const results = dirname(folder);
   const line = { ...trendLine(plan, result), run: basename(folder) };
-  const ofTest = (await readUpTo(results, line)).filter(({ test }) => test === line.test);
+  const ofTest = readTrend(results, undefined, line.test).filter(({ test }) => test === line.test);
   const index = ofTest.findIndex(({ run }) => run === line.run);
   const since = sinceWhen([...ofTest.slice(0, index < 0 ? ofTest.length : index), line]);
   return { ...(since !== undefined && { since }), origin: originOf(folder, ofTest, ofTest[index] ?? line) };

@@ -7,10 +7,9 @@ import { changes } from './nights/changes.ts';
 import { nightLabel } from './nights/labels.ts';
 import { readNightPlans } from './nights/night-plan.ts';
 import { lastNightOf, type Campaign } from './nights/nights.ts';
-import { readRecent } from './nights/recent.ts';
 import { runList } from './nights/run-list.ts';
 import { headlineOf, nightSummary } from './nights/summary.ts';
-import { trendLine, type TrendLine } from './nights/trend.ts';
+import { readTrend, trendLine, type TrendLine } from './nights/trend.ts';
 import { writeFromTrend } from './nights/write-from-trend.ts';
 import { readVerdict } from './run-files.ts';
 import { brand, themeChoice } from './sections/header.ts';
@@ -43,11 +42,7 @@ export async function resultsPage(
   const problems: string[] = [];
   const onProblem = (problem: string): void => void problems.push(problem);
   const plans = await readNightPlans(results);
-  const trend = await readRecent(
-    results,
-    plans.flatMap(({ known }) => known),
-    onProblem,
-  );
+  const trend = readTrend(results, onProblem);
   // A run in progress has no verdict yet, and a killed one never gets one.
   const folders = new Set(
     (await readdir(results, { withFileTypes: true }))

@@ -41,7 +41,7 @@ export async function checkRun(path: string, options: CheckOptions): Promise<num
     plan,
     onHistory: (history) => (read = history),
   });
-  await record(folder, { plan, result }, { print });
+  record(folder, { plan, result }, { print });
   await writeReport(folder, { plan, result, read }, { print });
   printResult(plan, result, folder, options);
   return exitCodes[result.verdict];

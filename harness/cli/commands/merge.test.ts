@@ -55,7 +55,7 @@ test.each<readonly [name: string, of: Readonly<Record<number, RunVerdict | undef
   } finally {
     stdout.mockRestore();
   }
-  const lines = await readTrend(merged);
+  const lines = readTrend(merged);
   expect(new Set(lines.map(({ night }) => night))).toEqual(
     new Set(['2026-10-01T02-00-00', '2026-10-02T02-00-01']),
   );
@@ -109,7 +109,7 @@ test.each([
   } finally {
     stdout.mockRestore();
   }
-  const lines = await readTrend(merged);
+  const lines = readTrend(merged);
   expect(lines.map(({ verdict }) => verdict).toSorted()).toEqual(['pass', 'violation']);
 });
 

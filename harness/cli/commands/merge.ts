@@ -3,7 +3,8 @@ import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { UsageError, writeFailure } from '../../errors.ts';
 import { joinNights, readNightPlans, type NightPlan } from '../../report/nights/night-plan.ts';
-import { isFolderName, readTrend, type TrendLine } from '../../report/nights/trend.ts';
+import { NIGHTS } from '../../report/nights/old-lines.ts';
+import { isFolderName, isNight, readTrend, type TrendLine } from '../../report/nights/trend.ts';
 import { KeptRuns, parseKeep } from '../nights/keep.ts';
 import { NightRecord } from '../nights/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
@@ -42,7 +43,10 @@ async function mergeNight(folders: readonly string[], options: EndOptions, notif
     { tests: plan.tests, known: plan.known },
     print,
   );
-  const present = new Map((await readTrend(results)).map((line) => [line.run, line]));
+  const present = new Map(readTrend(results).map((line) => [line.run, line]));
+  // Older lines of a shard have been here, and may have been moved out of the trend.
+  const oldest =
+    [...new Set([...present.values()].map(({ night }) => night))].filter(isNight).at(-NIGHTS) ?? '';
   const add = (line: TrendLine): void => {
     present.set(line.run, line);
     record.add(line);
@@ -56,7 +60,7 @@ async function mergeNight(folders: readonly string[], options: EndOptions, notif
   // Nights follow each other in the order of their lines.
   for (const { line } of earlier) {
     const run = freeName(line, present);
-    if (!present.has(run)) add({ ...line, run });
+    if (!present.has(run) && line.night >= oldest) add({ ...line, run });
   }
   // A job that was run again replaces tests that could not run, but never a verdict.
   const isReplaced = ({ test, verdict, seed }: TrendLine): boolean =>
@@ -86,7 +90,7 @@ async function readPart(folder: string, print: (problem: string) => void): Promi
     tests,
     known,
   }));
-  return { folder, ...joinNights(plans as [NightPlan, ...NightPlan[]], await readTrend(folder, print)) };
+  return { folder, ...joinNights(plans as [NightPlan, ...NightPlan[]], readTrend(folder, print)) };
 }
 
 /** Two machines can give their runs the same name. Then a number is appended to that of the second one. */

@@ -12,7 +12,6 @@ import { formatDuration, systemName } from '../../report/format.ts';
 import { PASSES } from '../../report/nights/signature-states.ts';
 import { isKnown } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
-import { selectRecent } from '../../report/nights/recent.ts';
 import { regressionOf } from '../../report/nights/regression.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
 import { readTrend, trendLine, type Replays, type TrendLine } from '../../report/nights/trend.ts';
@@ -22,7 +21,7 @@ import { interrupts, type Interrupts } from '../interrupt.ts';
 import { investigate } from '../nights/investigate.ts';
 import { KeptRuns, parseKeep } from '../nights/keep.ts';
 import { NightRecord } from '../nights/night-record.ts';
-import { allNights, endNight, NightReports, type EndOptions } from '../nights/publish.ts';
+import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
 import { removeIfFull } from '../nights/room.ts';
 import { labrys, runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
@@ -82,9 +81,7 @@ async function runNight(named: readonly string[], options: NightlyOptions, notif
   if (wrong.length === all.length) throw new UsageError(wrong.join('\n'));
   for (const line of wrong) print(`✗ ${escapeControls(line)}`);
   makeFolder(results);
-  const seconds = durations(
-    await readTrend(results, (problem) => print(escapeControls(problem)), selectRecent),
-  );
+  const seconds = durations(readTrend(results, (problem) => print(escapeControls(problem))));
   const shards = assignShards(
     all.map(({ test }) => test),
     (test) => seconds.get(test) ?? USUAL_SECONDS,
@@ -203,7 +200,7 @@ class NightRun {
 
   /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
   async #repeatAbsent(): Promise<void> {
-    const { states } = await allNights(this.#request.record);
+    const { states } = await this.#request.record.campaign();
     const absent = states.filter(({ last }) => last.night !== this.#request.record.plan.night);
     const last = absent.flatMap(({ open }) => open);
     /** Whether a violation that this seed has shown is still absent. */
@@ -286,7 +283,7 @@ class NightRun {
     seconds.set(test.test, (performance.now() - start) / 1000);
     if (ended.verdict === undefined) return this.#withoutRun({ test, seed }, ended.sentence, ended.run);
     // The run has written it, unless the disk was full.
-    const written = (await record.read()).find(({ run }) => run === ended.run);
+    const written = record.read().find(({ run }) => run === ended.run);
     if (written !== undefined) return written;
     const line = trendLine(readPlan(join(results, ended.run)), ended);
     record.add(line);
@@ -312,7 +309,7 @@ class NightRun {
     const { record } = this.#request;
     const { night, tests } = record.plan;
     // Only a run knows the name of a user's system.
-    const earlier = (await record.read()).findLast((line) => line.test === test.test);
+    const earlier = record.read().findLast((line) => line.test === test.test);
     const none = { operations: 0, operationsPerSecond: 0, unknownRatio: 0, p50Ms: 0, p99Ms: 0, checkMs: 0 };
     const line: TrendLine = {
       format: 'labrys/trend@1',
@@ -359,7 +356,7 @@ class NightRun {
     if (interrupts.stop.aborted || keys.every((key) => this.#investigated.has(key))) return;
     for (const key of keys) this.#investigated.add(key);
     const { results } = record;
-    const regression = regressionOf(await record.read(), line);
+    const regression = regressionOf(record.read(), line);
     let isChanged = false;
     for await (const found of investigate({ results, line, regression, shrinkMs, interrupts })) {
       record.add({ ...line, ...found });

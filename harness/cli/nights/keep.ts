@@ -58,7 +58,7 @@ export class KeptRuns {
     const { runs: most = Infinity, days = Infinity, bytes = Infinity } = this.#limits;
     // Only nights that run at the same time have a plan.
     const nights = new Set((await readNightPlans(results)).map(({ night }) => night));
-    const lines = await this.#record.read();
+    const lines = this.#record.read();
     const folders = new Set(
       readdirSync(results, { withFileTypes: true }).flatMap((one) => (one.isDirectory() ? one.name : [])),
     );

@@ -12,7 +12,8 @@ import { writeFailure } from '../../errors.ts';
 import { isAlive, thisHarness } from '../../provision/docker/engine/owner.ts';
 import { isKnown } from '../../report/nights/known.ts';
 import { nightFile, readNightPlans, type NightPlan } from '../../report/nights/night-plan.ts';
-import { readRecent } from '../../report/nights/recent.ts';
+import { campaignOf, type Campaign } from '../../report/nights/nights.ts';
+import { moveOldLines } from '../../report/nights/old-lines.ts';
 import {
   addToTrend,
   latestOfEachRun,
@@ -54,8 +55,8 @@ export class NightRecord {
     print: (line: string) => void,
   ): Promise<NightRecord> {
     const others = await readNightPlans(results);
-    const same = await readTrend(results, undefined, (text) => text.findBeginnings([name]));
-    const names = new Set([...same, ...others].map(({ night }) => night));
+    moveOldLines(results);
+    const names = new Set([...readTrend(results), ...others].map(({ night }) => night));
     for (let number = 1; ; number++) {
       const night = number === 1 ? name : `${name}-${number}`;
       if (names.has(night)) continue;
@@ -75,9 +76,16 @@ export class NightRecord {
     }
   }
 
-  /** One line for each run that the reports depend on, see {@link readRecent}. */
-  async read(): Promise<readonly TrendLine[]> {
-    return latestOfEachRun([...(await readRecent(this.results, this.plan.known)), ...this.#unwritten]);
+  /** One line for each run. */
+  read(): readonly TrendLine[] {
+    return latestOfEachRun([...readTrend(this.results), ...this.#unwritten]);
+  }
+
+  /** This night and the earlier ones, without those that run at the same time. */
+  async campaign(): Promise<Campaign> {
+    const others = new Set((await readNightPlans(this.results)).map(({ night }) => night));
+    const lines = this.read().filter(({ night }) => night === this.plan.night || !others.has(night));
+    return campaignOf(lines, this.plan);
   }
 
   add(...lines: readonly TrendLine[]): void {
@@ -118,7 +126,7 @@ export class NightRecord {
    * after their night.
    */
   async takeOver(): Promise<void> {
-    const [lines, plans] = [await this.read(), await readNightPlans(this.results)];
+    const [lines, plans] = [this.read(), await readNightPlans(this.results)];
     const running = new Set([this.plan, ...plans.filter(isRunning)].map(({ night }) => night));
     const nights = new Set([...lines, ...plans].map(({ night }) => night));
     const listed = new Set(lines.map(({ run }) => run));
@@ -135,8 +143,8 @@ export class NightRecord {
   }
 
   /** Note that the violations of this night have been reported. */
-  async end(): Promise<void> {
-    const lines = await this.read();
+  end(): void {
+    const lines = this.read();
     const reported = lines.filter(({ night, unreported }) => unreported && night === this.plan.night);
     if (reported.length > 0)
       this.add(...reported.map((line) => ({ ...line, unreported: false, known: isKnown(line, this.plan) })));

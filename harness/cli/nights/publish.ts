@@ -20,7 +20,6 @@ import {
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/nights/regression.ts';
 import { noteOf, sentenceOf } from '../../report/nights/sentences.ts';
 import { EXPECTED, headlineOf } from '../../report/nights/summary.ts';
-import { latestOfEachRun, readTrend } from '../../report/nights/trend.ts';
 import { writeFromTrend } from '../../report/nights/write-from-trend.ts';
 import { renderResults } from '../../report/results-page.ts';
 import { displayPath, shellPath } from '../../source-location.ts';
@@ -57,14 +56,10 @@ export class NightReports {
   async #write(): Promise<Campaign> {
     const { plan, results } = this.#record;
     const others = (await readNightPlans(results)).filter(({ night }) => night !== plan.night);
-    const names = new Set(others.map(({ night }) => night));
-    const campaign = campaignOf(
-      (await this.#record.read()).filter(({ night }) => !names.has(night)),
-      plan,
-    );
+    const campaign = await this.#record.campaign();
     await this.#try('junit.xml', () =>
       writeFromTrend(results, 'junit.xml', async () =>
-        junitXml(await casesOfNight(results, lastNightOf(await this.#record.read(), [plan, ...others]))),
+        junitXml(await casesOfNight(results, lastNightOf(this.#record.read(), [plan, ...others]))),
       ),
     );
     await this.#try('index.html', () => renderResults(results));
@@ -101,20 +96,6 @@ function read(path: string): string {
   }
 }
 
-/**
- * A night with all earlier ones, however old, and without those that run at the same time. The state of a signature depends on
- * all of them.
- */
-export async function allNights(record: NightRecord): Promise<Campaign> {
-  const { plan, results } = record;
-  const others = new Set((await readNightPlans(results)).map(({ night }) => night));
-  const lines = latestOfEachRun([...(await readTrend(results)), ...(await record.read())]);
-  return campaignOf(
-    lines.filter(({ night }) => night === plan.night || !others.has(night)),
-    plan,
-  );
-}
-
 export interface EndOptions extends NotifyOptions {
   readonly json?: boolean;
   readonly keep?: string;
@@ -128,7 +109,7 @@ export async function endNight(
   notify?: Notify,
 ): Promise<number> {
   const { results, plan } = record;
-  const isSent = notify === undefined || (await notify(await allNights(record)));
+  const isSent = notify === undefined || (await notify(campaign, (line) => record.add(line)));
   const exitCode = exitCodeOf(campaign) || (isSent ? 0 : 3);
   const tonight = ranLast(campaign);
   const isExpected = ({ change }: Test): boolean =>
@@ -173,7 +154,7 @@ export async function endNight(
     );
   }
   if (process.env['GITHUB_ACTIONS'] === 'true') writeSync(2, annotations(tonight, campaign));
-  await record.end();
+  record.end();
   return exitCode;
 }
 

@@ -3,7 +3,7 @@ import { formatName, plural } from '../../report/format.ts';
 import type { SignatureState } from '../../report/nights/signature-states.ts';
 import { isAccepted } from '../../report/nights/known.ts';
 import { nightLabel } from '../../report/nights/labels.ts';
-import { ranLast, type Campaign, type Night } from '../../report/nights/nights.ts';
+import { campaignOf, ranLast, type Campaign, type Night } from '../../report/nights/nights.ts';
 import {
   factsOf,
   rangeOf,
@@ -68,6 +68,28 @@ export function noticesOf(campaign: Campaign, addresses: Addresses): readonly No
     aboutTests('could-not-run', [...testsWith('could-not-run'), ...missing], tonight, addresses),
     aboutTests('missed', testsWith('missed'), tonight, addresses),
   ];
+}
+
+/** The runs of earlier nights with notifications that have failed, each with its changes as they were in that night. */
+export function unsentOf(
+  { nights, tests, known }: Campaign,
+  addresses: Addresses,
+): readonly (readonly [TrendLine, readonly Notice[]])[] {
+  const lines = tests
+    .flatMap((test) => test.nights.flatMap(({ runs }) => runs))
+    .toSorted((a, b) => nights.indexOf(a.night) - nights.indexOf(b.night));
+  const unsent = lines.filter((line) => line.unsent?.length && line.night !== nights.at(-1));
+  return unsent.map((line) => {
+    const { night, run } = line;
+    const until = lines.slice(0, lines.findLastIndex((other) => other.night === night) + 1);
+    const then = campaignOf(until, {
+      format: 'labrys/night@1',
+      night,
+      tests: [],
+      known: known.map(({ entry }) => entry),
+    });
+    return [line, noticesOf(then, addresses).filter((notice) => notice.isChange && notice.run === run)];
+  });
 }
 
 function noticeOf(

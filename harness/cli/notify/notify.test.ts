@@ -6,7 +6,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import type { NightPlan } from '../../report/nights/night-plan.ts';
 import { nightInMarkdown } from '../../report/nights/markdown.ts';
 import { campaignOf } from '../../report/nights/nights.ts';
-import { trendLine, type TrendLine } from '../../report/nights/trend.ts';
+import { latestOfEachRun, trendLine, type TrendLine } from '../../report/nights/trend.ts';
 import * as samples from '../../report/testing/runs.ts';
 import { email } from './email.ts';
 import { github } from './github.ts';
@@ -264,6 +264,33 @@ test('a service that fails does not prevent the others, and a night that throws 
     'Labrys: tests could not run',
   ]);
   expect(JSON.stringify(chat.messages[1])).toContain('no tests');
+});
+
+test('a message that could not be sent is sent by the next night that can, once, and only to that service', async () => {
+  using chat = await slackServer();
+  using mail = await mailServer();
+  vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const trend: TrendLine[] = [];
+  const nights = Map.groupBy(linesOf('vvvpppv'), ({ night }) => night).values();
+  const sent: string[] = [];
+  for (const [n, lines] of [...nights].entries()) {
+    const broken = [0, 1, 3].includes(n) && { SLACK_WEBHOOK_URL: `${chat.url}/gone` };
+    for (const [name, value] of Object.entries({ ...chat.env, ...mail.env, ...broken }))
+      vi.stubEnv(name, value);
+    trend.push(...lines);
+    await withNotifications({ notify: 'slack,email' }, async (notify) =>
+      Number(await notify?.(campaignOf(latestOfEachRun(trend)), (line) => trend.push(line))),
+    );
+    sent.push(
+      chat.messages
+        .splice(0)
+        .map(({ text }) => text)
+        .join(),
+    );
+  }
+  const headlines = ['new', 'fixed', 'returned'].map((kind) => `Labrys: 1 ${kind} violation`);
+  expect(sent).toEqual(['', '', headlines[0], '', headlines[1], '', headlines[2]]);
+  expect(mail.mails.map((one) => one.mail.subject)).toEqual(headlines);
 });
 
 test('the tests do not inherit the token, and it is not printed if a server repeats it', async () => {

@@ -7,13 +7,14 @@ import { registerRun } from '../../provision/run-registry.ts';
 import { formatName } from '../../report/format.ts';
 import { nightInMarkdown } from '../../report/nights/markdown.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
+import type { TrendLine } from '../../report/nights/trend.ts';
 import { displayPath } from '../../source-location.ts';
 import { readConfig } from '../config.ts';
 import { asOneLine } from '../nights/run-test.ts';
 import { email } from './email.ts';
 import { github } from './github.ts';
 import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } from './messages.ts';
-import { aboutTests, noticesOf, type Addresses, type Notice } from './notices.ts';
+import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';
 import { redacted, SECRETS, type Environment, type Send } from './services.ts';
 import { slack } from './slack.ts';
 
@@ -26,8 +27,11 @@ export interface NotifyOptions {
   readonly shard?: string;
 }
 
-/** Tells people the result of a night. Resolves to false if that failed, after printing why. */
-export type Notify = (campaign: Campaign) => Promise<boolean>;
+/**
+ * Tells people the result of a night, and what earlier nights could not send. Resolves to false if that failed, after printing why.
+ * `amend` receives the lines whose {@link TrendLine.unsent} has changed.
+ */
+export type Notify = (campaign: Campaign, amend?: (line: TrendLine) => void) => Promise<boolean>;
 
 const SERVICES = new Map<string, (env: Environment, print: (line: string) => void) => Send>([
   ['github', github],
@@ -63,31 +67,49 @@ export async function withNotifications(
   const secrets = Object.fromEntries(
     names.map((name) => SECRETS[name] as string).map((name) => [name, process.env[name]]),
   );
-  const send = async (notices: readonly Notice[], summary: string): Promise<boolean> => {
+  /** Resolves to the names of those that failed. */
+  const send = async (
+    noticesFor: (name: string) => readonly Notice[],
+    summary: string,
+  ): Promise<string[]> => {
     Object.assign(process.env, secrets);
     const own = onChange === undefined ? [] : [['--on-change', command(onChange, summary)] as const];
-    let isSent = true;
+    const failed: string[] = [];
     for (const [name, service] of [...services, ...own])
-      await service(notices).catch(({ message, cause }: Error) => {
+      await service(noticesFor(name)).catch(({ message, cause }: Error) => {
         const problem = redacted(`${message}${cause instanceof Error ? `: ${cause.message}` : ''}`, secrets);
         print(`${name} failed: ${formatName(problem, 400)}`);
-        isSent = false;
+        failed.push(name);
       });
-    return isSent;
+    return failed;
   };
   let addresses: Addresses = { owners: {}, locate: locator(options) };
+  const tell: Notify = async (campaign, amend) => {
+    const [notices, earlier] = [noticesOf(campaign, addresses), unsentOf(campaign, addresses)];
+    const owed = (name: string): Notice[] =>
+      earlier.flatMap(([line, ofLine]) => (line.unsent?.includes(name) ? ofLine : []));
+    const failed = await send((name) => [...owed(name), ...notices], nightInMarkdown(campaign));
+    // GitHub catches up by the state of its issues, and tests that cannot run are reported each night.
+    const unsent = failed.filter((name) => name !== '--notify github');
+    const changed = new Set(notices.flatMap(({ isChange, run }) => (isChange ? run : [])));
+    for (const [line] of earlier)
+      amend?.({ ...line, unsent: unsent.filter((name) => line.unsent?.includes(name)) });
+    for (const { line } of campaign.states)
+      if (unsent.length > 0 && changed.has(line.run)) amend?.({ ...line, unsent });
+    return failed.length === 0;
+  };
   // The tests do not inherit them, because a node may write its environment to its log.
   for (const name of Object.keys(secrets)) delete process.env[name];
   try {
     addresses = { ...addresses, owners: (await readConfig(options.config)).owners ?? {} };
-    return await night((campaign) => send(noticesOf(campaign, addresses), nightInMarkdown(campaign)));
+    return await night(tell);
   } catch (error) {
     const problem = asOneLine(
       (error as Error).message,
       error instanceof LabrysError ? error.hint : undefined,
     );
     const now = timeInName(new Date());
-    await send([aboutTests('could-not-run', [problem], now, addresses)], '');
+    await send(() => [aboutTests('could-not-run', [problem], now, addresses)], '');
     throw error;
   }
 }

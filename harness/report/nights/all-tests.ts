@@ -5,7 +5,7 @@ import { scroll } from '../sections/scroll.ts';
 import { element, picture, px } from '../svg.ts';
 import { formatCount, plural, formatDuration } from '../format.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
-import { NIGHTS } from './recent.ts';
+import { NIGHTS } from './old-lines.ts';
 import type { Campaign, Night, Test } from './nights.ts';
 import { changeLabel, detailOf, filterData, nightLabel, outcomeLabels, subjectOf } from './labels.ts';
 

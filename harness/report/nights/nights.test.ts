@@ -199,7 +199,7 @@ test('deleted runs stay in the trend, invalid lines are skipped, and the last ve
   // Without a line break, as after a power failure.
   await appendFile(join(results.path, TREND), '{"format":"labrys/tr');
   addToTrend(results.path, trendLine(plan, { ...result, verdict: 'undecided' }));
-  expect((await readTrend(results.path)).map(({ verdict }) => verdict)).toEqual(['undecided']);
+  expect(readTrend(results.path).map(({ verdict }) => verdict)).toEqual(['undecided']);
   const page = textOf(await readFile(await renderResults(results.path), 'utf8'));
   expect(page).toContain('No violation, but 1 of 1 test has no verdict');
   expect(page).toContain('toykv · register');

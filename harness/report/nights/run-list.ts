@@ -5,7 +5,7 @@ import { NO_PROOF } from '../verdict-sentence.ts';
 import { detailOf, filterData, nightLabel, outcomeLabels, subjectOf } from './labels.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { outcomeOf, type Campaign, type Night, type Outcome } from './nights.ts';
-import { NIGHTS, RECENT_LINES } from './recent.ts';
+import { NIGHTS, RECENT_LINES } from './old-lines.ts';
 import { reproduceOf } from './regression.ts';
 import type { TrendLine } from './trend.ts';
 
@@ -68,7 +68,7 @@ export function runList(lines: readonly TrendLine[], campaign: Campaign, folders
         </tbody>
       </table>`,
     )}
-    <p class="empty">Of a long trend.jsonl, old runs without a folder are not listed.</p>
+    <p class="empty">Old runs without a folder are not listed. trend.jsonl and trend-old.jsonl have them.</p>
   </section>`;
 }
 

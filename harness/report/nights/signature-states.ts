@@ -18,6 +18,8 @@ export interface SignatureState {
   readonly last: TrendLine;
   /** Of each test in which it is not fixed, the last run that showed it. */
   readonly open: readonly TrendLine[];
+  /** The runs that all of this follows from: those of each test, from a night that showed it to its fix. */
+  readonly runs: readonly TrendLine[];
 }
 
 /** A signature in one test, since it last appeared there after a fix. */
@@ -38,7 +40,10 @@ interface Evidence {
  * run {@link PASSES} times without it, in each test that showed it and still runs. If only one of n runs had shown it, the seed
  * must run n times as often.
  */
-export function signatureStates(all: readonly TrendLine[], nights: readonly string[]): readonly SignatureState[] {
+export function signatureStates(
+  all: readonly TrendLine[],
+  nights: readonly string[],
+): readonly SignatureState[] {
   // By name, so that the result does not depend on the order in which shards or parallel tests end.
   const lines = all
     .filter(({ bug }) => bug === undefined)
@@ -52,8 +57,11 @@ export function signatureStates(all: readonly TrendLine[], nights: readonly stri
 function follow(signature: string, nights: readonly (readonly TrendLine[])[]): SignatureState | undefined {
   const shows = (line: TrendLine): boolean => line.signatures?.includes(signature) === true;
   const open = new Map<string, Evidence>();
-  let state: Omit<SignatureState, 'signature' | 'open'> | undefined;
+  let state: Omit<SignatureState, 'signature' | 'open' | 'runs'> | undefined;
+  const used: TrendLine[] = [];
   for (const runs of nights) {
+    const tests = new Set([...open.keys(), ...runs.filter(shows).map(({ test }) => test)]);
+    used.push(...runs.filter(({ test }) => tests.has(test)));
     let confirmed: TrendLine | undefined;
     for (const line of runs) {
       const evidence = open.get(line.test);
@@ -80,7 +88,7 @@ function follow(signature: string, nights: readonly (readonly TrendLine[])[]): S
       open.clear();
     }
   }
-  return state && { signature, ...state, open: [...open.values()].map(({ last }) => last) };
+  return state && { signature, ...state, open: [...open.values()].map(({ last }) => last), runs: used };
 }
 
 /** After a fix, the seed may be undecided for good, because a fault no longer applies. Then another seed must have passed. */

@@ -1,4 +1,15 @@
-import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs';
+import {
+  appendFileSync,
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Plan } from '../../plan/plan.ts';
@@ -7,14 +18,13 @@ import { RunVerdict, type Result } from '../../record/result.ts';
 import { command, flag, list, number, oneOf, parse, record, string, type TypeOf } from '../../schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
-import { TrendText } from './trend-text.ts';
 
 export const Replays = record({ violations: number, of: number });
 export type Replays = TypeOf<typeof Replays>;
 
 /**
  * One run as a line of `trend.jsonl` in the results folder. The file keeps the figures of runs whose folders were deleted. Nights
- * follow each other in the order of their lines, whatever the clock said. A year with 100 runs a night takes about 20 MB.
+ * follow each other in the order of their lines, whatever the clock said.
  */
 export const TrendLine = record({
   format: oneOf('labrys/trend@1'),
@@ -23,6 +33,8 @@ export const TrendLine = record({
   night: string,
   /** An unexpected violation whose night has not ended. If that was killed, the next one reports it. */
   unreported: v.optional(flag),
+  /** The notifications about this run that have failed, such as `--notify slack`. The next night sends them. */
+  unsent: v.optional(list(string)),
   /** The command line without the seed. Runs with the same one are runs of the same test. */
   test: command,
   /** Its name. Old lines have the name or path that the command line gave. */
@@ -104,30 +116,35 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
 }
 
 export const TREND = 'trend.jsonl';
+/** The lines that were moved out of the trend. Labrys never reads them. */
+export const OLD_TREND = 'trend-old.jsonl';
 
 /** Appends lines. A run may have several: later values replace earlier ones. Throws if the file cannot be written. */
 export function addToTrend(results: string, ...lines: readonly TrendLine[]): void {
-  const path = join(results, TREND);
-  requireRegularFile(path);
-  // If the last line is incomplete, it must not absorb this one.
-  const start = endsInLine(path) ? '\n' : '';
-  appendFileSync(path, start + lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  append(join(results, TREND), lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
 }
 
-/** Adds the line of a run. If the run was checked before, it stays part of its night. Rejects if the file cannot be written. */
-export async function recordVerdict(results: string, line: TrendLine): Promise<void> {
+function append(path: string, text: string): void {
+  requireRegularFile(path);
+  const before = statSync(path, { throwIfNoEntry: false });
+  // If the last line is incomplete, it must not absorb this one.
+  appendFileSync(path, (before?.size && endsInLine(path, before.size) ? '\n' : '') + text);
+  // The file was replaced meanwhile, see moveFromTrend. A line that is there twice does no harm.
+  if (before !== undefined && before.ino !== statSync(path).ino) append(path, text);
+}
+
+/** Adds the line of a run. If the run was checked before, it stays part of its night. Throws if the file cannot be written. */
+export function recordVerdict(results: string, line: TrendLine): void {
   // Only a run that has just ended says how long it took, and that has no line yet.
   if (line.tookSeconds !== undefined) return addToTrend(results, line);
-  const [earlier] = await readTrend(results, undefined, (text) => text.find('run', [line.run]));
+  const earlier = readTrend(results, undefined, line.run).find(({ run }) => run === line.run);
   if (earlier === undefined) return addToTrend(results, line);
   const { night, test, unreported = false } = earlier;
   addToTrend(results, { ...line, night, test, unreported });
 }
 
 /** Whether the file does not end with a line break. */
-function endsInLine(path: string): boolean {
-  const { size } = statSync(path, { throwIfNoEntry: false }) ?? { size: 0 };
-  if (size === 0) return false;
+function endsInLine(path: string, size: number): boolean {
   const file = openSync(path, 'r');
   try {
     const last = Buffer.alloc(1);
@@ -142,40 +159,35 @@ function endsInLine(path: string): boolean {
  * One line for each run, in the order in which they were first written. Invalid lines are skipped.
  *
  * @param onInvalid called for each of them, with its position and the problem.
- * @param select returns the lines that are needed, in order. Parsing all of a year takes a second.
+ * @param having only the lines that have this value in a field are parsed.
  */
-export async function readTrend(
+export function readTrend(
   results: string,
   onInvalid?: (problem: string) => void,
-  select: (text: TrendText) => readonly number[] = (text) => text.last(Infinity),
-): Promise<readonly TrendLine[]> {
+  having?: string,
+): readonly TrendLine[] {
   const path = join(results, TREND);
-  let text: TrendText;
   try {
-    text = TrendText.read(path);
+    requireRegularFile(path);
+    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+    return linesOf(text, (problem) => onInvalid?.(`${path}: ${problem}`), having);
   } catch (error) {
     onInvalid?.((error as Error).message);
     return [];
   }
-  return linesAt(text, select(text), onInvalid && ((problem) => onInvalid(`${path}: ${problem}`)));
 }
 
-/** The lines that this process has parsed, or their first problems. */
+/** The lines that this process has parsed, or their first problems. A night reads its trend several times for each test. */
 const parsed = new Map<string, TrendLine | string>();
 
-/** Parses some lines, and merges those of each run. */
-export function linesAt(
-  text: TrendText,
-  offsets: readonly number[],
-  onInvalid?: (problem: string) => void,
-): readonly TrendLine[] {
-  const lines = offsets.flatMap((offset) => {
-    const json = text.line(offset);
-    if (json.trim() === '') return [];
+function linesOf(text: string, onInvalid?: (problem: string) => void, having?: string): readonly TrendLine[] {
+  const wanted = having === undefined ? '' : JSON.stringify(having);
+  const lines = text.split('\n').flatMap((json, i) => {
+    if (json.trim() === '' || !json.includes(wanted)) return [];
     const line = parsed.get(json) ?? parseLine(json);
     parsed.set(json, line);
     if (typeof line !== 'string') return [line];
-    onInvalid?.(`line ${text.numberOf(offset)} was ignored: ${line}`);
+    onInvalid?.(`line ${i + 1} was ignored: ${line}`);
     return [];
   });
   return latestOfEachRun(lines);
@@ -190,16 +202,40 @@ function parseLine(json: string): TrendLine | string {
   }
 }
 
-/** The lines of a run, after the last thousand earlier ones of its test. After all of them if it has an unexpected violation. */
-export function readUpTo(
+/** For fewer runs, the trend is not rewritten. */
+const FEWEST_MOVED = 100;
+
+/**
+ * Moves the lines of some runs to {@link OLD_TREND}. They are written there first, so a kill loses none. Neither are lines lost that
+ * other processes add meanwhile. Throws if a file cannot be written.
+ */
+export function moveFromTrend(
   results: string,
-  { run, test, verdict, bug }: TrendLine,
-): Promise<readonly TrendLine[]> {
-  return readTrend(results, undefined, (text) => {
-    const own = text.find('run', [run]);
-    const earlier = text.find('test', [test]).filter((offset) => offset < (own[0] ?? Infinity));
-    return [...earlier.slice(verdict === 'violation' && bug === undefined ? 0 : -1000), ...own];
-  });
+  select: (lines: readonly TrendLine[]) => ReadonlySet<string>,
+): void {
+  const path = join(results, TREND);
+  const part = `${path}.${process.pid}.part`;
+  for (const each of [path, part]) requireRegularFile(each);
+  const { ino } = statSync(path);
+  const file = openSync(path, 'r');
+  try {
+    const text = readFileSync(file, 'utf8');
+    const runs = select(linesOf(text));
+    if (runs.size < FEWEST_MOVED) return;
+    const { old = [], kept = [] } = Object.groupBy(text.split('\n'), (json) => {
+      const line = parsed.get(json);
+      return typeof line === 'object' && runs.has(line.run) ? 'old' : 'kept';
+    });
+    writeFileSync(part, kept.join('\n'), { flush: true });
+    append(join(results, OLD_TREND), `${old.join('\n')}\n`);
+    // Another process has moved them.
+    if (statSync(path).ino !== ino) return;
+    renameSync(part, path);
+    append(path, readFileSync(file, 'utf8'));
+  } finally {
+    closeSync(file);
+    rmSync(part, { force: true });
+  }
 }
 
 /** Merges the lines of each run: later values replace earlier ones. In the order of their first lines. */
