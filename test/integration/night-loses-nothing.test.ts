@@ -102,7 +102,8 @@ async function until(isTrue: () => boolean): Promise<void> {
 /** Kill a night and the test that it runs, as a machine that loses power does. */
 function killAll(pid: number): void {
   const children = read(`/proc/${pid}/task/${pid}/children`).trim().split(' ').filter(Boolean);
-  for (const each of [pid, ...children.map(Number)]) process.kill(each, 'SIGKILL');
+  // Some may have ended meanwhile.
+  spawnSync('sh', ['-c', 'kill -KILL "$@"', 'sh', String(pid), ...children]);
 }
 const killNight = (pid: number): void => void process.kill(pid, 'SIGKILL');
 
@@ -143,6 +144,25 @@ describe('a night never loses a violation', () => {
     expect(found, last.stderr).toEqual(all(found['result.json'] ?? []));
     expect(last.code).toBe(1);
   }, 300_000);
+
+  test('a test that hangs while it loads its system ends when its night is killed', async () => {
+    using folder = scratch();
+    const [system, loading] = [join(folder.path, 'hangs.mjs'), join(folder.path, 'loading')];
+    writeFileSync(
+      system,
+      `(await import('node:fs')).writeFileSync('${loading}', String(process.pid)); for (;;);`,
+    );
+    const night = start(['nightly', `${system} --runtime sim`, ...options(folder.path)]);
+    await until(() => read(loading) !== '');
+    killNight(night.process.pid as number);
+    // A process that has ended has no command line.
+    const command = (): string => read(`/proc/${read(loading)}/cmdline`);
+    try {
+      await expect.poll(command, { timeout: 60_000 }).toBe('');
+    } finally {
+      if (command() !== '') process.kill(Number(read(loading)), 'SIGKILL');
+    }
+  }, 120_000);
 
   test('terminated while a violation is repeated: it reports it', async () => {
     using folder = scratch();

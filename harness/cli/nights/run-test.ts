@@ -104,6 +104,12 @@ export async function labrys(
       LABRYS_DIES_WITH: String(process.pid),
     },
   });
+  // A test that hangs while it loads its system does not notice that. This shell's input ends with this process.
+  const guard = spawn('sh', ['-c', 'read _; sleep 2; kill -HUP "$0"', String(child.pid)], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  }).on('error', () => {});
+  child.on('exit', () => guard.kill('SIGKILL')).on('error', () => guard.kill('SIGKILL'));
   let [stdout, stderr] = ['', ''];
   child.stdout.setEncoding('utf8').on('data', (data: string) => (stdout += data));
   child.stderr.setEncoding('utf8').on('data', (data: string) => (stderr = (stderr + data).slice(-10_000)));
