@@ -18,6 +18,7 @@ const crashLoop: Fault = {
   about: 'kills nodes with kill -9 repeatedly, soon after each restart',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['kill'],
+  leaves: 'restarted',
   variants: targetVariants,
   async inject(context, variant): Promise<Injection> {
     const targets = await randomTargets(context, variant);

@@ -18,6 +18,7 @@ const failpoint: Fault = {
   about: 'crashes a node at a chosen place in its code, and restarts it',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['write', 'kill'],
+  leaves: 'dead',
   needsFeatures: ['failpoints'],
   variants: [],
   variantsOf: ({ failpoints }) => Object.keys(failpoints?.names ?? {}),

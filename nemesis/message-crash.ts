@@ -19,6 +19,7 @@ const messageCrash: Fault = {
   about: 'crashes nodes just as a message of a random kind arrives, and restarts them',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['kill'],
+  leaves: 'dead',
   needsFeatures: ['failpoints'],
   variants: ['one', 'leader', 'pair'],
   async inject(context, variant): Promise<Injection> {

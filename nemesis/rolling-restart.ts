@@ -20,6 +20,7 @@ const rollingRestart: Fault = {
   about: 'kills and restarts one node after the other, with or without waiting for each',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['kill'],
+  leaves: 'restarted',
   variants: ['patient', 'eager'],
   async inject(context, variant): Promise<Injection> {
     const keepsMajority = context.quorum === 'never';

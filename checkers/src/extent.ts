@@ -46,6 +46,14 @@ export function extentsByKind(
   );
 }
 
+/** The extents that another checker has counted. That of lost elements gets the example among `anomalies` with the fewest operations. */
+export function withExampleOfLoss(extents: readonly Extent[], anomalies: readonly Anomaly[]): Extent[] {
+  const [example] = anomalies
+    .filter(({ kind }) => kind === 'lost')
+    .toSorted((a, b) => a.operations.length - b.operations.length);
+  return extents.map((each) => (example && each.kinds?.includes('lost') ? { ...each, example } : each));
+}
+
 /** With fewer than this, a share in percent would suggest more precision than there is. */
 const FEWEST_FOR_PERCENT = 20;
 

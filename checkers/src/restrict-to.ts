@@ -26,7 +26,7 @@ export function restrictTo<Ops extends Operations = UntypedOperations>(
 /** A verdict on some rows of a history, with the ids of the whole history. */
 export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verdict {
   const id = (row: number): number => rows[row];
-  const renumbered = (found: Anomaly): Anomaly => ({
+  const original = (found: Anomaly): Anomaly => ({
     ...found,
     operations: [...new Set(found.operations.map(id))],
     ...(found.cycle && {
@@ -35,8 +35,13 @@ export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verd
   });
   return {
     ...verdict,
-    anomalies: verdict.anomalies.map(renumbered),
-    ...(verdict.allowed && { allowed: verdict.allowed.map(renumbered) }),
+    anomalies: verdict.anomalies.map(original),
+    ...(verdict.allowed && { allowed: verdict.allowed.map(original) }),
+    ...(verdict.extents && {
+      extents: verdict.extents.map((each) =>
+        each.example ? { ...each, example: original(each.example) } : each,
+      ),
+    }),
     ...(verdict.proof && {
       proof: verdict.proof.map((order) => ({ ...order, operations: order.operations.map(id) })),
     }),

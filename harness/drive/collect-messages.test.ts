@@ -164,7 +164,7 @@ test('events are matched to messages, replies to their requests, and malformed l
       ...after('n2/1'),
     },
   ];
-  expect((await readTrace(folder.path)).messages).toEqual(messages);
+  expect(readTrace(folder.path).messages).toEqual(messages);
 });
 
 test('malformed events of a node are ignored', () => {

@@ -49,6 +49,7 @@ const outage: Fault = {
   name: 'outage',
   about: 'kill one node when all other faults are healed',
   needs: ['kill'],
+  leaves: 'dead',
   variants: ['one'],
   inject: () => Promise.reject(new Error('an outage is not scheduled')),
 };
@@ -464,6 +465,7 @@ export class Nemesis {
       since,
       ...(cuts && { cuts }),
       ...(finished && { finished }),
+      ...(fault.leaves && { leaves: fault.leaves }),
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
     if (finished) this.#checkNodesAfter(injection);

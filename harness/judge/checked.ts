@@ -49,14 +49,17 @@ function withLostWrites(
   verdict: Verdict,
   history: History,
   marks: readonly Mark[],
-): readonly [verdict: Verdict, example?: Anomaly] {
+): readonly [verdict: Verdict, example?: Anomaly | undefined] {
   const { extents = [] } = verdict;
-  const ofElements = extents.find(({ kinds }) => kinds?.includes('lost'));
+  const ofElements = extents.find(({ effect }) => effect === 'were lost');
   if (ofElements && finalReadsDiffer(history, marks)) {
     const effect = `${ofElements.effect} on some or all nodes`;
-    return [{ ...verdict, extents: extents.map((one) => (one === ofElements ? { ...one, effect } : one)) }];
+    return [
+      { ...verdict, extents: extents.map((one) => (one === ofElements ? { ...one, effect } : one)) },
+      ofElements.example,
+    ];
   }
-  if (!extents.some(({ kinds }) => kinds?.includes('lost write'))) return [verdict];
+  if (!extents.some(({ kinds }) => kinds?.includes('lost write'))) return [verdict, ofElements?.example];
   const { lost, acknowledged, example } = lostWrites(history, marks);
   if (example === undefined) return [verdict];
   const loss = { affected: lost.length, total: acknowledged, of: 'acknowledged writes', effect: 'were lost' };

@@ -1,17 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readMessageLog } from '../record/message-log.ts';
 
 /**
  * The number of messages that the nodes of a run sent to each other, replies included. `undefined` if none were recorded. Only
  * searches the file, which can have a million events; `results/README.md` describes it.
  */
 export function countMessages(folder: string): number | undefined {
-  let content: Buffer;
-  try {
-    content = readFileSync(join(folder, 'messages.jsonl'));
-  } catch {
-    return undefined;
-  }
+  const content = readMessageLog(folder);
   // A simulated run has a line for each message, others have events. Inside a string, the quotes would be escaped.
   const count = ['{"from":"', '["sent",', '["answered",'].reduce(
     (sum, text) => sum + occurrences(content, text),

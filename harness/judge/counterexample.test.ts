@@ -66,6 +66,7 @@ test('the last restart of the node that answered is shown, too, because it may h
     name,
     what: node,
     nodes: [node],
+    ...(name !== 'partition' && { leaves: 'dead' }),
     from,
     to,
     evidence: { outcome: 'confirmed', how: 'seen' },

@@ -1,6 +1,7 @@
 import type { Anomaly, History, Operation, Verdict } from 'knossos-js';
 import { print } from 'knossos-js/authoring';
 import { describeExtent } from 'knossos-js/results';
+import { keysIn } from '../record/node-reports-check.ts';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
 import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { count, plural } from './operation-phrases.ts';
@@ -25,7 +26,7 @@ export function mostTelling(
   faults: readonly RecordedFault[],
   reported: readonly string[] = [],
 ): Anomaly | undefined {
-  const named = new Set<unknown>(reported.flatMap((sentence) => sentence.split(/[\s,]/)));
+  const named = keysIn(reported.join(' '));
   const counted = extents.find((extent) => describeExtent(extent) !== undefined)?.kinds ?? [];
   const injected = injectedFaults(faults);
   const rank = ({ kind, key, operations }: Anomaly): readonly number[] => {
@@ -136,17 +137,6 @@ function shownOperation(operation: Operation): ShownOperation {
   };
 }
 
-/** Faults that end the processes of nodes, which may lose what they had acknowledged. */
-const endsProcess: ReadonlySet<string> = new Set([
-  'kill',
-  'outage',
-  'crash-loop',
-  'rolling-restart',
-  'power-failure',
-  'oom-kill',
-  'restart',
-]);
-
 /** The last fault between the operations after which the node that answered last had been started again. */
 function lastRestart(
   operations: Counterexample['operations'],
@@ -155,8 +145,8 @@ function lastRestart(
   const answer = operations.toSorted((a, b) => b.call - a.call)[0];
   const since = Math.min(...operations.map((operation) => operation.return ?? Infinity));
   return faults.findLast(
-    ({ name, nodes, from, to = Infinity }) =>
-      endsProcess.has(name) &&
+    ({ leaves, nodes, from, to = Infinity }) =>
+      (leaves === 'dead' || leaves === 'restarted') &&
       nodes.includes(answer?.node ?? '') &&
       from >= since &&
       to <= (answer?.call ?? 0),

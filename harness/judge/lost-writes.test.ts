@@ -1,7 +1,10 @@
 import fc from 'fast-check';
 import {
+  appendList,
   casRegister,
   linearizable,
+  listAppend,
+  queue,
   setFull,
   tabulate,
   type HistoryEvent,
@@ -113,6 +116,62 @@ test.each([
     const marks = [{ index: 5, time: 5, type: 'mark', name: 'phase', what: 'final' }] as Mark[];
     const found = await setFull().check(history, checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 }));
     expect(checkedOf(found, history, marks).verdict.extents?.[0]).toMatchObject({ affected: 1, effect });
+  },
+);
+
+const txn = (...step: unknown[]) => ['txn', [step]] as const;
+
+test.each([
+  [
+    'list',
+    linearizable(appendList),
+    [
+      ['append', 1],
+      ['read', [1, 1]],
+      ['append', 2],
+      ['read', [1]],
+    ],
+  ],
+  [
+    'queue',
+    linearizable(queue),
+    [
+      ['enqueue', 1],
+      ['dequeue', 1],
+      ['dequeue', 1],
+      ['enqueue', 2],
+      ['dequeue', null],
+    ],
+  ],
+  [
+    'transactions',
+    listAppend(),
+    [txn('append', 'x', 1), txn('r', 'x', [1, 1]), txn('append', 'x', 2), txn('r', 'x', [1])],
+  ],
+] as const)(
+  '%s: if an element is lost and another one repeated, the example shows the loss',
+  async (_, checker, operations) => {
+    const events = operations.flatMap(([f, value], process) =>
+      ['invoke', 'ok'].map((type, i) => ({
+        index: 2 * process + i,
+        time: 2 * process + i,
+        process,
+        type,
+        f,
+        value,
+      })),
+    );
+    const { history } = tabulate(events as HistoryEvent[]);
+    const found = await checker.check(
+      history as never,
+      checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 }),
+    );
+    const { verdict, shown } = checkedOf(found, history, []);
+    expect(verdict.extents?.[0]).toMatchObject({ affected: 1, effect: 'were lost' });
+    expect(shown?.anomaly).toMatchObject({
+      kind: 'lost',
+      operations: [history.length - 2, history.length - 1],
+    });
   },
 );
 

@@ -1,5 +1,7 @@
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { requireRegularFile } from '../regular-files.ts';
 import type { MessageBatch } from '../system.ts';
 
 /** A node's answer to one request for its message trace. All times are in ns. */
@@ -17,6 +19,27 @@ export interface MessageRecord {
 
 export interface MessageLog extends Disposable {
   write(record: MessageRecord): void;
+}
+
+/** The file of a run with real nodes, and that of a simulated one. */
+export const MESSAGE_FILES = ['messages.jsonl', 'messages.jsonl.gz'] as const;
+
+/** Write all lines of a simulated run. Compression takes them to a sixth, and a higher level would take twice the time. */
+export function writeMessageLog(folder: string, lines: string): void {
+  writeFileSync(join(folder, MESSAGE_FILES[1]), gzipSync(lines, { level: 1 }));
+}
+
+/** The lines of either file. Empty if there is none, or if it cannot be read. */
+export function readMessageLog(folder: string): Buffer {
+  const [plain, packed] = MESSAGE_FILES.map((name) => join(folder, name)) as [string, string];
+  try {
+    for (const path of [plain, packed]) requireRegularFile(path);
+    return existsSync(plain)
+      ? readFileSync(plain)
+      : gunzipSync(readFileSync(packed), { maxOutputLength: 2 ** 28 });
+  } catch {
+    return Buffer.of();
+  }
 }
 
 /** The most events per run. The report could not show more. */
@@ -39,7 +62,7 @@ export function openMessageLog(folder: string): MessageLog {
       if (record.events.length === 0 || remaining <= 0) return;
       remaining -= record.events.length;
       try {
-        fd ??= openSync(join(folder, 'messages.jsonl'), 'a');
+        fd ??= openSync(join(folder, MESSAGE_FILES[0]), 'a');
         writeSync(fd, `${JSON.stringify(record)}\n`);
       } catch {
         close();

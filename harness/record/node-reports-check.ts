@@ -4,3 +4,6 @@ export const NODE_REPORTS = 'reports of the nodes';
 /** Whether the check of this name judges what the nodes tell about themselves: their reports, or the events of a specification. */
 export const isCheckOfNodes = (name: unknown): boolean =>
   name === NODE_REPORTS || String(name).startsWith('specification ');
+
+/** All that may be the name of a key in a node's report. Unlike an anomaly, a report is free text from the tested system. */
+export const keysIn = (report: string): ReadonlySet<unknown> => new Set(report.split(/[\s,"]/));

@@ -1,9 +1,9 @@
 import type { Mark } from 'knossos-js';
-import type { Evidence } from '../fault.ts';
+import type { Evidence, Fault } from '../fault.ts';
 import type { FaultInterval } from './result.ts';
 
 /** A fault of the schedule, as recorded in the history's marks. Times are in seconds since the run began. */
-export interface RecordedFault extends FaultInterval {
+export interface RecordedFault extends FaultInterval, Pick<Fault, 'leaves'> {
   readonly evidence: Evidence;
   /** False if it was skipped, or if its injection failed. */
   readonly tookEffect: boolean;
@@ -26,7 +26,7 @@ export function recordedFaults(marks: readonly Mark[]): RecordedFault[] {
     const { index, name: role, what, nodes = [], time, ends, details = {} } = mark;
     const evidence = recordedEvidence(mark);
     if (evidence === undefined || ends !== undefined || role === 'heal') return [];
-    const { fault, since, variant, cuts, finished } = details;
+    const { fault, since, variant, cuts, finished, leaves } = details;
     const name = typeof fault === 'string' ? fault : role;
     const tookEffect = role !== 'skipped' && role !== 'failed';
     const heal = heals.get(index);
@@ -49,6 +49,7 @@ export function recordedFaults(marks: readonly Mark[]): RecordedFault[] {
         ...(evidence.outcome === 'confirmed' &&
           typeof healSince === 'number' && { steady: [time / 1e9, healSince / 1e9] as const }),
         ...(finished === true && { isScenario: true }),
+        ...((leaves === 'dead' || leaves === 'paused' || leaves === 'restarted') && { leaves }),
         ...(Array.isArray(cuts) && { cuts: cuts.map(String) }),
       },
     ];

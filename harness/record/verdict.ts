@@ -34,6 +34,7 @@ const PossibleStates = recordOf<knossos.PossibleStates>({
 export const Anomaly = recordOf<knossos.Anomaly>({
   kind: string,
   key: v.optional(Key),
+  offsets: v.optional(list(number)),
   operations: list(number),
   impossible: v.optional(number),
   since: v.optional(number),
@@ -58,6 +59,7 @@ export const Extent = recordOf<knossos.Extent>({
   effect: string,
   atLeast: v.optional(flag),
   kinds: v.optional(list(string)),
+  example: v.optional(Anomaly),
 });
 
 export const Histogram = recordOf<knossos.Histogram>({

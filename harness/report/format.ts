@@ -134,8 +134,8 @@ export function formatInvocation(operation: Pick<ShownOperation, 'f' | 'input'>,
 type Completion = Pick<ShownOperation, 'f' | 'input' | 'outcome' | 'output'>;
 
 /**
- * An operation's response: `14`, `ok`, `refused`, `failed`, `no answer`. Of a long response of a transaction or a poll, the keys,
- * offsets and values in `named` are kept.
+ * An operation's response: `14`, `ok`, `refused`, `failed`, `no answer`. Of a long response of a transaction or a poll, the keys
+ * and offsets in `named` are kept.
  */
 export function formatResponse(
   operation: Completion & Pick<ShownOperation, 'key'>,
@@ -217,7 +217,7 @@ function logResults(
         .join(':'),
     );
     const keep = (pair: string, i: number): boolean =>
-      i === 0 || i === shown.length - 1 || pair.split(':').some((part) => named.has(part));
+      i === 0 || i === shown.length - 1 || named.has(pair.split(':')[0] as string);
     return `${formatKey(key)} = [${(shown.join(' ').length > limit ? elide(shown, keep) : shown).join(' ')}]`;
   });
 }

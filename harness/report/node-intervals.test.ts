@@ -36,17 +36,12 @@ test('a leader that does not know of a later term is shown as deposed', () => {
   ]);
 });
 
-test('a node without power, or taken down after the faults, is shown as down', () => {
-  const fault = (name: string) =>
-    ({ name, what: 'n1', nodes: ['n1'], from: 1, to: 2, tookEffect: true }) as unknown as RecordedFault;
-  const kindsFor = (name: string) => nodeIntervals([], [fault(name)], 10).map(({ kind }) => kind);
-  expect(['kill', 'outage', 'power-failure', 'pause', 'slow'].map(kindsFor)).toEqual([
-    ['down'],
-    ['down'],
-    ['down'],
-    ['paused'],
-    [],
-  ]);
+test('a node is shown as down or paused while a fault leaves it so', () => {
+  const kindsFor = (leaves: string | undefined) => {
+    const fault = { name: 'skill', leaves, nodes: ['n1'], from: 1, to: 2, tookEffect: true };
+    return nodeIntervals([], [fault as unknown as RecordedFault], 10).map(({ kind }) => kind);
+  };
+  expect(['dead', 'paused', 'restarted', undefined].map(kindsFor)).toEqual([['down'], ['paused'], [], []]);
 });
 
 test('a leader of a term that was over when it began is deposed from the start', () => {

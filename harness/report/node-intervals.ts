@@ -24,11 +24,7 @@ export function nodeIntervals(
   const impaired = faults
     .filter(({ tookEffect }) => tookEffect)
     .flatMap((fault): NodeInterval[] => {
-      const kind = /kill|outage|power-failure|torn-writes/.test(fault.name)
-        ? 'down'
-        : /pause|stop/.test(fault.name)
-          ? 'paused'
-          : undefined;
+      const kind = fault.leaves === 'dead' ? 'down' : fault.leaves === 'paused' ? 'paused' : undefined;
       if (kind === undefined) return [];
       return fault.nodes.map((node) => ({
         node,

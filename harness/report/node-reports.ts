@@ -1,5 +1,5 @@
-import type { Anomaly, Key } from 'knossos-js';
-import { isCheckOfNodes } from '../record/node-reports-check.ts';
+import type { Anomaly, Key, Mark } from 'knossos-js';
+import { isCheckOfNodes, keysIn } from '../record/node-reports-check.ts';
 import type { Result } from '../record/result.ts';
 import { formatName } from './format.ts';
 
@@ -22,6 +22,20 @@ export function nodeReports({ checks, counterexample, sentence }: Result): {
   return { first, all: all.every((text) => first.includes(text)) ? [] : all };
 }
 
+/** The violations that were recorded during a run, in the order in which they happened. `at` is in seconds. */
+export const reportsOf = (
+  marks: readonly Mark[],
+): readonly (Pick<Anomaly, 'kind' | 'explanation'> & { readonly at: number; readonly isOfNode: boolean })[] =>
+  marks
+    .filter(({ name }) => name === 'violation')
+    .map(({ time, what, details = {} }) => ({
+      at: Number(details['since'] ?? time) / 1e9,
+      kind: String(details['kind']),
+      explanation: what,
+      isOfNode: isCheckOfNodes(details['check']),
+    }))
+    .toSorted((a, b) => a.at - b.at);
+
 /**
  * One report of each kind, and of each broken rule: the one that names this key, or else the earliest. The kinds keep their order,
  * because a cause precedes its effects.
@@ -33,8 +47,7 @@ export function oneOfEachKind<T extends Pick<Anomaly, 'kind' | 'explanation'>>(
   const kinds = Map.groupBy(found, ({ kind, explanation }) =>
     kind === 'broken rule' ? explanation.replaceAll(/\d+/g, '') : kind,
   );
-  const namesKey = ({ explanation }: T): boolean =>
-    typeof key === 'string' && explanation.split(/[\s,"]/).includes(key);
+  const namesKey = ({ explanation }: T): boolean => keysIn(explanation).has(key);
   return [...kinds.values()].map((alike) => alike.find(namesKey) ?? (alike[0] as T));
 }
 

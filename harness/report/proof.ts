@@ -1,6 +1,7 @@
 import type { Anomaly } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
+import { accusedKeys } from './accused-keys.ts';
 import { replay, type StateChange, type ShownObject } from './replay.ts';
 import { omitsWrites, sequentialSpecOf } from './sequential-specs.ts';
 import { modelStates } from './model-states.ts';
@@ -84,8 +85,8 @@ function guessedStates({ anomaly, omitted }: Counterexample, operations: readonl
 
 /** The response, in the short form of its object if there is one. */
 export function replyOf({ object, formatList, counterexample }: Proof, operation: ShownOperation): string {
-  const { summary, explanation } = counterexample.anomaly;
-  const named = (summary ?? explanation).replaceAll(/client \d+/gi, '').split(/[,.;:]?(?: |$)/);
+  const { anomaly, operations } = counterexample;
+  const named = [...accusedKeys(anomaly, operations), ...(anomaly.offsets ?? []).map(String)];
   return object?.formatResponse?.(operation) ?? formatResponse(operation, 24, formatList, new Set(named));
 }
 

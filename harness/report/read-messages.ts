@@ -1,5 +1,4 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readMessageLog } from '../record/message-log.ts';
 import { traceMessages, type Message } from './message-trace.ts';
 import { traceStates, type NodeState } from './node-states.ts';
 
@@ -7,10 +6,11 @@ import { traceStates, type NodeState } from './node-states.ts';
  * The messages of a run, in the order in which they were sent, and the states of its nodes. A simulated run records whole
  * messages; real nodes report events, from which messages are put together.
  */
-export async function readTrace(
-  folder: string,
-): Promise<{ readonly messages: readonly Message[]; readonly states: readonly NodeState[] }> {
-  const all = await lines(join(folder, 'messages.jsonl'));
+export function readTrace(folder: string): {
+  readonly messages: readonly Message[];
+  readonly states: readonly NodeState[];
+} {
+  const all = lines(readMessageLog(folder));
   const messages = [...all.filter(isMessage), ...traceMessages(all)].toSorted((a, b) => a.sent - b.sent);
   return { messages, states: traceStates(all) };
 }
@@ -20,15 +20,18 @@ function isMessage(line: object): line is Message {
   return [from, to, name].every((part) => typeof part === 'string') && Number.isFinite(sent);
 }
 
-async function lines(path: string): Promise<readonly object[]> {
-  const text = await readFile(path, 'utf8').catch(() => '');
-  return text.split('\n').flatMap((line): object[] => {
-    try {
-      const found: unknown = JSON.parse(line);
-      return typeof found === 'object' && found !== null ? [found] : [];
-    } catch {
-      // An incomplete line. The other messages can still be shown.
-      return [];
-    }
-  });
+function lines(content: Buffer): readonly object[] {
+  // No run writes more, and a string cannot be much longer.
+  return content
+    .toString('utf8', 0, 2 ** 28)
+    .split('\n')
+    .flatMap((line): object[] => {
+      try {
+        const found: unknown = JSON.parse(line);
+        return typeof found === 'object' && found !== null ? [found] : [];
+      } catch {
+        // An incomplete line. The other messages can still be shown.
+        return [];
+      }
+    });
 }

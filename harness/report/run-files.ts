@@ -43,14 +43,14 @@ export async function readRun(folder: string, read?: ReadHistory): Promise<RunFi
   try {
     const { history, marks, torn } = read ?? readJsonl(piecesOf(path), 'history.jsonl');
     const historyProblem = torn && `The history’s last line, ${torn.line}, is incomplete and was ignored.`;
-    const [logs, trace] = await Promise.all([readNodeLogs(folder, plan.nodes), readTrace(folder)]);
+    const logs = await readNodeLogs(folder, plan.nodes);
     return {
       plan,
       result,
       history,
       marks,
       logs,
-      ...trace,
+      ...readTrace(folder),
       ...(historyProblem !== undefined && { historyProblem }),
     };
   } catch (error) {

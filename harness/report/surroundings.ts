@@ -1,9 +1,8 @@
 import type { Mark } from 'knossos-js';
-import { isCheckOfNodes } from '../record/node-reports-check.ts';
 import type { FaultInterval } from '../record/result.ts';
 import { formatName, formatTime } from './format.ts';
 import { html, type Html } from './html.ts';
-import { formatReport, oneOfEachKind } from './node-reports.ts';
+import { formatReport, oneOfEachKind, reportsOf } from './node-reports.ts';
 import type { Proof } from './proof.ts';
 import { formatFault } from './verdict-sentence.ts';
 
@@ -36,13 +35,7 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
     text: html`${label}: ${formatName(mark.what, 120)}.`,
     kind: 'event' as const,
   });
-  const reports = marks
-    .filter(({ details }) => isCheckOfNodes(details?.['check']))
-    .map(({ time, what, details }) => ({
-      time: Number(details?.['since'] ?? time),
-      explanation: what,
-      kind: String(details?.['kind']),
-    }));
+  const reports = reportsOf(marks).filter(({ isOfNode }) => isOfNode);
   return [
     ...faults.flatMap((fault) => beginAndHeal(fault, end)),
     ...otherFaults.map((fault): ProofStep => {
@@ -51,8 +44,8 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
     }),
     ...between('step').map(step('Fault')),
     ...[...between('role').slice(-MOST_ROLES), ...between('crash')].map(step('Observed')),
-    ...oneOfEachKind(reports, anomaly.key).map(({ time, explanation }): ProofStep => ({
-      at: time / 1e9,
+    ...oneOfEachKind(reports, anomaly.key).map(({ at, explanation }): ProofStep => ({
+      at,
       text: html`<b>Reported:</b> ${formatReport(explanation)}.`,
       kind: 'report',
     })),

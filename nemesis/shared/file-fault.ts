@@ -25,6 +25,7 @@ export function fileFault(
     ...about,
     confirmedBy: 'the file is read again and compared with the original',
     needs: ['disk', 'kill'],
+    leaves: 'restarted',
     outsideFaultModel: true,
     variants: targetVariants,
     async inject(context, variant): Promise<Injection> {

@@ -1,5 +1,5 @@
 import type { Evidence, Fault, FaultContext, Injection } from '../../harness/fault.ts';
-import type { Node, NodeState } from '../../harness/runtime.ts';
+import type { Node } from '../../harness/runtime.ts';
 import { evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
@@ -10,7 +10,7 @@ export interface NodeFaultSpec extends Pick<Fault, 'name' | 'about' | 'needs'> {
   /** May return details, to be shown after the node's name. */
   apply(node: Node, context: FaultContext): Promise<string | void>;
   /** The state of an affected node, as the operating system reports it. */
-  readonly leaves: NodeState;
+  readonly leaves: 'dead' | 'paused';
   heal(context: FaultContext, nodes: readonly Node[]): Promise<Evidence>;
 }
 
@@ -21,6 +21,7 @@ export function nodeFault({ name, about, needs, apply, leaves, heal }: NodeFault
     about,
     confirmedBy: `the operating system reports that the processes are ${says[leaves]}`,
     needs,
+    leaves,
     variants: targetVariants,
     async inject(context, variant): Promise<Injection> {
       const targets = await randomTargets(context, variant);
@@ -48,7 +49,7 @@ export function nodeFault({ name, about, needs, apply, leaves, heal }: NodeFault
   };
 }
 
-const says = { dead: 'gone', paused: 'stopped', running: 'running' } as const;
+const says = { dead: 'gone', paused: 'stopped' } as const;
 
 function withDetails(details: readonly string[], evidence: Evidence): Evidence {
   return details.length > 0 && evidence.outcome === 'confirmed'

@@ -21,6 +21,7 @@ export function powerFault(
     ...about,
     confirmedBy: 'unsynced writes to a file of the harness on the same disk, counted afterwards',
     needs: ['disk', 'kill'],
+    leaves: 'dead',
     variants: targetVariants,
     async inject(context, variant): Promise<Injection> {
       const targets = await randomTargets(context, variant);

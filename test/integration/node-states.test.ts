@@ -12,7 +12,7 @@ test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
     await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
     const options = { workload: 'register', nemesis: 'kill', runtime: 'sim', time: '5s', seed: '1' } as const;
     const { history } = await simulateTest(await prepare(system, options), folder.path);
-    const { messages, states } = await readTrace(folder.path);
+    const { messages, states } = readTrace(folder.path);
     const byId = new Map(messages.map((message) => [message.id, message]));
     const answers = Map.groupBy(
       messages.filter(({ name }) => name === 'answer'),
@@ -69,7 +69,7 @@ test('a report has the time at which its node made it, and not that of its colle
   } as const;
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
   const { marks, history } = await simulateTest(await prepare('raft', options), folder.path);
-  const { messages } = await readTrace(folder.path);
+  const { messages } = readTrace(folder.path);
   const reports = marks.filter(
     ({ name, what }) => name === 'violation' && what.includes('answered a client'),
   );

@@ -106,6 +106,7 @@ const files = [
   'result.json',
   'history.jsonl',
   'messages.jsonl',
+  'messages.jsonl.gz',
   'index.html',
   'index.html.part',
   'nodes/n1/times.jsonl',

@@ -1,6 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { counterBounds } from '../counts/counter-bounds/counter-bounds.ts';
-import { extent } from '../extent.ts';
+import { extent, withExampleOfLoss } from '../extent.ts';
 import type { History, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
 import { regularRegister } from '../registers/regular/regular.ts';
@@ -23,7 +23,7 @@ export function withExtents<Ops extends Operations>(
   return {
     ...verdict,
     extents: [
-      ...(counted?.extents ?? []),
+      ...withExampleOfLoss(counted?.extents ?? [], counted?.anomalies ?? []),
       ...extent(
         Number(violated),
         Number(keys),

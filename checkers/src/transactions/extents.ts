@@ -1,8 +1,9 @@
-import type { CheckContext, Extent, Verdict } from '../checker.ts';
-import { atLeast, extent } from '../extent.ts';
+import type { Anomaly, CheckContext, Extent, Verdict } from '../checker.ts';
+import { atLeast, extent, withExampleOfLoss } from '../extent.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, HistoryEvent } from '../history.ts';
 import { regularRegister } from '../registers/regular/regular.ts';
+import { print } from '../linearizable/models/print.ts';
 import { setFull } from '../counts/set-full/set-full.ts';
 import { tabulate } from '../history/tabulate.ts';
 import type { Transactions } from './columns.ts';
@@ -63,28 +64,40 @@ export function withExtentsOfSteps<V extends Verdict>(
   const isTooLarge = BYTES_PER_TRANSACTION * history.length > context.memoryBytes;
   if (isTooLarge || history.callTime.includes(UNKNOWN_CALL_TIME)) return verdict;
   const checker = contents === 'lists' ? setFull() : regularRegister();
+  const { steps, transactions } = stepsAsOperations(history);
   // Both answer at once.
-  const { extents = [] } = checker.check(stepsAsOperations(history), context) as Verdict;
-  return extents.length === 0 ? verdict : { ...verdict, extents: [...extents, ...(verdict.extents ?? [])] };
+  const { extents = [], anomalies } = checker.check(steps, context) as Verdict;
+  if (extents.length === 0) return verdict;
+  const losses = anomalies.flatMap(({ kind, operations }): Anomaly[] => {
+    const [append, read] = [operations[0], operations.at(-1) as number].map((id) => steps.operation(id));
+    if (kind !== 'lost' || append.f !== 'append' || read.f !== 'read') return [];
+    const [from, to] = [append, read].map(({ process }) => transactions[Number(process)]);
+    const explanation = `T${from} appended ${print(append.input)} to ${String(append.key)}, but T${to}, the last to read that list, did not find it.`;
+    return from === to ? [] : [{ kind: 'lost', key: append.key, operations: [from, to], explanation }];
+  });
+  return { ...verdict, extents: [...withExampleOfLoss(extents, losses), ...(verdict.extents ?? [])] };
 }
 
-/** Each step of a transaction as an operation of its own that lasts as long as the transaction. */
-function stepsAsOperations(history: History): History {
+/** Each step of a transaction as an operation of its own that lasts as long as the transaction. Its process is an index of `transactions`. */
+function stepsAsOperations(history: History): {
+  readonly steps: History;
+  readonly transactions: readonly number[];
+} {
   const events: Omit<HistoryEvent, 'index'>[] = [];
   const positions: number[] = [];
-  let process = 0;
+  const transactions: number[] = [];
   for (const { id, f, key, input, output, outcome, callTime, returnTime } of history)
     for (const [name, of, value] of stepsOf(f, key, input, output, outcome === 'ok') ?? []) {
       const isRead = name.startsWith('r');
+      const process = transactions.push(id) - 1;
       const common = { process, f: isRead ? 'read' : name.startsWith('w') ? 'write' : 'append', key: of };
       const written = isRead ? {} : { value };
       events.push({ ...common, ...written, time: callTime, type: 'invoke' });
       positions.push(history.call[id]);
-      process++;
       if (!Number.isFinite(returnTime)) continue;
       events.push({ ...common, ...(isRead && { value }), time: returnTime, type: outcome });
       positions.push(history.return[id]);
     }
   const order = Array.from(positions.keys()).sort((a, b) => positions[a] - positions[b]);
-  return tabulate(order.map((i, index) => ({ ...events[i], index }))).history;
+  return { steps: tabulate(order.map((i, index) => ({ ...events[i], index }))).history, transactions };
 }

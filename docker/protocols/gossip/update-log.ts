@@ -6,14 +6,15 @@ import type { Digest, Update } from './messages.ts';
 export class UpdateLog {
   readonly #list: DurableList<Update>;
   readonly #bug: Bug | undefined;
-  readonly #stores: Host['stores'];
+  readonly #host: Pick<Host, 'stores' | 'logEnds'>;
   readonly #origins = new Map<string, Origin>();
   readonly #topics = new Map<Key, number[]>();
 
-  constructor({ disk, stores }: Pick<Host, 'disk' | 'stores'>, bug: Bug | undefined) {
-    this.#list = disk.list<Update>('updates');
+  constructor(host: Pick<Host, 'disk' | 'stores' | 'logEnds'>, bug: Bug | undefined) {
+    this.#list = host.disk.list<Update>('updates');
     this.#bug = bug;
-    this.#stores = stores;
+    this.#host = host;
+    host.logEnds(this.#list.items.length);
     for (const update of this.#list.items) this.publish(update);
   }
 
@@ -28,6 +29,7 @@ export class UpdateLog {
   /** Write an update to the disk, without making it visible yet. */
   append(update: Update): void {
     this.#list.push(update);
+    this.#host.logEnds(this.#list.items.length);
   }
 
   /** Make an update visible to clients and peers. */
@@ -41,7 +43,7 @@ export class UpdateLog {
     const values = this.#topics.get(topic) ?? [];
     this.#topics.set(topic, values);
     values.push(value);
-    this.#stores(topic, values);
+    this.#host.stores(topic, values);
   }
 
   digest(): Digest {

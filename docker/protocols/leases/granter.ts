@@ -41,12 +41,15 @@ export class Granter {
     if (isRenewal && request.number < lease.number) return false;
     if (!isRenewal && lease && now < lease.until) return false;
     this.#leases.set(request.key, { ...request, until: now + this.#leaseMs });
+    this.#host.stores(request.key, `granted to ${request.holder} for ${this.#leaseMs} ms`);
     return true;
   }
 
   giveBack({ key, holder, number }: Request): void {
     const lease = this.#leases.get(key);
-    if (lease?.holder === holder && lease.number === number) this.#leases.delete(key);
+    if (lease?.holder !== holder || lease.number !== number) return;
+    this.#leases.delete(key);
+    this.#host.stores(key, 'free');
   }
 
   #now(): number {

@@ -1,4 +1,4 @@
-import type { Disk } from '../../kit/index.ts';
+import type { Host } from '../../kit/index.ts';
 
 export type Table =
   | 'orders'
@@ -33,13 +33,13 @@ type Change = readonly [table: Table, id: string, value: unknown];
  * journal, so that a crash keeps all of its changes, or none.
  */
 export class DiskDatabase implements Database {
-  readonly #disk: Disk;
+  readonly #host: Host;
   readonly #tables = new Map<string, Map<string, unknown>>();
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(disk: Disk) {
-    this.#disk = disk;
-    for (const changes of disk.list<readonly Change[]>('commits').items) this.#apply(changes);
+  constructor(host: Host) {
+    this.#host = host;
+    for (const changes of host.disk.list<readonly Change[]>('commits').items) this.#apply(changes);
   }
 
   async transaction<T>(act: (rows: Rows) => Promise<T>): Promise<T> {
@@ -47,13 +47,13 @@ export class DiskDatabase implements Database {
     this.#last = result.catch(() => {});
     const value = await result;
     // The transactions that this one has read from become durable with it.
-    await this.#disk.sync();
+    await this.#host.disk.sync();
     return value;
   }
 
   async all<T>(table: Table): Promise<readonly (readonly [string, T])[]> {
     const rows = [...this.#table(table)] as (readonly [string, T])[];
-    await this.#disk.sync();
+    await this.#host.disk.sync();
     return rows;
   }
 
@@ -67,16 +67,19 @@ export class DiskDatabase implements Database {
       set: async (table, id, value) => void changes.set(`${table} ${id}`, [table, String(id), value ?? null]),
     });
     if (changes.size > 0) {
-      this.#disk.list<readonly Change[]>('commits').push([...changes.values()]);
+      this.#host.disk.list<readonly Change[]>('commits').push([...changes.values()]);
       this.#apply([...changes.values()]);
     }
     return result;
   }
 
   #apply(changes: readonly Change[]): void {
-    for (const [table, id, value] of changes)
+    for (const [table, id, value] of changes) {
       if (value === null) this.#table(table).delete(id);
       else this.#table(table).set(id, value);
+      if (table === 'orders' || table === 'accounts') this.#host.stores(id, value);
+    }
+    this.#host.logEnds(this.#host.disk.list('commits').items.length);
   }
 
   #table(name: Table): Map<string, unknown> {

@@ -28,7 +28,7 @@ const CALL_MS = 500;
  */
 const orderServices: Protocol<ServiceMessages, OrderOperations> = (settings) => {
   const { coordination, bug } = coordinationOf(settings);
-  return (host) => shopNode(host, { database: new DiskDatabase(host.disk), coordination, bug });
+  return (host) => shopNode(host, { database: new DiskDatabase(host), coordination, bug });
 };
 export default withRules(orderServices, serviceRules);
 

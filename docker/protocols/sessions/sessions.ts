@@ -41,11 +41,13 @@ function makeNode(
   const ownCopy = (key: Key): Session => host.disk.get<Session>(`session ${key}`) ?? EMPTY;
   const get = async (key: Key): Promise<Session> => {
     const session = ownCopy(key);
+    host.stores(key, session.value);
     await host.disk.sync();
     return session;
   };
   const put = async (key: Key, session: Session): Promise<void> => {
     if (session.version > ownCopy(key).version) host.disk.set(`session ${key}`, session);
+    host.stores(key, ownCopy(key).value);
     if (bug !== 'central-before-sync') await host.disk.sync();
   };
   const getFrom = (node: string, key: Key): Promise<Session> =>
@@ -74,7 +76,10 @@ function makeNode(
   };
   const save = async (key: Key, value: number): Promise<void> => {
     if (store === 'cookie') return;
-    if (store === 'sticky') return void memory.set(key, value);
+    if (store === 'sticky') {
+      memory.set(key, value);
+      return host.stores(key, value);
+    }
     const latest = await readLatest(key).catch((error: Error) => {
       throw new NotApplied(error.message);
     });

@@ -20,7 +20,7 @@ const threePhaseCommit: Protocol<CommitMessages, CommitOperations> = ({ bug }) =
 export default withRules(threePhaseCommit, commitRules);
 
 function makeNode(host: Host<CommitMessages>, bug: Bug | undefined): Node<CommitMessages, CommitOperations> {
-  const log = new TransactionLog(host.disk);
+  const log = new TransactionLog(host);
   const participant: Participant = new Participant(
     host,
     log,

@@ -1,4 +1,4 @@
-import type { Disk, Key } from '../../kit/index.ts';
+import type { Host, Key } from '../../kit/index.ts';
 import { Store } from '../two-phase-commit/store.ts';
 import type { Decision, State as StoreState, Transaction } from '../two-phase-commit/messages.ts';
 
@@ -24,21 +24,22 @@ export interface TransactionState {
  * precommitted.
  */
 export class TransactionLog {
-  readonly #disk: Disk;
+  readonly #host: Host;
   readonly #store: Store;
   readonly #precommitted = new Set<Key>();
   readonly #recovering = new Set<Key>();
 
-  constructor(disk: Disk) {
-    this.#disk = disk;
-    this.#store = new Store(disk);
+  constructor(host: Host) {
+    this.#host = host;
+    this.#store = new Store(host);
   }
 
   /** Returns the transactions without a decision. */
   recover(): readonly Key[] {
-    for (const id of this.#disk.list<Key>('precommitted').items) this.#precommitted.add(id);
+    for (const id of this.#host.disk.list<Key>('precommitted').items) this.#precommitted.add(id);
     const undecided = this.#store.recover();
     for (const id of undecided) this.#recovering.add(id);
+    for (const id of undecided) this.#host.stores(id, this.state(id));
     return undecided;
   }
 
@@ -64,12 +65,14 @@ export class TransactionLog {
   /** Record a yes vote. */
   prepare(transaction: Transaction): void {
     this.#store.prepare(transaction);
+    this.#host.stores(transaction.id, 'waiting');
   }
 
   precommit(id: Key): void {
     if (this.state(id) !== 'waiting') return;
-    this.#disk.list<Key>('precommitted').push(id);
+    this.#host.disk.list<Key>('precommitted').push(id);
     this.#precommitted.add(id);
+    this.#host.stores(id, 'precommitted');
   }
 
   decide(id: Key, decision: Decision): void {

@@ -1,4 +1,4 @@
-import type { Disk, Host, Key } from '../../kit/index.ts';
+import type { Host, Key } from '../../kit/index.ts';
 import type { Bug } from './bugs.ts';
 import type { LockTicket } from './messages.ts';
 
@@ -7,16 +7,14 @@ import type { LockTicket } from './messages.ts';
  * accepted (Kleppmann 2016).
  */
 export class Guard {
-  readonly #disk: Disk;
-  readonly #reached: Host['reached'];
+  readonly #host: Host;
   readonly #fencing: boolean;
   readonly #bug: Bug | undefined;
   /** Only used by the bug `guard-forgets`. */
   readonly #highestInMemory = new Map<Key, number>();
 
-  constructor({ disk, reached }: Pick<Host, 'disk' | 'reached'>, fencing: boolean, bug: Bug | undefined) {
-    this.#disk = disk;
-    this.#reached = reached;
+  constructor(host: Host, fencing: boolean, bug: Bug | undefined) {
+    this.#host = host;
     this.#fencing = fencing;
     this.#bug = bug;
   }
@@ -25,8 +23,9 @@ export class Guard {
     const highest = this.#highestTicket(key);
     const isOld = this.#bug === 'refuses-equal' ? ticket <= highest : ticket < highest;
     if (!isOld) this.#setHighestTicket(key, ticket);
-    await this.#disk.sync();
-    this.#reached(`highest ticket for ${key}`, highest);
+    this.#host.stores(key, `highest ticket ${this.#highestTicket(key)}`);
+    await this.#host.disk.sync();
+    this.#host.reached(`highest ticket for ${key}`, highest);
     return !isOld || !this.#fencing;
   }
 
@@ -34,12 +33,12 @@ export class Guard {
     const highest =
       this.#bug === 'guard-forgets'
         ? this.#highestInMemory.get(key)
-        : this.#disk.get<number>(`highest ${key}`);
+        : this.#host.disk.get<number>(`highest ${key}`);
     return highest ?? -1;
   }
 
   #setHighestTicket(key: Key, ticket: number): void {
     this.#highestInMemory.set(key, ticket);
-    this.#disk.set(`highest ${key}`, ticket);
+    this.#host.disk.set(`highest ${key}`, ticket);
   }
 }

@@ -45,6 +45,7 @@ export class LockServer {
   start(): void {
     for (const key of this.#host.disk.list<Key>('locks').items) {
       const { serving } = this.#counters(key);
+      this.#publish(key, serving);
       if (serving !== null && this.#bug !== 'no-lease-after-restart') this.#startLease(key, serving);
     }
   }
@@ -114,5 +115,10 @@ export class LockServer {
   #store(key: Key, counters: TicketCounters): void {
     this.#host.disk.set(`lock ${key}`, counters);
     this.#servingInMemory.set(key, counters.serving);
+    this.#publish(key, counters.serving);
+  }
+
+  #publish(key: Key, serving: number | null): void {
+    this.#host.stores(key, serving === null ? 'free' : `held by ticket ${serving}`);
   }
 }

@@ -1,4 +1,4 @@
-import type { Disk, Key } from '../../kit/index.ts';
+import type { Disk, Host, Key } from '../../kit/index.ts';
 import type { Decision, Transaction, State } from './messages.ts';
 
 type LogRecord =
@@ -13,6 +13,7 @@ type LogRecord =
  * redo a commit. The journal keeps the order of writes, so after a crash the log is never behind the data.
  */
 export class Store {
+  readonly #host: Host;
   readonly #disk: Disk;
   readonly #undoAfterRestart: boolean;
   readonly #states = new Map<Key, State>();
@@ -20,8 +21,9 @@ export class Store {
   readonly #before = new Map<Key, number | null>();
 
   /** `undoAfterRestart` is false for the bug `no-undo`. */
-  constructor(disk: Disk, undoAfterRestart = true) {
-    this.#disk = disk;
+  constructor(host: Host, undoAfterRestart = true) {
+    this.#host = host;
+    this.#disk = host.disk;
     this.#undoAfterRestart = undoAfterRestart;
   }
 
@@ -36,6 +38,7 @@ export class Store {
       else if (state === 'abort') this.#write(record.id, record.before);
       else if (this.#undoAfterRestart) this.#before.set(record.id, record.before);
     }
+    this.#publish(this.#states.keys());
     return [...this.#states].flatMap(([id, state]) => (state === 'prepared' ? [id] : []));
   }
 
@@ -54,6 +57,7 @@ export class Store {
     this.#states.set(id, 'prepared');
     this.#before.set(id, before);
     this.#write(id, value);
+    this.#publish([id]);
   }
 
   decide(id: Key, decision: Decision): void {
@@ -62,6 +66,12 @@ export class Store {
     const before = this.#before.get(id);
     this.#before.delete(id);
     if (decision === 'abort' && before !== undefined) this.#write(id, before);
+    this.#publish([id]);
+  }
+
+  #publish(ids: Iterable<Key>): void {
+    this.#host.logEnds(this.#disk.list('log').items.length);
+    for (const id of ids) this.#host.stores(id, `${this.state(id)} ${this.read(id) ?? ''}`.trim());
   }
 
   #write(id: Key, value: number | null): void {

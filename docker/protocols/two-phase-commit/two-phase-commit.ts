@@ -31,7 +31,7 @@ function makeNode(
 ): Node<CommitMessages, CommitOperations> {
   const all = [host.id, ...host.peers].toSorted();
   const coordinatorId = all[0] as string;
-  const store = new Store(host.disk, bug !== 'no-undo');
+  const store = new Store(host, bug !== 'no-undo');
   const isHere = (node: string): boolean => node === host.id;
 
   const onInquiry = async (id: Key): Promise<Decision | 'uncertain'> =>

@@ -4,8 +4,10 @@ import type { Anomaly, History } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
 import { mainPhase } from '../../record/main-phase.ts';
+import { accusedKeys } from '../accused-keys.ts';
 import { asciiJson, html, trusted, type Html } from '../html.ts';
 import { nodeIntervals } from '../node-intervals.ts';
+import { formatReport, reportsOf } from '../node-reports.ts';
 import { faultToken, operationToken } from '../palette.ts';
 import type { RunFiles } from '../run-files.ts';
 import { formatFault } from '../verdict-sentence.ts';
@@ -29,6 +31,8 @@ export const explorerScript: string = readFileSync(new URL('./bundle.js.txt', im
 /** Browsers open larger pages too slowly. */
 export const MOST_OPERATIONS = 1_200_000;
 const MOST_ANOMALIES = 50;
+/** The most operations of an anomaly that are searched for its keys. */
+const MOST_ACCUSED = 200;
 /** The longest value, in characters. */
 const LONGEST = 160;
 
@@ -45,6 +49,7 @@ export function embed(
   const packed = pack(columns);
   const times = [
     ...faults.flatMap(({ from, to = from }) => [from, to]),
+    ...reportsOf(run.marks).map(({ at }) => at),
     ...anomaliesOf(run).flatMap(({ operations }) =>
       operations.map((id) => (run.history.callTime[id] as number) / 1e9),
     ),
@@ -114,7 +119,14 @@ function manifestOf(
       kind: formatName(anomaly.kind, 80),
       explanation: escapeControls(summaryOf(anomaly)),
       operations: anomaly.operations,
+      keys: accusedKeys(
+        anomaly,
+        anomaly.operations.slice(0, MOST_ACCUSED).map((id) => history.operation(id)),
+      ),
     })),
+    reports: reportsOf(marks)
+      .slice(0, MOST_ANOMALIES)
+      .map(({ at, explanation }) => ({ at, text: formatReport(explanation) })),
   };
 }
 

@@ -21,6 +21,8 @@ export interface Manifest {
   readonly faults: readonly ShownFault[];
   readonly nodeIntervals: readonly NodeInterval[];
   readonly anomalies: readonly ShownAnomaly[];
+  /** The violations that have a time and no operations, such as those in the nodes' reports. */
+  readonly reports: readonly { readonly at: number; readonly text: string }[];
   readonly context: ExplorerContext;
 }
 
@@ -36,6 +38,7 @@ export interface ShownAnomaly {
   readonly explanation: string;
   /** Rows of the columns. */
   readonly operations: readonly number[];
+  readonly keys: readonly string[];
 }
 
 /** Describes the nodes' logs and messages, which are stored separately. */

@@ -170,10 +170,11 @@ function marksOf(fault: PlannedFault): UnsortedEvent[] {
     build: (index, indexOf) => ({ index, time: ns(at), type: 'mark', ...rest(index, indexOf) }),
   });
   const leads = fault.elects;
+  const leaves = { kill: 'dead', pause: 'paused' }[name];
   return [
     mark(from, (index, indexOf) => {
       indexOf.set(fault, index);
-      return { name: 'fault', what: `${name} ${what}`, nodes, details: { fault: name, evidence } };
+      return { name: 'fault', what: `${name} ${what}`, nodes, details: { fault: name, evidence, leaves } };
     }),
     mark(to, (_, indexOf) => ({
       name: 'heal',

@@ -240,9 +240,12 @@ function judgeLog(
     [of, ...all]: readonly [of: Unit, ...all: (Send | Place | Batch)[]],
     operations: readonly Operation[],
     explanation: string,
+    ...others: readonly Offset[]
   ): void => {
     for (const each of all) affected.add(kind, of, each);
-    if (!found.has(kind)) found.set(kind, { ...anomaly(kind, operations, explanation), key });
+    if (found.has(kind)) return;
+    const offsets = [...all.flatMap((each) => ('offset' in each ? each.offset : [])), ...others].map(Number);
+    found.set(kind, { ...anomaly(kind, operations, explanation), key, offsets });
   };
   const places = new Map<Offset, Place>();
   const place = (op: Operation, { offset, value }: Entry): Place => {
@@ -294,6 +297,7 @@ function judgeLog(
           ['polls', poll],
           [skipped.shownBy, earlier.op, op],
           `${subject(op)} continued at offset ${offset} of log ${key} after offset ${before}, without ${print(skipped.value)} at offset ${skipped.offset}.`,
+          skipped.offset,
         );
       else if (to <= from)
         report(
@@ -301,6 +305,8 @@ function judgeLog(
           ['polls', poll],
           [op],
           `${subject(op)} polled offset ${offset} of log ${key} after offset ${before}.`,
+          before,
+          offset as Offset,
         );
       else if (to > from + 1)
         report(
@@ -308,6 +314,9 @@ function judgeLog(
           ['polls', poll],
           [skipped.shownBy, op],
           `${subject(op)} polled offsets ${before} and ${offset} of log ${key}, but not ${print(skipped.value)} at offset ${skipped.offset} between them.`,
+          before,
+          skipped.offset,
+          offset as Offset,
         );
     }
   }
@@ -329,6 +338,7 @@ function judgeLog(
         ['log entries', ...all.slice(candidates.length)],
         [...candidates.map(({ op }) => op), first.shownBy, last.shownBy],
         `${print(first.value)} is at offsets ${first.offset} and ${last.offset} of log ${key}, but was not sent that often.`,
+        first.offset,
       );
     if (all.length === 1 && candidates.length === 1) first.send = candidates[0]?.op;
   }
@@ -351,6 +361,7 @@ function judgeLog(
         ['log entries', entry],
         [latest.send, latest.shownBy, end, ...(seenBy ? [seenBy] : [])],
         `${print(value)} was in log ${key} before ${clientName(latest.send)} sent ${print(latest.value)}, but comes after it.`,
+        latest.offset,
       );
   };
   const lastSeen = order.findLastIndex(({ seenBy }) => seenBy !== undefined);
@@ -364,6 +375,7 @@ function judgeLog(
         ['acknowledged entries', entry],
         [entry.shownBy, next.seenBy],
         `${subject(next.seenBy)} polled offset ${next.offset} of log ${key}, but no client polled ${print(entry.value)} at offset ${entry.offset}, which ${clientName(entry.shownBy)} had sent.`,
+        next.offset,
       );
   }
   const lastSent = order

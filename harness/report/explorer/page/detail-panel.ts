@@ -21,7 +21,7 @@ export function detailPanel(timeline: Timeline): Node[] {
 }
 
 function help(timeline: Timeline): Node[] {
-  const { anomalies } = timeline.run.manifest;
+  const { anomalies, reports } = timeline.run.manifest;
   return [
     createElement('h3', {}, 'No operation selected'),
     createElement(
@@ -30,8 +30,18 @@ function help(timeline: Timeline): Node[] {
       'Click an operation for details, or any moment for the state of the nodes. Drag to move. Click the timeline, then scroll to zoom.',
     ),
     ...(anomalies.length === 0 ? [createElement('h3', {}, 'No anomalies among the operations')] : []),
-    ...[...Map.groupBy(anomalies.keys(), (i) => anomalies[i]?.kind ?? '')].flatMap(([kind, ofKind]) =>
-      anomaliesOfKind(timeline, kind, ofKind),
+    ...[...Map.groupBy(anomalies.entries(), ([, { kind }]) => kind)].flatMap(([kind, ofKind]) =>
+      examples(
+        kind,
+        ofKind.map(([i, { explanation }]) => [`${i + 1}. ${explanation}`, () => timeline.focusAnomaly(i)]),
+      ),
+    ),
+    ...examples(
+      'reported',
+      reports.map(({ at, text }) => [
+        `! ${formatMicros(at * 1e6)} ${text}`,
+        () => timeline.showMoment(Math.ceil(at * 1e6)),
+      ]),
     ),
   ];
 }
@@ -39,21 +49,12 @@ function help(timeline: Timeline): Node[] {
 /** The number of anomalies of each kind that are listed at once. */
 const EXAMPLES = 3;
 
-function anomaliesOfKind(timeline: Timeline, kind: string, indices: readonly number[]): Node[] {
-  const lines = indices.map((i) =>
-    createElement(
-      'p',
-      {},
-      button(
-        `${i + 1}. ${timeline.run.manifest.anomalies[i]?.explanation ?? ''}`,
-        () => timeline.focusAnomaly(i),
-        { class: 'text' },
-      ),
-    ),
-  );
+function examples(kind: string, all: readonly (readonly [text: string, show: () => void])[]): Node[] {
+  if (all.length === 0) return [];
+  const lines = all.map(([text, show]) => createElement('p', {}, button(text, show, { class: 'text' })));
   const rest = lines.slice(EXAMPLES);
   return [
-    createElement('h3', {}, indices.length === 1 ? kind : `${kind} × ${indices.length}`),
+    createElement('h3', {}, all.length === 1 ? kind : `${kind} × ${all.length}`),
     ...lines.slice(0, EXAMPLES),
     ...(rest.length === 0
       ? []

@@ -20,6 +20,7 @@ const run: Run = {
     faults: [],
     nodeIntervals: [],
     anomalies: [],
+    reports: [],
     context: {
       nodes: [],
       messageNames: [],

@@ -54,7 +54,7 @@ export class MomentPanel {
     if (selected !== this.#selected) {
       this.#selected = selected;
       this.#path.replaceChildren(...(selected < 0 ? [] : messageList(this.#timeline)));
-      if (selected >= 0) this.#keys.value = keysOf(run, selected).join(', ');
+      if (selected >= 0) this.#keys.value = keysOf(run, selected, this.#timeline.focusedAnomaly).join(', ');
     }
     if (this.#shown === '' && moment === undefined) return;
     // The first moment without an operation begins with the key of the first anomaly.
@@ -91,9 +91,12 @@ export class MomentPanel {
   }
 }
 
-/** The key of an operation, or those of the steps of a transaction: `append x 1, read y`. */
-function keysOf(run: Run, row: number): string[] {
+/** The key of an operation. Of a transaction, those that an anomaly with it is about, or else all: `append x 1, read y`. */
+function keysOf(run: Run, row: number, focused = -1): readonly string[] {
   if (keyOf(run, row) !== '') return [keyOf(run, row)];
+  const { anomalies } = run.manifest;
+  const anomaly = [anomalies[focused], ...anomalies].find((one) => one?.operations.includes(row));
+  if (anomaly !== undefined && anomaly.keys.length > 0) return anomaly.keys;
   const input = valueOf(run, run.values().input[row] as number);
   return [
     ...new Set([...input.matchAll(/(?:^|, )\w+ ([^ ,…]+)(?=[ ,]|$)/g)].map(([, key]) => key as string)),

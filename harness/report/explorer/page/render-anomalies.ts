@@ -19,15 +19,21 @@ export function impossibleRow(run: Run, anomaly: ShownAnomaly): number {
   return byAnswer(run, anomaly).at(-1) ?? 0;
 }
 
+/** The number of each anomaly, and `!` for each report. Times are in microseconds. */
+export const flagsOf = (run: Run): readonly { readonly name: string; readonly time: number }[] => [
+  ...run.manifest.anomalies.map((anomaly, i) => ({
+    name: String(i + 1),
+    time: run.start[impossibleRow(run, anomaly)] as number,
+  })),
+  ...run.manifest.reports.map(({ at }) => ({ name: '!', time: at * 1e6 })),
+];
+
 /** Flags for all anomalies, frames around its operations, and the time between the last two operations of the one in focus. */
 export function renderAnomalies(scene: Scene): void {
   const { run, layout, width, involved, focusedAnomaly } = scene;
   within(scene, 0, layout.minimap - 6, () => {
-    const flags = run.manifest.anomalies
-      .map((anomaly, i) => ({
-        name: String(i + 1),
-        at: x(scene, run.start[impossibleRow(run, anomaly)] as number),
-      }))
+    const flags = flagsOf(run)
+      .map(({ name, time }) => ({ name, at: x(scene, time) }))
       .filter(({ at }) => at >= layout.gutter && at <= width)
       .toSorted((a, b) => a.at - b.at);
     for (const group of groupFlags(flags, 2 * FLAG)) flag(scene, group);

@@ -1,4 +1,4 @@
-import { impossibleRow } from './render-anomalies.ts';
+import { flagsOf } from './render-anomalies.ts';
 import { MINIMAP, nameRow, type Scene } from './scene.ts';
 
 const BARS = 300;
@@ -27,8 +27,7 @@ export function renderMinimap(scene: Scene): void {
   }
   ctx.globalAlpha = 1;
   ctx.fillStyle = colours['bad-fill'];
-  for (const anomaly of run.manifest.anomalies)
-    ctx.fillRect(at(run.start[impossibleRow(run, anomaly)] as number) - 1, top, 2, MINIMAP);
+  for (const { time } of flagsOf(run)) ctx.fillRect(at(time) - 1, top, 2, MINIMAP);
   visibleRange(scene, at);
   nameRow(scene, 'whole run', top + MINIMAP / 2);
 }

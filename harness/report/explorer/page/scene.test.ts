@@ -24,6 +24,7 @@ const run: Run = {
     faults: [],
     nodeIntervals: [],
     anomalies: [],
+    reports: [],
     context: {
       nodes: [],
       messageNames: [],
