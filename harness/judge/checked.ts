@@ -51,7 +51,7 @@ function withLostWrites(
   marks: readonly Mark[],
 ): readonly [verdict: Verdict, example?: Anomaly | undefined] {
   const { extents = [] } = verdict;
-  const ofElements = extents.find(({ effect }) => effect === 'were lost');
+  const ofElements = extents.find(({ effect, kinds }) => effect === 'were lost' && kinds?.includes('lost'));
   if (ofElements && finalReadsDiffer(history, marks)) {
     const effect = `${ofElements.effect} on some or all nodes`;
     return [

@@ -119,6 +119,32 @@ test.each([
   },
 );
 
+test('elements that did not reach every node are not also said to be missing on some nodes', () => {
+  const events = [
+    ['add', 1],
+    ['add', 2],
+    ['read', [1]],
+    ['read', [2]],
+  ].flatMap(([f, value], process) =>
+    ['invoke', 'ok'].map((type, i) => ({
+      index: 2 * process + i,
+      time: 2 * process + i,
+      process,
+      type,
+      f,
+      value,
+    })),
+  );
+  const extents = [
+    { affected: 2, total: 2, of: 'writes', effect: 'did not reach every node', kinds: ['lost'] },
+  ];
+  const marks = [{ index: 3, time: 3, type: 'mark', name: 'phase', what: 'final' }] as Mark[];
+  const found = { checker: 'convergence', valid: false, anomalies: [], facts: {}, extents };
+  expect(checkedOf(found, tabulate(events as HistoryEvent[]).history, marks).verdict.extents).toEqual(
+    extents,
+  );
+});
+
 const txn = (...step: unknown[]) => ['txn', [step]] as const;
 
 test.each([

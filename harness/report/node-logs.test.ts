@@ -15,11 +15,11 @@ async function logs(stdout: string, times: readonly (readonly [at: number, lengt
   return folder;
 }
 
-test('a line gets the first recorded time at which the log included it', async () => {
-  await using folder = await logs('one\ntwo\nthree\nhalf', [
+test('a line gets the first recorded time at which the log included it, and is left out if it was begun after the last', async () => {
+  await using folder = await logs('one\ntwo\nthree\nhalf\nshutting down\n', [
     [1, 4],
     [2, 6],
-    [3, 14],
+    [3, 16],
   ]);
   expect((await readNodeLogs(folder.path, ['n1', 'n2'])).map(({ at, text }) => [at, text])).toEqual([
     [1, 'one'],

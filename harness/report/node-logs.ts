@@ -82,7 +82,9 @@ function linesOf(
 ): readonly LogEntry[] {
   const lines: LogEntry[] = [];
   let next = 0;
-  for (let start = 0; start < bytes.length;) {
+  // Later lines were written after the run, at an unknown time.
+  const timed = Math.min(bytes.length, lengths.at(-1)?.length ?? 0);
+  for (let start = 0; start < timed;) {
     const newline = bytes.indexOf(0x0a, start);
     const end = newline < 0 ? bytes.length : newline + 1;
     while (next < lengths.length - 1 && (lengths[next] as { length: number }).length < end) next++;

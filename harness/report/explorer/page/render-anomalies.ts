@@ -55,7 +55,7 @@ function flag({ ctx, colours, layout, width }: Scene, { at, label }: FlagGroup):
   font(ctx, 10, 700);
   const half = Math.max(FLAG, ctx.measureText(label).width + 6) / 2;
   const line = at[0] as number;
-  const middle = Math.min(line, width - half - 1);
+  const middle = Math.max(layout.gutter + half, Math.min(line, width - half - 1));
   ctx.fillStyle = colours['bad-fill'];
   ctx.beginPath();
   ctx.moveTo(middle - half, 3);
