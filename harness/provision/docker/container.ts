@@ -54,7 +54,8 @@ export async function startContainer({
       Labels: labelsOf(run, { [NODE]: name }),
       AttachStdout: true,
       AttachStderr: true,
-      HostConfig: { NetworkMode: network.name },
+      // The engine would keep its own copy of the output, without a limit and up to nine times as long.
+      HostConfig: { NetworkMode: network.name, LogConfig: { Type: 'none', Config: {} } },
     });
     // Writable for every user, because the image may run as any.
     const folders = [DATA, HOLD].map((path) => ({

@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect as dial, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { EnvironmentError, type LabrysError } from '../../errors.ts';
 import type { Blueprint, Cluster, Recipe } from '../../runtime.ts';
 import { dockerRuntime } from './docker.ts';
@@ -54,6 +54,18 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
     await using cluster = await provision({ command: ['sh', '-c', 'sleep 1; exit 7'], image: base });
     const [n1] = cluster.nodes;
     await expect.poll(() => n1?.exitStatus?.(), { timeout: 20_000 }).toEqual({ code: 7, signal: undefined });
+  });
+
+  test('a long log takes little room, in the run’s folder and in the engine', async () => {
+    vi.stubEnv('LABRYS_MAX_LOG', '100kB');
+    await using _ = await provision({ command: ['sh', '-c', 'seq 1000000; sleep 100'], image: base }).finally(
+      () => vi.unstubAllEnvs(),
+    );
+    const about = () => statSync(join(folder, 'run/nodes/n1/stdout.log'));
+    await expect.poll(() => about().size, { timeout: 60_000 }).toBe(6_888_896);
+    expect(about().blocks * 512).toBeLessThan(400_000);
+    const node = (await remaining()).find((name) => name.endsWith('n1')) ?? '';
+    expect((await docker.getContainer(node.slice(1)).inspect()).LogPath).toBe('');
   });
 
   test('a failed build shows the end of its output', async () => {

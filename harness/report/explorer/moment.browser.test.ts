@@ -5,7 +5,7 @@ import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { renderRun } from '../report.ts';
 import { executablePath, noChromium, ReusedPages, unlessChromium } from '../testing/chromium.ts';
-import { staleRead, writeRun, type TemporaryRun } from '../testing/runs.ts';
+import { pass, staleRead, writeRun, type TemporaryRun } from '../testing/runs.ts';
 
 const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 const markup = '</template><img src=x>\u202e';
@@ -131,6 +131,27 @@ describe.skipIf(noChromium)(`one moment in the explorer${unlessChromium}`, () =>
     expect(await node(1)).toContain('value of other unknown');
     await canvas.press('Escape');
     expect(await text('.moment')).not.toContain('role');
+  });
+
+  test('a report of a node leads to its moment, also if the operations show no anomaly', async () => {
+    const run = pass();
+    const details = { check: 'reports of the nodes', kind: 'broken rule', since: ms(1500) };
+    const index = run.events.length;
+    const mark = {
+      index,
+      time: run.events.at(-1)?.time ?? 0,
+      type: 'mark',
+      name: 'violation',
+      what: markup,
+      details,
+    } as const;
+    await using reported = await writeRun({ ...run, events: [...run.events, mark] });
+    page = await pages.open();
+    await page.goto(`file://${await renderRun(reported.path)}`);
+    const line = page.locator('.detail button');
+    expect(await line.innerText()).toMatch(escaped);
+    await line.press('Enter');
+    await expect.poll(() => page.getByLabel('seconds', { exact: true }).inputValue()).toBe('1.500000');
   });
 
   test.each([1440, 390])('it fits into %i px and is accessible, light and dark', async (width) => {
