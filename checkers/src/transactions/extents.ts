@@ -71,7 +71,7 @@ export function withExtentsOfSteps<V extends Verdict>(
   const losses = anomalies.flatMap(({ kind, operations }): Anomaly[] => {
     const [append, read] = [operations[0], operations.at(-1) as number].map((id) => steps.operation(id));
     if (kind !== 'lost' || append.f !== 'append' || read.f !== 'read') return [];
-    const [from, to] = [append, read].map(({ process }) => transactions[Number(process)]);
+    const [from, to] = [append, read].map(({ process }) => transactions[process]);
     const explanation = `T${from} appended ${print(append.input)} to ${String(append.key)}, but T${to}, the last to read that list, did not find it.`;
     return from === to ? [] : [{ kind: 'lost', key: append.key, operations: [from, to], explanation }];
   });

@@ -80,10 +80,7 @@ test('the run with the new signature is shown, not an earlier one with an old si
 
 test('the run that was shrunk is shown, not one that a killed night has left', () => {
   const [left, own] = linesOf(['A1 A2']) as [TrendLine, TrendLine];
-  const { tests, states } = campaignOf([
-    left,
-    { ...own, shrunk: { size: '', sentence: '', reproduce: '' } },
-  ]);
+  const { tests, states } = campaignOf([left, { ...own, shrunk: { size: '', sentence: '', reproduce: '' } }]);
   expect([tests[0]?.nights[0]?.worst.seed, states[0]?.line.seed]).toEqual([2, 2]);
 });
 
