@@ -2,11 +2,11 @@
  * The wall time in which Chromium opens the report of a million operations, 250,000 messages and 150,000 states of nodes, until its
  * timeline is drawn, and then shows the nodes at one operation. Each of five times in a new browser context.
  */
-import { statSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chromium } from 'playwright-core';
 import { seeded } from '../harness/random.ts';
-import { writeMessageLog } from '../harness/record/message-log.ts';
 import { renderRun } from '../harness/report/report.ts';
 import { executablePath } from '../harness/report/testing/chromium.ts';
 import { generateLoad } from '../harness/report/testing/load.ts';
@@ -30,7 +30,10 @@ const states = Array.from({ length: 5 }, (_, n) => {
   });
   return { node: node(n), asked: end, answered: end, at: end, shared: 0, events };
 });
-writeMessageLog(run.path, [...messages, ...states].map((line) => JSON.stringify(line)).join('\n'));
+writeFileSync(
+  join(run.path, 'messages.jsonl'),
+  [...messages, ...states].map((line) => JSON.stringify(line)).join('\n'),
+);
 const path = await renderRun(run.path);
 console.log(`${load.operations.length} operations, ${(statSync(path).size / 1e6).toFixed(1)} MB`);
 

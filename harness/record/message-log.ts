@@ -1,6 +1,6 @@
-import { closeSync, existsSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync } from 'node:zlib';
 import { requireRegularFile } from '../regular-files.ts';
 import type { MessageBatch } from '../system.ts';
 
@@ -23,11 +23,6 @@ export interface MessageLog extends Disposable {
 
 /** The file of a run with real nodes, and that of a simulated one. */
 export const MESSAGE_FILES = ['messages.jsonl', 'messages.jsonl.gz'] as const;
-
-/** Write all lines of a simulated run. Compression takes them to a sixth, and a higher level would take twice the time. */
-export function writeMessageLog(folder: string, lines: string): void {
-  writeFileSync(join(folder, MESSAGE_FILES[1]), gzipSync(lines, { level: 1 }));
-}
 
 /** The lines of either file. Empty if there is none, or if it cannot be read. */
 export function readMessageLog(folder: string): Buffer {

@@ -68,12 +68,13 @@ export function withExtentsOfSteps<V extends Verdict>(
   // Both answer at once.
   const { extents = [], anomalies } = checker.check(steps, context) as Verdict;
   if (extents.length === 0) return verdict;
-  const losses = anomalies.flatMap(({ kind, operations }): Anomaly[] => {
+  const losses = anomalies.flatMap((found): Anomaly[] => {
+    const { kind, operations } = found;
     const [append, read] = [operations[0], operations.at(-1) as number].map((id) => steps.operation(id));
     if (kind !== 'lost' || append.f !== 'append' || read.f !== 'read') return [];
     const [from, to] = [append, read].map(({ process }) => transactions[process]);
     const explanation = `T${from} appended ${print(append.input)} to ${String(append.key)}, but T${to}, the last to read that list, did not find it.`;
-    return from === to ? [] : [{ kind: 'lost', key: append.key, operations: [from, to], explanation }];
+    return from === to ? [] : [{ ...found, operations: [from, to], explanation }];
   });
   return { ...verdict, extents: [...withExampleOfLoss(extents, losses), ...(verdict.extents ?? [])] };
 }
