@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { check, counter } from './index.ts';
 import { restrictTo } from './restrict-to.ts';
 import type { HistoryEvent } from './history.ts';
 import { linearizable } from './linearizable/linearizable.ts';
@@ -22,4 +23,20 @@ test('other operations are ignored, and anomalies refer to ids of the whole hist
     unlimited(),
   );
   expect(verdict).toMatchObject({ valid: false, anomalies: [{ operations: [1, 3] }] });
+});
+
+test('the mark, the possible states and the longest order refer to the whole history as well', async () => {
+  const events = [
+    { process: 0, f: 'ping' },
+    { process: 0, f: 'add', value: 2 },
+    { process: 0, f: 'ping' },
+    { process: 0, f: 'read', result: 3 },
+  ].flatMap(({ result, ...call }) => [
+    { ...call, type: 'invoke' as const },
+    { ...call, type: 'ok' as const, value: result },
+  ]);
+  const [anomaly] = (await check(events, restrictTo(['add', 'read'], linearizable(counter)))).anomalies;
+  expect(anomaly).toMatchObject({ impossible: 3, longestOrder: { operations: [1] } });
+  const withStates = anomaly.canBe?.flatMap(({ operation }) => operation ?? []);
+  expect(anomaly.operations).toEqual(expect.arrayContaining(withStates ?? [-1]));
 });

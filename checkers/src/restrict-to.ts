@@ -29,6 +29,15 @@ export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verd
   const original = (found: Anomaly): Anomaly => ({
     ...found,
     operations: [...new Set(found.operations.map(id))],
+    ...(found.impossible !== undefined && { impossible: id(found.impossible) }),
+    ...(found.canBe && {
+      canBe: found.canBe.map((each) =>
+        each.operation === undefined ? each : { ...each, operation: id(each.operation) },
+      ),
+    }),
+    ...(found.longestOrder && {
+      longestOrder: { ...found.longestOrder, operations: found.longestOrder.operations.map(id) },
+    }),
     ...(found.cycle && {
       cycle: found.cycle.map((step) => ({ ...step, from: id(step.from), to: id(step.to) })),
     }),
