@@ -146,7 +146,8 @@ test('growth is that of the node that grew the most in the second half, at each 
   const stopped = grows.map((size) => Math.min(size, 800));
   const shrankOnce = grows.with(10, 900);
   const slow = grows.map((size) => size / 3);
-  for (const memory of [stopped, shrankOnce, slow])
+  const restarted = grows.map((size, i) => (i < 6 ? 1300 : size));
+  for (const memory of [stopped, shrankOnce, slow, restarted])
     expect(health(sizes('n2', memory)).growth).toBeUndefined();
   // Only three measurements.
   expect(health(sizes('n2', grows), { seconds: 12 }).growth).toBeUndefined();

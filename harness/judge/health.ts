@@ -216,13 +216,18 @@ function growthOf({ callTime }: History, marks: readonly Mark[], nodes: readonly
   if (main === undefined) return undefined;
   const to = Math.min(main.to, marks.at(-1)?.time ?? 0);
   const from = (main.from + to) / 2;
-  const measured = marks.filter(({ name, time }) => name === 'size' && time >= from && time < to);
+  const measured = marks.filter(({ name, time }) => name === 'size' && time < to);
   const grown = nodes.flatMap((node) => {
     const own = measured.filter((mark) => mark.nodes?.[0] === node);
     return (['memory', 'disk'] as const).map((of) => {
-      const sizes = own.map(({ details }) => Number(details?.[of]));
+      const sizeOf = ({ details }: Mark): number => Number(details?.[of]);
+      const sizes = own.filter(({ time }) => time >= from).map(sizeOf);
+      // A node that was restarted grows until it has its earlier size again.
+      const earlier = own
+        .filter(({ time }) => time < from)
+        .reduce((most, mark) => Math.max(most, sizeOf(mark)), 0);
       const grows = sizes.every((size, i) => i === 0 || size > (sizes[i - 1] as number));
-      const bytes = (sizes.at(-1) ?? 0) - (sizes[0] ?? 0);
+      const bytes = (sizes.at(-1) ?? 0) - Math.max(sizes[0] ?? 0, earlier);
       return { node, of, bytes: grows && sizes.length >= MIN_MEASUREMENTS ? bytes : 0 };
     });
   });
