@@ -29,10 +29,18 @@ export interface HttpReply {
 export class HttpClient implements AsyncDisposable {
   readonly #connections = new Map<string, Client>();
   readonly #connectMs: number;
+  readonly #selfSigned: boolean;
 
-  /** `connectMs` limits the time to establish a connection. */
-  constructor({ connectMs = 10_000 }: { readonly connectMs?: number } = {}) {
+  /**
+   * `connectMs` limits the time to establish a connection. With `selfSigned`, connections use TLS, and accept any certificate:
+   * for nodes that create their own.
+   */
+  constructor({
+    connectMs = 10_000,
+    selfSigned = false,
+  }: { readonly connectMs?: number; readonly selfSigned?: boolean } = {}) {
     this.#connectMs = connectMs;
+    this.#selfSigned = selfSigned;
   }
 
   async request({ address, path, body, headers, signal, ...request }: HttpRequest): Promise<HttpReply> {
@@ -87,7 +95,9 @@ export class HttpClient implements AsyncDisposable {
     const { Client } = await import('undici');
     const connection =
       this.#connections.get(address) ??
-      new Client(`http://${address}`, { connect: { timeout: this.#connectMs } });
+      new Client(`${this.#selfSigned ? 'https' : 'http'}://${address}`, {
+        connect: { timeout: this.#connectMs, rejectUnauthorized: false },
+      });
     this.#connections.set(address, connection);
     return connection;
   }

@@ -37,6 +37,33 @@ type Open = (connection: Connection) => VersionedStore;
 /** Attempts for a transaction that conflicts with others. If all fail, nothing was written. */
 const MAX_ATTEMPTS = 8;
 
+/** A store whose reads and conditional writes concern one key. */
+interface SingleKeys<Version> {
+  /** A key that does not exist has a version too. */
+  get(
+    key: string,
+    signal: AbortSignal,
+  ): Promise<{ readonly value: string | undefined; readonly version: Version }>;
+  /** Returns false if the key has another version. Without a version, the write is unconditional. */
+  put(key: string, value: string, version: Version | undefined, signal: AbortSignal): Promise<boolean>;
+  close(): void;
+}
+
+/** Such a store is sufficient for {@link registerOn} and {@link counterOn}. It refuses operations on several keys. */
+export function singleKeyStore<Version extends string | number>(store: SingleKeys<Version>): VersionedStore {
+  const only = <T>([first, ...others]: Iterable<T>): T => {
+    if (first === undefined || others.length > 0)
+      throw new NotApplied('the store has no transactions of several keys');
+    return first;
+  };
+  return {
+    read: async (keys, signal) => [{ key: only(keys), ...(await store.get(only(keys), signal)) }],
+    commit: ([unchanged], values, signal) =>
+      store.put(...only(values), unchanged?.version as Version | undefined, signal),
+    close: () => store.close(),
+  };
+}
+
 /** Each register is a key. A compare-and-set reads it first. */
 export const registerOn = (open: Open): ClientBinding =>
   clientsOn(open)(register, (store) => {

@@ -134,7 +134,7 @@ export function testCluster(
     );
     await restore();
     await system.setup?.(cluster.nodes, context());
-  });
+  }, 400_000);
   beforeEach(restore);
   afterAll(async () => {
     for (const client of clients) await client[Symbol.asyncDispose]?.();
