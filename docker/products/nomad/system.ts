@@ -1,0 +1,98 @@
+import {
+  defineSystem,
+  type Member,
+  type Node,
+  parseAddress,
+  type SystemContext,
+} from '../../../harness/index.ts';
+import { condaVersions } from '../conda-image.ts';
+import { askerOf, eventually, leadersAmong } from '../http-api.ts';
+import { NOMAD } from './api.ts';
+import { clients } from './clients.ts';
+
+const versions = condaVersions('nomad', '1.11.3');
+const ask = askerOf(NOMAD);
+
+export default defineSystem({
+  name: 'nomad',
+  about: 'Nomad’s servers: variables, which Raft replicates, and their locks',
+  rate: 100,
+  readySeconds: 60,
+  ports: { http: 4646, rpc: 4647, gossip: 4648 },
+  options: {
+    reads: {
+      about: 'default: from the leader, which does not ask the others; stale: from the node’s own data',
+      default: 'default',
+      choices: ['default', 'stale'],
+    },
+    'holder-writes': {
+      about:
+        'what the holder of a lock sends with a write: cas: the lock’s id and the last index; plain: only the id',
+      default: 'cas',
+      choices: ['cas', 'plain'],
+    },
+    version: versions.option,
+  },
+  recipe: (self, members, settings) => ({
+    command: ['nomad', 'agent', '-config', `${self.data}/nomad.json`],
+    files: {
+      'nomad.json': JSON.stringify(configOf(self, members)),
+      // Nomad does not sync this file when it creates it. If it is empty, the server does not start.
+      'nomad/server/node-id': `${`${self.number}`.padStart(8, '0')}-0000-4000-8000-000000000001`,
+    },
+    ...versions.imageOf(settings),
+  }),
+  /** A write needs a leader, and the key with which variables are encrypted. */
+  async ready(node, context) {
+    await ask(node, context, '/v1/var/ready', { method: 'PUT', json: { Items: { node: node.name } } });
+  },
+  version: async (node, context) => (await agentAt(node, context)).config.Version.Version,
+  setup: (nodes, context) =>
+    eventually(context, 'all servers vote', async () => {
+      const { Servers } = await ask<Raft>(nodes[0] as Node, context, '/v1/operator/raft/configuration');
+      return Servers.filter(({ Voter }) => Voter).length === nodes.length;
+    }),
+  leaders: (nodes, context) =>
+    leadersAmong(nodes, async (node) => {
+      const { state, term } = (await agentAt(node, context)).stats.raft;
+      return state === 'Leader' && Number(term);
+    }),
+  clients,
+  // A holder's write resets the lease and the delay after it to 15 s, and a lock ends after two leases and the delay.
+  workloads: { lock: { workload: 'lock', with: { locks: '12', recovery: '55000' } } },
+  // The others have reads, which a leader that was replaced may answer.
+  swarmWorkloads: ['lock'],
+});
+
+function configOf(self: Member, members: readonly Member[]): object {
+  const portOf = (name: string): number => parseAddress(self.address(name)).port;
+  return {
+    name: self.name,
+    data_dir: `${self.data}/nomad`,
+    bind_addr: self.host,
+    advertise: { http: self.host, rpc: self.host, serf: self.host },
+    ports: { http: portOf('http'), rpc: portOf('rpc'), serf: portOf('gossip') },
+    disable_update_check: true,
+    // The default is 100 for each address, and all clients have the same.
+    limits: { http_max_conns_per_client: 0 },
+    server: {
+      enabled: true,
+      bootstrap_expect: members.length,
+      server_join: {
+        retry_join: members.filter((member) => member !== self).map((member) => member.address('gossip')),
+        retry_interval: '1s',
+      },
+    },
+  };
+}
+
+interface Raft {
+  readonly Servers: readonly { readonly Voter: boolean }[];
+}
+
+interface Agent {
+  readonly config: { readonly Version: { readonly Version: string } };
+  readonly stats: { readonly raft: { readonly state: string; readonly term: string } };
+}
+
+const agentAt = (node: Node, context: SystemContext): Promise<Agent> => ask(node, context, '/v1/agent/self');
