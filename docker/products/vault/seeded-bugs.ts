@@ -1,0 +1,18 @@
+import type { ProductCatalog } from '../../seeded-bugs.ts';
+
+const catalog: ProductCatalog = {
+  flaws: {
+    'two active nodes': {
+      workload: 'register',
+      nemesis: 'zombie-leader',
+      time: '60s',
+      options: { reads: 'default', unseal: 'repeated' },
+      about:
+        'a node that got its unseal key twice does not notice that it was replaced, and answers reads; a bug',
+      shows: ['stale read'],
+    },
+  },
+  clean: [{ workload: 'register', nemesis: 'zombie-leader,partition,kill', time: '40s' }],
+};
+
+export default catalog;

@@ -1,0 +1,154 @@
+import {
+  clientsOn,
+  defineSystem,
+  type Member,
+  type Node,
+  type Settings,
+  type SystemContext,
+} from '../../../harness/index.ts';
+import set from '../../../workloads/set.ts';
+import { condaVersions } from '../conda-image.ts';
+import { askerOf, eventually, leadersAmong } from '../http-api.ts';
+import { counterOn, registerOn } from '../versioned-store.ts';
+import { Secrets, TOKEN, VAULT, vaultStore } from './api.ts';
+
+const versions = condaVersions('vault', '2.0.1');
+const ask = askerOf(VAULT);
+
+/** For requests that wait for an election, and must not be repeated. */
+const SLOW = { timeoutMs: 60_000 };
+
+/** What the initialisation has returned, for each run. A node is sealed after each start, and needs the key. */
+const credentials = new WeakMap<
+  Settings,
+  { readonly keys: readonly string[]; readonly root_token: string }
+>();
+
+export default defineSystem({
+  name: 'vault',
+  about: 'Vault with integrated storage: versioned secrets, which Raft replicates',
+  rate: 50,
+  readySeconds: 90,
+  electionSeconds: 15,
+  ports: { http: 8200, cluster: 8201 },
+  options: {
+    reads: {
+      about:
+        'after-write: each read follows a write, which needs a majority; default: the active node answers by itself',
+      default: 'after-write',
+      choices: ['after-write', 'default'],
+    },
+    unseal: {
+      about:
+        'how often a joining node gets the key: once; or repeated until it is unsealed, which shows a bug of Vault',
+      default: 'once',
+      choices: ['once', 'repeated'],
+    },
+    version: versions.option,
+  },
+  recipe: (self, members, settings) => ({
+    command: ['vault', 'server', `-config=${self.data}/vault.json`],
+    files: { 'vault.json': JSON.stringify(configOf(self, members[0] as Member, settings)) },
+    ...versions.imageOf(settings),
+  }),
+  /** Unseals the node, as an operator would. Before `setup`, it is ready when it answers. */
+  async ready(node, context) {
+    const { initialized, sealed } = await statusOf(node, context);
+    if (!initialized && !credentials.has(context.settings)) return;
+    if (sealed) await unseal(node, context);
+    await ask(node, context, '/v1/auth/token/lookup-self');
+  },
+  version: async (node, context) => (await statusOf(node, context)).version,
+  async setup(nodes, context) {
+    const [first, ...others] = nodes as readonly [Node, ...Node[]];
+    const json = { secret_shares: 1, secret_threshold: 1 };
+    credentials.set(context.settings, await ask(first, context, '/v1/sys/init', { json, ...SLOW }));
+    await unseal(first, context);
+    const headers = { 'x-vault-token': credentials.get(context.settings)?.root_token ?? '' };
+    await eventually(context, 'the first node is active', () => ask(first, context, '/v1/sys/health'));
+    await ask(first, context, '/v1/auth/token/create-orphan', { headers, json: { id: TOKEN }, ...SLOW });
+    await ask(first, context, '/v1/sys/mounts/kv', { json: { type: 'kv-v2' }, ...SLOW });
+    // By default, a new node has no vote until it was healthy for 10 s.
+    const autopilot = { json: { server_stabilization_time: '1s' }, ...SLOW };
+    await ask(first, context, '/v1/sys/storage/raft/autopilot/configuration', autopilot);
+    for (const node of others) await join(node, first, context);
+    await eventually(context, 'all nodes vote', async () => {
+      const { data } = await ask<Raft>(first, context, '/v1/sys/storage/raft/configuration');
+      return data.config.servers.filter(({ voter }) => voter).length === nodes.length;
+    });
+    for (const node of nodes)
+      await eventually(context, `${node.name} stores secrets`, () =>
+        ask(node, context, '/v1/kv/data/ready', { json: { data: {} } }),
+      );
+  },
+  leaders: (nodes, context) =>
+    leadersAmong(
+      nodes,
+      async (node) => (await ask<{ is_self: boolean }>(node, context, '/v1/sys/leader')).is_self,
+    ),
+  clients: [
+    registerOn(vaultStore),
+    counterOn(vaultStore),
+    // Each set is a folder, and each element a secret.
+    clientsOn((connection) => new Secrets(connection))(set, (secrets) => ({
+      async add({ key, value, signal }) {
+        await secrets.write(`set/${key}/${value}`, '', undefined, signal);
+      },
+      read: async ({ key, signal }) =>
+        (await secrets.read<{ keys: string[] }>(`metadata/set/${key}?list=true`, signal))?.keys.map(Number) ??
+        [],
+    })),
+  ],
+});
+
+const configOf = (self: Member, first: Member, { options }: Settings): object => ({
+  storage: {
+    raft: {
+      path: self.data,
+      node_id: self.name,
+      // Recommended for production. The default is 5.
+      performance_multiplier: 1,
+      ...(options['unseal'] === 'repeated' && {
+        retry_join: [{ leader_api_addr: `http://${first.address('http')}` }],
+      }),
+    },
+  },
+  listener: {
+    tcp: { address: self.address('http'), cluster_address: self.address('cluster'), tls_disable: true },
+  },
+  api_addr: `http://${self.address('http')}`,
+  cluster_addr: `https://${self.address('cluster')}`,
+  disable_mlock: true,
+});
+
+interface Raft {
+  readonly data: { readonly config: { readonly servers: readonly { readonly voter: boolean }[] } };
+}
+
+interface Status {
+  readonly initialized: boolean;
+  readonly sealed: boolean;
+  readonly version: string;
+}
+
+const statusOf = (node: Node, context: SystemContext): Promise<Status> =>
+  ask(node, context, '/v1/sys/seal-status');
+
+const unseal = (node: Node, context: SystemContext): Promise<Status> =>
+  ask(node, context, '/v1/sys/unseal', {
+    json: { key: credentials.get(context.settings)?.keys[0] },
+    ...SLOW,
+  });
+
+/** With `unseal=repeated`, the node joins in the background, and gets the key until it reports that it is unsealed. */
+async function join(node: Node, leader: Node, context: SystemContext): Promise<void> {
+  const json = { leader_api_addr: `http://${leader.member?.address('http')}` };
+  if (context.settings.options['unseal'] !== 'repeated') {
+    await ask(node, context, '/v1/sys/storage/raft/join', { json, ...SLOW });
+    return void (await unseal(node, context));
+  }
+  await eventually(context, `${node.name} is unsealed`, async () => {
+    await unseal(node, context);
+    return !(await unseal(node, context)).sealed;
+  });
+}
