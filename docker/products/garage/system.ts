@@ -1,0 +1,108 @@
+import {
+  defineSystem,
+  type Member,
+  type Node,
+  type Settings,
+  type SystemContext,
+} from '../../../harness/index.ts';
+import { condaVersions } from '../conda-image.ts';
+import { askerOf, eventually } from '../http-api.ts';
+import { S3, s3Clients, untilStored } from '../s3.ts';
+
+const CONFIG = 'garage.toml';
+const ADMIN_TOKEN = 'labrys';
+const GARAGE = { name: 'Garage', port: 's3' };
+
+const versions = condaVersions('garage', '2.2.0');
+const ask = askerOf({ name: 'Garage', port: 'admin', headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
+
+export default defineSystem({
+  name: 'garage',
+  about: 'Garage: an object store with the interface of S3, with three copies and quorums',
+  rate: 100,
+  readySeconds: 90,
+  ports: { s3: 3900, rpc: 3901, admin: 3903 },
+  minNodes: () => 3,
+  options: {
+    consistency: {
+      about:
+        'how many of three copies a write and a read need: consistent: 2 and 2; degraded: 2 and 1; dangerous: 1 and 1',
+      default: 'consistent',
+      choices: ['consistent', 'degraded', 'dangerous'],
+    },
+    fsync: {
+      about: 'whether data and metadata are synced before a write is acknowledged. Garage’s default is no',
+      default: 'yes',
+      choices: ['yes', 'no'],
+    },
+    version: versions.option,
+  },
+  recipe: (self, _, settings) => ({
+    command: ['garage', '-c', `${self.data}/${CONFIG}`, 'server'],
+    files: { [CONFIG]: configOf(self, settings, []) },
+    ...versions.imageOf(settings),
+  }),
+  /** A node has no part of the data until `setup` has assigned it. Later it is ready if it reaches a quorum for all data. */
+  async ready(node, context) {
+    if ((await statusOf(node, context)).layoutVersion > 0) await ask(node, context, '/health');
+  },
+  version: async (node, context) => (await statusOf(node, context)).nodes[0]?.garageVersion,
+  async setup(nodes, context) {
+    const admin = <Answer>(call: string, json: object): Promise<Answer> =>
+      ask(nodes[0] as Node, context, `/v2/${call}`, { json, timeoutMs: 30_000 });
+    const ids = await Promise.all(nodes.map(async (node) => (await statusOf(node, context)).nodes[0]?.id));
+    const peers = nodes.map(({ member }, i) => `${ids[i]}@${member?.address('rpc')}`);
+    await admin('ConnectClusterNodes', peers.slice(1));
+    // A node saves the addresses of the others only once a minute. If all are killed before, they do not find each other again.
+    for (const node of nodes)
+      if (node.member) await node.write?.({ [CONFIG]: configOf(node.member, context.settings, peers) });
+    await admin('UpdateClusterLayout', {
+      roles: ids.map((id, i) => ({ id, zone: `zone${i}`, capacity: 1e9, tags: [] })),
+    });
+    await admin('ApplyClusterLayout', { version: 1 });
+    for (const node of nodes)
+      await eventually(context, `${node.name} has a quorum`, () => ask(node, context, '/health'));
+    await admin('ImportKey', { accessKeyId: S3.keyId, secretAccessKey: S3.secret });
+    const { id } = await admin<{ id: string }>('CreateBucket', { globalAlias: S3.bucket });
+    await admin('AllowBucketKey', {
+      bucketId: id,
+      accessKeyId: S3.keyId,
+      permissions: { read: true, write: true },
+    });
+    await untilStored(GARAGE, nodes, context);
+  },
+  clients: s3Clients(GARAGE),
+  // A write that has reached one copy is seen by some reads and not by others. The latest timestamp wins.
+  workloads: {
+    register: { workload: 'register', with: { cas: '0', level: 'regular' } },
+    set: { workload: 'set', with: { mayBeStale: 'true' } },
+  },
+  intolerantOf: ['clock'],
+});
+
+interface Status {
+  readonly layoutVersion: number;
+  readonly nodes: readonly { readonly id: string; readonly garageVersion?: string }[];
+}
+
+const statusOf = (node: Node, context: SystemContext): Promise<Status> =>
+  ask(node, context, '/v2/GetClusterStatus');
+
+const configOf = (self: Member, { options }: Settings, peers: readonly string[]): string => `
+metadata_dir = "${self.data}/metadata"
+data_dir = "${self.data}/objects"
+metadata_fsync = ${options['fsync'] !== 'no'}
+data_fsync = ${options['fsync'] !== 'no'}
+replication_factor = 3
+consistency_mode = "${options['consistency']}"
+rpc_bind_addr = "${self.address('rpc')}"
+rpc_public_addr = "${self.address('rpc')}"
+rpc_secret = "${'1'.padStart(64, '0')}"
+bootstrap_peers = ${JSON.stringify(peers)}
+[s3_api]
+api_bind_addr = "${self.address('s3')}"
+s3_region = "${S3.region}"
+[admin]
+api_bind_addr = "${self.address('admin')}"
+admin_token = "${ADMIN_TOKEN}"
+`;

@@ -1,0 +1,100 @@
+import { createHash, createHmac } from 'node:crypto';
+import {
+  type ClientBinding,
+  clientsOn,
+  deadline,
+  type Node,
+  type SystemContext,
+} from '../../harness/index.ts';
+import register from '../../workloads/register.ts';
+import set from '../../workloads/set.ts';
+import { eventually, HttpApi, type HttpProduct } from './http-api.ts';
+
+/** The bucket, the region and the access key of all clients. Garage requires this form of a key. */
+export const S3 = {
+  bucket: 'bucket',
+  region: 'us-east-1',
+  keyId: `GK${'1'.padStart(24, '0')}`,
+  secret: '2'.padStart(64, '0'),
+};
+
+const hmac = (key: string | Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
+
+/** The bucket, through one node. Names of objects must consist of characters that need no escape in a URL. */
+class Bucket extends HttpApi {
+  /** Undefined if there is no such object. */
+  get(name: string, signal: AbortSignal): Promise<string | undefined> {
+    return this.text({ ...this.#signed('GET', `/${name}`), negative: /^404: .*NoSuchKey/, signal });
+  }
+
+  async put(name: string, body: string, signal: AbortSignal): Promise<void> {
+    await this.text({ ...this.#signed('PUT', `/${name}`), body, signal });
+  }
+
+  /** The names that have this prefix, without it. */
+  async list(prefix: string, signal: AbortSignal): Promise<readonly string[]> {
+    const names: string[] = [];
+    for (let isTruncated = true; isTruncated;) {
+      const after = names.length === 0 ? '' : `&start-after=${encodeURIComponent(names.at(-1) as string)}`;
+      const query = `list-type=2&prefix=${encodeURIComponent(prefix)}${after}`;
+      const page = (await this.text({ ...this.#signed('GET', '', query), signal })) ?? '';
+      for (const [, name = ''] of page.matchAll(/<Key>([^<]*)<\/Key>/g)) names.push(name);
+      isTruncated = page.includes('<IsTruncated>true');
+    }
+    return names.map((name) => name.slice(prefix.length));
+  }
+
+  /** A request with Amazon's Signature Version 4. The parameters of `query` must be in alphabetical order. */
+  #signed(method: 'GET' | 'PUT', object: string, query = '') {
+    const path = `/${S3.bucket}${object}`;
+    const time = `${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
+    const headers = { host: this.address, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD', 'x-amz-date': time };
+    const names = Object.keys(headers).join(';');
+    const lines = Object.entries(headers).map(([name, value]) => `${name}:${value}\n`);
+    const canonical = [method, path, query, lines.join(''), names, 'UNSIGNED-PAYLOAD'].join('\n');
+    const scope = [time.slice(0, 8), S3.region, 's3', 'aws4_request'];
+    const text = [
+      'AWS4-HMAC-SHA256',
+      time,
+      scope.join('/'),
+      createHash('sha256').update(canonical).digest('hex'),
+    ];
+    const signature = hmac(scope.reduce<string | Buffer>(hmac, `AWS4${S3.secret}`), text.join('\n')).toString(
+      'hex',
+    );
+    const authorization = `AWS4-HMAC-SHA256 Credential=${S3.keyId}/${scope.join('/')}, SignedHeaders=${names}, Signature=${signature}`;
+    return { method, path: `${path}?${query}`, headers: { ...headers, authorization } };
+  }
+}
+
+/** The clients of a product with the interface of S3. Each register is an object, and so is each element of a set. */
+export function s3Clients(product: HttpProduct): readonly ClientBinding[] {
+  const on = clientsOn(({ node }) => new Bucket(product, node));
+  return [
+    on(register, (bucket) => ({
+      async read({ key, signal }) {
+        const text = await bucket.get(`register/${key}`, signal);
+        return text === undefined ? null : Number(text);
+      },
+      write: ({ key, value, signal }) => bucket.put(`register/${key}`, `${value}`, signal),
+    })),
+    on(set, (bucket) => ({
+      add: ({ key, value, signal }) => bucket.put(`set/${key}/${value}`, `${value}`, signal),
+      read: async ({ key, signal }) => (await bucket.list(`set/${key}/`, signal)).map(Number),
+    })),
+  ];
+}
+
+/** Wait until each node stores objects. The first writes of a new cluster may take many seconds, or fail. */
+export async function untilStored(
+  product: HttpProduct,
+  nodes: readonly Node[],
+  context: SystemContext,
+): Promise<void> {
+  for (const node of nodes)
+    await eventually(context, `${node.name} stores objects`, async () => {
+      using limit = deadline(context.time, 20_000, context.signal);
+      const bucket = new Bucket(product, node);
+      await bucket.put('ready', node.name, limit.signal).finally(() => bucket.close());
+    });
+}
