@@ -67,7 +67,7 @@ const importers: Record<string, RegExp> = {
   '@redis/client': /^docker\/products\/redis\/connection/,
   amqplib: /^docker\/products\/rabbitmq\/connection/,
   mongodb: /^docker\/products\/mongodb\/connection/,
-  mysql2: /^docker\/products\/galera\/connection/,
+  mysql2: /^docker\/products\/mysql-session/,
   pg: /^docker\/products\/postgresql\/connection/,
   commander: /^harness\/cli\//,
   'log-update': /^harness\/cli\//,

@@ -1,7 +1,14 @@
-import type { Connection } from '../../../harness/index.ts';
-import { COMMON_TABLES, sqlClients, type SqlDatabase, type Statements } from '../sql-clients.ts';
-import type { Session } from '../sql-session.ts';
-import { connectTo } from './connection.ts';
+import { type MysqlProduct, ownServer } from '../mysql-session.ts';
+import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
+
+export const GALERA: MysqlProduct = {
+  account: { user: 'root', database: 'test' },
+  // A deadlock, or a conflict with a transaction that another node has committed.
+  conflicts: ['ER_LOCK_DEADLOCK'],
+  // 1047: the node is not in the primary component. After 1180, the transaction may have been applied.
+  rejections: ['ER_UNKNOWN_COM_ERROR', 'ER_LOCK_WAIT_TIMEOUT'],
+  variables: (options) => `wsrep_sync_wait = ${Number(options['sync-wait'] ?? 7)}`,
+};
 
 /** Created once, before the clients start. */
 export const SCHEMA = [
@@ -24,16 +31,4 @@ const statements: Statements = {
 };
 
 /** Every server accepts writes, so each client uses the one on its own node. */
-function ownServer({ node, settings }: Connection): SqlDatabase {
-  let open: Session | undefined;
-  const session = async (signal: AbortSignal): Promise<Session> =>
-    (open = open?.closed === false ? open : await connectTo(node, settings, signal));
-  return {
-    write: async (sql, values, signal) => (await session(signal)).query(sql, values, signal),
-    read: async (sql, values, signal) => (await session(signal)).query(sql, values, signal),
-    transaction: async (act, signal) => (await session(signal)).transaction(act, signal),
-    close: () => open?.close(),
-  };
-}
-
-export const clients = sqlClients(statements, ownServer);
+export const clients = sqlClients(statements, (connection) => ownServer(GALERA, connection));

@@ -1,13 +1,9 @@
-import { type SystemContext, deadline, defineSystem, type Node } from '../../../harness/index.ts';
+import { defineSystem, type Node } from '../../../harness/index.ts';
 import { debianVersions } from '../debian-image.ts';
+import { connectTo, queryOnce } from '../mysql-session.ts';
 import { runAs } from '../run-as.ts';
-import type { Row } from '../sql-session.ts';
-import { clients, SCHEMA } from './clients.ts';
-import { connectTo } from './connection.ts';
+import { clients, GALERA, SCHEMA } from './clients.ts';
 import { filesOf, START_SCRIPT } from './start.ts';
-
-/** A paused or partitioned node must not delay the queries to the other nodes. */
-const REQUEST_TIMEOUT_MS = 1_000;
 
 const versions = debianVersions('galera', import.meta.dirname, { '10.11.19': 'bookworm', '11.8.9': 'sid' });
 
@@ -43,28 +39,18 @@ export default defineSystem({
     ...versions.imageOf(settings.options),
   }),
   async ready(node, context) {
-    const [row] = await queryOnce(node, "SHOW STATUS LIKE 'wsrep_local_state_comment'", context);
+    const [row] = await queryOnce(GALERA, node, "SHOW STATUS LIKE 'wsrep_local_state_comment'", context);
     if (row?.['Value'] !== 'Synced') throw new Error(`its state is ${String(row?.['Value'])}, not Synced`);
-    await queryOnce(node, 'SELECT * FROM mysql.plugin', context);
+    await queryOnce(GALERA, node, 'SELECT * FROM mysql.plugin', context);
   },
   async version(node, context) {
-    const [row] = await queryOnce(node, 'SELECT version() AS version', context);
+    const [row] = await queryOnce(GALERA, node, 'SELECT version() AS version', context);
     return /[\d.]+/.exec(String(row?.['version']))?.[0];
   },
   async setup([first], { settings, signal }) {
-    const session = await connectTo(first as Node, settings, signal);
+    const session = await connectTo(GALERA, first as Node, settings, signal);
     for (const table of SCHEMA) await session.query(table, [], signal);
     session.close();
   },
   clients,
 });
-
-async function queryOnce(node: Node, sql: string, context: SystemContext): Promise<readonly Row[]> {
-  using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
-  const session = await connectTo(node, { options: {} }, limit.signal);
-  try {
-    return await session.query(sql, [], limit.signal);
-  } finally {
-    session.close();
-  }
-}

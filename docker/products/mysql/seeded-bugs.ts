@@ -1,0 +1,18 @@
+import type { ProductCatalog } from '../../seeded-bugs.ts';
+
+const catalog: ProductCatalog = {
+  flaws: {
+    'default consistency': {
+      workload: 'register',
+      nemesis: 'partition:one',
+      time: '20s',
+      quorum: 'never',
+      options: { consistency: 'before-on-primary-failover' },
+      about: 'MySQL’s default: a secondary answers reads before it has applied the latest writes',
+      shows: ['stale read'],
+    },
+  },
+  clean: [{ workload: 'register', nemesis: 'partition,kill,pause', time: '40s', quorum: 'never' }],
+};
+
+export default catalog;

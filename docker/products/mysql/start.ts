@@ -1,0 +1,76 @@
+import { type Member, parseAddress, type Settings } from '../../../harness/index.ts';
+
+/** `my.cnf`, and the statements that a server executes when it starts. */
+export function filesOf(
+  self: Member,
+  members: readonly Member[],
+  { options }: Pick<Settings, 'options'>,
+): Readonly<Record<string, string>> {
+  const fence = options['fence'] !== 'no';
+  const everywhere = options['mode'] === 'multi-primary' ? 'ON' : 'OFF';
+  const settings = {
+    datadir: `${self.data}/database`,
+    tmpdir: `${self.data}/tmp`,
+    // Relative to the database: a longer path may exceed the limit for sockets.
+    socket: 'socket',
+    'init-file': `${self.data}/init.sql`,
+    'bind-address': self.host,
+    port: parseAddress(self.address('sql')).port,
+    'report-host': self.host,
+    'server-id': self.number,
+    'skip-name-resolve': 'ON',
+    mysqlx: 'OFF',
+    // Data folders are kept after a violation, so they should be small.
+    innodb_redo_log_capacity: '16M',
+    innodb_buffer_pool_size: '64M',
+    gtid_mode: 'ON',
+    enforce_gtid_consistency: 'ON',
+    'plugin-load-add': 'group_replication.so',
+    group_replication_group_name: 'aaaaaaaa-0000-11ee-8000-000000000001',
+    group_replication_local_address: self.address('group'),
+    group_replication_group_seeds: members.map((member) => member.address('group')).join(),
+    group_replication_ip_allowlist: members.map((member) => member.host).join(),
+    group_replication_start_on_boot: 'ON',
+    group_replication_single_primary_mode: everywhere === 'ON' ? 'OFF' : 'ON',
+    group_replication_enforce_update_everywhere_checks: everywhere,
+    group_replication_consistency: (options['consistency'] ?? 'before-and-after').replaceAll('-', '_'),
+    group_replication_member_expel_timeout: options['expel-timeout'] ?? 0,
+    ...(fence && {
+      offline_mode: 'ON',
+      group_replication_exit_state_action: 'OFFLINE_MODE',
+      // Until the last attempt has failed, the server would answer reads.
+      group_replication_autorejoin_tries: 0,
+    }),
+  };
+  const lines = Object.entries(settings).map(([name, value]) => `${name} = ${value}\n`);
+  return {
+    'my.cnf': `[mysqld]\n${lines.join('')}`,
+    'init.sql': `SET sql_log_bin = 0;
+CREATE USER IF NOT EXISTS labrys@'%', client@'%';
+GRANT ALL ON *.* TO labrys@'%';
+GRANT ALL ON test.* TO client@'%';
+CHANGE REPLICATION SOURCE TO SOURCE_USER = 'labrys' FOR CHANNEL 'group_replication_recovery';
+SET sql_log_bin = 1;
+`,
+  };
+}
+
+/**
+ * The database is created in a temporary folder that is renamed when it is complete and synced. At the first start there is
+ * no group to join yet. `$1` is the data folder.
+ */
+export const START_SCRIPT = `
+set -e
+cd "$1"
+mkdir -p tmp
+chmod 644 my.cnf
+first=
+if [ ! -e database ]; then
+  rm -rf new
+  mysqld --no-defaults --user=root --initialize-insecure --datadir="$1/new" --innodb-redo-log-capacity=16M 2> initialize.log
+  find new -exec sync {} +
+  mv new database
+  sync .
+  first=--group-replication-start-on-boot=OFF
+fi
+exec mysqld --defaults-file=my.cnf --user=root $first`;

@@ -1,0 +1,119 @@
+import { defineSystem, type Node, type SystemContext } from '../../../harness/index.ts';
+import { condaVersions } from '../conda-image.ts';
+import { eventually, leadersAmong } from '../http-api.ts';
+import { connectTo, queryOnce } from '../mysql-session.ts';
+import { ADMIN, clients, SCHEMA } from './clients.ts';
+import { filesOf, START_SCRIPT } from './start.ts';
+
+/** `START GROUP_REPLICATION` returns when the server has joined, or has given up. */
+const REPAIR_MS = 90_000;
+
+const versions = condaVersions('mysql-server', '9.6.0', { program: 'mysqld' });
+
+export default defineSystem({
+  name: 'mysql',
+  about: 'MySQL with Group Replication: the group certifies each transaction, and conflicts abort',
+  rate: 100,
+  readySeconds: 180,
+  electionSeconds: 15,
+  ports: { sql: 3306, group: 33061 },
+  options: {
+    consistency: {
+      about:
+        'group_replication_consistency: what a transaction waits for. MySQL’s default is before-on-primary-failover',
+      default: 'before-and-after',
+      choices: ['eventual', 'before-on-primary-failover', 'before', 'after', 'before-and-after'],
+    },
+    fence: {
+      about:
+        'whether a server that is not in the group refuses clients: offline_mode at the start, and as group_replication_exit_state_action',
+      default: 'yes',
+      choices: ['yes', 'no'],
+    },
+    'expel-timeout': {
+      about:
+        'group_replication_member_expel_timeout: how long a member that does not answer is suspected, after 5 s. MySQL’s default is 5',
+      default: '0',
+    },
+    mode: {
+      about: 'whether only the primary accepts writes, or every server',
+      default: 'single-primary',
+      choices: ['single-primary', 'multi-primary'],
+    },
+    isolation: {
+      about: 'the isolation level of transactions, which holds only among those of one server',
+      default: 'repeatable-read',
+      choices: ['serializable', 'repeatable-read', 'read-committed'],
+    },
+    version: versions.option,
+  },
+  packages: () => ['mysql2@3'],
+  recipe: (self, members, settings) => ({
+    command: ['bash', '-c', START_SCRIPT, 'bash', self.data],
+    files: filesOf(self, members, settings),
+    ...versions.imageOf(settings),
+  }),
+  /** Before `setup`, a server is ready when it answers. */
+  async ready(node, context) {
+    if ((await queryOnce(ADMIN, node, "SHOW DATABASES LIKE 'test'", context)).length > 0)
+      await admitClients(node, context);
+  },
+  repair: rejoin,
+  async version(node, context) {
+    const [row] = await queryOnce(ADMIN, node, 'SELECT version() AS version', context);
+    return row?.['version'] as string | undefined;
+  },
+  async setup(nodes, context) {
+    const [first, ...others] = nodes as readonly [Node, ...Node[]];
+    const session = await connectTo(ADMIN, first, context.settings, context.signal);
+    const bootstrap = 'SET GLOBAL group_replication_bootstrap_group';
+    for (const statement of [`${bootstrap} = ON`, 'START GROUP_REPLICATION', `${bootstrap} = OFF`])
+      await session.query(statement, [], context.signal);
+    await eventually(context, 'the first server accepts writes', () =>
+      session.query('CREATE DATABASE test', [], context.signal),
+    );
+    for (const statement of ['USE test', ...SCHEMA]) await session.query(statement, [], context.signal);
+    session.close();
+    for (const node of others)
+      await eventually(context, `${node.name} has joined`, async () => {
+        await rejoin(node, context);
+        await admitClients(node, context);
+      });
+    await admitClients(first, context);
+  },
+  /** With `mode=multi-primary`, no server leads. */
+  leaders: async (nodes, context) =>
+    context.settings.options['mode'] === 'single-primary'
+      ? await leadersAmong(nodes, async (node) => (await memberAt(node, context)).role === 'PRIMARY')
+      : [],
+  clients,
+  // By default, transactions are not serializable.
+  swarmWorkloads: ['register', 'set', 'counter', 'unique-ids'],
+});
+
+/** With `fence=yes`, a server refuses clients until it is told that it may serve them. Rejects if it is no member. */
+async function admitClients(node: Node, context: SystemContext): Promise<void> {
+  const { state } = await memberAt(node, context);
+  if (state !== 'ONLINE') throw new Error(`its state was ${state}, not ONLINE`);
+  await queryOnce(ADMIN, node, 'SET GLOBAL offline_mode = OFF', context);
+}
+
+/** A server that was excluded while it was unreachable, or has failed to join when it started, does not try again. */
+async function rejoin(node: Node, context: SystemContext): Promise<string | undefined> {
+  const { state } = await memberAt(node, context);
+  if (state !== 'ERROR' && state !== 'OFFLINE') return undefined;
+  if (state === 'ERROR') await queryOnce(ADMIN, node, 'STOP GROUP_REPLICATION', context, REPAIR_MS);
+  await queryOnce(ADMIN, node, 'START GROUP_REPLICATION', context, REPAIR_MS);
+  return `START GROUP_REPLICATION, since its state was ${state}`;
+}
+
+/** What the server tells about itself. A primary that was replaced during a pause still calls itself one for some seconds. */
+async function memberAt(
+  node: Node,
+  context: SystemContext,
+): Promise<{ readonly state: string; readonly role?: string }> {
+  const sql = `SELECT member_state AS state, member_role AS role FROM performance_schema.replication_group_members
+    WHERE member_id = @@server_uuid`;
+  const [row] = await queryOnce(ADMIN, node, sql, context);
+  return { state: 'OFFLINE', ...row };
+}
