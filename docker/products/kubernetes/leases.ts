@@ -1,0 +1,65 @@
+import type { Key } from 'knossos-js';
+import { clientsOn } from '../../../harness/index.ts';
+import lock from '../../../workloads/lock.ts';
+import { type ApiObject, Objects } from './api.ts';
+
+/** The components of Kubernetes use 15 s. */
+const LEASE_S = 2;
+
+/**
+ * Locks by the algorithm of client-go's leader election. A candidate takes a Lease that has no holder, or that it has seen
+ * unchanged for the duration of the lease, by its own clock. Leases are not renewed. The token is the number of transitions.
+ *
+ * The holder's work is a write to a ConfigMap. Kubernetes cannot make it depend on the Lease, so with `fencing=yes` the
+ * ConfigMap has the highest token that has written it.
+ */
+export const lockClient = clientsOn((connection) => new Objects(connection))(
+  lock,
+  (objects, { process, settings, time }) => {
+    const seen = new Map<Key, { readonly version: string | undefined; readonly since: number }>();
+    const held = new Map<Key, ApiObject>();
+    let uses = 0;
+
+    const hasExpired = (key: Key, { metadata: { resourceVersion: version } }: ApiObject): boolean => {
+      if (seen.get(key)?.version !== version) seen.set(key, { version, since: time.now() });
+      return time.now() - (seen.get(key)?.since as number) > LEASE_S * 1e9;
+    };
+
+    return {
+      async acquire({ key, signal }) {
+        const lease = await objects.get('leases', `${key}`, signal);
+        if (lease?.spec?.holderIdentity && !hasExpired(key, lease)) return false;
+        const token = (lease?.spec?.leaseTransitions ?? 0) + 1;
+        const spec = { holderIdentity: `${process}`, leaseDurationSeconds: LEASE_S, leaseTransitions: token };
+        const taken = await objects.put(
+          'leases',
+          { metadata: lease?.metadata ?? { name: `${key}` }, spec },
+          signal,
+        );
+        if (taken === undefined) return false;
+        held.set(key, taken);
+        return [token, 1000 * LEASE_S] as const;
+      },
+      async use({ key, value: token, signal }) {
+        const name = `work.${key}`;
+        const data = { token: `${token}`, work: `${process} ${uses++}` };
+        if (settings.options['fencing'] === 'no') return objects.apply(name, data, signal).then(() => true);
+        for (;;) {
+          const last = await objects.get('configmaps', name, signal);
+          if (Number(last?.data?.['token'] ?? 0) > (token ?? 0)) return false;
+          if (await objects.put('configmaps', { metadata: last?.metadata ?? { name }, data }, signal))
+            return true;
+        }
+      },
+      async release({ key, signal }) {
+        const { metadata, spec } = held.get(key) ?? {};
+        held.delete(key);
+        if (metadata === undefined || spec === undefined) return false;
+        return (
+          (await objects.put('leases', { metadata, spec: { ...spec, holderIdentity: '' } }, signal)) !==
+          undefined
+        );
+      },
+    };
+  },
+);

@@ -1,0 +1,90 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { clientsOn, defineSystem, type Node, parseAddress } from '../../../harness/index.ts';
+import set from '../../../workloads/set.ts';
+import { condaVersions } from '../conda-image.ts';
+import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
+import etcd from '../etcd/system.ts';
+import { askerOf, eventually } from '../http-api.ts';
+import { counterOn, registerOn } from '../versioned-store.ts';
+import { configMapStore, KUBERNETES, Objects, TOKEN } from './api.ts';
+import { lockClient } from './leases.ts';
+
+const versions = condaVersions('kubernetes-server', '1.34.3', { program: 'kube-apiserver', needsEtcd: true });
+const ask = askerOf(KUBERNETES);
+
+/** An API server does not start without a key for the tokens of service accounts. There are none. */
+const SIGNING_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+  type: 'sec1',
+  format: 'pem',
+}) as string;
+
+export default defineSystem({
+  name: 'kubernetes',
+  about: 'the control plane of Kubernetes: an API server and a member of etcd on each node, without kubelets',
+  rate: 50,
+  readySeconds: 120,
+  ports: { api: 6443, ...ETCD_PORTS },
+  options: {
+    reads: {
+      about:
+        'most-recent: the default of the API; any: resourceVersion=0, from the server’s cache, as informers begin',
+      default: 'most-recent',
+      choices: ['most-recent', 'any'],
+    },
+    fencing: {
+      about:
+        'whether the object that the holder of a lease writes rejects earlier holders. Kubernetes’ own components: no',
+      default: 'yes',
+      choices: ['yes', 'no'],
+    },
+    version: versions.option,
+  },
+  recipe(self, members, settings) {
+    const flags = {
+      // As kubeadm sets it up, each API server uses the member on its own node.
+      'etcd-servers': `http://${self.address('client')}`,
+      'bind-address': self.host,
+      'advertise-address': self.host,
+      'secure-port': parseAddress(self.address('api')).port,
+      'cert-dir': 'certificates',
+      'token-auth-file': 'tokens.csv',
+      'service-account-issuer': 'labrys',
+      'service-account-key-file': 'signing.key',
+      'service-account-signing-key-file': 'signing.key',
+      'service-cluster-ip-range': '10.96.0.0/24',
+      'endpoint-reconciler-type': 'none',
+    };
+    const command = ['kube-apiserver', ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)];
+    const files = { 'tokens.csv': `${TOKEN},labrys,1,system:masters\n`, 'signing.key': SIGNING_KEY };
+    return { ...besideEtcd(self, members, [command], files), ...versions.imageOf(settings) };
+  },
+  async ready(node, context) {
+    await ask(node, context, '/readyz');
+  },
+  version: async (node, context) =>
+    (await ask<{ gitVersion: string }>(node, context, '/version')).gitVersion.slice(1),
+  setup: ([first], context) =>
+    eventually(context, 'the namespace default exists', () =>
+      ask(first as Node, context, '/api/v1/namespaces/default'),
+    ),
+  /** That of etcd. API servers have none. */
+  leaders: async (nodes, context) => (await etcd.leaders?.(nodes, context)) ?? [],
+  clients: [
+    registerOn(configMapStore),
+    counterOn(configMapStore),
+    // Each element is a ConfigMap, with its set as a label.
+    clientsOn((connection) => new Objects(connection))(set, (objects) => ({
+      async add({ key, value, signal }) {
+        await objects.put(
+          'configmaps',
+          { metadata: { name: `${value}`, labels: { set: `${key}` } } },
+          signal,
+        );
+      },
+      read: async ({ key, signal }) =>
+        (await objects.list('configmaps', `set=${key}`, signal)).map(({ metadata }) => Number(metadata.name)),
+    })),
+    lockClient,
+  ],
+  workloads: { lock: { workload: 'lock', with: { promise: 'fencing', stalls: '0.2', stall: '8000' } } },
+});
