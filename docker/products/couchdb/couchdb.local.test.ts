@@ -1,0 +1,21 @@
+import { expect } from 'vitest';
+import set from '../../../workloads/set.ts';
+import { testInstalled } from '../testing/installed.ts';
+import { until } from '../testing/test-cluster.ts';
+import system from './system.ts';
+
+testInstalled(
+  system,
+  ['couchdb'],
+  'what is added through one node is found through another',
+  async (product, call) => {
+    const merging = await product.openClient(set, 'n1');
+    const ignoring = await product.openClient(set, 'n2', { conflicts: 'ignore' });
+    expect([await merging.read(call()), await ignoring.read(call())]).toEqual([[], []]);
+    await merging.add(call(1));
+    await until(async () => (await ignoring.read(call())).includes(1));
+    await ignoring.add(call(2));
+    await until(async () => (await merging.read(call())).includes(2));
+    expect(await merging.read(call())).toEqual([1, 2]);
+  },
+);

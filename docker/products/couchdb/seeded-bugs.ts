@@ -1,0 +1,17 @@
+import type { ProductCatalog } from '../../seeded-bugs.ts';
+
+const catalog: ProductCatalog = {
+  flaws: {
+    'ignored conflicts': {
+      workload: 'set',
+      nemesis: 'partition',
+      time: '15s',
+      options: { conflicts: 'ignore' },
+      about: 'of the revisions that conflict, a plain read returns one; documented by CouchDB',
+      shows: ['lost'],
+    },
+  },
+  clean: [{ workload: 'set', nemesis: 'partition,kill,pause', time: '25s' }],
+};
+
+export default catalog;

@@ -1,0 +1,137 @@
+import {
+  clientsOn,
+  defineSystem,
+  type Member,
+  type Node,
+  NotApplied,
+  parseAddress,
+} from '../../../harness/index.ts';
+import set from '../../../workloads/set.ts';
+import { condaVersions } from '../conda-image.ts';
+import { askerOf, eventually, HttpApi, type HttpProduct } from '../http-api.ts';
+
+const COUCHDB: HttpProduct = {
+  name: 'CouchDB',
+  port: 'http',
+  headers: { authorization: `Basic ${btoa('admin:secret')}`, accept: 'application/json' },
+};
+
+const versions = condaVersions('couchdb', '3.3.1');
+const ask = askerOf(COUCHDB);
+
+/** One revision of a set. */
+interface Document {
+  readonly _rev?: string;
+  readonly elements: readonly number[];
+}
+
+/**
+ * Each set is a document. A client reads it, and writes it with one more element. The clients' elements differ, so two of them
+ * never write the same revision.
+ */
+const setClient = clientsOn(({ node }) => new HttpApi(COUCHDB, node))(set, (api, { settings }) => {
+  /** The revision that wins, or with `conflicts=merge` the newest one, with the elements of all that are in conflict. */
+  const read = async (path: string, signal: AbortSignal): Promise<Document> => {
+    const negative = /^404: .*"reason":"missing"/;
+    if (settings.options['conflicts'] === 'ignore')
+      return (await api.json<Document>({ path, negative, signal })) ?? { elements: [] };
+    const found = await api.json<{ ok: Document }[]>({ path: `${path}?open_revs=all`, negative, signal });
+    const depth = ({ _rev = '' }: Document): number => Number.parseInt(_rev, 10);
+    const leaves = (found ?? []).map(({ ok }) => ok).toSorted((a, b) => depth(b) - depth(a));
+    return { ...leaves[0], elements: [...new Set(leaves.flatMap(({ elements }) => elements))] };
+  };
+  return {
+    async add({ key, value, signal }) {
+      const path = `/sets/${key}`;
+      const last = await read(path, signal).catch((cause: Error) => {
+        throw new NotApplied(`before the write: ${cause.message}`, { cause });
+      });
+      await api.text({ method: 'PUT', path, json: { ...last, elements: [...last.elements, value] }, signal });
+    },
+    read: async ({ key, signal }) => (await read(`/sets/${key}`, signal)).elements,
+  };
+});
+
+export default defineSystem({
+  name: 'couchdb',
+  about: 'a CouchDB cluster: each node accepts writes, and revisions that conflict are kept',
+  rate: 40,
+  readySeconds: 90,
+  ports: { http: 5984, epmd: 4369, cluster: 9100 },
+  options: {
+    conflicts: {
+      about:
+        'merge: clients read all revisions that conflict; ignore: only the one that wins, as a plain GET does',
+      default: 'merge',
+      choices: ['merge', 'ignore'],
+    },
+    version: versions.option,
+  },
+  recipe: (self, _, settings) => ({
+    command: ['bash', '-c', START_SCRIPT, 'bash', self.data],
+    files: filesOf(self),
+    ...versions.imageOf(settings),
+  }),
+
+  async ready(node, context) {
+    const { all_nodes, cluster_nodes } = await ask<Membership>(node, context, '/_membership');
+    if (all_nodes.length < cluster_nodes.length / 2) throw new Error('it reaches no majority');
+  },
+  version: async (node, context) => (await ask<{ version: string }>(node, context, '/')).version,
+  async setup(nodes, context) {
+    const [first, ...others] = nodes as readonly [Node, ...Node[]];
+    const put = { method: 'PUT', json: {}, timeoutMs: 30_000 } as const;
+    for (const other of others) {
+      const { name } = await ask<{ name: string }>(other, context, '/_node/_local');
+      await ask(first, context, `/_node/_local/_nodes/${name}`, put);
+    }
+    for (const node of nodes)
+      await eventually(context, `${node.name} knows all members`, async () => {
+        const { all_nodes, cluster_nodes } = await ask<Membership>(node, context, '/_membership');
+        return Math.min(all_nodes.length, cluster_nodes.length) === nodes.length;
+      });
+    await ask(first, context, '/sets?q=1', put);
+    for (const node of nodes)
+      await eventually(context, `${node.name} has the database`, () => ask(node, context, '/sets'));
+  },
+  clients: [setClient],
+  workloads: { set: { workload: 'set', with: { sets: '20', mayBeStale: 'true', within: '20000' } } },
+  // A node that reaches no other one answers 202.
+  limits: { isolatedWrites: 'any' },
+});
+
+interface Membership {
+  /** The nodes that are connected, and those that are members. */
+  readonly all_nodes: readonly string[];
+  readonly cluster_nodes: readonly string[];
+}
+
+/** Paths are relative to CouchDB's own folder, where `etc/default.ini` has the defaults. */
+const START_SCRIPT =
+  'HOME=$1 COUCHDB_ARGS_FILE=$1/vm.args COUCHDB_INI_FILES="etc/default.ini $1/local.ini" exec couchdb';
+
+function filesOf(self: Member): Readonly<Record<string, string>> {
+  const portOf = (name: string): number => parseAddress(self.address(name)).port;
+  return {
+    'vm.args': `-name couchdb@${self.host}
+-setcookie labrys
+-env ERL_EPMD_PORT ${portOf('epmd')}
+-kernel inet_dist_listen_min ${portOf('cluster')} inet_dist_listen_max ${portOf('cluster')}
+-kernel prevent_overlapping_partitions false
+# Idle schedulers must not spin: the nodes may share a machine.
++sbwt none +sbwtdcpu none +sbwtdio none
+-noinput
+`,
+    'local.ini': `[couchdb]
+database_dir = ${self.data}/databases
+view_index_dir = ${self.data}/databases
+[chttpd]
+bind_address = ${self.host}
+port = ${portOf('http')}
+[log]
+level = warning
+[admins]
+admin = secret
+`,
+  };
+}
