@@ -1,0 +1,113 @@
+import { defineSystem, type Member, type Node, parseAddress, type Settings } from '../../../harness/index.ts';
+import { condaVersions } from '../conda-image.ts';
+import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
+import { askerOf, eventually, leadersAmong } from '../http-api.ts';
+import { S3, s3Clients, untilStored } from '../s3.ts';
+
+const SEAWEEDFS = { name: 'SeaweedFS', port: 's3' };
+
+const versions = condaVersions('seaweedfs', '4.18', { program: 'weed', needsEtcd: true });
+const askMaster = askerOf({ ...SEAWEEDFS, port: 'master' });
+const askFiler = askerOf({ ...SEAWEEDFS, port: 'filer' });
+
+/** Each server has a second port for gRPC, which is 10,000 higher. */
+const SERVERS = { master: 9333, volume: 8080, filer: 8888, s3: 8333 };
+const GRPC = Object.fromEntries(
+  Object.entries(SERVERS).map(([name, port]) => [`${name}-grpc`, port + 10_000]),
+);
+
+export default defineSystem({
+  name: 'seaweedfs',
+  about: 'SeaweedFS with the interface of S3: a master, a volume server and a filer on each node',
+  rate: 30,
+  readySeconds: 120,
+  electionSeconds: 20,
+  ports: { ...SERVERS, ...GRPC, ...ETCD_PORTS },
+  minNodes: () => 2,
+  options: {
+    store: {
+      about:
+        'where filers keep the names of objects: etcd: in one cluster; own: each in its own LevelDB, SeaweedFS’s default',
+      default: 'etcd',
+      choices: ['etcd', 'own'],
+    },
+    version: versions.option,
+  },
+  recipe: (self, members, settings) => ({
+    ...besideEtcd(self, members, commandsOf(self, members), filesOf(self, settings)),
+    ...versions.imageOf(settings),
+  }),
+  async ready(node, context) {
+    await askFiler(node, context, '/?limit=1');
+    await askerOf(SEAWEEDFS)(node, context, '/healthz');
+  },
+  version: async (node, context) =>
+    /\d+\.\d+/.exec((await askMaster<{ Version: string }>(node, context, '/dir/status')).Version)?.[0],
+  async setup(nodes, context) {
+    await eventually(context, 'the bucket exists', () =>
+      askFiler(nodes[0] as Node, context, `/buckets/${S3.bucket}/`, { method: 'POST', negative: /^409/ }),
+    );
+    await untilStored(SEAWEEDFS, nodes, context);
+  },
+  /** That of the masters. */
+  leaders: (nodes, context) =>
+    leadersAmong(
+      nodes,
+      async (node) =>
+        (await askMaster<{ IsLeader?: true }>(node, context, '/cluster/status')).IsLeader ?? false,
+    ),
+  clients: s3Clients(SEAWEEDFS),
+  workloads: { register: { workload: 'register', with: { cas: '0' } } },
+});
+
+/** A new filer ends if one that registered before it does not listen yet. So at its first start, it waits for the address `$0`. */
+const AFTER_PREVIOUS = `[ -e started ] || until : < "/dev/tcp/\${0/://}"; do sleep 0.2; done 2> /dev/null
+touch started
+exec "$@"`;
+
+/** Three processes. In one, as `weed server`, 4.18 sends the requests for other nodes to itself if they use the same ports. */
+function commandsOf(self: Member, members: readonly Member[]): readonly (readonly string[])[] {
+  const portOf = (name: string): number => parseAddress(self.address(name)).port;
+  const masters = members.map((member) => member.address('master')).join();
+  const servers = {
+    master: {
+      mdir: '.',
+      peers: masters,
+      // Two copies, on different servers.
+      defaultReplication: '001',
+      volumeSizeLimitMB: 64,
+      // The default is 10 s.
+      electionTimeout: '2s',
+    },
+    volume: { dir: '.', master: masters, max: 30 },
+    filer: {
+      master: masters,
+      localSocket: 'filer.sock',
+      s3: true,
+      's3.port': portOf('s3'),
+      's3.port.iceberg': 0,
+      's3.config': 's3.json',
+      's3.localSocket': 's3.sock',
+    },
+  };
+  const previous = members[members.indexOf(self) - 1]?.address('filer');
+  return Object.entries(servers).map(([server, flags]) => [
+    ...(server === 'filer' && previous ? ['bash', '-c', AFTER_PREVIOUS, previous] : []),
+    'weed',
+    server,
+    ...Object.entries({ ip: self.host, port: portOf(server), ...flags }).map(
+      ([name, value]) => `-${name}=${value}`,
+    ),
+  ]);
+}
+
+function filesOf(self: Member, { options }: Settings): Readonly<Record<string, string>> {
+  const credentials = [{ accessKey: S3.keyId, secretKey: S3.secret }];
+  return {
+    's3.json': JSON.stringify({ identities: [{ name: 'labrys', credentials, actions: ['Admin'] }] }),
+    'filer.toml':
+      options['store'] === 'own'
+        ? '[leveldb2]\nenabled = true\ndir = "filer"\n'
+        : `[etcd]\nenabled = true\nservers = "${self.address('client')}"\n`,
+  };
+}
