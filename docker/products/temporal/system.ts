@@ -1,0 +1,82 @@
+import { clientsOn, defineSystem, type Node, parseAddress } from '../../../harness/index.ts';
+import set from '../../../workloads/set.ts';
+import { condaVersions } from '../conda-image.ts';
+import { askerOf, HttpApi } from '../http-api.ts';
+
+const TEMPORAL = { name: 'Temporal', port: 'http' };
+const WORKFLOWS = '/api/v1/namespaces/default/workflows';
+const NOT_FOUND = /^404: .*workflow not found/;
+
+const versions = condaVersions('temporalio-cli', '1.7.0', { program: 'temporal' });
+const ask = askerOf(TEMPORAL);
+
+interface HistoryPage {
+  readonly history: {
+    readonly events: readonly { workflowExecutionSignaledEventAttributes?: { input: [number] } }[];
+  };
+  readonly nextPageToken?: string;
+}
+
+/**
+ * Each set is a workflow, which its first signal starts. No worker runs it, so its signals are only recorded in its history.
+ * Development servers do not form a cluster, so all clients use the first.
+ */
+const setClient = clientsOn(({ nodes }) => new HttpApi(TEMPORAL, nodes[0] as Node))(set, (api) => ({
+  async add({ key, value, signal }) {
+    const json = { workflowType: { name: 'collect' }, taskQueue: { name: 'none' }, signalInput: [value] };
+    await api.text({ path: `${WORKFLOWS}/${key}/signal-with-start/add`, json, signal });
+  },
+  async read({ key, signal }) {
+    const elements: number[] = [];
+    let token = '';
+    do {
+      const path = `${WORKFLOWS}/${key}/history?nextPageToken=${encodeURIComponent(token)}`;
+      const page = await api.json<HistoryPage>({ path, negative: NOT_FOUND, signal });
+      for (const event of page?.history.events ?? [])
+        elements.push(...(event.workflowExecutionSignaledEventAttributes?.input ?? []));
+      token = page?.nextPageToken ?? '';
+    } while (token !== '');
+    return elements;
+  },
+}));
+
+export default defineSystem({
+  name: 'temporal',
+  about: 'Temporal’s development server: one process with SQLite, whose workflows receive signals',
+  size: 1,
+  rate: 30,
+  readySeconds: 90,
+  ports: { grpc: 7233, http: 7243 },
+  options: {
+    store: {
+      about: 'file: SQLite in the data folder; memory: the development server’s default',
+      default: 'file',
+      choices: ['file', 'memory'],
+    },
+    version: versions.option,
+  },
+  recipe: (self, _, settings) => ({
+    command: [
+      'temporal',
+      'server',
+      'start-dev',
+      '--headless',
+      '--disable-config-file',
+      // Its services reach each other at 127.0.0.1.
+      '--ip=0.0.0.0',
+      `--port=${parseAddress(self.address('grpc')).port}`,
+      `--http-port=${parseAddress(self.address('http')).port}`,
+      ...(settings.options['store'] === 'memory' ? [] : [`--db-filename=${self.data}/temporal.db`]),
+    ],
+    env: { HOME: self.data },
+    ...versions.imageOf(settings),
+  }),
+  async ready(node, context) {
+    await ask(node, context, `${WORKFLOWS}/ready`, { negative: NOT_FOUND });
+  },
+  version: async (node, context) =>
+    (await ask<{ serverVersion: string }>(node, context, '/api/v1/system-info')).serverVersion,
+  clients: [setClient],
+  // A workflow accepts 10,000 signals, and each read gets all of them.
+  workloads: { set: { workload: 'set', with: { sets: '30' } } },
+});
