@@ -24,6 +24,8 @@ export interface HttpProduct {
   readonly headers?: Readonly<Record<string, string>>;
   /** Matches `STATUS: BODY` of the errors after which a request has no effect. After any other, it may have one. */
   readonly refusals?: RegExp;
+  /** Matches the part of a long error that belongs in the message. */
+  readonly reason?: RegExp;
 }
 
 export interface ApiRequest extends Omit<HttpRequest, 'address'> {
@@ -47,7 +49,7 @@ export class HttpApi {
 
   /** The body of the answer. */
   async text({ json, negative, ...request }: ApiRequest): Promise<string | undefined> {
-    const { name, headers, refusals } = this.#product;
+    const { name, headers, refusals, reason } = this.#product;
     const { status, text } = await this.#http.request({
       ...request,
       address: this.address,
@@ -57,7 +59,8 @@ export class HttpApi {
     if (status < 300) return text;
     const answer = `${status}: ${text.replaceAll(/\s+/g, ' ').trim()}`;
     if (negative?.test(answer)) return undefined;
-    const message = `${name} answered ${answer.slice(0, 300)}`;
+    const short = reason?.exec(text)?.[0];
+    const message = `${name} answered ${short ? `${status}: ${short}` : answer.slice(0, 300)}`;
     throw refusals?.test(answer) ? new NotApplied(message) : new Error(message);
   }
 

@@ -4,6 +4,7 @@ import {
   type Node,
   type Settings,
   type SystemContext,
+  usesImages,
 } from '../../../harness/index.ts';
 import { condaVersions } from '../conda-image.ts';
 import { askerOf, eventually } from '../http-api.ts';
@@ -11,7 +12,7 @@ import { S3, s3Clients, untilStored } from '../s3.ts';
 
 const CONFIG = 'garage.toml';
 const ADMIN_TOKEN = 'labrys';
-const GARAGE = { name: 'Garage', port: 's3' };
+const GARAGE = { name: 'Garage', port: 's3', reason: /(?<=<Message>).*?(?=, others returned|<)/ };
 
 const versions = condaVersions('garage', '2.2.0');
 const ask = askerOf({ name: 'Garage', port: 'admin', headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
@@ -46,7 +47,16 @@ export default defineSystem({
   async ready(node, context) {
     if ((await statusOf(node, context)).layoutVersion > 0) await ask(node, context, '/health');
   },
-  version: async (node, context) => (await statusOf(node, context)).nodes[0]?.garageVersion,
+  /** The build of conda-forge knows only its commit. */
+  async version(node, context) {
+    if (usesImages(context.settings.runtime)) return context.settings.options['version'];
+    const { success } = await ask<{ success: Record<string, { garageVersion: string }> }>(
+      node,
+      context,
+      '/v2/GetNodeInfo?node=self',
+    );
+    return Object.values(success)[0]?.garageVersion;
+  },
   async setup(nodes, context) {
     const admin = <Answer>(call: string, json: object): Promise<Answer> =>
       ask(nodes[0] as Node, context, `/v2/${call}`, { json, timeoutMs: 30_000 });
@@ -77,12 +87,13 @@ export default defineSystem({
     register: { workload: 'register', with: { cas: '0', level: 'regular' } },
     set: { workload: 'set', with: { mayBeStale: 'true' } },
   },
+  swarmWorkloads: ['register'],
   intolerantOf: ['clock'],
 });
 
 interface Status {
   readonly layoutVersion: number;
-  readonly nodes: readonly { readonly id: string; readonly garageVersion?: string }[];
+  readonly nodes: readonly { readonly id: string }[];
 }
 
 const statusOf = (node: Node, context: SystemContext): Promise<Status> =>

@@ -4,7 +4,7 @@ import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';
 import { S3, s3Clients, untilStored } from '../s3.ts';
 
-const SEAWEEDFS = { name: 'SeaweedFS', port: 's3' };
+const SEAWEEDFS = { name: 'SeaweedFS', port: 's3', reason: /(?<=<Message>)[^<]*/ };
 
 const versions = condaVersions('seaweedfs', '4.18', { program: 'weed', needsEtcd: true });
 const askMaster = askerOf({ ...SEAWEEDFS, port: 'master' });
