@@ -32,6 +32,8 @@ Redis, Redis Cluster and Valkey lose acknowledged writes, as they document: a pr
 it, and after a failover it discards what the new primary does not have. Failed writes that took effect can disappear in the same way.
 With \`--option wait=2\`, a write is acknowledged when both replicas have it: the runs with it lost none.
 
+In Garage, a write that has failed may have reached one of three copies, so that only some reads find it.
+
 memcached is not in the list: a cache that was restarted is empty, so a value that is absent proves nothing.
 
 An error that is not listed did not occur in these runs. Some need other conditions: when the database of etcd is full, some of
