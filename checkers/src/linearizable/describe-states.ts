@@ -2,7 +2,7 @@ import type { Anomaly, PossibleStates } from '../checker.ts';
 import type { Operations } from '../history.ts';
 import type { DeadEnd, Refutation } from './refutation.ts';
 import { difference } from './state-text.ts';
-import { orderOf, type Moment, type Step } from './sweep.ts';
+import type { Moment, Step } from './sweep.ts';
 
 /** Further states of a moment are only counted. */
 const LISTED_STATES = 8;
@@ -22,7 +22,7 @@ export function possibleStates<Ops extends Operations, State>(
   const { sweep, end, moments } = found;
   const shown = new Set(rows);
   const [survivor] = (moments.get(end) as Moment).configurations;
-  const steps = new Map(orderOf(survivor).map((step) => [step.row, step]));
+  const steps = new Map(sweep.orderOf(survivor).map((step) => [step.row, step]));
   const listed = (moment: Moment): PossibleStates => {
     const all = [...new Set(moment.configurations.flatMap(({ state }) => sweep.states.texts(state)))];
     all.sort(new Intl.Collator('en', { numeric: true }).compare);
@@ -51,7 +51,7 @@ export function longestOrder<Ops extends Operations, State>(
   found: DeadEnd<Ops, State>,
   ids: readonly number[],
 ): NonNullable<Anomaly['longestOrder']> {
-  const steps = orderOf(found.longest);
+  const steps = found.sweep.orderOf(found.longest);
   return {
     operations: steps.map(({ row }) => ids[row]),
     lastChanges: steps.slice(-LISTED_CHANGES).map((step) => changeOf(found, step)),
@@ -59,7 +59,9 @@ export function longestOrder<Ops extends Operations, State>(
   };
 }
 
-function changeOf<Ops extends Operations, State>({ sweep }: DeadEnd<Ops, State>, step?: Step): string {
-  const text = (state: number): string => sweep.states.texts(state).join(' or ');
-  return step ? difference(text(step.from), text(step.to)) : '';
+function changeOf<Ops extends Operations, State>(
+  { sweep }: DeadEnd<Ops, State>,
+  step?: Pick<Step, 'from' | 'to'>,
+): string {
+  return step ? difference(sweep.states.texts(step.from)[0], sweep.states.texts(step.to)[0]) : '';
 }

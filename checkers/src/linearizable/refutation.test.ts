@@ -257,6 +257,14 @@ test('a counterexample begins early enough to show what made the answer impossib
   });
 });
 
+test('with several next states, the changes are those of one choice that explains the later answers', () => {
+  const history = historyFromPicture('A |put 1| |put 2| |put 3| |has 1 → false| |has 2 → false|');
+  expect(check(cache, history).anomalies[0]).toMatchObject({
+    explanation: expect.stringMatching(/has 1 → false had completed \d+ ms earlier\.$/),
+    longestOrder: { lastChanges: ['+ 1', '+ 2', '1 → 3', ''], state: '[2, 3]' },
+  });
+});
+
 test('verify rejects a counterexample that lacks a write which explains its read', () => {
   const history = historyFromPicture('A |move 2 → true| |read → 2| |read → 5|');
   const verdict = check(account, history);

@@ -47,13 +47,18 @@ export class States<Ops extends Operations, State> {
 
   /** The states that a number stands for: usually one. */
   members(number: number): State[] {
-    const state = this.#states[number];
-    return state instanceof AnyOf ? state.states.map((one) => this.#states[one as number] as State) : [state];
+    return this.numbersIn(number).map((one) => this.#states[one] as State);
   }
 
-  /** The {@link States.members} in the words of the model. */
+  /** The numbers of the {@link States.members}. */
+  numbersIn(number: number): readonly number[] {
+    const state = this.#states[number];
+    return state instanceof AnyOf ? (state.states as readonly number[]) : [number];
+  }
+
+  /** The {@link States.members} in the words of the model, without repetitions. */
   texts(number: number): string[] {
-    return this.members(number).map((state) => this.#model.describe?.(state) ?? stateText(state));
+    return [...new Set(this.members(number).map((one) => this.#model.describe?.(one) ?? stateText(one)))];
   }
 
   /**

@@ -123,6 +123,27 @@ export class Sweep<Ops extends Operations, State> {
     return { pending, configurations: [...byState.values()].flat() };
   }
 
+  /**
+   * The order that leads to a configuration, with one choice wherever the model has several next states. Of an operation that was
+   * placed twice, only the later step changed the state.
+   */
+  orderOf({ state, last }: Configuration): Omit<Step, 'previous'>[] {
+    const steps = new Map<number, Omit<Step, 'previous'>>();
+    let [to] = this.states.numbersIn(state);
+    for (let step = last; step; step = step.previous) {
+      const { row } = step;
+      const leadsThere = (from: number): boolean => {
+        const next = this.#step(from, row);
+        return next !== NO_STATE && this.states.numbersIn(next).includes(to);
+      };
+      const choices = this.states.numbersIn(step.from);
+      const from = choices.length === 1 ? choices[0] : (choices.find(leadsThere) ?? choices[0]);
+      if (!steps.has(row)) steps.set(row, { row, from, to });
+      to = from;
+    }
+    return [...steps.values()].toReversed();
+  }
+
   /** Places the owed operations that are legal without changing the state. */
   #settle(configuration: Configuration, rows: readonly number[]): Configuration {
     let one = configuration;
@@ -152,11 +173,4 @@ export class Sweep<Ops extends Operations, State> {
 /** Whether `a` can continue in every way that `b` can, if both have the same state. */
 function covers(a: Configuration, b: Configuration): boolean {
   return (a.owed | b.owed) === b.owed && (a.used | b.used) === b.used;
-}
-
-/** The order that leads to a configuration. Of an operation that was placed twice, only the later step changed the state. */
-export function orderOf({ last }: Configuration): Step[] {
-  const steps = new Map<number, Step>();
-  for (let step = last; step; step = step.previous) if (!steps.has(step.row)) steps.set(step.row, step);
-  return [...steps.values()].toReversed();
 }
