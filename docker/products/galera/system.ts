@@ -53,4 +53,12 @@ export default defineSystem({
     session.close();
   },
   clients,
+  // Transactions on different servers are not serializable at any level, and the queue is not FIFO.
+  swarmWorkloads: ({ isolation }) => [
+    'register',
+    'set',
+    'counter',
+    'unique-ids',
+    ...(isolation === 'read-committed' ? [] : ['bank']),
+  ],
 });

@@ -9,7 +9,7 @@ import {
 } from '../../../harness/index.ts';
 import { debianVersions } from '../debian-image.ts';
 import { CONFIG, configOf as etcdConfigOf, peerOf } from '../etcd/config.ts';
-import { clientsOf } from '../postgresql/clients.ts';
+import { clientsOf, swarmWorkloads } from '../postgresql/clients.ts';
 import { ACCESS, FIND_PROGRAMS, SETTINGS } from '../postgresql/start.ts';
 import postgresql from '../postgresql/system.ts';
 import { runAs } from '../run-as.ts';
@@ -69,6 +69,7 @@ export default defineSystem({
   },
   ...(postgresql.leaders && { leaders: postgresql.leaders }),
   clients: clientsOf({ hasFailover: true }),
+  swarmWorkloads,
 });
 
 interface PatroniMember {

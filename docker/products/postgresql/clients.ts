@@ -36,3 +36,13 @@ export const clientsOf = (options: { readonly hasFailover?: boolean }): readonly
     (connection) => new Database(connection, options),
     (connection) => new Database(connection, { ...options, isolation: 'read committed' }),
   );
+
+/** Read committed allows lost updates, and only serializable prevents write skew and phantoms. The queue is never FIFO. */
+export const swarmWorkloads = ({ isolation }: Readonly<Record<string, string>>): readonly string[] => [
+  'register',
+  'set',
+  'counter',
+  'unique-ids',
+  ...(isolation === 'read-committed' ? [] : ['bank']),
+  ...(isolation === 'serializable' ? ['list-append', 'predicates'] : []),
+];
