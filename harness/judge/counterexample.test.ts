@@ -2,6 +2,7 @@ import { tabulate, type Anomaly } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { faultsOf, mostTelling, operationsOf } from './counterexample.ts';
 import type { RecordedFault } from '../record/recorded-faults.ts';
+import { formatResponse } from '../report/format.ts';
 
 const anomaly = (...operations: number[]): Anomaly => ({ kind: 'stale read', operations, explanation: '' });
 
@@ -116,6 +117,22 @@ test('a counterexample that fills several screens keeps the read in question', (
   expect(operations).toHaveLength(16);
   expect(operations.at(-1)).toMatchObject({ f: 'read', output: 7 });
   expect(omitted).toBe('285 more operations are not shown: add, with a sum of 1,140.');
+});
+
+test('in a user’s model, null is shown as an answer only for operations that can return values', () => {
+  const calls = [
+    ['put', null],
+    ['get', 1],
+    ['get', null],
+  ] as const;
+  const { history } = tabulate(
+    calls.flatMap(([f, value]) => [
+      { process: 0, type: 'invoke', f, value: 'a' } as const,
+      { process: 0, type: 'ok', f, value } as const,
+    ]),
+  );
+  const { operations } = operationsOf({ ...anomaly(0, 1, 2), since: 0 }, history);
+  expect(operations.map((operation) => formatResponse(operation))).toEqual(['ok', '1', 'nothing']);
 });
 
 test('a fault that kills nodes is shown with the time of their restart', () => {

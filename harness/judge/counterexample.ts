@@ -85,9 +85,9 @@ export function shownOf(
   const shown = { anomaly, ...operationsOf(anomaly, history) };
   if (longestOrder === undefined || longestOrder.operations.length === 0) return shown;
   const { operations, lastChanges, state } = longestOrder;
-  const last = operations
-    .slice(-lastChanges.length)
-    .map((id, i) => ({ operation: shownOperation(history.operation(id)), change: lastChanges[i] ?? '' }));
+  const last = shownOperations(operations.slice(-lastChanges.length), anomaly, history).map(
+    (operation, i) => ({ operation, change: lastChanges[i] ?? '' }),
+  );
   return { ...shown, longestOrder: { length: operations.length, last, state } };
 }
 
@@ -96,13 +96,12 @@ export function shownOf(
  * returned a value, and the latest others.
  */
 export function operationsOf(
-  { operations: ids, cycle = [], impossible }: Anomaly,
+  anomaly: Anomaly,
   history: History,
 ): Pick<Counterexample, 'operations' | 'omitted'> {
-  const all = ids
-    .filter((id) => id >= 0 && id < history.length)
-    .map((id) => shownOperation(history.operation(id)))
-    .toSorted((a, b) => a.call - b.call);
+  const { cycle = [], impossible } = anomaly;
+  const ids = anomaly.operations.filter((id) => id >= 0 && id < history.length);
+  const all = shownOperations(ids, anomaly, history).toSorted((a, b) => a.call - b.call);
   const most = cycle.length > 0 ? MAX_ON_CYCLE : MAX_OPERATIONS;
   if (all.length <= most) return { operations: all };
   const interest = ({ id, output }: ShownOperation): number =>
@@ -119,6 +118,17 @@ function describeOmitted(operations: readonly ShownOperation[]): string {
   const sum = operations.reduce((total, { input }) => total + (typeof input === 'number' ? input : NaN), 0);
   const isSum = names.join() === 'add' && !Number.isNaN(sum);
   return `${plural(operations.length, 'more operation')} ${operations.length === 1 ? 'is' : 'are'} not shown: ${names.join(', ')}${isSum ? `, with a sum of ${count(sum)}` : ''}.`;
+}
+
+/** In a user's model, `null` is an answer if other operations of the same name return values. */
+function shownOperations(ids: readonly number[], { since }: Anomaly, history: History): ShownOperation[] {
+  const shown = ids.map((id) => shownOperation(history.operation(id)));
+  if (since === undefined || shown.every(({ output }) => output !== null)) return shown;
+  const answering = new Set<string>();
+  for (const { f, output } of history) if (output !== undefined && output !== null) answering.add(f);
+  return shown.map((one) =>
+    one.output === null && answering.has(one.f) ? { ...one, foundNothing: true } : one,
+  );
 }
 
 function shownOperation(operation: Operation): ShownOperation {

@@ -30,6 +30,8 @@ export const ShownOperation = record({
   key: v.optional(Key),
   input: v.optional(v.unknown()),
   output: v.optional(v.unknown()),
+  /** Its output `null` means that nothing was found. Otherwise, after an input, `null` is only an acknowledgement. */
+  foundNothing: v.optional(flag),
   outcome: oneOf('ok', 'fail', 'info'),
   call: number,
   /** Absent if the result is unknown. */

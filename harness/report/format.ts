@@ -131,7 +131,7 @@ export function formatInvocation(operation: Pick<ShownOperation, 'f' | 'input'>,
   return input === undefined || input === null ? verb : `${verb} ${formatValue(input, limit)}`;
 }
 
-type Completion = Pick<ShownOperation, 'f' | 'input' | 'outcome' | 'output'>;
+type Completion = Pick<ShownOperation, 'f' | 'input' | 'outcome' | 'output' | 'foundNothing'>;
 
 /**
  * An operation's response: `14`, `ok`, `refused`, `failed`, `no answer`. Of a long response of a transaction or a poll, the keys
@@ -264,10 +264,10 @@ function readOf(
 }
 
 /** Whether the response reveals the object's state. A `null` in response to an input is only an acknowledgement. */
-export function revealsState({ input, outcome, output }: Completion): boolean {
+export function revealsState({ input, outcome, output, foundNothing }: Completion): boolean {
   const isAcknowledgement =
     output === undefined || (output === null && input !== undefined && input !== null);
-  return outcome === 'ok' && !isAcknowledgement;
+  return outcome === 'ok' && (foundNothing === true || !isAcknowledgement);
 }
 
 /**
