@@ -119,15 +119,17 @@ function delay({ contradicted }: Proof): Html | '' {
 }
 
 /** The possible states of the object after this step, if the step changed them. */
-function newStates(operation: ShownOperation, { object, stateChanges }: Proof): Html | '' {
+function newStates(operation: ShownOperation, { object, stateChanges, steps }: Proof): Html | '' {
   const returned = stateChanges.findIndex(
     ({ cause }) => cause?.operation === operation && cause.edge === 'return',
   );
   const i = returned < 0 ? stateChanges.findIndex(({ cause }) => cause?.operation === operation) : returned;
   const now = stateChanges[i];
   if (object === undefined || now === undefined) return '';
-  const changed =
-    now.change === undefined ? '' : html` Change: <code>${formatName(now.change, STATES)}</code>.`;
+  const step = steps.find((one) => returned >= 0 && one.operation === operation && one.before !== one.after);
+  const inWords = (state: string): string => object.formatStates([state], STATES).replace(/^only /, '');
+  const change = now.change ?? (step && `${inWords(step.before)} → ${inWords(step.after)}`);
+  const changed = change === undefined ? '' : html` Change: <code>${formatName(change, STATES)}</code>.`;
   const before = stateChanges.findLast(({ cause }, j) => j < i && cause?.operation !== operation);
   if (
     before !== undefined &&

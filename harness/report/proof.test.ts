@@ -55,6 +55,15 @@ test('a compare-and-set counts as the origin of the value that it wrote', () => 
   expect(describe(proof([first, cas, write, read])).at(-1)).toContain('gets 9, the value of client 1’s cas');
 });
 
+test.each([
+  ['write', 5, 4, 'Change: an older value → 5. From now on x can be only 5.'],
+  ['add', 5, 4, 'Change: 0 → 5. From now on x can be only 5.'],
+  ['add', 5, [], 'Change: absent → present. From now on element 5 can be only present.'],
+])('the steps say what %s %j changed before a read of %j', (f, input, output, expected) => {
+  const shown = proof([operation(1, f, [1, 2], { input }), operation(2, 'read', [3, 4], { output })]);
+  expect(describe(shown)[0]).toContain(expected);
+});
+
 test('a value that no operation wrote is reported as such', () => {
   expect(describe(proof([operation(1, 'read', [1, 2], { output: 9 })]))).toEqual([
     'Client 1 reads x from n1 and gets 9, which none of these operations wrote.',

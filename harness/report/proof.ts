@@ -2,7 +2,7 @@ import type { Anomaly } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
 import { accusedKeys } from './accused-keys.ts';
-import { replay, type StateChange, type ShownObject } from './replay.ts';
+import { replay, type ReplayStep, type StateChange, type ShownObject } from './replay.ts';
 import { omitsWrites, sequentialSpecOf } from './sequential-specs.ts';
 import { modelStates } from './model-states.ts';
 import { compareLists } from './compared-lists.ts';
@@ -20,6 +20,8 @@ export interface Proof {
   readonly contradicted?: Contradiction;
   readonly object?: ShownObject;
   readonly stateChanges: readonly StateChange[];
+  /** The order that {@link replay} found. The checker's states have their changes already. */
+  readonly steps: readonly ReplayStep[];
   /** The faults that were active when the impossible operation was invoked. */
   readonly activeFaults: readonly FaultInterval[];
   /** Who held a lock or a lease when. */
@@ -60,6 +62,7 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
     ...(contradicted && { contradicted }),
     ...(states && { object: states.object }),
     stateChanges: states?.stateChanges ?? [],
+    steps: states?.steps ?? [],
     activeFaults: [...counterexample.faults, ...(counterexample.otherFaults ?? [])].filter(
       ({ from, to }) => from <= impossible.call && (to === undefined || to > impossible.call),
     ),

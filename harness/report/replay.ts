@@ -20,6 +20,15 @@ export interface Replay {
   readonly stateChanges: readonly StateChange[];
   /** The operation whose return leaves no possible state. Absent if the operations are linearizable. */
   readonly impossible?: ShownOperation;
+  /** One order that is legal until the impossible operation returns. */
+  readonly steps?: readonly ReplayStep[];
+}
+
+/** An operation that took effect between two states. */
+export interface ReplayStep {
+  readonly operation: ShownOperation;
+  readonly before: string;
+  readonly after: string;
 }
 
 /** The possible states from a call or return until the next one. `from` is in seconds since the run began. */
@@ -60,6 +69,8 @@ const MOST_CONFIGURATIONS = 20_000;
 interface Configuration {
   readonly state: string;
   readonly done: number;
+  /** One order that leads to it. */
+  readonly steps: readonly ReplayStep[];
 }
 
 /** Returns `undefined` if the search exceeds its limits. */
@@ -67,16 +78,15 @@ export function replay(operations: readonly ShownOperation[], object: Sequential
   const effective = operations.filter((operation) => operation.outcome !== 'fail');
   if (effective.length > MOST_OPERATIONS) return undefined;
   const stateChanges: StateChange[] = [];
-  let possible: readonly Configuration[] = [{ state: object.initial, done: 0 }];
+  let possible: readonly Configuration[] = [{ state: object.initial, done: 0, steps: [] }];
   let open = 0;
   for (const { operation, bit, edge, at } of edges(effective)) {
     if (edge === 'call') open |= bit;
     else {
-      possible = possible
-        .filter(({ done }) => done & bit)
-        .map(({ state, done }) => ({ state, done: done & ~bit }));
+      const steps = possible[0]?.steps ?? [];
+      possible = possible.filter(({ done }) => done & bit).map((one) => ({ ...one, done: one.done & ~bit }));
       open &= ~bit;
-      if (possible.length === 0) return { stateChanges, impossible: operation };
+      if (possible.length === 0) return { stateChanges, impossible: operation, steps };
     }
     const reachable = closure(possible, open, effective, object);
     if (reachable === undefined) return undefined;
@@ -115,13 +125,17 @@ function closure(
 ): Configuration[] | undefined {
   const reached = new Map(from.map((one) => [`${one.done} ${one.state}`, one]));
   // Iterating over a Map includes entries that are added meanwhile, so this ends at a fixed point.
-  for (const { state, done } of reached.values()) {
+  for (const { state, done, steps } of reached.values()) {
     for (const [i, operation] of operations.entries()) {
       const bit = 1 << i;
       if (!(open & bit) || done & bit) continue;
       const next = object.step(state, operation);
       if (next === undefined) continue;
-      const one = { state: next, done: done | bit };
+      const one = {
+        state: next,
+        done: done | bit,
+        steps: [...steps, { operation, before: state, after: next }],
+      };
       reached.set(`${one.done} ${one.state}`, reached.get(`${one.done} ${one.state}`) ?? one);
     }
     if (reached.size > MOST_CONFIGURATIONS) return undefined;

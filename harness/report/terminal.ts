@@ -17,6 +17,7 @@ import {
   formatInvocation,
   formatKey,
   formatName,
+  formatResponse,
   plural,
   formatDuration,
 } from './format.ts';
@@ -140,9 +141,10 @@ function longestOrder({ counterexample }: Result, paint: Paint, width: number): 
   const { length = 0, last = [], state = '' } = counterexample?.longestOrder ?? {};
   const end = last.at(-1)?.operation;
   if (end === undefined) return [];
+  const refusal = end.output === false ? ` (${formatResponse(end)})` : '';
   const text =
     `The longest legal order${end.key === undefined ? '' : ` on ${formatKey(end.key)}`} has ${plural(length, 'operation')}. ` +
-    `It ends with client ${end.process}’s ${formatInvocation(end)} and leaves ${formatName(state, 160)}.`;
+    `It ends with client ${end.process}’s ${formatInvocation(end)}${refusal} and leaves ${formatName(state, 160)}.`;
   return wrapped([{ text, kind: 'plain' }], paint, width);
 }
 
