@@ -272,6 +272,17 @@ test('verify rejects a counterexample that lacks a write which explains its read
   expect(verify({ ...verdict, anomalies }, history, account)).toContain('have a legal order');
 });
 
+test('a model that changes the state it is given is rejected', () => {
+  const inPlace: Model<Operations, Set<unknown>> = {
+    name: 'in place',
+    initial: new Set(),
+    step: (taken, op) => taken.add(op.input),
+  };
+  expect(() => check(inPlace, historyFromPicture('A |reserve 1 → true|'))).toThrow(
+    'the model in place changed the state that it was given for reserve',
+  );
+});
+
 test('a model may depend on the time of an operation', () => {
   const limiter: Model<Operations, number> = {
     name: 'one request in 40 ms',

@@ -8,6 +8,9 @@ import { identityOf, successors } from './successors.ts';
 /** The operation is illegal in this state. */
 export const NO_STATE: number = -1;
 
+/** The first calls of `step` for an object are watched for changes of their state. Watching all would double the cost. */
+const WATCHED_STEPS = 32;
+
 const SAME_IN_KIND: ReadonlySet<unknown> = new Set(['f', 'key', 'input', 'output', 'outcome']);
 
 /**
@@ -26,6 +29,7 @@ export class States<Ops extends Operations, State> {
   readonly #transitions = new PairMap();
 
   #textBytes = 0;
+  #watched = 0;
 
   /** Whether `step` has read something in which operations of a kind differ: the process, the node, a time. */
   readsMore = false;
@@ -72,11 +76,21 @@ export class States<Ops extends Operations, State> {
     const before = this.#states[from];
     const next: number[] = [];
     for (const state of this.members(from))
-      for (const after of successors(this.#model, state, operation))
+      for (const after of this.#successors(state, operation))
         next.push(after === before ? from : this.number(after));
     const to = next.length > 1 ? this.#numberOfSet(next) : (next[0] ?? NO_STATE);
     this.#transitions.add(from, kind, to);
     return to;
+  }
+
+  #successors(state: State, operation: Operation<Ops>): readonly State[] {
+    if (this.#watched++ >= WATCHED_STEPS) return successors(this.#model, state, operation);
+    const before = identityOf(state);
+    const all = successors(this.#model, state, operation);
+    if (Object.is(identityOf(state), before)) return all;
+    throw new TypeError(
+      `the model ${this.#model.name} changed the state that it was given for ${operation.f}: \`step\` must return a changed copy`,
+    );
   }
 
   #numberOfSet(numbers: readonly number[]): number {
