@@ -14,6 +14,7 @@ const mayImport: Record<string, readonly string[]> = {
   'harness/plan': ['checkers', 'harness'],
   'harness/agent': ['checkers', 'harness'],
   'harness/provision': ['checkers', 'harness', 'harness/agent'],
+  'harness/simulation': ['harness'],
   'harness/record': ['checkers', 'harness', 'harness/plan'],
   'harness/drive': ['checkers', 'harness', 'harness/plan', 'harness/record'],
   'harness/judge': ['checkers', 'harness', 'harness/plan', 'harness/record'],
@@ -31,7 +32,7 @@ const mayImport: Record<string, readonly string[]> = {
   'harness/in-tests': ['checkers', 'harness', 'harness/*'],
   workloads: ['harness', 'checkers'],
   nemesis: ['harness'],
-  'docker/kit': ['harness', 'checkers'],
+  'docker/kit': ['harness', 'harness/simulation', 'checkers'],
   docker: ['harness', 'workloads', 'docker/kit', 'checkers'],
 };
 

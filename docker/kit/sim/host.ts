@@ -3,7 +3,7 @@ import { NotApplied, Unreachable } from '../kit.ts';
 import type { Host, Timer } from '../kit.ts';
 import type { ReportLog } from '../report-log.ts';
 import { stateEvents } from '../state-events.ts';
-import type { Link } from './link.ts';
+import type { Link } from '../../../harness/simulation/link.ts';
 import type { Machine } from './machine.ts';
 import type { MessageLog } from './message-log.ts';
 import type { RealTimeRules } from './real-time-rules.ts';
@@ -36,7 +36,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
   const state = stateEvents(recorded.now, recorded.add);
   const logLine = (line: object): void => {
     const { role, term } = machine.status ?? {};
-    cluster.logLine(id, { time: Math.round(machine.wall()), node: id, role, term, ...line });
+    cluster.logLine(id, { time: Math.round(machine.clocks.wall()), node: id, role, term, ...line });
   };
   const after = (ms: number, callback: () => void): Timer => {
     let cancelled = false;
@@ -56,8 +56,8 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
     peers: [...cluster.machines.keys()].filter((other) => other !== id),
     random: { fraction: () => random.fraction(), below: (limit) => random.below(limit) },
     clock: {
-      wall: () => machine.wall(),
-      monotonic: () => machine.monotonic(),
+      wall: () => machine.clocks.wall(),
+      monotonic: () => machine.clocks.monotonic(),
       after,
       sleep: (ms) => new Promise((wake) => void after(ms, wake)),
     },

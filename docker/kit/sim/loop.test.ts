@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import testProtocol from '../testing/test-protocol.ts';
 import type { MakeNode, Messages, Protocol } from '../kit.ts';
-import { drainMicrotasks } from './drain.ts';
-import { runSimulation, type Draining } from './loop.ts';
-import { timeOf } from './time.ts';
-import { Timeline } from './timeline.ts';
+import { drainMicrotasks } from '../../../harness/simulation/drain.ts';
+import { runSimulation, type Draining } from '../../../harness/simulation/loop.ts';
+import { timeOf } from '../../../harness/simulation/time.ts';
+import { Timeline } from '../../../harness/simulation/timeline.ts';
 import { World } from './world.ts';
 
 const make = (testProtocol as unknown as Protocol)({ options: {}, bug: undefined });

@@ -1,17 +1,17 @@
-import { SkewedClock } from '../../../harness/skewed-clock.ts';
-import type { ClockOffset, ClockName, Skew } from '../../../harness/clock.ts';
+import { Clocks } from '../../../harness/simulation/clocks.ts';
 import type { Random } from '../../../harness/random.ts';
 import { AT_MESSAGE, MAX_OTHER_MESSAGES, parseFailpoint, type Failpoint } from '../failpoints.ts';
 import type { JournalRecord } from '../journal.ts';
 import type { Messages, Node, Status } from '../kit.ts';
 import type { SimContext } from './context.ts';
-import { nodeContext } from './uncaught-errors.ts';
+import { nodeContext } from '../../../harness/simulation/uncaught-errors.ts';
 
 /** A simulated machine. It has a disk and clocks and, while it is up, runs a node. */
 export class Machine {
   readonly id: string;
   readonly context: SimContext;
   readonly random: Random;
+  readonly clocks: Clocks;
   /** Incremented by each start and crash. Callbacks of an earlier incarnation are dropped. */
   incarnation = 0;
   up = false;
@@ -33,14 +33,11 @@ export class Machine {
   /** Runs code of the current incarnation, see {@link nodeContext}. */
   #enter: <T>(run: () => T) => T = (run) => run();
   readonly #make: (machine: Machine) => Node<Messages, Messages>;
-  readonly #clocks: Readonly<Record<ClockName, SkewedClock>> = {
-    wall: new SkewedClock(),
-    monotonic: new SkewedClock(),
-  };
 
   constructor(context: SimContext, id: string, make: (machine: Machine) => Node<Messages, Messages>) {
     this.context = context;
     this.id = id;
+    this.clocks = new Clocks(context);
     this.#make = make;
     this.random = context.random.fork(`machine ${id}`);
   }
@@ -130,24 +127,6 @@ export class Machine {
     for (const run of missed) this.context.after(0, () => this.whenRunning(run));
   }
 
-  /** Skew a clock. The monotonic clock also drives the node's timers. */
-  skew(clock: ClockName, skew: Skew): void {
-    this.#clocks[clock].skew(skew, this.context.now);
-  }
-
-  clockOffset(clock: ClockName): ClockOffset {
-    const { now } = this.context;
-    return { offsetMs: this.#clocks[clock].shown(now) - now, atMs: now };
-  }
-
-  monotonic(): number {
-    return this.#clocks.monotonic.shown(this.context.now);
-  }
-
-  wall(): number {
-    return 1_700_000_000_000 + this.#clocks.wall.shown(this.context.now);
-  }
-
   /** Run `callback` now, or when the node is resumed. Dropped if the node crashes first. */
   whenRunning(run: () => void): void {
     if (this.#deferredByPause) this.#deferredByPause.push(this.context.withCause(run));
@@ -172,7 +151,7 @@ export class Machine {
    */
   schedule(ms: number, run: () => void): void {
     const { incarnation } = this;
-    this.context.after(ms / this.#clocks.monotonic.rate, () =>
+    this.context.after(ms / this.clocks.rate, () =>
       this.whenRunning(() => {
         if (this.incarnation === incarnation) run();
       }),

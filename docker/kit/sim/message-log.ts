@@ -1,6 +1,6 @@
 import type { StateEvent } from '../../../harness/system.ts';
 import { termOf } from '../term.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../../harness/simulation/timeline.ts';
 
 /** A message between two nodes, or a node and a client. Times are in milliseconds of virtual time. */
 interface Message {

@@ -21,7 +21,7 @@ test('a lease has one holder at a time, on the clock of that holder', () => {
   const machine = (id: string, rate = 1, incarnation = 1) => ({
     id,
     incarnation,
-    monotonic: () => now * rate,
+    clocks: { monotonic: () => now * rate },
   });
   const [n1, n2] = [machine('n1', 2), machine('n2')];
   expect(rules.holds('a', 250, n1)).toBeUndefined();

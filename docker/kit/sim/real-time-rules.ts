@@ -2,7 +2,7 @@ import type { Key } from '../kit.ts';
 import { isAfter, type Version } from '../versions.ts';
 import type { Machine } from './machine.ts';
 
-type Holder = Pick<Machine, 'id' | 'incarnation' | 'monotonic'>;
+type Holder = Pick<Machine, 'id' | 'incarnation'> & { readonly clocks: Pick<Machine['clocks'], 'monotonic'> };
 
 interface Hold {
   readonly id: string;
@@ -37,9 +37,9 @@ export class RealTimeRules {
     const { id, incarnation } = machine;
     const held = this.#holds.get(subject);
     const isOwn = held?.id === id && held.incarnation === incarnation;
-    const isHeld = until > machine.monotonic();
+    const isHeld = until > machine.clocks.monotonic();
     if (isOwn || isHeld) this.#holds.set(subject, { id, incarnation, machine, until });
-    const remaining = held === undefined ? 0 : held.until - held.machine.monotonic();
+    const remaining = held === undefined ? 0 : held.until - held.machine.clocks.monotonic();
     return !isOwn && isHeld && remaining > 0
       ? `holds ${subject}, although ${held?.id} still holds it for ${remaining.toFixed(1)} ms`
       : undefined;

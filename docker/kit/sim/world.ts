@@ -1,19 +1,19 @@
 import { isMistake } from '../../../harness/errors.ts';
-import { seeded, type Random } from '../../../harness/random.ts';
-import { CLIENTS, type ShapedLink } from '../../../harness/runtime.ts';
+import type { Random } from '../../../harness/random.ts';
+import { CLIENTS } from '../../../harness/runtime.ts';
 import { parseFailpoint } from '../failpoints.ts';
 import { NotApplied, Unreachable, type Key, type MakeNode, type Messages, type Status } from '../kit.ts';
 import { clientMethod } from '../method.ts';
 import { ReportLog } from '../report-log.ts';
 import { hostOf, type SimCluster } from './host.ts';
-import { Link } from './link.ts';
+import { SimulatedNetwork } from '../../../harness/simulation/network.ts';
 import { Machine } from './machine.ts';
 import { MessageLog } from './message-log.ts';
 import { RealTimeRules } from './real-time-rules.ts';
 import { ConnectionRefused, request } from './request.ts';
 import type { SimContext } from './context.ts';
-import type { Timeline } from './timeline.ts';
-import { randomConditions, type NetworkConditions } from './conditions.ts';
+import type { Timeline } from '../../../harness/simulation/timeline.ts';
+import type { NetworkConditions } from '../../../harness/simulation/conditions.ts';
 
 /** How often a client's connection retransmits while its link is cut. */
 const RETRY_MS = 25;
@@ -37,15 +37,10 @@ export interface WorldOptions {
   readonly conditions?: Partial<NetworkConditions>;
 }
 
-/**
- * A simulated cluster. Every source of randomness has its own stream, so that one does not affect the others.
- */
-export class World implements SimContext, SimCluster {
+/** A simulated cluster whose machines run nodes of the kit. */
+export class World extends SimulatedNetwork implements SimContext, SimCluster {
   /** A running hash of all events in order. Two runs with the same hash were equal. */
   traceHash = 0x811c9dc5;
-  readonly timeline: Timeline;
-  readonly random: Random;
-  readonly conditions: NetworkConditions;
   readonly machines: ReadonlyMap<string, Machine>;
   /** Unexpected errors that nodes threw. */
   readonly nodeErrors: string[] = [];
@@ -56,28 +51,17 @@ export class World implements SimContext, SimCluster {
   readonly #reports: ReadonlyMap<string, ReportLog>;
   /** Called for each change of a node's role. */
   readonly roleWatchers: Set<(id: string, status: Status) => void> = new Set();
-  readonly #links = new Map<string, Link>();
   readonly #clientRandom: Random;
 
   constructor({ timeline, seed, nodes, make, conditions }: WorldOptions) {
-    this.timeline = timeline;
+    super(timeline, seed, conditions);
     this.messageLog = new MessageLog(timeline);
-    this.random = seeded(seed);
     this.#clientRandom = this.random.fork('clients');
-    this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
     this.nodeLogs = new Map(nodes.map((id) => [id, []]));
     this.#reports = new Map(nodes.map((id) => [id, new ReportLog(id, () => timeline.now)]));
     this.machines = new Map(
       nodes.map((id) => [id, new Machine(this, id, (machine) => make(hostOf(machine, this)))]),
     );
-  }
-
-  get now(): number {
-    return this.timeline.now;
-  }
-
-  after(ms: number, then: () => void): void {
-    this.timeline.after(ms, then);
   }
 
   withCause(callback: () => void): () => void {
@@ -92,27 +76,6 @@ export class World implements SimContext, SimCluster {
     const machine = this.machines.get(id);
     if (!machine) throw new RangeError(`there is no node ${id}`);
     return machine;
-  }
-
-  link(from: string, to: string): Link {
-    const name = `${from}>${to}`;
-    let link = this.#links.get(name);
-    if (!link) this.#links.set(name, (link = new Link(this, name)));
-    return link;
-  }
-
-  /** Cut exactly these links, and no others. */
-  setCuts(cuts: readonly { readonly from: string; readonly to: string }[]): void {
-    for (const link of this.#links.values()) link.cut = false;
-    for (const { from, to } of cuts) this.link(from, to).cut = true;
-    this.trace(`cuts ${cuts.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
-  }
-
-  /** Shape these links, and remove the shaping from all others. */
-  setShaping(shaped: readonly ShapedLink[]): void {
-    const shapings = new Map(shaped.map(({ from, to, ...shaping }) => [this.link(from, to), shaping]));
-    for (const link of this.#links.values()) link.shape(shapings.get(link) ?? {});
-    this.trace(`shaped ${shaped.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
   }
 
   /**

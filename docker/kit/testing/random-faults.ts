@@ -1,8 +1,8 @@
 import { seeded, type Random } from '../../../harness/random.ts';
 import type { MakeNode, Messages } from '../kit.ts';
-import { runSimulation } from '../sim/loop.ts';
-import { timeOf } from '../sim/time.ts';
-import { Timeline } from '../sim/timeline.ts';
+import { runSimulation } from '../../../harness/simulation/loop.ts';
+import { timeOf } from '../../../harness/simulation/time.ts';
+import { Timeline } from '../../../harness/simulation/timeline.ts';
 import { World } from '../sim/world.ts';
 
 export interface RandomFaults {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { MakeNode, Messages } from '../../kit/index.ts';
-import { runSimulation } from '../../kit/sim/loop.ts';
-import { timeOf } from '../../kit/sim/time.ts';
-import { Timeline } from '../../kit/sim/timeline.ts';
+import { runSimulation } from '../../../harness/simulation/loop.ts';
+import { timeOf } from '../../../harness/simulation/time.ts';
+import { Timeline } from '../../../harness/simulation/timeline.ts';
 import { World } from '../../kit/sim/world.ts';
 import protocol, { ROUND_MS } from './gossip.ts';
 

@@ -1,7 +1,7 @@
 import type { DurableList, MakeNode, Messages } from '../../../kit/index.ts';
-import { runSimulation } from '../../../kit/sim/loop.ts';
-import { timeOf } from '../../../kit/sim/time.ts';
-import { Timeline } from '../../../kit/sim/timeline.ts';
+import { runSimulation } from '../../../../harness/simulation/loop.ts';
+import { timeOf } from '../../../../harness/simulation/time.ts';
+import { Timeline } from '../../../../harness/simulation/timeline.ts';
 import { World } from '../../../kit/sim/world.ts';
 
 /** An action that the coordinator is about to take. */

@@ -1,4 +1,4 @@
-import type { Random } from '../../../harness/random.ts';
+import type { Random } from '../random.ts';
 
 /**
  * The behaviour of links and disks without faults. Loss and duplication apply to datagrams; streams

@@ -1,4 +1,4 @@
-import type { Time } from '../../../harness/time.ts';
+import type { Time } from '../time.ts';
 import type { Timeline } from './timeline.ts';
 
 /** The {@link Time} of a simulated run, for the test driver, the clients and the faults. */

@@ -1,6 +1,6 @@
-import type { LinkMeasurement, PacketTrain } from '../../../harness/runtime.ts';
+import type { LinkMeasurement, PacketTrain } from '../runtime.ts';
 import type { Link } from './link.ts';
-import type { SimContext } from './context.ts';
+import type { LinkContext } from './context.ts';
 
 /**
  * The packet interval of {@link holdConnection}. If one packet in twenty resets the connection, a probe of
@@ -16,7 +16,7 @@ const UDP_HEADERS = 28;
  * {@link NetworkConditions} are the same with and without a fault.
  */
 export async function measureLink(
-  context: SimContext,
+  context: LinkContext,
   link: Link,
   train: PacketTrain,
 ): Promise<LinkMeasurement> {
@@ -63,7 +63,7 @@ export async function measureLink(
 
 /** Keep a connection busy for `ms` milliseconds, and return whether it survived. */
 export async function holdConnection(
-  context: SimContext,
+  context: LinkContext,
   link: Link,
   ms: number,
 ): Promise<'held' | 'reset' | 'silent'> {
@@ -74,5 +74,5 @@ export async function holdConnection(
   return 'held';
 }
 
-const sleep = (context: SimContext, ms: number): Promise<void> =>
+const sleep = (context: LinkContext, ms: number): Promise<void> =>
   new Promise((wake) => context.after(ms, wake));

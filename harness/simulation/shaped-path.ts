@@ -1,5 +1,5 @@
-import type { Random } from '../../../harness/random.ts';
-import type { Shaping } from '../../../harness/runtime.ts';
+import type { Random } from '../random.ts';
+import type { Shaping } from '../runtime.ts';
 
 /**
  * The length of the queue in front of a link with limited bandwidth. Packets that would wait for longer are

@@ -1,11 +1,11 @@
-import type { Random } from '../../../harness/random.ts';
-import type { Shaping } from '../../../harness/runtime.ts';
+import type { Random } from '../random.ts';
+import type { Shaping } from '../runtime.ts';
 import { type PacketOutcome, ShapedPath } from './shaped-path.ts';
-import type { SimContext } from './context.ts';
+import type { LinkContext } from './context.ts';
 
 /** Linux's first retransmission timeout. It doubles with each retransmission. */
 const RETRANSMISSION_MS = 200;
-/** A connection that carries nothing for this long is closed, as in `real/stream.ts`. */
+/** A connection that carries nothing for this long is closed, as in the kit's `real/stream.ts`. */
 const CONNECTION_TIMEOUT_MS = 600;
 /** The assumed size of a message if the caller does not give one. */
 const DEFAULT_BYTES = 200;
@@ -30,10 +30,10 @@ export class Link {
    */
   #held: (() => void)[] = [];
   readonly #random: Random;
-  readonly #context: SimContext;
+  readonly #context: LinkContext;
   readonly #name: string;
 
-  constructor(context: SimContext, name: string) {
+  constructor(context: LinkContext, name: string) {
     this.#context = context;
     this.#name = name;
     this.#random = context.random.fork(`link ${name}`);

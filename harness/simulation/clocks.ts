@@ -1,0 +1,53 @@
+import type { ClockName, ClockOffset, NodeClock, Skew } from '../clock.ts';
+import type { Blueprint } from '../runtime.ts';
+import { SkewedClock } from '../skewed-clock.ts';
+
+/** The time of day at which every simulation begins, in ms since 1970. */
+const EPOCH_MS = 1_700_000_000_000;
+
+/** The two clocks of a simulated machine. All times are in ms. */
+export class Clocks {
+  readonly #correct: { readonly now: number };
+  readonly #clocks: Readonly<Record<ClockName, SkewedClock>> = {
+    wall: new SkewedClock(),
+    monotonic: new SkewedClock(),
+  };
+
+  constructor(correct: { readonly now: number }) {
+    this.#correct = correct;
+  }
+
+  /** The speed of the monotonic clock, which also drives timers. */
+  get rate(): number {
+    return this.#clocks.monotonic.rate;
+  }
+
+  monotonic(): number {
+    return this.#clocks.monotonic.shown(this.#correct.now);
+  }
+
+  wall(): number {
+    return EPOCH_MS + this.#clocks.wall.shown(this.#correct.now);
+  }
+
+  skew(clock: ClockName, skew: Skew): void {
+    this.#clocks[clock].skew(skew, this.#correct.now);
+  }
+
+  /** The interface for faults. */
+  asNodeClock(node: string, log: Blueprint['log'], isUp: () => boolean): NodeClock {
+    return {
+      set: async (clock, skew) => {
+        log({ node, action: 'skew', clock, skew });
+        this.skew(clock, skew);
+      },
+      read: async () =>
+        isUp() ? [{ process: node, wall: this.#offset('wall'), monotonic: this.#offset('monotonic') }] : [],
+    };
+  }
+
+  #offset(clock: ClockName): ClockOffset {
+    const { now } = this.#correct;
+    return { offsetMs: this.#clocks[clock].shown(now) - now, atMs: now };
+  }
+}

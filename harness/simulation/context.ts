@@ -1,0 +1,14 @@
+import type { Random } from '../random.ts';
+import type { NetworkConditions } from './conditions.ts';
+
+/** What links use of the simulation that they are part of. */
+export interface LinkContext {
+  /** Milliseconds of virtual time. */
+  readonly now: number;
+  readonly random: Random;
+  readonly conditions: NetworkConditions;
+  /** Run `callback` after `ms` of virtual time. */
+  after(ms: number, callback: () => void): void;
+  /** Add an event to the trace of everything that happened. */
+  trace(text: string): void;
+}

@@ -1,0 +1,67 @@
+import { seeded, type Random } from '../random.ts';
+import type { Link as LinkEnds, Network, ShapedLink } from '../runtime.ts';
+import { randomConditions, type NetworkConditions } from './conditions.ts';
+import type { LinkContext } from './context.ts';
+import { holdConnection, measureLink } from './link-measurement.ts';
+import { Link } from './link.ts';
+import type { Timeline } from './timeline.ts';
+
+/**
+ * The network of a simulated cluster: all its links, with their faults. Subclasses add the machines. Every source of
+ * randomness has its own stream, so that one does not affect the others.
+ */
+export abstract class SimulatedNetwork implements LinkContext {
+  readonly timeline: Timeline;
+  readonly random: Random;
+  readonly conditions: NetworkConditions;
+  readonly #links = new Map<string, Link>();
+
+  /** @param conditions overrides of the conditions that the seed chooses */
+  constructor(timeline: Timeline, seed: number, conditions: Partial<NetworkConditions> = {}) {
+    this.timeline = timeline;
+    this.random = seeded(seed);
+    this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
+  }
+
+  abstract trace(text: string): void;
+
+  get now(): number {
+    return this.timeline.now;
+  }
+
+  after(ms: number, then: () => void): void {
+    this.timeline.after(ms, then);
+  }
+
+  link(from: string, to: string): Link {
+    const name = `${from}>${to}`;
+    let link = this.#links.get(name);
+    if (!link) this.#links.set(name, (link = new Link(this, name)));
+    return link;
+  }
+
+  /** Cut exactly these links, and no others. */
+  setCuts(cuts: readonly LinkEnds[]): void {
+    for (const link of this.#links.values()) link.cut = false;
+    for (const { from, to } of cuts) this.link(from, to).cut = true;
+    this.trace(`cuts ${cuts.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
+  }
+
+  /** Shape these links, and remove the shaping from all others. */
+  setShaping(shaped: readonly ShapedLink[]): void {
+    const shapings = new Map(shaped.map(({ from, to, ...shaping }) => [this.link(from, to), shaping]));
+    for (const link of this.#links.values()) link.shape(shapings.get(link) ?? {});
+    this.trace(`shaped ${shaped.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
+  }
+
+  /** The interface for faults. */
+  asNetwork(): Network {
+    return {
+      setCuts: async (cuts) => this.setCuts(cuts),
+      setShaping: async (links) => this.setShaping(links),
+      probe: async (links) => links.map(({ from, to }) => this.link(from, to).carries),
+      measure: ({ from, to }, train) => measureLink(this, this.link(from, to), train),
+      holdConnection: ({ from, to }, ms) => holdConnection(this, this.link(from, to), ms),
+    };
+  }
+}
