@@ -14,7 +14,7 @@ const mayImport: Record<string, readonly string[]> = {
   'harness/plan': ['checkers', 'harness'],
   'harness/agent': ['checkers', 'harness'],
   'harness/provision': ['checkers', 'harness', 'harness/agent'],
-  'harness/simulation': ['harness'],
+  'harness/simulation': ['checkers', 'harness', 'harness/drive'],
   'harness/record': ['checkers', 'harness', 'harness/plan'],
   'harness/drive': ['checkers', 'harness', 'harness/plan', 'harness/record'],
   'harness/judge': ['checkers', 'harness', 'harness/plan', 'harness/record'],

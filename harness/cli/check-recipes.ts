@@ -5,6 +5,7 @@ import { LabrysError, UsageError } from '../errors.ts';
 import type { Plan } from '../plan/plan.ts';
 import { checkInterpreter, missingCommand } from '../missing-command.ts';
 import type { Member } from '../runtime.ts';
+import { nodeCommand } from '../simulation/programs/command.ts';
 import { locatedMessage, locationOf } from '../source-location.ts';
 import type { Settings, System } from '../system.ts';
 import { problemsOfRecipe } from './validate.ts';
@@ -12,13 +13,13 @@ import { problemsOfRecipe } from './validate.ts';
 /**
  * Call the system's `recipe` before anything is started, with members like those of the run. Throws a
  * {@link UsageError} that names the file and line if it fails or returns something else than a recipe, and an
- * {@link EnvironmentError} if this machine lacks the program.
+ * {@link EnvironmentError} if this machine lacks the program, or the simulation cannot run it.
  */
 export function checkRecipes(plan: Plan, system: System, settings: Settings): void {
-  if (plan.runtime === 'sim') return;
+  if (plan.runtime === 'sim' && system.simulation !== undefined) return;
   const members = plan.nodes.map((name, i) => exampleMember(name, i + 1, system));
   // All nodes of a container image or an upload have the same files, and listing them takes time.
-  for (const self of plan.runtime === 'local' ? members : members.slice(0, 1)) {
+  for (const self of plan.runtime === 'local' || plan.runtime === 'sim' ? members : members.slice(0, 1)) {
     const recipe = recipeFor(self, members, system, settings);
     const problems = problemsOfRecipe(recipe);
     if (problems.length > 0)
@@ -26,11 +27,14 @@ export function checkRecipes(plan: Plan, system: System, settings: Settings): vo
         `${positionOf(system, members, settings) ?? plan.system}: the recipe of ${system.name} for ${self.name} is not valid:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
         { hint: "It should look like { command: ['my-server', '--port', '8080'] }." },
       );
-    if (plan.runtime !== 'local') continue;
-    const [name = ''] = recipe.command;
-    const program = commandPath(name, recipe.env?.['PATH']);
-    if (program === undefined) throw missingCommand(name);
-    checkInterpreter(program);
+    if (plan.runtime === 'sim') nodeCommand(recipe);
+    else if (plan.runtime !== 'local') continue;
+    else {
+      const [name = ''] = recipe.command;
+      const program = commandPath(name, recipe.env?.['PATH']);
+      if (program === undefined) throw missingCommand(name);
+      checkInterpreter(program);
+    }
     const relativePath = recipe.command.find(
       (word, i) => i > 0 && /^\.\.?\//.test(word) && statSync(word, { throwIfNoEntry: false })?.isFile(),
     );

@@ -31,8 +31,10 @@ export class ClusterTeardown implements AsyncDisposable {
     );
   }
 
-  async keepData(): Promise<void> {
+  /** @param saveSimulated saves the data of a simulated cluster, which is down already */
+  async keepData(saveSimulated?: () => void): Promise<void> {
     try {
+      saveSimulated?.();
       const missing = (await this.cluster?.keepData?.()) ?? [];
       for (const line of missing) this.#report(line);
     } catch (error) {

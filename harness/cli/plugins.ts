@@ -41,6 +41,9 @@ export async function loadSystem(named: string): Promise<System> {
   if (isProgram(named)) return (await import('../../docker/maelstrom/system.ts')).maelstromSystem(named);
   return (await load('system', fileOf('system', named), named)) as System;
 }
+/** The path of the module that exports a system. Undefined for a program. */
+export const systemFile = (named: string): string | undefined =>
+  isProgram(named) ? undefined : fileOf('system', named);
 /** Load a workload by its name or file. The file of a system gives the workload `name` of its clients. */
 export const loadWorkload = async (named: string, name = named): Promise<AnyWorkload> =>
   (await load('workload', workloadFile(named), named, (exported) =>

@@ -24,6 +24,10 @@ import { versionOf } from './version.ts';
 import type { TestOptions } from './test-command.ts';
 import { selectRuntime, type SelectedRuntime } from './select-runtime.ts';
 
+/** Operations per second. Bugs depend on the order of events more than on their number, so many quiet runs find most. With
+ * fewer, the operations of a fast program rarely overlap. */
+const SIMULATED_PROGRAM_RATE = 100;
+
 /** A test that is ready to start: plug-ins are loaded, options validated, and the plan is created. */
 export interface PreparedTest {
   readonly plan: Plan;
@@ -79,7 +83,7 @@ export async function prepare(
     throw new UsageError(`--nemesis ${nemesis} would run as root on ${machines.names.join(', ')}`, {
       hint: 'Others may use these machines. If faults are allowed on them, add --yes.',
     });
-  const environment = await selectRuntime(system, seed, settings, machines?.config);
+  const environment = await selectRuntime(system, specifier, seed, settings, machines?.config);
   const nodes =
     options.nodes === undefined ? machines?.nodes : parseInteger('--nodes', options.nodes, 1, 200);
   const { faults, possible, everyFault, unavailable } = await loadFaults(
@@ -109,7 +113,7 @@ export async function prepare(
       specifier,
       name: system.name,
       size: system.size,
-      rate: system.rate,
+      rate: system.rate ?? (environment.system && SIMULATED_PROGRAM_RATE),
       // Protocols on the kit have short timeouts.
       ...(system.simulation === undefined && { electionMs: maxElectionMs(system) }),
     },

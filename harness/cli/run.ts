@@ -31,6 +31,7 @@ import type { ProgressView } from './progress-view.ts';
 import { checkProgress } from './check-progress.ts';
 import { checkLogs } from './check-logs.ts';
 import { errorMessage } from './error-message.ts';
+import { differenceOnRepeating } from './simulate.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
 import { UnawaitedErrors } from './unawaited-errors.ts';
 
@@ -96,7 +97,8 @@ export async function runTest(
   record(folder, { plan, result, tookSeconds: performance.now() / 1000 }, view);
   await stopped;
   const isDataWanted = keepData === 'always' || (keepData === 'violation' && result.verdict === 'violation');
-  if (isDataWanted && !interrupts.abandon.aborted) await teardown.keepData();
+  if (isDataWanted && !interrupts.abandon.aborted)
+    await teardown.keepData(() => environment.saveData?.(folder));
   await teardown.takeDown();
   try {
     shortenLogs(folder);
@@ -168,12 +170,13 @@ async function runCluster(
         violation.signal,
         ...(unawaited ? [unawaited.signal] : []),
       ]);
+      signal.addEventListener('abort', () => environment.trace?.end());
       const sockets = process.env[SOCKETS];
       if (plan.stopOnViolation) void stopOnViolation();
       try {
         const { failure } = await drive({
           plan,
-          system,
+          system: environment.system ?? system,
           settings,
           workload,
           faults: [...faults.values()],
@@ -186,9 +189,10 @@ async function runCluster(
           signal,
           ...(sockets !== undefined && {
             beforeLoad: () =>
-              environment.outside(() =>
-                serveCluster(sockets, cluster, simulated ? [] : Object.keys(system.ports), signal),
-              ),
+              environment.outside(() => {
+                environment.trace?.end();
+                return serveCluster(sockets, cluster, simulated ? [] : Object.keys(system.ports), signal);
+              }),
           }),
           onReady,
           onProgress: (now) => view.update(now),
@@ -201,7 +205,7 @@ async function runCluster(
         else if (violation.signal.aborted) recorder.mark('interrupted', 'it was stopped at a violation');
       } finally {
         ended.abort();
-        // In the simulation there is no data to keep, and the nodes' logs are written when they end.
+        // In the simulation, the nodes' logs are written when they end.
         if (simulated) await teardown.takeDown();
       }
     });
@@ -210,6 +214,12 @@ async function runCluster(
       await environment.time.sleep(LAST_OUTPUT_MS);
     }
     await checkLogs(prepared, folder, recorder);
+    const difference = interrupts.stop.aborted ? undefined : await differenceOnRepeating(prepared);
+    if (difference !== undefined) recorder.mark('unrepeatable', difference);
+  } catch (error) {
+    // Simulated clients that crash end the simulation itself.
+    if (!(error instanceof ClientError)) throw error;
+    recorder.mark('failed', errorMessage(error), { details: { faultyClient: true } });
   } finally {
     recorder.close();
     memory?.save(folder);

@@ -1,15 +1,22 @@
 import { EnvironmentError } from '../errors.ts';
 import type { Config } from '../config.ts';
 import type { Runtime, RuntimeName, Maintenance } from '../runtime.ts';
+import type { ProgramSimulation } from '../simulation/programs/runtime.ts';
 import type { Settings, Simulation, System } from '../system.ts';
 import { realTime } from '../time-real.ts';
+import { systemFile } from './plugins.ts';
 
-/** A runtime with its clock. Only the simulation has a clock of its own. */
-export type SelectedRuntime = Simulation;
+/** A runtime with its clock. Only the simulation has a clock of its own, and only that of Node programs has the rest. */
+export type SelectedRuntime = Simulation & Partial<ProgramSimulation>;
 
-/** Runtimes are loaded on demand: dockerode alone takes 300 ms. */
+/**
+ * Runtimes are loaded on demand: dockerode alone takes 300 ms.
+ *
+ * @param specifier the name or path by which the system was loaded
+ */
 export async function selectRuntime(
   system: System,
+  specifier: string,
   seed: number,
   settings: Settings,
   config: Config = {},
@@ -18,11 +25,16 @@ export async function selectRuntime(
     const runtime = await runtimeFor(settings.runtime, config);
     return { runtime, time: realTime(), run: (main) => main(), outside: (work) => work() };
   }
-  if (system.simulation === undefined)
-    throw new EnvironmentError(`${system.name} cannot be simulated: its nodes are not built on the kit`, {
-      hint: 'Use --runtime local or --runtime docker.',
-    });
-  return system.simulation(seed, settings);
+  if (system.simulation !== undefined) return system.simulation(seed, settings);
+  const file = systemFile(specifier);
+  if (file === undefined)
+    throw new EnvironmentError(
+      `${system.name} cannot be simulated: programs with Maelstrom’s protocol are child processes`,
+      {
+        hint: 'Use --runtime local or --runtime docker.',
+      },
+    );
+  return (await import('../simulation/programs/runtime.ts')).simulatePrograms(system, file, seed, settings);
 }
 
 async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Promise<Runtime> {
@@ -39,11 +51,8 @@ async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Pr
 }
 
 /** All runtimes, for their names and capabilities, which may depend on the configuration. */
-export async function allRuntimes(config: Config = {}): Promise<readonly Runtime[]> {
-  const { simulate } = await import('../../docker/kit/sim/runtime.ts');
-  const { runtime: sim } = simulate(0, () => {
-    throw new Error('this simulation has no nodes');
-  });
+export async function allRuntimes(config: Config = {}): Promise<readonly Omit<Runtime, 'provision'>[]> {
+  const { programRuntime: sim } = await import('../simulation/programs/runtime.ts');
   const real = (['local', 'docker', 'kubernetes', 'ssh'] as const).map((name) => runtimeFor(name, config));
   return [...(await Promise.all(real)), sim];
 }

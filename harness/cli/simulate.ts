@@ -1,12 +1,15 @@
 import { mkdirSync } from 'node:fs';
 import { readJsonl, type History, type Mark, type Verdict } from 'knossos-js';
-import { ClientError } from '../errors.ts';
+import { ClientError, LabrysError } from '../errors.ts';
 import { drive } from '../drive/drive.ts';
-import { memoryRecorder } from '../record/recorder.ts';
+import type { DriveSummary } from '../drive/request.ts';
+import { memoryRecorder, type Recorder } from '../record/recorder.ts';
 import { surveyFile } from '../judge/survey.ts';
 import { registerRun } from '../provision/run-registry.ts';
+import type { Cluster } from '../runtime.ts';
 import { checkLogs } from './check-logs.ts';
 import type { PreparedTest } from './prepare.ts';
+import { selectRuntime } from './select-runtime.ts';
 
 export interface SimulatedRun {
   readonly history: History;
@@ -33,27 +36,12 @@ export async function simulateTest(prepared: PreparedTest, folder?: string): Pro
     await using registration = await registerRun({ run: prepared.plan.run, folders: [] });
     return await simulateTest(prepared, registration.folder);
   }
-  const { plan, system, workload, settings, environment, faults } = prepared;
-  const { time, runtime } = environment;
+  const { plan, workload, environment } = prepared;
   mkdirSync(folder, { recursive: true });
-  const recorder = memoryRecorder(time);
-  const { signal } = new AbortController();
-  const log = (): void => {};
+  const recorder = memoryRecorder(environment.time);
   await environment.run(async () => {
-    const { run, nodes } = plan;
-    await using cluster = await runtime.provision(
-      {
-        run,
-        folder,
-        nodes,
-        ports: system.ports,
-        recipe: (self, members) => system.recipe(self, members, settings),
-        log,
-      },
-      signal,
-    );
-    const request = { plan, system, settings, workload, faults: [...faults.values()], cluster, time };
-    const { failure } = await drive({ ...request, recorder, log, signal });
+    await using cluster = await provision(prepared, folder);
+    const { failure } = await driveQuietly(prepared, cluster, recorder);
     if (failure instanceof ClientError) throw failure;
     if (failure !== undefined) recorder.mark('failed', failure.message);
   });
@@ -72,4 +60,63 @@ export async function simulateTest(prepared: PreparedTest, folder?: string): Pro
       }),
     );
   return { history, marks, verdicts, text };
+}
+
+/**
+ * Run the beginning of a simulated test of Node programs again, after the test itself. Returns the first event that differs, or
+ * undefined if there is none.
+ */
+export async function differenceOnRepeating(prepared: PreparedTest): Promise<string | undefined> {
+  const { plan, system, settings, environment: first } = prepared;
+  if (first.trace === undefined) return undefined;
+  const environment = await selectRuntime(system, plan.system, plan.seed, settings);
+  const { trace = first.trace } = environment;
+  const again = { ...prepared, environment };
+  // The cluster is not disposed, so it writes no files. Its threads end with the simulation.
+  const repeat = async (): Promise<unknown> =>
+    driveQuietly(again, await provision(again, ''), memoryRecorder(environment.time));
+  try {
+    await environment.run(() => Promise.race([repeat(), trace.completed]));
+  } catch (error) {
+    // The events before it tell how this run came to fail.
+    if (!(error instanceof LabrysError)) throw error;
+  }
+  return first.trace.firstDifference(trace);
+}
+
+const log = (): void => {};
+
+function provision(
+  { plan: { run, nodes }, system, settings, environment }: PreparedTest,
+  folder: string,
+): Promise<Cluster> {
+  return environment.runtime.provision(
+    {
+      run,
+      folder,
+      nodes,
+      ports: system.ports,
+      recipe: (self, members) => system.recipe(self, members, settings),
+      log,
+    },
+    new AbortController().signal,
+  );
+}
+
+function driveQuietly(prepared: PreparedTest, cluster: Cluster, recorder: Recorder): Promise<DriveSummary> {
+  const { plan, settings, workload, faults, environment } = prepared;
+  const { time, system = prepared.system } = environment;
+  const { signal } = new AbortController();
+  return drive({
+    plan,
+    system,
+    settings,
+    workload,
+    faults: [...faults.values()],
+    cluster,
+    time,
+    recorder,
+    log,
+    signal,
+  });
 }

@@ -112,7 +112,7 @@ function addRunOptions(
     .option('--clients <n>', 'number of concurrent clients (default: 20)')
     .option(
       '--rate <n|max>',
-      'operations per second over all clients; max: no limit (default: 300, or as the system says)',
+      'operations per second over all clients; max: no limit (default: as the system says, or 300; 100 for simulated Node programs)',
     )
     .option(
       '--deadline <duration>',

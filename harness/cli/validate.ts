@@ -12,6 +12,7 @@ export const problemsOfSystem = (plugin: unknown): string[] => {
     ['ready', 'function'],
     ['clients', 'array'],
     ['packages', 'function', 'optional'],
+    ['replacedPackages', 'object', 'optional'],
     ['setup', 'function', 'optional'],
     ['repair', 'function', 'optional'],
     ['leaders', 'function', 'optional'],

@@ -1,5 +1,6 @@
 import { printJson } from 'knossos-js/results';
 import { ClientError } from '../errors.ts';
+import type { Time } from '../time.ts';
 
 /** The number of operations, from the first one on, whose inputs are examined. */
 const EXAMINED_INPUTS = 1000;
@@ -15,8 +16,10 @@ export interface ClientMistakesOptions {
   readonly reads: ReadonlySet<string>;
   /** See {@link Workload.returnsObjects}. */
   readonly returnsObjects?: boolean | undefined;
-  /** Whether writes need not wait: simulated nodes, and systems without ports, which may be a library in this process. */
+  /** Whether writes need not wait: simulated nodes of the kit, and systems without ports, which may be a library in this process. */
   readonly mayAnswerAtOnce: boolean;
+  /** In the simulation, a call has waited if this time has advanced. */
+  readonly virtualTime?: Pick<Time, 'now'> | undefined;
 }
 
 /**
@@ -74,18 +77,13 @@ export class ClientMistakes {
   call(f: string): ((output: unknown) => ClientError | undefined) | undefined {
     if (this.#options.mayAnswerAtOnce || this.#options.reads.has(f)) return undefined;
     if (Number.isNaN(this.#atOnce.get(f))) return undefined;
-    const start = performance.now();
-    let isBlocking = false;
-    let microtasks = 0;
-    const next = (): void => {
-      if (microtasks === 0) isBlocking = performance.now() - start > BLOCKING_MS;
-      if (++microtasks < MICROTASKS) queueMicrotask(next);
-    };
-    queueMicrotask(next);
+    const { virtualTime } = this.#options;
+    const howItWaited = virtualTime ? observeVirtualWait(virtualTime) : observeWait();
     return (output) => {
+      const how = howItWaited();
       // Other outputs come from the system, or tell that it was not asked.
-      const hasWaited = microtasks === MICROTASKS || output !== undefined;
-      const calls = hasWaited ? NaN : (this.#atOnce.get(f) ?? 0) + (isBlocking ? 0 : 1);
+      const hasWaited = how === 'awaited' || output !== undefined;
+      const calls = hasWaited ? NaN : (this.#atOnce.get(f) ?? 0) + (how === 'blocked' ? 0 : 1);
       this.#atOnce.set(f, calls);
       return !(calls >= LEAST_CALLS)
         ? undefined
@@ -94,6 +92,26 @@ export class ClientMistakes {
           });
     };
   }
+}
+
+/** Tells how a call has waited since this function was returned. */
+type Wait = () => 'awaited' | 'blocked' | 'not';
+
+function observeWait(): Wait {
+  const start = performance.now();
+  let isBlocking = false;
+  let microtasks = 0;
+  const next = (): void => {
+    if (microtasks === 0) isBlocking = performance.now() - start > BLOCKING_MS;
+    if (++microtasks < MICROTASKS) queueMicrotask(next);
+  };
+  queueMicrotask(next);
+  return () => (microtasks === MICROTASKS ? 'awaited' : isBlocking ? 'blocked' : 'not');
+}
+
+function observeVirtualWait(time: Pick<Time, 'now'>): Wait {
+  const start = time.now();
+  return () => (time.now() > start ? 'awaited' : 'not');
 }
 
 const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);

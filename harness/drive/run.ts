@@ -52,6 +52,7 @@ export class Run {
 
   constructor(request: DriveRequest, binding: ClientBinding) {
     const { plan, cluster, workload, journal = noJournal } = request;
+    const isSimulated = request.settings.runtime === 'sim';
     this.#request = request;
     this.#random = seeded(plan.seed);
     this.#began = request.time.now();
@@ -97,7 +98,10 @@ export class Run {
         hadFaults: () => this.#nemesis.hadFaults,
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
         returnsObjects: workload.returnsObjects,
-        mayAnswerAtOnce: request.settings.runtime === 'sim' || Object.keys(request.system.ports).length === 0,
+        mayAnswerAtOnce:
+          (isSimulated && request.system.simulation !== undefined) ||
+          Object.keys(request.system.ports).length === 0,
+        virtualTime: isSimulated ? request.time : undefined,
         random: this.#random,
         onWrite: (name, invokedAt) => this.#recovery.onWrite(name, invokedAt),
       },

@@ -5,9 +5,9 @@ import * as fc from 'fast-check';
 import { registerMap, type Operations } from 'knossos-js';
 import { inferredMap } from 'knossos-js/results';
 import { prepare, type PreparedTest } from '../cli/prepare.ts';
+import { selectRuntime } from '../cli/select-runtime.ts';
 import { simulateTest, type SimulatedRun } from '../cli/simulate.ts';
 import { generatorOf } from '../drive/source.ts';
-import { EnvironmentError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { checkedOf } from '../judge/checked.ts';
 import { resultOf } from '../judge/result-of.ts';
@@ -69,7 +69,7 @@ const RATE = 200;
 const POLL_RATE = 2000;
 
 /**
- * Prepare a system on the kit for property tests.
+ * Prepare a system for property tests. Its nodes must be Node programs, or built on the kit.
  *
  * @param system a name from `labrys list systems`, or the path of a file
  */
@@ -216,8 +216,7 @@ class SimulatedSystem {
       // fast-check prints the seed and the path that repeat the scenario.
       reproduce: 'npx vitest',
     };
-    if (system.simulation === undefined) throw new EnvironmentError(`${system.name} cannot be simulated`);
-    const environment = system.simulation(seed, settings);
+    const environment = await selectRuntime(system, plan.system, seed, settings);
     const simulated = await simulateTest({
       ...this.#prepared,
       plan,

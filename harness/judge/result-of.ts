@@ -52,6 +52,9 @@ export function resultOf(judged: JudgedRun): Result {
     schema: 'labrys/result@2',
     run: plan.run,
     verdict,
+    ...(survey.unrepeatable !== undefined && {
+      unrepeatable: `The seed does not repeat this run: two runs of its beginning were not the same. ${survey.unrepeatable}`,
+    }),
     ...summarize({
       verdict,
       checks: verdicts,

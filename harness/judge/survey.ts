@@ -35,6 +35,8 @@ export interface Survey {
   readonly errors: readonly string[];
   /** Descriptions of the times at which the harness was too busy for precise timestamps. */
   readonly coarse: readonly string[];
+  /** The first event that differed when the beginning of a simulated run was repeated. */
+  readonly unrepeatable?: string | undefined;
 }
 
 /** Whether an event that every conclusive run needs was observed. See {@link Workload.sometimes}. */
@@ -129,6 +131,7 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
     checked: marksNamed(marks, 'checked').map(recordedCheck),
     errors: marksNamed(marks, 'errors').map(({ what }) => what),
     coarse: marksNamed(marks, 'coarse').map(({ what }) => what),
+    unrepeatable: marksNamed(marks, 'unrepeatable')[0]?.what,
   };
 }
 

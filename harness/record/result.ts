@@ -114,6 +114,8 @@ export const Result = record({
   verdict: RunVerdict,
   /** The result in one sentence, with the relevant names and numbers. After a violation, {@link extent} comes first. */
   sentence: string,
+  /** Why the seed of a simulated run does not repeat it, with the first event that differs. The verdict still holds. */
+  unrepeatable: v.optional(string),
   /** How much a violation affects: `20 % of acknowledged writes were lost (1,645 of 8,411)`. */
   extent: v.optional(string),
   /** Why the verdict is `undecided` or `could-not-run`. */

@@ -36,6 +36,9 @@ export function verdictBlock(plan: Plan, result: Result, options: BlockOptions):
   const width = Math.max(40, Math.min(options.width, 110));
   const blocks = [
     title(plan, result, paint, width),
+    result.unrepeatable === undefined
+      ? []
+      : wrapped([{ text: escapeControls(result.unrepeatable), kind: 'plain' }], paint, width),
     sentence(result, paint, width),
     reports(result, paint, width),
     figure(result, paint, width),

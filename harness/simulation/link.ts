@@ -51,6 +51,11 @@ export class Link {
     for (const release of this.#held.splice(0)) release();
   }
 
+  /** Call `release` when the current hold ends. */
+  whenReleased(release: () => void): void {
+    this.#held.push(release);
+  }
+
   datagram(deliver: () => void, bytes: number = DEFAULT_BYTES): void {
     const { lossFraction, duplicateFraction } = this.#context.conditions;
     if (this.#random.fraction() < lossFraction) return;
@@ -61,14 +66,14 @@ export class Link {
       if (this.path.held) this.#held.push(arrive);
       else if (!this.cut) this.#deliver(deliver);
     };
-    for (let i = 0; i < copies; i++) this.#context.after(this.#randomDelay() + outcome.delayMs, arrive);
+    for (let i = 0; i < copies; i++) this.#context.after(this.randomDelay() + outcome.delayMs, arrive);
   }
 
   stream(deliver: () => void, onBroken: () => void, bytes: number = DEFAULT_BYTES): void {
     const outcome = this.path.transmit(this.#context.now, bytes);
     this.#unacknowledged.push({ deliver, onBroken, sentAt: this.#context.now, outcome });
     if (this.#unacknowledged.length === 1)
-      this.#send(this.#randomDelay() + outcome.delayMs, RETRANSMISSION_MS, outcome);
+      this.#send(this.randomDelay() + outcome.delayMs, RETRANSMISSION_MS, outcome);
   }
 
   /**
@@ -97,7 +102,7 @@ export class Link {
   #sendNext(): void {
     const next = this.#unacknowledged[0];
     if (!next) return;
-    const due = next.sentAt + this.#randomDelay() + next.outcome.delayMs;
+    const due = next.sentAt + this.randomDelay() + next.outcome.delayMs;
     this.#send(Math.max(0, due - this.#context.now), RETRANSMISSION_MS, next.outcome);
   }
 
@@ -122,7 +127,8 @@ export class Link {
     deliver();
   }
 
-  #randomDelay(): number {
+  /** The latency of a packet without shaping, in ms. */
+  randomDelay(): number {
     const { delayMs, jitterMs } = this.#context.conditions;
     const fraction = this.#random.fraction();
     return delayMs + fraction * fraction * fraction * jitterMs;

@@ -19,7 +19,7 @@ export const measured = JSON.parse(
 /** Generate docs/reference/faults.md from the faults, the runtimes and the measured times. */
 export async function page(
   faults: readonly Fault[],
-  runtimes: readonly Runtime[],
+  runtimes: readonly Omit<Runtime, 'provision'>[],
   costs: Costs,
 ): Promise<string> {
   const standard = await Promise.all(STANDARD_SCENARIOS.map(loadFault));

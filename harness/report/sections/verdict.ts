@@ -1,3 +1,4 @@
+import { escapeControls } from 'knossos-js/results';
 import type { Result, RunVerdict } from '../../record/result.ts';
 import { capitalise, headline, checkOutcomes, verdictTones } from '../headline.ts';
 import { html, type Html } from '../html.ts';
@@ -21,6 +22,7 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
         <span class="disc" aria-hidden="true"><span>${glyph}</span></span
         >${chip}
       </p>
+      ${result.unrepeatable !== undefined && html`<p class="warn">${escapeControls(result.unrepeatable)}</p>`}
       ${sentences(result)} ${reports(result)}
       <ul class="facts">
         ${facts(run, proof).map((fact) => html`<li>${fact}</li>`)}
@@ -142,7 +144,9 @@ function commands({ plan, result, file }: RunFiles): Html {
   const settings = Object.entries(plan.options);
   const shrink = shrinkCommand(plan, result);
   const repeatability =
-    plan.runtime === 'sim' ? 'the same run, byte for byte' : 'the same plan; may take several attempts';
+    plan.runtime === 'sim' && result.unrepeatable === undefined
+      ? 'the same run, byte for byte'
+      : 'the same plan; may take several attempts';
   return html`<div class="next">
     <h2>
       ${titles[result.verdict]} ${result.verdict !== 'could-not-run' && html`<small>${repeatability}</small>`}

@@ -1,0 +1,145 @@
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { seeded } from '../random.ts';
+import {
+  FileSystem,
+  PAGE_BYTES,
+  type FileOperation,
+  type FolderEntry,
+  type OpenMode,
+} from './file-system.ts';
+
+const mode: OpenMode = {
+  read: true,
+  write: true,
+  create: true,
+  exclusive: false,
+  truncate: false,
+  append: false,
+  sync: false,
+  permissions: 0o644,
+};
+const newFileSystem = (seed = 1): FileSystem => new FileSystem(seeded(seed), () => 0);
+const offset = fc.oneof(fc.nat(3 * PAGE_BYTES), fc.constantFrom(0, PAGE_BYTES - 1, PAGE_BYTES));
+const bytes = fc
+  .tuple(offset, fc.integer({ min: 1, max: 255 }))
+  .map(([length, byte]) => Buffer.alloc(length, byte));
+
+function outcomeOf(work: () => unknown): unknown {
+  try {
+    return work();
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code ?? error;
+  }
+}
+
+test.skipIf(process.platform !== 'linux')('without a crash, it behaves as the file system of Linux', () => {
+  const path = fc
+    .array(fc.constantFrom('/a', '/b'), { minLength: 1, maxLength: 2 })
+    .map((names) => names.join(''));
+  const step = fc.record({
+    name: fc.constantFrom(
+      'write',
+      'truncate',
+      'read',
+      'mkdir',
+      'readdir',
+      'rmdir',
+      'unlink',
+      'rename',
+      'link',
+      'symlink',
+    ),
+    path,
+    other: path,
+    at: offset,
+    data: bytes,
+  });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
+      const root = fs.mkdtempSync(join(tmpdir(), 'file-system-'));
+      const simulated = newFileSystem();
+      const perform = (...operation: FileOperation): unknown => simulated.perform(operation);
+      try {
+        for (const { name, path, other, at, data } of steps) {
+          const withFile = (use: (fd: number) => unknown): unknown => {
+            const fd = fs.openSync(root + path, fs.constants.O_RDWR | fs.constants.O_CREAT);
+            using _ = { [Symbol.dispose]: () => fs.closeSync(fd) };
+            return use(fd);
+          };
+          const open = (): number => perform('open', path, mode) as number;
+          const pairs: Record<typeof name, readonly [real: () => unknown, simulated: () => unknown]> = {
+            write: [
+              () => withFile((fd) => fs.writeSync(fd, data, 0, data.length, at)),
+              () => perform('write', open(), at, data),
+            ],
+            truncate: [
+              () => withFile((fd) => fs.ftruncateSync(fd, at)),
+              () => perform('truncate', open(), at),
+            ],
+            read: [
+              () => withFile((fd) => fs.readFileSync(fd).toString('hex', at)),
+              () => (perform('read', open(), 1e6, at) as Buffer).toString('hex'),
+            ],
+            mkdir: [() => fs.mkdirSync(root + path), () => perform('mkdir', path, 0o755)],
+            readdir: [
+              () => fs.readdirSync(root + path),
+              () => (perform('readdir', path) as FolderEntry[]).map(([entry]) => entry),
+            ],
+            rmdir: [() => fs.rmdirSync(root + path), () => perform('rmdir', path)],
+            unlink: [() => fs.unlinkSync(root + path), () => perform('unlink', path)],
+            rename: [() => fs.renameSync(root + path, root + other), () => perform('rename', path, other)],
+            link: [() => fs.linkSync(root + path, root + other), () => perform('link', path, other)],
+            symlink: [() => fs.symlinkSync(root + other, root + path), () => perform('symlink', path, other)],
+          };
+          const [real, ours] = pairs[name].map(outcomeOf);
+          expect(ours, name).toEqual(real);
+        }
+      } finally {
+        fs.rmSync(root, { recursive: true });
+      }
+    }),
+  );
+});
+
+test('after a crash, each page is as it was at the last sync, or as it was last written', () => {
+  const writes = fc.array(fc.tuple(offset, bytes), { maxLength: 4 });
+  fc.assert(
+    fc.property(writes, writes, fc.constantFrom(0, 0.5, 1), fc.nat(), (synced, unsynced, pages, seed) => {
+      const disk = newFileSystem(seed);
+      const handle = disk.perform(['open', '/a', mode]) as number;
+      const contents = (): Buffer => disk.perform(['read', handle, 1e6, 0]) as Buffer;
+      for (const [at, data] of synced) disk.perform(['write', handle, at, data]);
+      disk.perform(['sync', handle]);
+      const durable = contents();
+      for (const [at, data] of unsynced) disk.perform(['write', handle, at, data]);
+      const written = contents();
+      disk.crash({ pages, names: 1 });
+      const found = contents();
+      if (pages !== 0.5) expect(found.equals(pages === 0 ? durable : written)).toBe(true);
+      expect(found.length).toBeGreaterThanOrEqual(durable.length);
+      for (let at = 0; at < written.length; at += PAGE_BYTES) {
+        const [page, ...possible] = [found, durable, written].map((all) =>
+          Buffer.concat([all.subarray(at)], all.length > at ? PAGE_BYTES : undefined),
+        );
+        const isZeros = (some?: Buffer): boolean => some?.every((byte) => byte === 0) === true;
+        expect(possible.some((one) => page?.equals(one) || (isZeros(page) && isZeros(one)))).toBe(true);
+      }
+    }),
+  );
+});
+
+test('a full disk takes writes to blocks that a file has, or that were freed', () => {
+  const disk = newFileSystem();
+  const [a, b] = ['/a', '/b'].map((path) => disk.perform(['open', path, mode])) as [number, number];
+  const write = (handle: number): unknown =>
+    outcomeOf(() => disk.perform(['write', handle, 0, Buffer.alloc(PAGE_BYTES)]));
+  write(a);
+  disk.setFault('allocate', { error: 'ENOSPC' });
+  expect([write(a), write(b)]).toEqual([PAGE_BYTES, 'ENOSPC']);
+  disk.perform(['unlink', '/a']);
+  expect(write(b)).toBe(PAGE_BYTES);
+});

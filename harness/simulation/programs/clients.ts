@@ -1,0 +1,182 @@
+/**
+ * The program of the clients' machine. It loads the system's file, so that `ready`, the clients and all else that talks to nodes use
+ * the simulated network and time, whatever library they use. `remote-system.ts` calls it.
+ */
+import type { Call, ClientBinding } from '../../client.ts';
+import { HttpRequests } from '../../drive/http-requests.ts';
+import { resolveOwnPackages } from '../../resolve-packages.ts';
+import type { Node } from '../../runtime.ts';
+import type { System } from '../../system.ts';
+import { realTime } from '../../time-real.ts';
+import type { Channel } from './protocol.ts';
+import type { Argument, ClientsSetup, FromClients, ToClients } from './remote-system.ts';
+import { pack, packError, unpack, unpackError } from './values.ts';
+
+type Methods = Record<string | symbol, ((call?: Call) => unknown) | undefined>;
+
+const channel = Reflect.get(process, Symbol.for('labrys.simulation')) as Channel;
+const send = (...message: FromClients): void => channel.send(message);
+const { systemUrl, members, ports, settings } = JSON.parse(process.argv[2] as string) as ClientsSetup;
+const { now, after, sleep } = realTime();
+const time = { now, after, sleep };
+
+const clients = new Map<number, Methods>();
+/** The calls that have not returned, and their abort controllers if they have asked for a signal. */
+const calls = new Map<number, AbortController | undefined>();
+const nodeRequests = new Map<number, PromiseWithResolvers<unknown>>();
+let lastNodeRequest = 0;
+
+const nodes = members.map((fields): Node => {
+  const { name, host } = fields;
+  const address = (port: string): string => {
+    if (ports[port] === undefined) throw new RangeError(`the system has no port called ${port}`);
+    return `${host}:${ports[port]}`;
+  };
+  const remote =
+    (method: 'start' | 'kill' | 'stop' | 'pause' | 'resume' | 'state' | 'write') =>
+    (...args: unknown[]): Promise<never> => {
+      const request = Promise.withResolvers<unknown>();
+      nodeRequests.set(++lastNodeRequest, request);
+      send('node', lastNodeRequest, name, method, args);
+      return request.promise as Promise<never>;
+    };
+  return {
+    name,
+    address,
+    member: { ...fields, address },
+    start: remote('start'),
+    kill: remote('kill'),
+    stop: remote('stop'),
+    pause: remote('pause'),
+    resume: remote('resume'),
+    state: remote('state'),
+    write: remote('write'),
+    lastLines: () => channel.refuse('node.lastLines'),
+    exec: () => channel.refuse('child processes (node.exec)'),
+  };
+});
+const nodeNamed = (name: string): Node => nodes.find((node) => node.name === name) as Node;
+
+function signalOf(id: number): AbortSignal {
+  const controller = calls.get(id) ?? new AbortController();
+  if (calls.has(id)) calls.set(id, controller);
+  return controller.signal;
+}
+
+function argumentOf(argument: Argument, id: number): unknown {
+  if ('node' in argument) return nodeNamed(argument.node);
+  if ('nodes' in argument) return argument.nodes.map(nodeNamed);
+  if ('value' in argument) return argument.value;
+  const more = Object.entries(argument.context).map(([name, part]) => [name, argumentOf(part, id)]);
+  return { ...Object.fromEntries(more), settings, time, signal: signalOf(id) };
+}
+
+/** Returns the names of the client's methods. */
+async function open(
+  binding: ClientBinding,
+  client: number,
+  own: string,
+  order: readonly string[],
+  process: number,
+): Promise<string[]> {
+  // The driver must know if a client's answers may come from another node.
+  const observed = (name: string): Node =>
+    new Proxy(nodeNamed(name), {
+      get(node, property) {
+        if (property !== 'name') send('uses', client, name);
+        return Reflect.get(node, property) as unknown;
+      },
+    });
+  const all = order.map((name) => (name === own ? nodeNamed(name) : observed(name)));
+  const methods = (await binding.open({
+    node: nodeNamed(own),
+    nodes: all,
+    process,
+    settings,
+    time,
+  })) as Methods;
+  clients.set(client, methods);
+  const names = new Set<string>();
+  for (
+    let object: object | null = methods;
+    object && object !== Object.prototype;
+    object = Reflect.getPrototypeOf(object)
+  )
+    for (const name of Object.getOwnPropertyNames(object))
+      if (name !== 'constructor' && typeof methods[name] === 'function') names.add(name);
+  return [...names];
+}
+
+async function invoke(id: number, client: number, f: string, call: Omit<Call, 'signal'>): Promise<unknown> {
+  const requests = new HttpRequests();
+  const whole = {
+    key: call.key,
+    value: call.value,
+    process: call.process,
+    get signal() {
+      return signalOf(id);
+    },
+  };
+  try {
+    return await requests.during(() => clients.get(client)?.[f]?.(whole));
+  } catch (error) {
+    if (!requests.areAllUnsent) throw error;
+    // Nothing was sent, so the operation has certainly failed.
+    throw unpackError({ ...packError(error), name: 'NotApplied' });
+  }
+}
+
+async function perform(
+  system: System,
+  request: Exclude<ToClients, { 0: 'abort' | 'node' }>,
+): Promise<unknown> {
+  switch (request[0]) {
+    case 'call': {
+      const [, id, path, args] = request;
+      const owner = path
+        .slice(0, -1)
+        .reduce<object>((object, name) => Reflect.get(object, name) as object, system);
+      return Reflect.apply(
+        Reflect.get(owner, path.at(-1) as string) as () => unknown,
+        owner,
+        args.map((arg) => argumentOf(arg, id)),
+      );
+    }
+    case 'open': {
+      const [, id, binding, ...connection] = request;
+      return open(system.clients[binding] as ClientBinding, id, ...connection);
+    }
+    case 'invoke': {
+      const [, id, client, f, key, process, ...value] = request;
+      return invoke(id, client, f, { key: key ?? (undefined as never), process, value: unpack(value) });
+    }
+    case 'close': {
+      const client = clients.get(request[2]);
+      clients.delete(request[2]);
+      return void (await client?.[Symbol.asyncDispose]?.());
+    }
+  }
+}
+
+resolveOwnPackages();
+const { default: system } = (await import(systemUrl)) as { readonly default: System };
+
+channel.listen((message: ToClients) => {
+  const id = message[1];
+  if (message[0] === 'abort') {
+    signalOf(id);
+    return calls.get(id)?.abort(new Error(message[2]));
+  }
+  if (message[0] === 'node') {
+    const request = nodeRequests.get(id);
+    nodeRequests.delete(id);
+    return message[2] ? request?.reject(unpackError(message[2])) : request?.resolve(message[3]);
+  }
+  calls.set(id, undefined);
+  void perform(system, message)
+    .then(
+      (value) => send('returned', id, ...pack(value)),
+      (error: unknown) => send('threw', id, packError(error)),
+    )
+    .finally(() => calls.delete(id));
+});

@@ -1,0 +1,27 @@
+import type { ExitStatus } from '../../runtime.ts';
+import type { Clocks } from '../clocks.ts';
+import type { LinkContext } from '../context.ts';
+import type { Disk } from '../disk.ts';
+import type { Printed } from '../output.ts';
+import type { Tcp } from '../tcp.ts';
+import type { Launch } from './protocol.ts';
+
+/** What a machine uses of the world that it is part of. */
+export interface MachineContext extends LinkContext {
+  readonly tcp: Tcp;
+  readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
+  nextPid(): number;
+  trace(text: string, data?: Uint8Array | string): void;
+  withoutFolders(text: string): string;
+}
+
+/** What a process uses of its machine. */
+export interface ProcessContext {
+  readonly world: MachineContext;
+  readonly name: string;
+  readonly clocks: Clocks;
+  readonly disk: Disk;
+  onMessage(message: never): void;
+  print(stream: Printed['stream'], text: string): void;
+  ended(status: ExitStatus): void;
+}

@@ -1,0 +1,146 @@
+/** Plays a machine that runs a Node program: its clocks, disk and output outlast the lives of the program. */
+import type { Blueprint, ExitStatus, Member, Node } from '../../runtime.ts';
+import { Clocks } from '../clocks.ts';
+import { Disk } from '../disk.ts';
+import type { Printed } from '../output.ts';
+import type { NodeCommand } from './command.ts';
+import type { MachineContext, ProcessContext } from './context.ts';
+import { DATA_FOLDER, TEMPORARY_FOLDER } from './paths.ts';
+import { SimulatedProcess } from './process.ts';
+
+/** The output that is kept of each machine, in characters. Beyond it, the older half is dropped. */
+const MAX_OUTPUT = 2 ** 25;
+const ENVIRONMENT = {
+  HOME: DATA_FOLDER,
+  TMPDIR: TEMPORARY_FOLDER,
+  PATH: '/usr/local/bin:/usr/bin:/bin',
+  LANG: 'C.UTF-8',
+};
+
+export interface Program extends NodeCommand {
+  readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Default: the data folder. */
+  readonly cwd?: string;
+}
+
+export class ProgramMachine implements ProcessContext {
+  readonly world: MachineContext;
+  readonly name: string;
+  readonly clocks: Clocks;
+  readonly disk: Disk;
+  readonly output: Printed[] = [];
+  /** The current or the last one. */
+  process: SimulatedProcess | undefined;
+  /** Called with what the program sends over its {@link Channel}. */
+  onMessage: (message: never) => void = () => {};
+  /** Called whenever the program has ended. */
+  readonly onEnd = new Set<(status: ExitStatus) => void>();
+  readonly #program: Program;
+  #lives = 0;
+  #outputLength = 0;
+
+  constructor(world: MachineContext, name: string, program: Program) {
+    this.world = world;
+    this.name = name;
+    this.#program = program;
+    this.clocks = new Clocks(world);
+    this.disk = new Disk(world, name, () => this.clocks.wall(), DATA_FOLDER);
+    this.disk.makeFolder(TEMPORARY_FOLDER);
+    this.disk.fileSystem.syncAll();
+  }
+
+  get isUp(): boolean {
+    return this.process !== undefined && this.process.exitStatus === undefined;
+  }
+
+  start(): void {
+    if (this.isUp) return;
+    const { world, name } = this;
+    const { options, env, cwd = DATA_FOLDER, ...command } = this.#program;
+    const random = world.random.fork(`${name} life ${++this.#lives}`);
+    const launch = {
+      ...command,
+      ...world.launchSettings,
+      env: { ...ENVIRONMENT, ...env },
+      cwd,
+      pid: world.nextPid(),
+      hostname: name,
+      // The counter of the generator differs for each process, even if two streams of the seed overlap.
+      seed: [random.below(2 ** 32), random.below(2 ** 32), random.below(2 ** 32), world.nextPid()],
+    };
+    world.trace(`${name} starts`);
+    this.process = new SimulatedProcess(this, launch, options);
+  }
+
+  kill(): void {
+    this.process?.end({ code: undefined, signal: 'SIGKILL' });
+  }
+
+  /** Called by its process. */
+  ended(status: ExitStatus): void {
+    this.world.trace(`${this.name} ends with ${status.signal ?? status.code}`);
+    this.disk.fileSystem.closeAll();
+    for (const listener of this.onEnd) listener(status);
+  }
+
+  print(stream: Printed['stream'], text: string): void {
+    this.world.trace(`${this.name} prints`, text);
+    this.output.push({ at: this.world.now, stream, text });
+    this.#outputLength += text.length;
+    if (this.#outputLength <= MAX_OUTPUT) return;
+    for (const dropped of this.output.splice(0, this.output.length >> 1))
+      this.#outputLength -= dropped.text.length;
+  }
+
+  /** They become part of the history, so their paths must not depend on where the project is. */
+  lastLines(count = 20): readonly string[] {
+    const text = this.output
+      .slice(-4 * count)
+      .map((printed) => printed.text)
+      .join('');
+    return text === '' ? [] : this.world.withoutFolders(text).trimEnd().split('\n').slice(-count);
+  }
+
+  /** The interface for the driver and for faults. */
+  asNode(member: Member, { log }: Pick<Blueprint, 'log'>): Node {
+    const { name } = this;
+    const logged =
+      <Args extends unknown[], T>(action: string, act: (...args: Args) => T) =>
+      async (...args: Args): Promise<Awaited<T>> => {
+        log({ node: name, action });
+        return await act(...args);
+      };
+    const clock = this.clocks.asNodeClock(name, log, () => this.isUp);
+    return {
+      name,
+      member,
+      address: (port) => member.address(port),
+      start: logged('start', () => this.start()),
+      kill: logged('kill', () => this.kill()),
+      stop: logged('stop', (timeoutMs: number) => this.#stop(timeoutMs)),
+      pause: logged('pause', () => this.process?.setPaused(true)),
+      resume: logged('resume', () => this.process?.setPaused(false)),
+      state: async () => (this.isUp ? (this.process?.isPaused ? 'paused' : 'running') : 'dead'),
+      exitStatus: async () => this.process?.exitStatus,
+      lastLines: (count) => this.lastLines(count),
+      write: async (files) => this.disk.writeFiles(files),
+      disk: this.disk,
+      clock: { ...clock, set: (...args) => clock.set(...args).then(() => this.process?.clockChanged()) },
+    };
+  }
+
+  async #stop(timeoutMs: number): Promise<'ended' | 'killed'> {
+    const { process } = this;
+    if (process === undefined || !this.isUp) return 'ended';
+    const { promise, resolve } = Promise.withResolvers<'ended' | 'killed'>();
+    const onEnd = (): void => resolve('ended');
+    this.onEnd.add(onEnd);
+    process.deliver(['signal', 'SIGTERM']);
+    process.setPaused(false);
+    this.world.after(timeoutMs, () => {
+      resolve('killed');
+      process.end({ code: undefined, signal: 'SIGKILL' });
+    });
+    return await promise.finally(() => this.onEnd.delete(onEnd));
+  }
+}

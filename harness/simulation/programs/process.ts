@@ -1,0 +1,188 @@
+/** Plays the kernel's scheduler for one life of a program: when it runs, and which events it gets. */
+import { EnvironmentError } from '../../errors.ts';
+import type { ExitStatus } from '../../runtime.ts';
+import { FileError, type FileOperation } from '../file-system.ts';
+import type { SocketOwner } from '../tcp.ts';
+import type { ProcessContext } from './context.ts';
+import type { Call, Event, Launch, SocketCall } from './protocol.ts';
+import { MAX_TURN_SECONDS, Thread } from './threads.ts';
+
+/** So that time advances although it is a sum of rounded fractions. */
+const MIN_WAIT_MS = 1e-7;
+
+/** Its turns are events of the timeline, so that an error ends the whole simulation, and no fault or client can catch it. */
+export class SimulatedProcess implements SocketOwner {
+  readonly name: string;
+  /** Set when it has ended. */
+  exitStatus: ExitStatus | undefined;
+  readonly #machine: ProcessContext;
+  readonly #thread: Thread;
+  #events: Event[] = [];
+  /** The request until whose end it takes no other event. Its start is the request 0. */
+  #blockedBy: number | undefined = 0;
+  #unblocking: Event | undefined;
+  #isPaused = false;
+  #isScheduled = false;
+  /** When it wants to run without an event, by the monotonic clock. */
+  #dueMs = Infinity;
+  /** The time of the earliest event of the timeline that looks whether it is due. */
+  #alarmAt = Infinity;
+
+  constructor(machine: ProcessContext, launch: Launch, options: readonly string[]) {
+    this.name = machine.name;
+    this.#machine = machine;
+    this.#thread = new Thread(machine.name, options);
+    this.#unblocking = ['start', launch];
+    this.#schedule();
+  }
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    if (!isPaused) this.#schedule();
+  }
+
+  deliver(event: Event): void {
+    if (this.exitStatus) return;
+    if (event[0] === 'done' && event[1] === this.#blockedBy) this.#unblocking = event;
+    else this.#events.push(event);
+    this.#schedule();
+  }
+
+  /** Its timers may be due at another time. */
+  clockChanged(): void {
+    this.#schedule();
+  }
+
+  end(status: ExitStatus): void {
+    if (this.exitStatus) return;
+    this.exitStatus = status;
+    this.#thread.end();
+    const unread = this.#events.flatMap((event) =>
+      event[0] === 'data' || event[0] === 'connection' ? event[1] : [],
+    );
+    this.#events = [];
+    this.#machine.world.tcp.closeAll(this, new Set(unread));
+    this.#machine.ended(status);
+  }
+
+  /** Events that arrive at the same time share a turn. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#machine.world.after(0, () => {
+      this.#isScheduled = false;
+      this.#turn();
+    });
+  }
+
+  #turn(): void {
+    if (this.exitStatus || this.#isPaused) return;
+    const { clocks } = this.#machine;
+    const events =
+      this.#blockedBy === undefined ? this.#events.splice(0) : this.#unblocking && [this.#unblocking];
+    if (events === undefined) return;
+    if (events.length === 0 && this.#dueMs - clocks.monotonic() > MIN_WAIT_MS) return this.#setAlarm();
+    this.#blockedBy = this.#unblocking = undefined;
+    const calls = this.#thread.turn([['time', clocks.wall(), clocks.monotonic()], ...events]);
+    if (calls === undefined)
+      throw new EnvironmentError(
+        `${this.name} has not returned to its event loop in ${MAX_TURN_SECONDS} s of processor time, or has run out of memory`,
+        {
+          hint: 'It may be in an endless loop. A debugger shows where: see docs/how-to/simulate-a-node-program.md.',
+        },
+      );
+    for (let i = 0; i < calls.length; i++) {
+      const call = calls[i] as Call;
+      if (call[0] !== 'write') this.#perform(call);
+      else {
+        // Consecutive writes leave in one segment.
+        const parts = [call[2]];
+        for (let next = calls[i + 1]; next?.[0] === 'write' && next[1] === call[1]; next = calls[++i + 1])
+          parts.push(next[2]);
+        this.#perform(parts.length === 1 ? call : ['write', call[1], Buffer.concat(parts)]);
+      }
+    }
+  }
+
+  /** Most turns postpone a timeout. An earlier alarm then stays, and sets the next one. */
+  #setAlarm(): void {
+    const { world, clocks } = this.#machine;
+    const ms = Math.max(MIN_WAIT_MS, (this.#dueMs - clocks.monotonic()) / clocks.rate);
+    const at = world.now + ms;
+    if (at >= this.#alarmAt) return;
+    this.#alarmAt = at;
+    world.after(ms, () => {
+      if (this.#alarmAt !== at) return;
+      this.#alarmAt = Infinity;
+      this.#turn();
+    });
+  }
+
+  #perform(call: Call): void {
+    const machine = this.#machine;
+    switch (call[0]) {
+      case 'wait':
+        this.#dueMs = call[1] ?? Infinity;
+        return this.#events.length > 0 ? this.#schedule() : this.#setAlarm();
+      case 'block':
+        this.#blockedBy = call[1];
+        return;
+      case 'sleep':
+        return machine.world.after(call[2] / machine.clocks.rate, () =>
+          this.deliver(['done', call[1], null]),
+        );
+      case 'file':
+        return this.#accessFile(call[1], call.slice(2) as unknown as FileOperation);
+      case 'output':
+        return machine.print(call[1], call[2]);
+      case 'message':
+        return machine.onMessage(call.slice(1) as never);
+      case 'exit':
+        return this.end({ code: call[1] ?? undefined, signal: call[2] ?? undefined });
+      case 'refused':
+        throw refusal(this.name, call[1], call[2]);
+      case 'failed':
+        throw new EnvironmentError(
+          `${this.name} could not be simulated with Node ${process.version}: ${call[1]}`,
+          {
+            hint: 'The simulation depends on private parts of Node. Try Node 24, or --runtime local.',
+          },
+        );
+      default:
+        return machine.world.tcp.perform(this, call satisfies SocketCall);
+    }
+  }
+
+  /** The operation takes effect at the end of its duration, unless the process has ended by then. */
+  #accessFile(request: number, operation: FileOperation): void {
+    const { world, disk } = this.#machine;
+    world.after(disk.durationOf(operation), () => {
+      if (this.exitStatus) return;
+      if (operation[0] === 'write') world.trace(`${this.name} writes to a file`, operation[3]);
+      try {
+        const result = disk.fileSystem.perform(operation);
+        this.deliver(result === undefined ? ['done', request, null] : ['done', request, null, result]);
+      } catch (error) {
+        if (!(error instanceof FileError)) throw error;
+        this.deliver(['done', request, error.code]);
+      }
+    });
+  }
+}
+
+const OWN_FRAME = /node:|[ (]<anonymous>|simulation\/programs\/(thread|clients)|labrys\/dist\/chunks/;
+
+function refusal(node: string, what: string, stack: string): EnvironmentError {
+  const frame = stack.split('\n').find((line) => line.startsWith('    at ') && !OWN_FRAME.test(line));
+  const where = /\(?(?:file:\/\/)?([^\s(]+:\d+):\d+\)?$/.exec(frame ?? '')?.[1];
+  return new EnvironmentError(
+    `the simulation does not have what ${node} uses${where ? ` at ${where}` : ''}: ${what}`,
+    {
+      hint: "Use --runtime local. Or load another package in place of the one that needs it: `replacedPackages: { leveldown: 'memdown' }` in the system.",
+    },
+  );
+}

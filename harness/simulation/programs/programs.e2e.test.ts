@@ -1,0 +1,144 @@
+import { execFile } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import * as fc from 'fast-check';
+import { expect, test, vi } from 'vitest';
+import { labrysInProcess, scratch, start, unless } from '../../../test/integration/labrys.ts';
+import { startCluster } from '../../in-tests/cluster.ts';
+import { simulation } from '../../in-tests/fast-check.ts';
+import type { Result } from '../../record/result.ts';
+
+// They only compute, which takes long on a busy machine.
+vi.setConfig({ testTimeout: 600_000 });
+
+const root = join(import.meta.dirname, '../../..');
+const log = join(import.meta.dirname, 'testing/log-system.ts');
+
+async function simulate(results: string, system: string, ...options: readonly string[]) {
+  const { stdout, code } = await labrysInProcess(
+    'test',
+    system,
+    '--runtime',
+    'sim',
+    '--seed',
+    '1',
+    '--results',
+    results,
+    '--quiet',
+    ...options,
+  );
+  const folder = join(results, readdirSync(results).findLast((name) => /^\d/.test(name)) as string);
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+  return { code, stdout, folder, read, result: JSON.parse(read('result.json')) as Result };
+}
+
+test('a seed gives the same history in another folder, and on a machine without Linux and without programs', async () => {
+  using folder = scratch();
+  const options = ['--nemesis', 'partition,kill', '--time', '4s'];
+  const here = await simulate(join(folder.path, 'here'), join(root, 'examples/toykv/system.ts'), ...options);
+  expect(here.result).toMatchObject({ verdict: 'violation' });
+  expect(here.result.unrepeatable).toBeUndefined();
+
+  const [copy, results, preload] = ['a/copy', 'there', 'platform.cjs'].map((name) =>
+    join(folder.path, name),
+  ) as [string, string, string];
+  cpSync(join(root, 'examples/toykv'), copy, { recursive: true });
+  writeFileSync(preload, `Object.defineProperty(process, 'platform', { value: 'darwin' });`);
+  const argv = [
+    'test',
+    join(copy, 'system.ts'),
+    '--runtime',
+    'sim',
+    '--seed',
+    '1',
+    '--results',
+    results,
+    '--json',
+    ...options,
+  ];
+  const { stdout } = await start(argv, { PATH: '', NODE_OPTIONS: `--require ${preload}` }).finished;
+  expect(readFileSync(join(results, (JSON.parse(stdout) as Result).run, 'history.jsonl'), 'utf8')).toBe(
+    here.read('history.jsonl'),
+  );
+});
+
+test('a missing sync shows after a power failure, not after a kill, and the nodes’ files are kept', async () => {
+  using folder = scratch();
+  const run = (name: string, ...options: string[]) =>
+    simulate(join(folder.path, name), log, '--time', '6s', '--bug', 'no-sync', '--nemesis', name, ...options);
+  expect((await run('kill')).result.verdict).toBe('pass');
+  const { result, read } = await run('power-failure');
+  expect(result.sentence).toMatch(/acknowledged writes were lost/);
+  expect(result.environment).toMatchObject({ system: 'running at 10.0.0.1' });
+  expect(read('nodes/n1/data/log')).toMatch(/^(\ns\d\/\d+;)+$/);
+});
+
+test('a correct program is not accused, and every fault of disks is confirmed', async () => {
+  using folder = scratch();
+  const faults = 'power-failure,torn-writes,lost-names,slow-disk,restart';
+  const { result } = await simulate(folder.path, log, '--time', '30s', '--rate', '10', '--nemesis', faults);
+  expect(result.checks.map(({ valid }) => valid)).not.toContain(false);
+  expect(result.metrics.faults).toBeGreaterThan(4);
+  expect(result.metrics.faultsConfirmed).toBe(result.metrics.faults);
+});
+
+test('if the beginning differs when it is repeated, the first lines say so', async () => {
+  using folder = scratch();
+  const { stdout, read } = await simulate(folder.path, log, '--time', '1s', '--bug', 'unrepeatable');
+  const notice = /The seed does not repeat this run.*Event \d+ differs: in one run n1 prints .*start \d/s;
+  expect(stdout.split('\n').slice(0, 6).join('').replaceAll(/ +/g, ' ')).toMatch(notice);
+  expect(read('index.html')).toMatch(notice);
+});
+
+test.each([
+  ['child-process', /does not have what n1 uses at \S*log-server.mjs:\d+: child processes/],
+  ['no-await', /add returns before the system can have answered/],
+  ['uncaught-error', /clients ended with an error that nothing caught: SyntaxError/],
+])('a run with the mistake %s has no verdict, and says why', async (bug, sentence) => {
+  using folder = scratch();
+  const { result } = await simulate(folder.path, log, '--time', '3s', '--bug', bug);
+  expect([result.verdict, result.sentence]).toEqual(['could-not-run', expect.stringMatching(sentence)]);
+});
+
+test('test files start such a cluster, and fast-check runs its scenarios', async () => {
+  using folder = scratch();
+  const results = folder.path;
+  {
+    await using cluster = await startCluster(log, { runtime: 'sim', time: '3s', seed: 1, results });
+    await cluster.nodes[0]?.kill();
+    expect(await cluster.nodes[0]?.state()).toBe('dead');
+    await cluster.nodes[0]?.start();
+    expect((await cluster.run()).verdict).toBe('pass');
+  }
+  const { operations, run } = await simulation(log, {
+    nemesis: 'power-failure',
+    bug: 'no-sync',
+    operations: 20,
+    results,
+  });
+  const [some = []] = fc.sample(operations, { numRuns: 10, seed: 1 }).toSorted((a, b) => b.length - a.length);
+  const failure = { fault: 'power-failure', variant: 'one', atMs: 500, durationMs: 50 };
+  const late = { client: 0, atMs: 1000, f: 'add', key: 's0', value: 1000 };
+  expect((await run({ seed: 1, operations: some, faults: [] })).verdict).toBe('pass');
+  expect((await run({ seed: 1, operations: [...some, late], faults: [failure] })).verdict).toBe('violation');
+});
+
+const otherNodes = process.env['LABRYS_TEST_NODES']?.split(':') ?? [];
+const noOtherNodes = otherNodes.length === 0 ? 'LABRYS_TEST_NODES names none' : undefined;
+
+test.skipIf(noOtherNodes)(
+  unless(noOtherNodes, 'the tests of programs pass with other versions of Node'),
+  { timeout: 900_000 },
+  async () => {
+    const vitest = [
+      join(root, 'node_modules/vitest/vitest.mjs'),
+      'run',
+      '--project',
+      'unit',
+      join(import.meta.dirname, 'programs.test.ts'),
+    ];
+    for (const node of otherNodes)
+      expect((await promisify(execFile)(node, vitest, { cwd: root })).stdout).toMatch(/passed/);
+  },
+);

@@ -1,0 +1,257 @@
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { nodeCommand } from './command.ts';
+import { runProgram, withPrograms } from './testing/cluster.ts';
+
+// They only compute, which takes long on a busy machine.
+vi.setConfig({ testTimeout: 300_000 });
+
+const fixture = (name: string): string => join(import.meta.dirname, 'testing', name);
+
+test('a program that uses much of Node prints the same as in reality', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'same-as-node-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const program = [fixture('same-as-node.mjs')];
+  const real = await promisify(execFile)(process.execPath, program, { cwd });
+  const { stdout, stderr, code } = await runProgram(program);
+  expect(real.stdout).toMatch(/before the exit\nexit 0\n$/);
+  expect({ stdout: stdout.split('\n'), stderr, code }).toEqual({
+    stdout: real.stdout.split('\n'),
+    stderr: '',
+    code: 0,
+  });
+});
+
+test('clocks, random numbers and the machine depend on the seed only', async () => {
+  const run = (seed: number) => runProgram([fixture('unpredictable.mjs')], { seed });
+  const [first, again, other] = [await run(1), await run(1), await run(2)];
+  expect(first.stdout).toMatch(/^slept: 1:00:00\.000/);
+  expect(again.stderr).toBe(first.stderr);
+  const printed = ({ stderr }: typeof first) =>
+    JSON.parse(stderr) as { times: object; random: unknown[]; machine: unknown };
+  const { times, random, machine } = printed(first);
+  for (const [name, ms] of Object.entries(times))
+    expect(Math.floor((ms as number) / 1000), name).toBe(1_700_003_600);
+  for (const [i, value] of random.entries())
+    if (value !== null) expect(printed(other).random[i]).not.toEqual(value);
+  expect(machine).toEqual(['n1', '/simulated/tmp', '/simulated/data']);
+});
+
+describe('the end of a program', () => {
+  test.each([
+    ['process.exit(3); console.log("later")', { code: 3, stdout: '' }],
+    [
+      'setTimeout(() => { throw new Error("boom") }, 5)',
+      { code: 1, stderr: expect.stringContaining('Error: boom') as string },
+    ],
+    [
+      'Promise.reject(new Error("boom"))',
+      { code: 1, stderr: expect.stringContaining('Error: boom') as string },
+    ],
+  ])('%s', async (source, expected) => {
+    expect(await runProgram(source)).toMatchObject(expected);
+  });
+
+  test('SIGTERM ends it, unless it has a listener, and SIGKILL follows', async () => {
+    const server = 'const server = require("net").createServer().listen(80);';
+    const programs = {
+      plain: server,
+      orderly: `${server} process.on('SIGTERM', () => server.close())`,
+      stubborn: `${server} process.on('SIGTERM', () => {})`,
+    };
+    const ends = await withPrograms(programs, ({ nodes }) =>
+      Promise.all(
+        Object.values(nodes).map(async (node) => [await node.stop?.(1000), await node.exitStatus?.()]),
+      ),
+    );
+    expect(ends).toEqual([
+      ['ended', { signal: 'SIGTERM' }],
+      ['ended', { code: 0 }],
+      ['killed', { signal: 'SIGKILL' }],
+    ]);
+  });
+});
+
+describe('what would leave the simulation ends the run, even if the program catches errors', () => {
+  test.each([
+    ['require("child_process").exec("true")', 'child processes'],
+    ['require("child_process").execSync("true")', 'child processes'],
+    ['new (require("worker_threads").Worker)("", { eval: true })', 'worker threads'],
+    ['new MessageChannel().port1.postMessage(1)', 'message ports'],
+    ['require("dgram").createSocket("udp4")', 'UDP'],
+    ['require("tls").connect(443, "n1")', 'TLS'],
+    ['require("http2").connect("http://n1"); require("net").createServer().listen(80)', 'HTTP/2'],
+    ['require("net").connect("/tmp/socket")', 'Unix sockets'],
+    ['require("dns").resolve4("example.org", () => {})', 'DNS queries'],
+    ['require("fs").watch(".")', 'fs.watch'],
+    ['require("fs").openAsBlob(process.execPath)', 'fs.openAsBlob'],
+    [
+      'require("fs").writeFileSync("/tmp/escaped", "")',
+      'a file outside of its disk for writing: /tmp/escaped',
+    ],
+    ['new (require("node:sqlite").DatabaseSync)("db")', 'SQLite'],
+    ['require("crypto").generateKeyPairSync("ed25519")', 'keys and paddings that OpenSSL draws at random'],
+    [
+      `const ecdh = require("crypto").createECDH("prime256v1"), d = Buffer.alloc(32, 1); ecdh.setPrivateKey(d);
+      const [x, y] = [1, 33].map((at) => ecdh.getPublicKey().toString("base64url", at, at + 32));
+      require("crypto").createSign("sha256").sign({ format: "jwk", key: { kty: "EC", crv: "P-256", x, y, d: d.toString("base64url") } })`,
+      'signatures that OpenSSL draws at random',
+    ],
+  ])('%s', async (source, what) => {
+    await expect(runProgram(`try { ${source} } catch {}`)).rejects.toThrow(
+      new RegExp(`does not have what n1 uses.*: .*${what}`),
+    );
+  });
+
+  test('a program may do without an add-on, but its failure is then no crash', async () => {
+    const load = 'process.dlopen({}, "/x/fast.node")';
+    expect(await runProgram(`try { ${load} } catch { console.log('slow') }`)).toMatchObject({
+      code: 0,
+      stdout: 'slow\n',
+    });
+    await expect(runProgram(load)).rejects.toThrow('the native add-on fast.node');
+  });
+
+  test('a function of a binding is refused if nobody has reviewed it', async () => {
+    const source = `const { internalBinding } = require('internal/test/binding');
+      const list = process.moduleLoadList;
+      // As if a newer Node had added it: it is there when the binding is loaded.
+      const observer = Object.getPrototypeOf(list);
+      Object.setPrototypeOf(list, Array.prototype);
+      internalBinding('zlib').compressOnServer = () => console.log('escaped');
+      Object.setPrototypeOf(list, observer).push('Internal Binding zlib');
+      internalBinding('zlib').compressOnServer();`;
+    await expect(runProgram(source)).rejects.toThrow(
+      /zlib.compressOnServer of Node v.*, which nobody has reviewed/,
+    );
+  });
+});
+
+test('a package is replaced for `require` and `import`, and modules are preloaded', async () => {
+  const source = 'console.log(require("native").sep); import("native").then(({ sep }) => console.log(sep))';
+  const replacedPackages = { native: './replacement.cjs' };
+  const { stdout } = await runProgram(['--no-warnings', '-r', fixture('replacement.cjs'), '-e', source], {
+    replacedPackages,
+  });
+  expect(stdout).toBe('loaded\n|\n|\n');
+});
+
+test('a recipe that does not start a program with `node` is refused', () => {
+  expect(() => nodeCommand({ command: ['etcd'] })).toThrow('etcd cannot be simulated');
+  expect(() => nodeCommand({ command: ['node', 'a.js'], env: { NODE_OPTIONS: '--loader=x' } })).toThrow(
+    'the option --loader=x',
+  );
+  expect(
+    nodeCommand({
+      command: ['/bin/node', '--max-old-space-size=9', '-C', 'dev', '--import', 'x', 'a.js', '-r'],
+    }),
+  ).toEqual({
+    file: 'a.js',
+    args: ['-r'],
+    options: ['--conditions=dev'],
+    preloads: [['import', 'x']],
+  });
+});
+
+describe('faults', () => {
+  /** It writes a number every 100 ms, and prints how its connection ends. */
+  const client = `const socket = require('net').connect(80, 'server').on('error', ({ code }) => console.log(code)).on('end', () => console.log('end'));
+    let n = 0; setInterval(() => socket.write(++n + ' '), 100); socket.resume()`;
+  const server = `require('net').createServer((socket) => socket.on('error', () => {}).pipe(process.stdout)).listen(80)`;
+  const link = { from: 'client', to: 'server' };
+  const numbersIn = (text: string): number[] => text.trim().split(' ').map(Number);
+
+  test.each([
+    ['a cut', { cuts: [link] }],
+    ['loss', { shaping: [{ ...link, loss: 0.5 }] }],
+    ['a hold', { shaping: [{ ...link, hold: true }] }],
+    ['a pause', { pause: true }],
+  ] as const)('%s delays the bytes of a connection, which all arrive in order', async (_, fault) => {
+    const [during, after] = await withPrograms({ server, client }, async ({ nodes, network, sleep }) => {
+      await sleep(1000);
+      if ('cuts' in fault) await network.setCuts(fault.cuts);
+      else if ('shaping' in fault) await network.setShaping?.(fault.shaping);
+      else await nodes.server.pause();
+      await sleep(5000);
+      const printed = nodes.server.printed();
+      await Promise.all([network.setCuts([]), network.setShaping?.([]), nodes.server.resume()]);
+      await sleep(20_000);
+      return [numbersIn(printed), numbersIn(nodes.server.printed())];
+    });
+    expect(during.length).toBeLessThan(50);
+    expect(after.length).toBeGreaterThan(250);
+    expect(after).toEqual(after.map((__, i) => i + 1));
+  });
+
+  test('a peer that is killed ends the connection, or resets it if it had unread data', async () => {
+    const endOf = (isPaused: boolean) =>
+      withPrograms({ server, client }, async ({ nodes, sleep }) => {
+        await sleep(1050);
+        if (isPaused) await nodes.server.pause().then(() => sleep(500));
+        await nodes.server.kill();
+        await sleep(1000);
+        return nodes.client.printed().split('\n')[0];
+      });
+    expect([await endOf(false), await endOf(true)]).toEqual(['end', 'ECONNRESET']);
+  });
+
+  test('a skewed clock changes the time of day and the speed of timers', async () => {
+    const printed = await withPrograms(
+      { n1: 'setInterval(() => console.log(Date.now() % 1e8), 1000)' },
+      async ({ nodes: { n1 }, sleep }) => {
+        await sleep(1000.5);
+        await n1.clock?.set('wall', { jumpMs: 50_000 });
+        await n1.clock?.set('monotonic', { rate: 4 });
+        await sleep(600);
+        return n1.printed();
+      },
+    );
+    expect(printed).toBe('1000\n51250\n51500\n');
+  });
+
+  test('a kill keeps what the kernel had, and a power failure only what was synced', async () => {
+    const n1 = `const fs = require('fs');
+      console.log(fs.readdirSync('.').map((name) => name + '=' + fs.readFileSync(name)).join());
+      if (!fs.existsSync('synced')) {
+        fs.writeFileSync('synced', 'a', { flush: true });
+        fs.writeFileSync('old', 'b', { flag: 'as' });
+        fs.writeFileSync('unsynced', 'c');
+        fs.fsyncSync(fs.openSync('.'));
+        fs.renameSync('old', 'renamed');
+      }
+      setInterval(() => {}, 1000)`;
+    const printed = await withPrograms({ n1 }, async ({ nodes, sleep }) => {
+      for (const keep of [undefined, { pages: 0, names: 0 }]) {
+        await sleep(1000);
+        await nodes.n1.kill();
+        if (keep) await nodes.n1.disk?.crash(keep);
+        await nodes.n1.start();
+      }
+      await sleep(1000);
+      return nodes.n1.printed();
+    });
+    expect(printed.split('\n')).toEqual([
+      '',
+      'renamed=b,synced=a,unsynced=c',
+      'old=b,synced=a,unsynced=',
+      '',
+    ]);
+  });
+
+  test('a slow disk blocks a synchronous call, and a full one fails it', async () => {
+    const n1 = `const fs = require('fs'), fd = fs.openSync('log', 'a'), start = performance.now();
+      fs.fsyncSync(fd);
+      console.log(Math.round(performance.now() - start));
+      try { fs.writeSync(fd, 'a') } catch (error) { console.log(error.message) }`;
+    await withPrograms({ n1 }, async ({ nodes, syncMs }) => {
+      await nodes.n1.disk?.setFault('sync', { delayMs: 500 });
+      await nodes.n1.disk?.setFault('allocate', { error: 'ENOSPC' });
+      await nodes.n1.ended();
+      return [nodes.n1.printed(), `${500 + syncMs}\nENOSPC: no space left on device, write\n`];
+    }).then(([printed, expected]) => expect(printed).toBe(expected));
+  });
+});

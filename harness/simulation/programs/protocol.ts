@@ -1,0 +1,81 @@
+/** What the simulation and the thread of a program tell each other. Bytes may only be the last element of a message. */
+import type { FileOperation } from '../file-system.ts';
+
+/** A program, and the machine on which it starts. */
+export interface Launch {
+  /** The path of its main file, or undefined if {@link source} is the program. */
+  readonly file: string | undefined;
+  readonly source: string | undefined;
+  readonly args: readonly string[];
+  /** Modules to load first, as with `--require` and `--import`. */
+  readonly preloads: readonly (readonly ['require' | 'import', string])[];
+  /** Packages to load in place of others, by name. */
+  readonly replacedPackages: Readonly<Record<string, string>>;
+  /** The URL of the file from which these are resolved. */
+  readonly systemUrl: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly cwd: string;
+  readonly pid: number;
+  readonly hostname: string;
+  /** The addresses of all machines, by host name. */
+  readonly hosts: Readonly<Record<string, string>>;
+  /** Four integers of 32 bits. */
+  readonly seed: readonly number[];
+}
+
+export interface Address {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** From the simulation to a program. Each turn begins with `time`. Sockets and requests have numbers. */
+export type Event =
+  | readonly ['time', wallMs: number, monotonicMs: number]
+  | readonly ['start', Launch]
+  | readonly ['signal', name: string]
+  | readonly ['done', request: number, errorCode: string | null, result?: unknown]
+  | SocketEvent
+  | readonly ['message', ...content: unknown[]];
+
+export type SocketEvent =
+  | readonly ['connection', socket: number, listener: number, local: Address, remote: Address]
+  | readonly ['connected' | 'ended' | 'window-probe' | 'window-open', socket: number]
+  | readonly ['data', socket: number, bytes: Uint8Array]
+  | readonly ['broken', socket: number, errorCode: string];
+
+/** From a program to the simulation. Each turn ends with a {@link LastCall}. */
+export type Call =
+  | readonly ['output', stream: 'stdout' | 'stderr', text: string]
+  | readonly ['sleep', request: number, ms: number]
+  | readonly ['file', request: number, ...FileOperation]
+  | SocketCall
+  | readonly ['message', ...content: unknown[]]
+  | LastCall;
+
+/** A writer whose buffer is full sends `window-probe`. The reader answers `window-open` when it has read all before it. */
+export type SocketCall =
+  | readonly ['listen', socket: number, local: Address]
+  | readonly ['connect', socket: number, local: Address, remote: Address]
+  | readonly ['write', socket: number, bytes: Uint8Array]
+  | readonly ['end' | 'close' | 'reset' | 'window-probe' | 'window-open', socket: number];
+
+export type LastCall =
+  /** Until the next event, or until this time of the monotonic clock. */
+  | readonly ['wait', dueMs: number | null]
+  /** Until this request is done. Other events remain queued. */
+  | readonly ['block', request: number]
+  | readonly ['exit', code: number | null, signal: string | null]
+  | readonly ['refused', what: string, stack: string]
+  /** The simulation's own code has failed. */
+  | readonly ['failed', stack: string];
+
+/** How a program exchanges messages with the harness. It is `process[Symbol.for('labrys.simulation')]`. */
+export interface Channel {
+  send(message: readonly unknown[]): void;
+  /** The program then never ends by itself. */
+  listen(onMessage: (message: never) => void): void;
+  /** End the run, because it needs something that is not simulated. */
+  refuse(what: string): never;
+  /** Load all bindings of this Node. Returns their refused functions, each with its purpose, or null if it is not reviewed. */
+  refusedFunctions(): Readonly<Record<string, string | null>>;
+}

@@ -1,0 +1,174 @@
+/** The system as the driver sees it in the simulation: each function that talks to nodes runs on the clients' machine, in `clients.ts`. */
+import type { Key, Operations } from 'knossos-js';
+import type { Call, Client, Connection } from '../../client.ts';
+import type { Blueprint, Member, Node } from '../../runtime.ts';
+import type { Settings, System, SystemContext } from '../../system.ts';
+import type { ProgramMachine } from './machine.ts';
+import { pack, packError, unpack, unpackError, type PackedError } from './values.ts';
+
+/** The argument of the program. */
+export interface ClientsSetup extends Pick<Blueprint, 'ports'> {
+  readonly systemUrl: string;
+  readonly members: readonly Omit<Member, 'address'>[];
+  readonly settings: Settings;
+}
+
+/** An argument of a function of the system. A context has its members besides the settings, the time and the signal. */
+export type Argument =
+  | { readonly node: string }
+  | { readonly nodes: readonly string[] }
+  | { readonly context: Readonly<Record<string, Argument>> }
+  | { readonly value: unknown };
+
+/** A client has the number of the call that has opened it. */
+export type ToClients =
+  | readonly ['call', id: number, path: readonly string[], args: readonly Argument[]]
+  | readonly ['open', id: number, binding: number, node: string, nodes: readonly string[], process: number]
+  | readonly [
+      'invoke',
+      id: number,
+      client: number,
+      f: string,
+      key: Key | null,
+      process: number,
+      ...value: unknown[],
+    ]
+  | readonly ['close', id: number, client: number]
+  | readonly ['abort', id: number, reason: string]
+  | readonly ['node', request: number, error: PackedError | null, result?: unknown];
+
+export type FromClients =
+  | readonly ['returned', id: number, ...value: unknown[]]
+  | readonly ['threw', id: number, PackedError]
+  | readonly ['uses', client: number, node: string]
+  | readonly ['node', request: number, node: string, method: keyof Node, args: readonly unknown[]];
+
+/** The members of a system whose functions only compute. All others may talk to nodes, so they must not run in the harness. */
+const LOCAL: ReadonlySet<string> = new Set<keyof System>([
+  'recipe',
+  'packages',
+  'minNodes',
+  'workloads',
+  'swarmWorkloads',
+  'specification',
+  'traceEvent',
+]);
+
+const isNode = (value: unknown): value is Node => typeof (value as Node | undefined)?.address === 'function';
+const isContext = (value: unknown): value is SystemContext =>
+  (value as SystemContext | undefined)?.signal instanceof AbortSignal;
+
+function argumentOf(value: unknown): Argument {
+  if (isNode(value)) return { node: value.name };
+  if (Array.isArray(value) && value.every(isNode)) return { nodes: value.map(({ name }) => name) };
+  if (!isContext(value)) return { value };
+  const { settings: _, time: __, signal: ___, ...more } = value;
+  const given = Object.entries(more).filter(([, part]) => part !== undefined);
+  return { context: Object.fromEntries(given.map(([name, part]) => [name, argumentOf(part)])) };
+}
+
+export class RemoteSystem {
+  readonly system: System;
+  #machine: ProgramMachine | undefined;
+  #nodes: readonly Node[] = [];
+  readonly #calls = new Map<number, (error: Error | undefined, value?: unknown) => void>();
+  /** The nodes that each client was given. */
+  readonly #connections = new Map<number, readonly Node[]>();
+  #lastId = 0;
+
+  constructor(system: System) {
+    this.system = {
+      ...system,
+      ...Object.fromEntries(
+        Object.entries(system).flatMap(([name, member]) =>
+          LOCAL.has(name) ? [] : [[name, this.#remote(member, [name])]],
+        ),
+      ),
+      clients: system.clients.map((binding, i) => ({
+        ...binding,
+        open: (connection) => this.#open(i, connection),
+      })),
+    };
+  }
+
+  /** Call it before any function of {@link system}. */
+  connect(machine: ProgramMachine, nodes: readonly Node[]): void {
+    this.#machine = machine;
+    this.#nodes = nodes;
+    machine.onMessage = (message: FromClients) => this.#onMessage(message);
+  }
+
+  /** A copy in which each function calls the one at the same path in the other program. */
+  #remote(value: unknown, path: readonly string[]): unknown {
+    if (typeof value === 'function')
+      return (...args: unknown[]) =>
+        this.#call((id) => ['call', id, path, args.map(argumentOf)], args.find(isContext)?.signal);
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([name, part]) => [name, this.#remote(part, [...path, name])]),
+    );
+  }
+
+  async #open(binding: number, { node, nodes, process }: Connection): Promise<Client<Operations>> {
+    let client = 0;
+    const methods = (await this.#call((id) => {
+      this.#connections.set((client = id), nodes);
+      return ['open', id, binding, node.name, nodes.map(({ name }) => name), process];
+    })) as readonly string[];
+    const method = (f: string) => (call: Call) =>
+      this.#call(
+        (id) => ['invoke', id, client, f, call.key ?? null, call.process, ...pack(call.value)],
+        call.signal,
+      );
+    return {
+      ...Object.fromEntries(methods.map((f) => [f, method(f)])),
+      [Symbol.asyncDispose]: async () => {
+        await this.#call((id) => ['close', id, client]);
+        this.#connections.delete(client);
+      },
+    } as Client<Operations>;
+  }
+
+  #call(make: (id: number) => ToClients, signal?: AbortSignal): Promise<unknown> {
+    const id = ++this.#lastId;
+    return new Promise((resolve, reject) => {
+      const abort = (): void =>
+        this.#send(['abort', id, (signal?.reason as Error | undefined)?.message ?? 'aborted']);
+      this.#calls.set(id, (error, value) => {
+        signal?.removeEventListener('abort', abort);
+        if (error) reject(error);
+        else resolve(value);
+      });
+      this.#send(make(id));
+      if (signal?.aborted) abort();
+      else signal?.addEventListener('abort', abort, { once: true });
+    });
+  }
+
+  #send(message: ToClients): void {
+    this.#machine?.process?.deliver(['message', ...message]);
+  }
+
+  #onMessage(message: FromClients): void {
+    const id = message[1];
+    switch (message[0]) {
+      case 'uses':
+        // The driver observes this access.
+        return void this.#connections.get(id)?.find(({ name }) => name === message[2])?.address;
+      case 'node': {
+        const [, , name, method, args] = message;
+        const node = this.#nodes.find((one) => one.name === name) as Node;
+        return void (node[method] as (...given: unknown[]) => Promise<unknown>)(...args).then(
+          (result) => this.#send(['node', id, null, result]),
+          (error: unknown) => this.#send(['node', id, packError(error)]),
+        );
+      }
+      default: {
+        const settle = this.#calls.get(id);
+        this.#calls.delete(id);
+        if (message[0] === 'threw') settle?.(unpackError(message[2]));
+        else settle?.(undefined, unpack(message.slice(2)));
+      }
+    }
+  }
+}

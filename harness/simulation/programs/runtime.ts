@@ -1,0 +1,132 @@
+/** The runtime `sim` for systems whose nodes are ordinary Node programs. See docs/decisions/0015-node-programs-are-simulated-below-nodes-library.md. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ClientError, errorLine } from '../../errors.ts';
+import { CLIENTS, type Blueprint, type Cluster, type Member, type Runtime } from '../../runtime.ts';
+import type { Settings, Simulation, System } from '../../system.ts';
+import { runSimulation } from '../loop.ts';
+import { writeOutput } from '../output.ts';
+import { timeOf } from '../time.ts';
+import { Timeline } from '../timeline.ts';
+import { nodeCommand } from './command.ts';
+import type { ProgramMachine } from './machine.ts';
+import { DATA_FOLDER } from './paths.ts';
+import { RemoteSystem, type ClientsSetup } from './remote-system.ts';
+import { Trace } from './trace.ts';
+import { ProgramWorld } from './world.ts';
+
+const CLIENTS_PROGRAM = fileURLToPath(new URL('./clients.ts', import.meta.url));
+
+export const programRuntime: Omit<Runtime, 'provision'> = {
+  name: 'sim',
+  capabilities: new Set(['kill', 'pause', 'cut', 'shape', 'clock', 'stop', 'disk', 'write']),
+  mechanisms: {
+    kill: 'the node is discarded; a node of the kit loses a part of its unsynced writes',
+    pause: 'no events are delivered to the node',
+    cut: 'the link drops all messages',
+    shape: 'the simulated link',
+    clock: 'the clock that the node reads',
+    stop: 'SIGTERM; for Node programs, not for nodes of the kit',
+    disk: 'a file system in memory; for Node programs, not for nodes of the kit',
+    write: 'the simulated disk; for Node programs, not for nodes of the kit',
+  },
+};
+
+export interface ProgramSimulation extends Simulation {
+  /** The system for the driver. Its functions that talk to nodes run in the simulation. */
+  readonly system: System;
+  readonly trace: Trace;
+  /** Write the nodes' data folders to `nodes/<name>/data` in this folder, as they were at the end. */
+  saveData(folder: string): void;
+}
+
+/** @param systemFile the path of the file whose default export is `system` */
+export function simulatePrograms(
+  system: System,
+  systemFile: string,
+  seed: number,
+  settings: Settings,
+): ProgramSimulation {
+  const timeline = new Timeline();
+  const trace = new Trace();
+  const remote = new RemoteSystem(system);
+  let world: ProgramWorld | undefined;
+  const provision = async (blueprint: Blueprint): Promise<Cluster> => {
+    const { replacedPackages } = system;
+    world = new ProgramWorld({
+      timeline,
+      seed,
+      names: [...blueprint.nodes, CLIENTS],
+      systemFile,
+      replacedPackages,
+      trace,
+    });
+    return startCluster(world, blueprint, remote, settings);
+  };
+  return {
+    runtime: { ...programRuntime, provision },
+    system: remote.system,
+    trace,
+    time: timeOf(timeline),
+    outside: (work) => timeline.waitOutside(work),
+    // After a refusal, `main` never continues, and cannot end the threads.
+    run: (main) => runSimulation(timeline, main).finally(() => world?.[Symbol.dispose]()),
+    saveData(folder) {
+      for (const { name, disk } of world?.machines ?? [])
+        for (const [path, bytes] of disk.contents()) {
+          const file = join(folder, 'nodes', name, 'data', path);
+          mkdirSync(dirname(file), { recursive: true });
+          writeFileSync(file, bytes);
+        }
+    },
+  };
+}
+
+function startCluster(
+  world: ProgramWorld,
+  blueprint: Blueprint,
+  remote: RemoteSystem,
+  settings: Settings,
+): Cluster {
+  const { ports } = blueprint;
+  const { hosts, systemUrl } = world.launchSettings;
+  const members = blueprint.nodes.map((name, i): Member => {
+    const host = hosts[name] as string;
+    return { name, number: i + 1, host, data: DATA_FOLDER, address: (port) => `${host}:${ports[port]}` };
+  });
+  const nodes = members.map((member) => {
+    const recipe = blueprint.recipe(member, members);
+    const machine = world.addMachine(member.name, { ...nodeCommand(recipe), env: recipe.env });
+    machine.disk.writeFiles(recipe.files ?? {});
+    machine.disk.fileSystem.syncAll();
+    return machine.asNode(member, blueprint);
+  });
+  remote.connect(addClients(world, { systemUrl, members, ports, settings }), nodes);
+  for (const machine of world.machines) machine.start();
+  return {
+    nodes,
+    network: world.asNetwork(),
+    [Symbol.asyncDispose]: async () => {
+      world[Symbol.dispose]();
+      for (const { name, output } of world.machines)
+        if (name !== CLIENTS || output.length > 0) writeOutput(blueprint.folder, name, output);
+    },
+  };
+}
+
+/** The system's file sees the same variables and folder as in the harness. */
+function addClients(world: ProgramWorld, setup: ClientsSetup): ProgramMachine {
+  const { NODE_OPTIONS: _, TMPDIR: __, ...env } = process.env as Record<string, string>;
+  const command = nodeCommand({ command: ['node', CLIENTS_PROGRAM, JSON.stringify(setup)] });
+  const machine = world.addMachine(CLIENTS, { ...command, env, cwd: process.cwd() });
+  machine.onEnd.add(() => {
+    throw new ClientError(
+      `the clients ended with an error that nothing caught: ${errorLine(machine.lastLines(100)) ?? 'no output'}`,
+      {
+        hint: `See nodes/${CLIENTS}/stderr.log in the run's folder. A promise may lack an \`await\`, or a connection a listener for 'error'.`,
+      },
+    );
+  });
+  return machine;
+}

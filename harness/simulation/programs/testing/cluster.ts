@@ -1,0 +1,81 @@
+import type { Member, Network, Node } from '../../../runtime.ts';
+import type { NetworkConditions } from '../../conditions.ts';
+import { runSimulation } from '../../loop.ts';
+import { timeOf } from '../../time.ts';
+import { Timeline } from '../../timeline.ts';
+import { nodeCommand } from '../command.ts';
+import { Trace } from '../trace.ts';
+import { ProgramWorld } from '../world.ts';
+
+interface TestNode extends Node {
+  /** All that it has printed to this stream. */
+  printed(stream?: 'stdout' | 'stderr'): string;
+  /** Resolves when its program has ended. */
+  ended(): Promise<void>;
+}
+
+export interface TestCluster<Name extends string> extends Readonly<Pick<NetworkConditions, 'syncMs'>> {
+  readonly nodes: Readonly<Record<Name, TestNode>>;
+  readonly network: Network;
+  readonly trace: Trace;
+  sleep(ms: number): Promise<void>;
+}
+
+/** Start programs, and run `script` beside them. Each is its source, or the arguments of `node`. */
+export async function withPrograms<Name extends string, T>(
+  programs: Readonly<Record<Name, string | readonly string[]>>,
+  script: (cluster: TestCluster<Name>) => Promise<T>,
+  { seed = 1, replacedPackages = {} } = {},
+): Promise<T> {
+  const timeline = new Timeline();
+  const trace = new Trace();
+  const names = Object.keys(programs) as Name[];
+  using world = new ProgramWorld({
+    timeline,
+    seed,
+    names,
+    systemFile: import.meta.filename,
+    replacedPackages,
+    trace,
+  });
+  const nodes = names.map((name): [Name, TestNode] => {
+    const program: string | readonly string[] = programs[name];
+    const machine = world.addMachine(
+      name,
+      nodeCommand({ command: ['node', ...(typeof program === 'string' ? ['-e', program] : program)] }),
+    );
+    machine.start();
+    return [
+      name,
+      {
+        ...machine.asNode({} as Member, { log: () => {} }),
+        printed: (stream = 'stdout') =>
+          machine.output.map((part) => (part.stream === stream ? part.text : '')).join(''),
+        ended: () =>
+          new Promise((resolve) => (machine.isUp ? machine.onEnd.add(() => resolve()) : resolve())),
+      },
+    ];
+  });
+  const cluster = {
+    nodes: Object.fromEntries(nodes) as Record<Name, TestNode>,
+    network: world.asNetwork(),
+    trace,
+    syncMs: world.conditions.syncMs,
+    sleep: timeOf(timeline).sleep,
+  };
+  return await runSimulation(timeline, () => script(cluster));
+}
+
+/** Run one program until it ends. */
+export const runProgram = (
+  program: string | readonly string[],
+  options?: Parameters<typeof withPrograms>[2],
+) =>
+  withPrograms(
+    { n1: program },
+    async ({ nodes: { n1 }, trace }) => {
+      await n1.ended();
+      return { stdout: n1.printed(), stderr: n1.printed('stderr'), ...(await n1.exitStatus?.()), trace };
+    },
+    options,
+  );

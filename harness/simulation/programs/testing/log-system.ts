@@ -1,0 +1,52 @@
+import { join } from 'node:path';
+import { clientsOn, defineSystem, HttpClient } from 'labrys';
+import set from 'labrys/workloads/set';
+
+let starts = 0;
+
+/** One node with a file. Its clients use undici. */
+export default defineSystem({
+  name: 'log',
+  size: 1,
+  ports: { http: 80 },
+  bugs: {
+    'no-sync': 'additions are acknowledged before they are durable',
+    'child-process': 'the server starts a program',
+    unrepeatable: 'the recipe is not a pure function',
+    'no-await': 'the client does not wait for the answer',
+    'uncaught-error': 'a timer of the client throws an error',
+  },
+  recipe: (_, __, { bug = '' }) => ({
+    command: ['node', join(import.meta.dirname, 'log-server.mjs')],
+    env: { BUG: bug, START: String(++starts) },
+  }),
+  async ready(node, { signal }) {
+    await using http = new HttpClient();
+    await http.request({ address: node.address('http'), path: '/', signal });
+  },
+  version: async (node) => `${await node.state()} at ${node.member?.host}`,
+  clients: [
+    clientsOn(() => {
+      const http = new HttpClient();
+      return { http, close: () => http[Symbol.asyncDispose]() };
+    })(set, ({ http }, { node, settings: { bug } }) => ({
+      async add({ key, value, signal }) {
+        if (bug === 'uncaught-error') setTimeout(() => JSON.parse('{') as unknown);
+        const answered = http.request({
+          address: node.address('http'),
+          path: `/${key}/${value}`,
+          method: 'PUT',
+          signal,
+        });
+        if (bug === 'no-await') answered.catch(() => {});
+        else await answered;
+      },
+      async read({ key, signal }) {
+        const { text } = await http.request({ address: node.address('http'), path: '/', signal });
+        return [...text.matchAll(/^(\w+)\/(\d+);/gm)].flatMap(([, name, value]) =>
+          name === key ? Number(value) : [],
+        );
+      },
+    })),
+  ],
+});

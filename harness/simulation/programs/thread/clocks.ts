@@ -1,0 +1,104 @@
+/** Plays the machine's clocks, as `Date`, `Intl`, `Temporal`, `performance` and `process.hrtime` show them. */
+import type { Replacements } from './bindings.ts';
+import { builtin, define, internalBinding, type Internal } from './internals.ts';
+import { clock, readClock, sleep } from './kernel.ts';
+import { fraction } from './random.ts';
+
+/** When the process started, on the monotonic clock. */
+let startedAt = 0;
+
+export const dateNow = (): number => Math.floor(readClock('wall'));
+const sinceStart = (): number => readClock('monotonic') - startedAt;
+const nanoseconds = (): number => Math.round(readClock('monotonic') * 1e6);
+
+function hrtime([seconds, rest]: readonly [number, number] = [0, 0]): [number, number] {
+  const ns = nanoseconds() - seconds * 1e9 - rest;
+  const whole = Math.floor(ns / 1e9);
+  return [whole, ns - whole * 1e9];
+}
+
+/**
+ * Give a global object this time of day and these random numbers. It is also compiled in the contexts of `node:vm`, so it uses
+ * nothing from outside.
+ */
+function replaceInLanguage(global: Internal, now: () => number, random: () => number): void {
+  global.Math.random = random;
+  const RealDate = global.Date;
+  function Date(...args: unknown[]): unknown {
+    if (new.target === undefined) return new RealDate(now()).toString();
+    return Reflect.construct(RealDate, args.length === 0 ? [now()] : args, new.target);
+  }
+  RealDate.now = now;
+  Object.defineProperties(Date, Object.getOwnPropertyDescriptors(RealDate));
+  global.Date = RealDate.prototype.constructor = Date;
+
+  const { prototype } = global.Intl.DateTimeFormat;
+  const { formatToParts } = prototype;
+  const format = Object.getOwnPropertyDescriptor(prototype, 'format') as Internal;
+  Object.defineProperty(prototype, 'format', {
+    get() {
+      const bound = format.get.call(this);
+      return (date: unknown = now()) => bound(date);
+    },
+  });
+  prototype.formatToParts = function (date: unknown = now()): unknown {
+    return formatToParts.call(this, date);
+  };
+
+  if (global.Temporal === undefined) return;
+  const { Instant, Now } = global.Temporal;
+  Now.instant = () => Instant.fromEpochMilliseconds(now());
+  Now.zonedDateTimeISO = (zone = Now.timeZoneId()) => Now.instant().toZonedDateTimeISO(zone);
+  for (const part of ['DateTime', 'Date', 'Time'])
+    Now[`plain${part}ISO`] = (zone: unknown) => Now.zonedDateTimeISO(zone)[`toPlain${part}`]();
+}
+
+export const clocks: Replacements = {
+  process: () => ({
+    hrtime: Object.assign(hrtime, { bigint: () => BigInt(nanoseconds()) }),
+    uptime: () => sinceStart() / 1000,
+  }),
+  performance: () => ({
+    now: sinceStart,
+    loopIdleTime: () => 0,
+    uvMetricsInfo: () => [0, 0, 0],
+    // The event loop is never late.
+    createELDHistogram(resolutionMs: number) {
+      const { createHistogram, kHandle } = builtin('internal/histogram');
+      const histogram = createHistogram();
+      histogram.record(resolutionMs * 1e6);
+      for (const method of ['start', 'stop', 'reset']) define(histogram[kHandle], method, () => {});
+      return histogram[kHandle];
+    },
+  }),
+  util: () => ({ sleep }),
+  contextify: (native) => ({
+    makeContext(...args: unknown[]) {
+      const context = native.makeContext(...args) ?? args[0];
+      // A context without `eval` cannot compile a function from a string, but a script can run in it.
+      const script = new (builtin('vm').Script)(`(...args) => (${String(replaceInLanguage)})(this, ...args)`);
+      script.runInContext(context)(dateNow, fraction);
+      return context;
+    },
+  }),
+};
+
+export function replaceClocks(): void {
+  startedAt = clock.monotonic;
+  replaceInLanguage(globalThis, dateNow, fraction);
+
+  const { milestones, constants } = internalBinding('performance');
+  milestones.fill(-1);
+  milestones[constants.NODE_PERFORMANCE_MILESTONE_TIME_ORIGIN] = startedAt * 1e6;
+  milestones[constants.NODE_PERFORMANCE_MILESTONE_TIME_ORIGIN_TIMESTAMP] = clock.wall * 1e3;
+  builtin('internal/perf/utils').now = sinceStart;
+
+  // Events have the real clock already. This is the time at which the stamp is first read.
+  const stamps = new WeakMap<object, number>();
+  Object.defineProperty(Event.prototype, 'timeStamp', {
+    get(this: object) {
+      if (!stamps.has(this)) stamps.set(this, sinceStart());
+      return stamps.get(this);
+    },
+  });
+}

@@ -1,0 +1,127 @@
+/**
+ * Plays the table of file descriptors and the mount table. An operation on files is a generator of system calls, so that the same
+ * code runs synchronously and asynchronously.
+ */
+import { resolve } from 'node:path';
+import type { FileOperation, OpenMode } from '../../file-system.ts';
+import { isOnDisk } from '../paths.ts';
+import { builtin, internalBinding } from './internals.ts';
+import { block, call, request, soon, type Outcome } from './kernel.ts';
+import { performOnRealFiles } from './real-files.ts';
+
+/** A system call, and whether it is for the simulated disk. */
+type Step = readonly [operation: FileOperation, isOnDisk: boolean];
+export type Steps<T> = Generator<Step, T, Outcome>;
+
+type OpenFile =
+  | { readonly handle: number; readonly isOnDisk: boolean; readonly canWrite: boolean }
+  | { readonly stream: 'stdin' | 'stdout' | 'stderr' };
+
+/** In a real process, libuv has those before it. */
+const FIRST_DESCRIPTOR = 17;
+const STREAMS = ['stdin', 'stdout', 'stderr'] as const;
+const descriptors = new Map<number, OpenFile>(STREAMS.map((stream, fd) => [fd, { stream }]));
+
+export type Path = string | Uint8Array;
+export const textOf = (path: Path): string =>
+  typeof path === 'string' ? path : Buffer.from(path).toString();
+export const absolute = (path: Path): string => (path.length === 0 ? '' : resolve(textOf(path)));
+
+/** An error as Node reports it: `ENOENT: no such file or directory, open 'a'`. */
+export function fileError(code: string, syscall: string, path?: Path, dest?: Path): Error {
+  const { UVException } = builtin('internal/errors');
+  const paths = {
+    ...(path !== undefined && { path: textOf(path) }),
+    ...(dest !== undefined && { dest: textOf(dest) }),
+  };
+  return new UVException({ errno: internalBinding('uv')[`UV_${code}`], code, syscall, ...paths }) as Error;
+}
+
+/** Make a system call whose first argument is an absolute path. `syscall` and `paths` are for its error. */
+export function* atPath<T>(operation: FileOperation, syscall: string, ...paths: [Path, Path?]): Steps<T> {
+  const path = operation[1] as string;
+  const [code, result] = path === '' ? ['ENOENT'] : yield [operation, isOnDisk(path)];
+  if (code !== null) throw fileError(code, syscall, ...paths);
+  return result as T;
+}
+
+/** Make a system call on an open file. */
+export function* atDescriptor<T>(
+  fd: number,
+  syscall: string,
+  make: (handle: number) => FileOperation,
+): Steps<T> {
+  // Node's library leaves this check to the binding.
+  builtin('internal/validators').validateInt32(fd, 'fd', 0);
+  const file = descriptors.get(fd);
+  const [code, result] = file === undefined ? ['EBADF'] : yield* onFile(file, make);
+  if (code !== null) throw fileError(code, syscall);
+  return result as T;
+}
+
+function* onFile(file: OpenFile, make: (handle: number) => FileOperation): Steps<Outcome> {
+  if ('handle' in file) {
+    const operation = make(file.handle);
+    return operation[0] === 'write' && !file.canWrite
+      ? ['EBADF', undefined]
+      : yield [operation, file.isOnDisk];
+  }
+  const operation = make(0);
+  if (operation[0] === 'stat') return yield [['stat', '/dev/null', true], false];
+  if (operation[0] === 'read') return [null, new Uint8Array()];
+  if (operation[0] !== 'write' || file.stream === 'stdin')
+    return [operation[0] === 'close' ? null : 'EINVAL', undefined];
+  call('output', file.stream, Buffer.from(operation[3]).toString());
+  return [null, operation[3].length];
+}
+
+export function* open(path: Path, mode: OpenMode): Steps<number> {
+  const at = absolute(path);
+  const stream = STREAMS.find((name) => at === `/dev/${name}`);
+  const file = stream
+    ? { stream }
+    : {
+        handle: yield* atPath<number>(['open', at, mode], 'open', path),
+        isOnDisk: isOnDisk(at),
+        canWrite: mode.write,
+      };
+  let fd = FIRST_DESCRIPTOR;
+  while (descriptors.has(fd)) fd++;
+  descriptors.set(fd, file);
+  return fd;
+}
+
+export function* close(fd: number): Steps<undefined> {
+  yield* atDescriptor(fd, 'close', (handle) => {
+    descriptors.delete(fd);
+    return ['close', handle];
+  });
+}
+
+export function runSync<T>(steps: Steps<T>): T {
+  let next = steps.next();
+  while (!next.done) {
+    const [operation, isSimulated] = next.value;
+    next = steps.next(
+      isSimulated ? block((id) => ['file', id, ...operation]) : performOnRealFiles(operation),
+    );
+  }
+  return next.value;
+}
+
+/** `onDone` is called from the event loop. Real files take no time. */
+export function runAsync<T>(steps: Steps<T>, onDone: (error: unknown, result?: T) => void): void {
+  const proceed = (outcome?: Outcome): void => {
+    let next;
+    try {
+      next = outcome ? steps.next(outcome) : steps.next();
+      while (!next.done && !next.value[1]) next = steps.next(performOnRealFiles(next.value[0]));
+    } catch (error) {
+      return soon(() => onDone(error));
+    }
+    const { done, value } = next;
+    if (done) soon(() => onDone(null, value));
+    else request((id) => ['file', id, ...value[0]], proceed);
+  };
+  proceed();
+}

@@ -1,0 +1,115 @@
+/** Plays the interface to the kernel: system calls, their completions, and the end of the process. */
+import { AsyncResource } from 'node:async_hooks';
+import { workerData } from 'node:worker_threads';
+import { Mailbox } from '../mailbox.ts';
+import type { Call, Event, LastCall } from '../protocol.ts';
+import type { Internal } from './internals.ts';
+
+/** The machine has been up for this long when the simulation begins. */
+const UPTIME_MS = 60_000;
+
+/** The machine's clocks, in ms. They stand still while the program runs. */
+export const clock = { wall: 0, monotonic: 0 };
+
+const mailbox = new Mailbox<Call, Event>('program', workerData as SharedArrayBuffer);
+let calls: Call[] = [];
+/** How often the program has read a clock in this turn. */
+let clockReads = 0;
+
+/** Make a system call without a result. It takes effect at the end of the turn. */
+export function call(...message: Call): void {
+  calls.push(message);
+}
+
+/** Wait for the next turn. Returns its events. */
+export function receive(): readonly Event[] {
+  const [time, ...events] = mailbox.receive() as [Extract<Event, { 0: 'time' }>, ...Event[]];
+  clock.wall = time[1];
+  clock.monotonic = Math.max(clock.monotonic, UPTIME_MS + time[2]);
+  clockReads = 0;
+  return events;
+}
+
+function endTurn(last: LastCall): readonly Event[] {
+  const all = calls;
+  calls = [];
+  all.push(last);
+  mailbox.send(all);
+  return receive();
+}
+
+/** Let the others run until there are events, or until this time of the monotonic clock. */
+export const waitUntil = (dueMs: number): readonly Event[] =>
+  endTurn(['wait', dueMs === Infinity ? null : dueMs - UPTIME_MS]);
+
+/** No more code of the program runs, not even a `finally`. The simulation terminates the thread. */
+export function halt(...last: LastCall): never {
+  for (;;) endTurn(last);
+}
+
+/** End the run. The program gets no error, because how it handles one would be judged as its own behaviour. */
+export function refuse(what: string): never {
+  Error.stackTraceLimit = 50;
+  // The program may have set it.
+  Reflect.set(Error, 'prepareStackTrace', undefined);
+  halt('refused', what, new Error(what).stack ?? '');
+}
+
+/** The outcome of a request: an error code, or null and a result. */
+export type Outcome = readonly [errorCode: string | null, result: unknown];
+
+let lastRequest = 0;
+/** The callbacks of the asynchronous requests that are not done. */
+export const requests = new Map<number, (outcome: Outcome) => void>();
+
+/** Make an asynchronous request. */
+export function request(make: (id: number) => Call, onDone: (outcome: Outcome) => void): void {
+  requests.set(++lastRequest, inContext(onDone));
+  calls.push(make(lastRequest));
+}
+
+/** Make a synchronous request. Time passes meanwhile, and the process may be killed. */
+export function block(make: (id: number) => Call): Outcome {
+  calls.push(make(++lastRequest));
+  const [done] = endTurn(['block', lastRequest]) as [Extract<Event, { 0: 'done' }>];
+  return [done[2], done[3]];
+}
+
+export const sleep = (ms: number): void => void block((id) => ['sleep', id, ms]);
+
+/** So many reads of a clock take {@link READS_MS}, so that a loop that waits for a time ends. */
+const READS = 1000;
+const READS_MS = 0.1;
+
+export function readClock(name: keyof typeof clock): number {
+  if (++clockReads === READS) sleep(READS_MS);
+  return clock[name];
+}
+
+/** Callbacks for two phases of the event loop: of completed work, and of closed handles. */
+export const queued: Record<'completed' | 'closed', (() => void)[]> = { completed: [], closed: [] };
+
+/** Call `callback` from the event loop, as the completion of work that took no time. */
+export function soon(callback: () => void, phase: keyof typeof queued = 'completed'): void {
+  queued[phase].push(inContext(callback));
+}
+
+/** The same callback, which runs as Node's native code calls it: in the current async context, and followed by ticks. */
+function inContext<Args extends unknown[]>(callback: (...args: Args) => void): (...args: Args) => void {
+  const resource = new AsyncResource('SIMULATED', { requireManualDestroy: true });
+  return (...args) => run(() => resource.runInAsyncScope(callback, undefined, ...args));
+}
+
+const { _tickCallback: runTicks } = process as Internal;
+
+/** Run code of the program from the event loop, and then all ticks and microtasks. */
+export function run(callback: () => void): void {
+  for (let next = callback; ; next = runTicks)
+    try {
+      next();
+      if (next === runTicks) return;
+    } catch (error) {
+      (process as Internal)._fatalException(error, false, 'caught');
+      if (next === runTicks) return run(runTicks);
+    }
+}

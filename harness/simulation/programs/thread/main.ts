@@ -1,0 +1,110 @@
+/**
+ * The main file of a program's thread. It replaces what Node's own library uses of the operating system, and runs the program.
+ *
+ * The files of this folder import only each other and modules that every thread has loaded. Any other import could load a part of
+ * Node's library that keeps the real functions.
+ */
+import { flushCompileCache } from 'node:module';
+import { MessageChannel } from 'node:worker_threads';
+import type { Channel, Event, Launch } from '../protocol.ts';
+import {
+  refusedFunctions,
+  refusing,
+  replacePrimordials,
+  reviewBindings,
+  type Replacements,
+} from './bindings.ts';
+import { clocks, dateNow, replaceClocks } from './clocks.ts';
+import { runEventLoop, timers } from './event-loop.ts';
+import { files, reloadFs } from './files.ts';
+import { builtin, define, type Internal } from './internals.ts';
+import { call, halt, receive, refuse, requests, run } from './kernel.ts';
+import { machine, replaceEngine, StrongRef } from './machine.ts';
+import { loadProgram, onSignal, processFunctions, replaceProcess } from './process.ts';
+import { fraction, seedRandom } from './random.ts';
+import { hasActiveSockets, network, onSocketEvent } from './sockets.ts';
+import { threadPool } from './thread-pool.ts';
+
+let onMessage: ((message: never) => void) | undefined;
+const earlyMessages: never[] = [];
+
+const channel: Channel = {
+  send: (message) => call('message', ...message),
+  listen(listener) {
+    onMessage = listener;
+    for (const message of earlyMessages.splice(0)) listener(message);
+  },
+  refuse,
+  refusedFunctions,
+};
+
+/** Several parts may replace functions of the same binding. */
+function combined(parts: readonly Replacements[]): Replacements {
+  const replace = (name: string) => (native: unknown) =>
+    Object.assign({}, ...parts.map((part) => part[name]?.(native))) as Record<string, unknown>;
+  return Object.fromEntries(parts.flatMap((part) => Object.keys(part)).map((name) => [name, replace(name)]));
+}
+
+function replaceOperatingSystem(launch: Launch): void {
+  seedRandom(launch.seed);
+  reviewBindings(
+    combined([timers, clocks, threadPool, files, network(launch), machine(launch), processFunctions(launch)]),
+  );
+  replaceClocks();
+  replacePrimordials(
+    { Date, DateNow: dateNow, MathRandom: fraction, WeakRef: StrongRef, SafeWeakRef: StrongRef },
+    {
+      'internal/histogram': ({ RecordableHistogram }) =>
+        define(RecordableHistogram.prototype, 'recordDelta', refusing('performance.Histogram.recordDelta')),
+    },
+  );
+  replaceEngine();
+  reloadFs();
+  replaceProcess(launch);
+  define(process, Symbol.for('labrys.simulation'), channel);
+  builtin('module').syncBuiltinESMExports();
+}
+
+let events = 0;
+
+function onEvent(event: Event): void {
+  // A thread that is terminated does not save its compiled code. By the first events, a program has loaded most of it.
+  if (++events === 1 || events === 100) flushCompileCache();
+  switch (event[0]) {
+    case 'done': {
+      const onDone = requests.get(event[1]);
+      requests.delete(event[1]);
+      return onDone?.([event[2], event[3]]);
+    }
+    case 'signal':
+      return run(() => onSignal(event[1]));
+    case 'message': {
+      const message = event.slice(1) as never;
+      return run(() => (onMessage ? onMessage(message) : earlyMessages.push(message)));
+    }
+    case 'time':
+    case 'start':
+      throw new Error(`${event[0]} is not the first event`);
+    default:
+      return onSocketEvent(event);
+  }
+}
+
+function main(): void {
+  try {
+    builtin('internal/async_hooks').clearAsyncIdStack();
+    const [[, launch]] = receive() as [Extract<Event, { 0: 'start' }>];
+    replaceOperatingSystem(launch);
+    run(() => loadProgram(launch));
+    runEventLoop(onEvent, () => onMessage !== undefined || hasActiveSockets());
+    run(() => process.exit());
+    (process as Internal).reallyExit(0);
+  } catch (error) {
+    halt('failed', (error as Error).stack ?? String(error));
+  }
+}
+
+// This module is evaluated in a microtask, in which no others can be run. A message calls `main` with nothing else on the stack.
+const { port1, port2 } = new MessageChannel();
+port1.once('message', main);
+port2.postMessage(null);

@@ -1,0 +1,154 @@
+/** Plays the process around a program: its environment, output, signals and end, and the loading of its main file. */
+import { registerHooks } from 'node:module';
+import { basename, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { inspect, parseEnv } from 'node:util';
+import type { Launch } from '../protocol.ts';
+import type { Replacements } from './bindings.ts';
+import { fileError } from './descriptors.ts';
+import { builtin, define, internalBinding, type Internal } from './internals.ts';
+import { call, halt, refuse, soon } from './kernel.ts';
+
+/** Signals that do not end a process without a listener. */
+const IGNORED_SIGNALS = /^SIG(CHLD|CONT|PIPE|URG|USR1|WINCH)$/;
+
+/** The last add-on that the program has tried to load. */
+let missingAddOn: string | undefined;
+
+/**
+ * Packages such as `ws` try an add-on, and continue in JavaScript without it. So this refusal is an error that the program can
+ * catch. If the program fails afterwards, the add-on may be the reason, and the run ends without a verdict.
+ */
+function dlopen(_: unknown, file: string): never {
+  missingAddOn = `the native add-on ${basename(file)}`;
+  call('output', 'stderr', `labrys: ${missingAddOn} cannot be loaded in the simulation\n`);
+  throw Object.assign(new Error(`${missingAddOn} cannot be loaded in the simulation`), {
+    code: 'ERR_DLOPEN_FAILED',
+  });
+}
+
+function exit(code: number): never {
+  if (code !== 0 && missingAddOn !== undefined) refuse(missingAddOn);
+  halt('exit', code & 0xff, null);
+}
+
+export function onSignal(name: string): void {
+  if (name !== 'SIGKILL' && process.listenerCount(name) > 0)
+    (process as Internal).emit(name, name, internalBinding('constants').os.signals[name]);
+  else if (!IGNORED_SIGNALS.test(name)) halt('exit', null, name);
+}
+
+function kill(pid: number | string, signal: string | number = 'SIGTERM'): true {
+  if (Number(pid) !== process.pid)
+    throw new (builtin('internal/errors').ErrnoException)(internalBinding('uv').UV_ESRCH, 'kill');
+  const { signals } = internalBinding('constants').os;
+  const name =
+    typeof signal === 'string' ? signal : Object.keys(signals).find((key) => signals[key] === signal);
+  if (name === undefined) return true;
+  if (process.listenerCount(name) > 0 && name !== 'SIGKILL') soon(() => onSignal(name));
+  else onSignal(name);
+  return true;
+}
+
+export function processFunctions(launch: Launch): Replacements {
+  let { cwd } = launch;
+  let umask = 0o022;
+  const reported = new Set<unknown>();
+  const isHandled = builtin('internal/process/execution').onGlobalUncaughtException;
+  return {
+    process: () => ({
+      dlopen,
+      kill,
+      _kill: kill,
+      reallyExit: exit,
+      abort: () => halt('exit', null, 'SIGABRT'),
+      _rawDebug: (...values: unknown[]) => console.error(...values),
+      _fatalException(error: unknown, isFromPromise: boolean, how?: 'caught') {
+        // In a thread, V8 reports the exception of a microtask twice.
+        const isRepeated = reported.delete(error);
+        reported.clear();
+        if (isRepeated && how === undefined) return true;
+        if (how === undefined && !isFromPromise) reported.add(error);
+        try {
+          if (isHandled(error, isFromPromise)) return true;
+        } catch (second) {
+          call('output', 'stderr', `${inspect(second)}\n`);
+          exit(7);
+        }
+        call('output', 'stderr', `${inspect(error)}\n`);
+        exit(Number(process.exitCode ?? 1));
+      },
+      cwd: () => cwd,
+      chdir(path: string) {
+        if (!builtin('fs').statSync(path).isDirectory()) throw fileError('ENOTDIR', 'chdir', path);
+        cwd = resolve(path);
+      },
+      umask(mask?: number | string) {
+        const before = umask;
+        if (mask !== undefined) umask = typeof mask === 'string' ? parseInt(mask, 8) : mask;
+        return before;
+      },
+      loadEnvFile(path = '.env') {
+        for (const [name, value] of Object.entries(parseEnv(builtin('fs').readFileSync(path, 'utf8'))))
+          process.env[name] ??= value;
+      },
+    }),
+  };
+}
+
+export function replaceProcess({ env, pid, file, args }: Launch): void {
+  for (const name of Object.keys(process.env)) delete process.env[name];
+  Object.assign(process.env, env);
+  const argv = [process.execPath, ...(file === undefined ? [] : [resolve(file)]), ...args];
+  for (const [name, value] of Object.entries({ pid, ppid: 1, title: 'node', argv, execArgv: [] }))
+    Object.defineProperty(process, name, { value, enumerable: true, configurable: true, writable: true });
+  const { Writable } = builtin('stream');
+  for (const [stream, fd] of [
+    ['stdout', 1],
+    ['stderr', 2],
+  ] as const) {
+    const write = (chunk: Buffer | string, _: string, done: () => void): void => {
+      call('output', stream, chunk.toString());
+      done();
+    };
+    define(
+      process,
+      stream,
+      Object.assign(new Writable({ write, decodeStrings: false }), { fd, _isStdio: true }),
+    );
+  }
+}
+
+export function loadProgram({ file, source, preloads, replacedPackages, systemUrl }: Launch): void {
+  if (Object.keys(replacedPackages).length > 0) {
+    const fromSystem = builtin('module').createRequire(systemUrl);
+    const urls = new Map(
+      Object.entries(replacedPackages).map(([name, other]) => [
+        name,
+        pathToFileURL(fromSystem.resolve(other)).href,
+      ]),
+    );
+    registerHooks({
+      resolve(name, context, next) {
+        const url = urls.get(name);
+        return url === undefined ? next(name, context) : { url, shortCircuit: true };
+      },
+    });
+  }
+  const { Module } = builtin('internal/modules/cjs/loader');
+  const { executeUserEntryPoint, runEntryPointWithESMLoader } = builtin('internal/modules/run_main');
+  const named = (how: string): string[] => preloads.flatMap(([kind, name]) => (kind === how ? name : []));
+  const loadMain = (): void => {
+    if (file !== undefined) return executeUserEntryPoint(resolve(file));
+    const module = new Module('[eval]');
+    module.paths = Module._nodeModulePaths(process.cwd());
+    module._compile(source, (module.filename = resolve('[eval]')));
+  };
+  Module._preloadModules(named('require'));
+  if (named('import').length === 0) return loadMain();
+  runEntryPointWithESMLoader(async (loader: Internal) => {
+    for (const name of named('import'))
+      await loader.import(name, pathToFileURL(`${process.cwd()}/`).href, {});
+    loadMain();
+  });
+}

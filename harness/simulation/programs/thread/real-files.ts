@@ -1,0 +1,88 @@
+/** Plays a read-only file system with the files of the real machine, such as the program's code. Their times and numbers are fixed. */
+import type { FileOperation, FileStatus, OpenMode } from '../../file-system.ts';
+import { DATA_FOLDER } from '../paths.ts';
+import { internalBinding, type Internal } from './internals.ts';
+import { refuse, type Outcome } from './kernel.ts';
+
+/** Before any function is replaced. Each ends the whole process if it gets other arguments than Node's library gives it. */
+export const nativeFiles: Internal = { ...internalBinding('fs') };
+
+/** 2023-01-01 */
+const TIME_MS = 1_672_531_200_000;
+const [TYPE_BITS, FOLDER] = [0o170_000, 0o040_000];
+const inodes = new Map<number, number>();
+
+/** These describe the real machine. Programs do without them, as on macOS. */
+export const isHidden = (path: string): boolean =>
+  /^\/(proc|sys|dev)(\/|$)/.test(path) && path !== '/dev/null';
+
+function statusOf(fields: Float64Array): FileStatus {
+  const [mode, inode, size] = [fields[1], fields[7], fields[8]] as [number, number, number];
+  if (!inodes.has(inode)) inodes.set(inode, 2 ** 30 + inodes.size);
+  return {
+    mode: (mode & TYPE_BITS) | 0o555,
+    inode: inodes.get(inode) as number,
+    links: 1,
+    size: (mode & TYPE_BITS) === FOLDER ? 4096 : size,
+    accessedMs: TIME_MS,
+    modifiedMs: TIME_MS,
+    changedMs: TIME_MS,
+    createdMs: TIME_MS,
+  };
+}
+
+export const refuseWriting = (path: unknown): never =>
+  refuse(
+    `a file outside of its disk for writing: ${String(path)}. It can write to ${DATA_FOLDER}, which is \`self.data\` in the recipe, and to os.tmpdir()`,
+  );
+
+const changes = ({ write, create, truncate }: OpenMode): boolean => write || create || truncate;
+
+export function performOnRealFiles(operation: FileOperation): Outcome {
+  const [name, target] = operation;
+  // Programs create the parents of their folders, too.
+  if (name === 'mkdir' && performOnRealFiles(['stat', target, false])[0] === null)
+    return ['EEXIST', undefined];
+  if (typeof target === 'string' && isHidden(target))
+    return /^\/dev\/u?random$/.test(target) ? refuse(target) : ['ENOENT', undefined];
+  try {
+    return [null, perform(operation)];
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === undefined) throw error;
+    return [code, undefined];
+  }
+}
+
+function perform(operation: FileOperation): unknown {
+  switch (operation[0]) {
+    case 'open':
+      if (changes(operation[2]) && operation[1] !== '/dev/null') refuseWriting(operation[1]);
+      return nativeFiles.open(operation[1], 0, 0);
+    case 'close':
+      return nativeFiles.close(operation[1]);
+    case 'read': {
+      const bytes = Buffer.alloc(operation[2]);
+      return bytes.subarray(0, nativeFiles.read(operation[1], bytes, 0, bytes.length, operation[3] ?? -1));
+    }
+    // Only to /dev/null.
+    case 'write':
+      return operation[3].length;
+    case 'sync':
+      return undefined;
+    case 'stat': {
+      const [, target, follow] = operation;
+      const stat = typeof target === 'number' ? 'fstat' : follow ? 'stat' : 'lstat';
+      return statusOf(nativeFiles[stat](target, false, undefined, true));
+    }
+    case 'readdir': {
+      const [names, types] = nativeFiles.readdir(operation[1], 'utf8', true) as [string[], number[]];
+      return names.map((entry, i) => [entry, types[i]] as const).sort(([a], [b]) => (a < b ? -1 : 1));
+    }
+    case 'readlink':
+    case 'realpath':
+      return nativeFiles[operation[0]](operation[1], 'utf8');
+    default:
+      return refuseWriting(operation[1]);
+  }
+}

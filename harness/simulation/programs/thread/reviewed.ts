@@ -1,0 +1,138 @@
+/**
+ * The functions of Node's bindings that somebody has looked at. A function that is neither listed as unchanged here nor replaced
+ * by a file in this folder is refused. `npm run refused-functions` lists them for the running Node.
+ */
+
+const ZLIB_METHODS = '(writeSync close params reset)';
+
+/**
+ * Functions that only compute, or load the program's code, by binding. The methods of a class follow it in parentheses. `process`
+ * stands for that object, whose functions Node takes from bindings before any can be replaced.
+ */
+export const UNCHANGED: Readonly<Record<string, string>> = {
+  async_context_frame: 'getContinuationPreservedEmbedderData setContinuationPreservedEmbedderData',
+  async_wrap: `setupHooks setCallbackTrampoline pushAsyncContext popAsyncContext executionAsyncResource clearAsyncIdStack
+    queueDestroyAsyncId setPromiseHooks getPromiseHooks registerDestroyHook`,
+  blob: 'createBlob storeDataObject getDataObject revokeObjectURL concat',
+  block_list: `SocketAddress(detail legacyDetail flowlabel) BlockList(addAddress addRange addSubnet check getRules addAddresses
+    removeAddress removeRange removeSubnet checkString getSize clear)`,
+  buffer: `atob btoa byteLengthUtf8 copy compare compareOffset fill indexOfBuffer indexOfNumber indexOfString copyArrayBuffer
+    createUnsafeArrayBuffer getZeroFillToggle swap16 swap32 swap64 isUtf8 isAscii asciiSlice base64Slice base64urlSlice latin1Slice
+    hexSlice ucs2Slice utf8Slice base64Write base64urlWrite hexWrite ucs2Write asciiWriteStatic latin1WriteStatic utf8WriteStatic
+    setDetachKey arrayBufferAlignedOffset`,
+  builtins:
+    'getCacheUsage compileFunction hasCachedBuiltins setInternalLoaders importBuiltinSourceTextModule',
+  cares_wrap: `canonicalizeIP convertIpv6StringToBuffer strerror GetAddrInfoReqWrap GetNameInfoReqWrap QueryReqWrap
+    ChannelWrap(setServers setLocalAddress cancel)`,
+  cjs_lexer: 'parse',
+  config: 'getDefaultLocale',
+  contextify: `ContextifyScript(createCachedData runInContext) compileFunction compileFunctionForCJSLoader containsModuleSyntax
+    shouldRetryAsESM`,
+  credentials: 'safeGetenv',
+  crypto: `CipherBase(init initiv update final setAutoPadding getAuthTag setAuthTag setAAD) getSSLCiphers getCiphers getCipherInfo
+    privateEncrypt privateDecrypt publicDecrypt statelessDH ECDHConvertKey getCurves
+    ECDH(computeSecret getPublicKey getPrivateKey setPublicKey setPrivateKey) Hash(update digest) getHashes getCachedAliases
+    oneShotDigest internalVerifyIntegrity Hmac(init update digest) Mac(update final) getMacs getCachedMacAliases
+    KeyObjectHandle(init getSymmetricKeySize getAsymmetricKeyType checkEcKeyData export exportJwk initECRaw initEDRaw initJwk
+    keyDetail equals initPqcRaw initECPrivateRaw rawPublicKey rawPrivateKey exportECPublicRaw exportECPrivateRaw rawSeed getKeyType)
+    createNativeKeyObjectClass createCryptoKeyClass getCryptoKeySlots isCryptoKey getKeyObjectSlots isKeyObject getPqcKeyTypes
+    Sign() Verify(init update verify) certVerifySpkac certExportPublicKey certExportChallenge timingSafeEqual getFipsCrypto
+    getFipsCryptoGeneration setupFipsIndicatorChannel secureBuffer getOpenSSLSecLevelCrypto parseX509 parsePKCS12
+    createX509CertificateClass isX509Certificate getBundledRootCertificates getCertificateCompressionAlgorithms`,
+  diagnostics_channel: 'getOrCreateChannelIndex linkNativeChannel notifyChannelActive notifyChannelInactive',
+  encoding_binding: 'encodeInto encodeUtf8String decodeUTF8 decodeLatin1 toASCII toUnicode decodeWindows1252',
+  errors: `setPrepareStackTraceCallback setGetSourceMapErrorSource setSourceMapsEnabled setMaybeCacheGeneratedSourceMap
+    setEnhanceStackForFatalException noSideEffectsToString triggerUncaughtException getErrorSourcePositions`,
+  fs: 'FSReqCallback(cancel) getFormatOfExtensionlessFile legacyMainResolve',
+  http2: 'nghttp2ErrorString refreshDefaultSettings packSettings setCallbackFunctions',
+  http_parser:
+    'HTTPParser(close free remove execute finish initialize pause resume getCurrentBuffer) ConnectionsList()',
+  icu: 'getStringWidth icuErrName transcode getConverter decode hasConverter',
+  // A debugger that is attached to the harness needs these.
+  inspector: `consoleCall setConsoleExtensionInstaller callAndPauseOnStart url asyncTaskScheduled asyncTaskCanceled asyncTaskStarted
+    asyncTaskFinished registerAsyncHook isEnabled emitProtocolEvent setupNetworkTracking putNetworkResource`,
+  ipc_serdes: 'serialize deserialize',
+  messaging: `MessageChannel MessagePort(start) stopMessagePort exposeLazyDOMExceptionProperty setDeserializerCreateObjectFunction
+    structuredClone DOMException QuotaExceededError`,
+  module_wrap: `ModuleWrap(link getModuleRequests instantiateSync evaluateSync getNamespaceSync instantiate evaluate setExport
+    createCachedData getNamespace getStatus isGraphAsync hasTopLevelAwait hasAsyncGraph getError setModuleSourceObject
+    getModuleSourceObject) setImportModuleDynamicallyCallback setInitializeImportMetaObjectCallback createRequiredModuleFacade
+    throwIfPromiseRejected setImportMetaResolveInitializer`,
+  modules: `readPackageJSON getNearestParentPackageJSONType getNearestParentPackageJSON getPackageScopeConfig getPackageType
+    parsePackageJSON setLazyPathHelpers enableCompileCache getCompileCacheDir flushCompileCache getCompileCacheEntry
+    saveCompileCacheEntry`,
+  options: `getCLIOptionsValues getCLIOptionsInfo getEmbedderOptions getEnvOptionsInputType getOptionsAsFlags
+    getNamespaceOptionsInputType`,
+  performance: `setupObservers notify markBootstrapComplete installGarbageCollectionTracking removeGarbageCollectionTracking
+    Histogram(add countBigInt exceedsBigInt minBigInt maxBigInt percentileBigInt percentiles percentilesBigInt subtract
+    recordCorrected ksTest percentilesAt linearBuckets logBuckets meanCI welchTest mannWhitneyTest cohensD cliffsD percentileCI
+    export)`,
+  permission: 'has drop',
+  pipe_wrap: 'PipeConnectWrap',
+  process: `binding assert exit nextTick _tickCallback emitWarning openStdin getBuiltinModule ref unref setSourceMapsEnabled
+    setUncaughtExceptionCaptureCallback addUncaughtExceptionCaptureCallback hasUncaughtExceptionCaptureCallback
+    _startProfilerIdleNotifier _stopProfilerIdleNotifier`,
+  report: 'getExcludeNetwork setExcludeNetwork getExcludeEnv setExcludeEnv',
+  sea: 'isSea isExperimentalSeaWarningNeeded isVfsEnabled',
+  serdes: `Serializer(writeHeader writeValue releaseBuffer transferArrayBuffer writeUint32 writeUint64 writeDouble writeRawBytes
+    _setTreatArrayBufferViewsAsHostObjects _getDataCloneError) Deserializer(readHeader readValue getWireFormatVersion
+    transferArrayBuffer readUint32 readUint64 readDouble _readRawBytes)`,
+  stream_wrap: 'ShutdownWrap WriteWrap',
+  string_decoder: 'decode flush',
+  task_queue: 'enqueueMicrotask setTickCallback runMicrotasks setPromiseRejectCallback',
+  tcp_wrap: 'TCPConnectWrap',
+  trace_events: `getEnabledCategories setTraceCategoryStateUpdateHandler getCategoryEnabledBuffer isTraceCategoryEnabled trace
+    hasAgent`,
+  types: `isArgumentsObject isArrayBuffer isAsyncFunction isBigIntObject isBooleanObject isDataView isDate isExternal
+    isGeneratorFunction isGeneratorObject isMap isMapIterator isModuleNamespaceObject isNativeError isNumberObject isPromise isProxy
+    isRegExp isSet isSetIterator isSharedArrayBuffer isStringObject isSymbolObject isWeakMap isWeakSet isAnyArrayBuffer
+    isBoxedPrimitive isEventTarget`,
+  url: 'domainToASCII domainToUnicode format getOrigin parse pathToFileURL update canParse',
+  url_pattern: 'URLPattern(exec test)',
+  util: `isInsideNodeModules defineLazyProperties getPromiseDetails getProxyDetails getCallerLocation previewEntries
+    getOwnNonIndexProperties getConstructorName getExternalValue getCallSites parseEnv arrayBufferViewHasBuffer isArrayBuffer
+    isArrayBufferView isAsyncFunction isDataView isDate isExternal isMap isMapIterator isNativeError isPromise isRegExp isSet
+    isSetIterator isTypedArray isUint8Array isAnyArrayBuffer constructSharedArrayBuffer getSharedArrayBufferGrowable
+    markPromiseAsHandled guessHandleType getSystemErrorName getSystemErrorMessage isConstructor`,
+  uv: 'errname getErrorMap getErrorMessage',
+  v8: 'cachedDataVersionTag isStringOneByteRepresentation',
+  wasm_web_api: 'setImplementation',
+  zlib: `crc32 Zlib${ZLIB_METHODS} BrotliEncoder${ZLIB_METHODS} BrotliDecoder${ZLIB_METHODS} ZstdCompress${ZLIB_METHODS}
+    ZstdDecompress${ZLIB_METHODS}`,
+};
+
+/** What refused functions are for, by the pattern of `binding.function`. */
+export const PURPOSES: readonly (readonly [RegExp, string])[] = [
+  [/^(process_wrap|spawn_sync)\.|\.execve$/, 'child processes'],
+  [/^worker\./, 'worker threads'],
+  [/^messaging\./, 'message ports'],
+  [/^udp_wrap\./, 'UDP'],
+  [/^tls_wrap\.|^crypto\.(SecureContext|\w+(Certificates|CertStore))/, 'TLS'],
+  [/^(http2|js_stream|stream_pipe)\./, 'HTTP/2'],
+  [/^quic\./, 'QUIC'],
+  [/^pipe_wrap\./, 'Unix sockets and pipes'],
+  [/^cares_wrap\./, 'DNS queries other than dns.lookup'],
+  [/^fs_event_wrap\.|^fs\.StatWatcher/, 'fs.watch and fs.watchFile'],
+  [/^blob\./, 'fs.openAsBlob'],
+  [/^fs\.cp/i, 'fs.cp'],
+  [/^(sqlite|webstorage)\./, 'the SQLite that is built into Node'],
+  [/^(ffi|wasi)\.|\.(dlopen\w*|_linkedBinding)$/, 'native code'],
+  [/^locks\./, 'navigator.locks'],
+  [
+    /^crypto\.(\w+GenJob|\w+PrimeJob|DiffieHellman|ECDH\.|publicEncrypt|RSACipherJob|KEM)/,
+    'keys and paddings that OpenSSL draws at random',
+  ],
+  [/^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed)/, 'the configuration of OpenSSL'],
+  [/^credentials\.|^process\.(set\w*id|\w+groups)$|^os\.setPriority/, 'changes of privileges'],
+  [/^(tty_wrap|signal_wrap|watchdog)\.|[wW]atchdog/, 'the terminal'],
+  [
+    /^(heap_utils|internal_only_v8|inspector|mksnapshot|profiler|report|trace_events|v8)\.|measureMemory|\._debug/,
+    'the diagnostics of V8',
+  ],
+  [/^performance\./, 'histograms of real time'],
+  [/^sea\./, 'single executable applications'],
+  [
+    /^(process_methods|timers|fs_dir)\.|^fs\.FileHandle|HTTPParser\.(un)?consume/,
+    'private functions of Node',
+  ],
+];

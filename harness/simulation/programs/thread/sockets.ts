@@ -1,0 +1,346 @@
+/** Plays libuv's TCP handles and the resolver, below Node's own `net`, `http` and `fetch`. The connections are in `../../tcp.ts`. */
+import { AsyncResource } from 'node:async_hooks';
+import type { Address, Launch, SocketEvent } from '../protocol.ts';
+import type { Replacements } from './bindings.ts';
+import { internalBinding, type Internal } from './internals.ts';
+import { call, clock, refuse, run, soon } from './kernel.ts';
+
+/** After this many bytes, a write completes only when the peer has read them. Linux's buffers grow to about this size. */
+const BUFFER_BYTES = 4 * 2 ** 20;
+const [FIRST_PORT, LAST_PORT] = [32_768, 60_999];
+
+const errorNumber = (code: string): number => internalBinding('uv')[`UV_${code}`] as number;
+const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
+const isAny = (address: string): boolean => address === '0.0.0.0' || address === '::';
+
+/** The sockets that listen, connect or are connected. Those that were accepted have negative numbers. */
+const sockets = new Map<number, TCP>();
+const listeners = new Set<TCP>();
+let lastSocket = 0;
+let lastPort = FIRST_PORT;
+let host = '';
+/** The binding through which handles tell Node's streams the results of reads and writes. */
+let streams: Internal;
+
+function freePort(): number {
+  do lastPort = lastPort === LAST_PORT ? FIRST_PORT : lastPort + 1;
+  while ([...listeners].some(({ local }) => local?.port === lastPort));
+  return lastPort;
+}
+
+/** Node's library calls the methods and sets the callbacks. They return 0 or the number of an error. */
+class TCP {
+  declare onread: (buffer: ArrayBufferLike | undefined) => Uint8Array | undefined;
+  declare onconnection: (status: number, socket: TCP) => void;
+  readonly fd = -1;
+  bytesRead = 0;
+  bytesWritten = 0;
+  writeQueueSize = 0;
+  id = ++lastSocket;
+  local: Address | undefined;
+  #remote: Address | undefined;
+  #resource = new AsyncResource('TCPWRAP', { requireManualDestroy: true });
+  #isReferenced = true;
+  #isReading = false;
+  #isClosed = false;
+  #hasEnded = false;
+  /** The error with which the connection has ended. */
+  #error: string | undefined;
+  /** The requests to connect and to write that have not completed. */
+  #connecting: Internal;
+  #writing: Internal;
+  #unconfirmedBytes = 0;
+  readonly #unread: SocketEvent[] = [];
+  #userBuffer: Uint8Array | undefined;
+
+  getAsyncId(): number {
+    return this.#resource.asyncId();
+  }
+
+  getProviderType(): number {
+    return internalBinding('async_wrap').Providers.TCPWRAP as number;
+  }
+
+  /** An HTTP agent uses the socket for another request. */
+  asyncReset(): void {
+    this.#resource = new AsyncResource('TCPWRAP', { requireManualDestroy: true });
+  }
+
+  ref(): void {
+    this.#isReferenced = true;
+  }
+
+  unref(): void {
+    this.#isReferenced = false;
+  }
+
+  hasRef(): boolean {
+    return this.#isReferenced;
+  }
+
+  get keepsAlive(): boolean {
+    if (this.#connecting !== undefined || this.#writing !== undefined) return true;
+    return this.#isReferenced && (listeners.has(this) || (this.#isReading && !this.#hasEnded));
+  }
+
+  open(): never {
+    refuse('sockets from file descriptors');
+  }
+
+  bind(address: string, port: number): number {
+    if (!isAny(address) && !isLoopback(address) && address !== host) return errorNumber('EADDRNOTAVAIL');
+    this.local = { address, port: port || freePort() };
+    return 0;
+  }
+
+  listen(): number {
+    const local = (this.local ??= { address: '0.0.0.0', port: freePort() });
+    const overlaps = ({ address, port }: Address): boolean =>
+      port === local.port && (address === local.address || isAny(address) || isAny(local.address));
+    if ([...listeners].some((other) => overlaps(other.local as Address))) return errorNumber('EADDRINUSE');
+    listeners.add(this);
+    sockets.set(this.id, this);
+    call('listen', this.id, local);
+    return 0;
+  }
+
+  connect(request: Internal, given: string, port: number): number {
+    const address = isAny(given) ? '127.0.0.1' : given.replace(/^::ffff:(?=\d+\.)/, '');
+    const own = address === '::1' ? address : isLoopback(address) ? '127.0.0.1' : host;
+    this.local = { address: own, port: this.local?.port ?? freePort() };
+    this.#remote = { address, port };
+    this.#connecting = request;
+    sockets.set(this.id, this);
+    call('connect', this.id, this.local, this.#remote);
+    return 0;
+  }
+
+  getsockname(result: object): number {
+    return describe(this.local, result);
+  }
+
+  getpeername(result: object): number {
+    return describe(this.#connecting === undefined ? this.#remote : undefined, result);
+  }
+
+  useUserBuffer(buffer: Uint8Array): void {
+    this.#userBuffer = buffer;
+  }
+
+  readStart(): number {
+    this.#isReading = true;
+    if (this.#unread.length > 0) soon(() => this.#resource.runInAsyncScope(() => this.#read()));
+    return 0;
+  }
+
+  readStop(): number {
+    this.#isReading = false;
+    return 0;
+  }
+
+  writev(request: Internal, chunks: Internal[], areBuffers: boolean): unknown {
+    if (areBuffers) return this.write(request, Buffer.concat(chunks));
+    const parts: Uint8Array[] = [];
+    // Each chunk is followed by its encoding.
+    for (let i = 0; i < chunks.length; i += 2)
+      parts.push(typeof chunks[i] === 'string' ? Buffer.from(chunks[i], chunks[i + 1]) : chunks[i]);
+    return this.write(request, Buffer.concat(parts));
+  }
+
+  /** Since Node 26, `request` is null, and a write that does not complete at once returns one. */
+  write(request: Internal, bytes: Uint8Array): unknown {
+    const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync, kLastWriteErr } = streams;
+    state[kBytesWritten] = bytes.length;
+    state[kLastWriteWasAsync] = 0;
+    if (this.#isClosed || this.#error !== undefined) return errorNumber('EPIPE');
+    this.bytesWritten += bytes.length;
+    this.#unconfirmedBytes += bytes.length;
+    if (bytes.length > 0) call('write', this.id, bytes);
+    if (this.#unconfirmedBytes < BUFFER_BYTES) return 0;
+    call('window-probe', this.id);
+    this.writeQueueSize = bytes.length;
+    this.#writing = request ?? { writeStatus: null };
+    state[request ? kLastWriteWasAsync : kLastWriteErr] = request ? 1 : 0;
+    return request ? 0 : this.#writing;
+  }
+
+  shutdown(request: Internal): number {
+    if (this.#error !== undefined) return errorNumber('ENOTCONN');
+    call('end', this.id);
+    soon(() => request.oncomplete(0));
+    return 0;
+  }
+
+  reset(callback?: () => void): number {
+    this.#close('reset', callback);
+    return 0;
+  }
+
+  close(callback?: () => void): void {
+    // As in Linux, the peer learns that its data was not read.
+    this.#close(this.#unread.some(([name]) => name === 'data') ? 'reset' : 'close', callback);
+  }
+
+  #close(how: 'close' | 'reset', callback: (() => void) | undefined): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#isReading = false;
+    listeners.delete(this);
+    if (sockets.delete(this.id)) call(how, this.id);
+    if (this.#connecting ?? this.#writing) soon(() => this.#complete(errorNumber('ECANCELED')), 'closed');
+    if (callback) soon(() => callback.call(this), 'closed');
+  }
+
+  /** Handle an event from the event loop. */
+  handle(event: SocketEvent): void {
+    run(() => this.#resource.runInAsyncScope(this.#handle, this, event));
+  }
+
+  #handle(event: SocketEvent): void {
+    if (event[0] === 'connection') {
+      const socket = new TCP();
+      // A socket for both versions of IP shows all addresses as IPv6.
+      const shown = ({ address, port }: Address): Address => ({
+        address: this.local?.address === '::' && !address.includes(':') ? `::ffff:${address}` : address,
+        port,
+      });
+      [socket.id, socket.local, socket.#remote] = [event[1], shown(event[3]), shown(event[4])];
+      sockets.set(socket.id, socket);
+      return this.onconnection(0, socket);
+    }
+    if (event[0] === 'connected' || event[0] === 'window-open') return this.#complete(0);
+    if (event[0] === 'broken') {
+      const wasConnecting = this.#connecting !== undefined;
+      this.#error = event[2];
+      this.#complete(errorNumber(event[2]));
+      if (wasConnecting) return;
+    }
+    this.#unread.push(event);
+    this.#read();
+  }
+
+  #complete(status: number): void {
+    const [connecting, writing] = [this.#connecting, this.#writing];
+    this.#connecting = this.#writing = undefined;
+    this.#unconfirmedBytes = this.writeQueueSize = 0;
+    connecting?.oncomplete(status, this, connecting, status === 0, status === 0);
+    writing?.oncomplete(status);
+  }
+
+  #read(): void {
+    const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = streams;
+    while (this.#isReading && !this.#hasEnded && this.#unread.length > 0) {
+      const event = this.#unread.shift() as SocketEvent;
+      if (event[0] === 'window-probe') call('window-open', this.id);
+      else if (event[0] === 'data') {
+        const [, id, bytes] = event;
+        const target = this.#userBuffer;
+        const length = Math.min(bytes.length, target?.length ?? Infinity);
+        if (length < bytes.length) this.#unread.unshift(['data', id, bytes.subarray(length)]);
+        target?.set(bytes.subarray(0, length));
+        this.bytesRead += length;
+        state[kReadBytesOrError] = length;
+        state[kArrayBufferOffset] = 0;
+        // Each read has memory of its own, as in reality. Programs rely on its alignment, and transfer it.
+        this.#userBuffer = this.onread(target ? undefined : new Uint8Array(bytes).buffer) ?? this.#userBuffer;
+      } else {
+        this.#hasEnded = true;
+        state[kReadBytesOrError] = errorNumber(event[0] === 'broken' ? event[2] : 'EOF');
+        this.onread(undefined);
+      }
+    }
+  }
+}
+
+const writeString = (encoding: BufferEncoding) =>
+  function (this: TCP, request: unknown, text: string): unknown {
+    return this.write(request, Buffer.from(text, encoding));
+  };
+const ignoreOption = (): number => 0;
+
+Object.assign(TCP.prototype, {
+  bind6: TCP.prototype.bind,
+  connect6: TCP.prototype.connect,
+  // A copy, because the program may change its buffer before the end of the turn.
+  writeBuffer(this: TCP, request: unknown, buffer: Uint8Array): unknown {
+    return this.write(request, Buffer.from(buffer));
+  },
+  writeUtf8String: writeString('utf8'),
+  writeAsciiString: writeString('latin1'),
+  writeLatin1String: writeString('latin1'),
+  writeUcs2String: writeString('utf16le'),
+  setNoDelay: ignoreOption,
+  setKeepAlive: ignoreOption,
+  setBlocking: ignoreOption,
+  setSimultaneousAccepts: ignoreOption,
+  setTypeOfService: ignoreOption,
+  getTypeOfService: ignoreOption,
+});
+
+function describe(known: Address | undefined, result: object): number {
+  if (known === undefined) return errorNumber('ENOTCONN');
+  const { address, port } = known;
+  Object.assign(result, { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port });
+  return 0;
+}
+
+export function onSocketEvent(event: SocketEvent): void {
+  const socket = sockets.get(event[0] === 'connection' ? event[2] : event[1]);
+  if (socket) socket.handle(event);
+  else if (event[0] === 'connection') call('reset', event[1]);
+}
+
+export function hasActiveSockets(): boolean {
+  for (const socket of sockets.values()) if (socket.keepsAlive) return true;
+  return false;
+}
+
+/**
+ * The connections of an HTTP server. Node orders them by real time and by their addresses in memory, and expires them in real
+ * time. Here a request's time counts from the first check at which it was incomplete.
+ */
+function replaceConnectionLists({ ConnectionsList: { prototype } }: Internal): Record<string, unknown> {
+  const ordered = (list: () => Internal[]) =>
+    function (this: object): Internal[] {
+      return list.call(this).sort((a, b) => (b.socket?._handle?.id ?? 0) - (a.socket?._handle?.id ?? 0));
+    };
+  const active = ordered(prototype.active);
+  /** By socket: its latest request, and since when that has been the latest. */
+  const seen = new WeakMap<object, { readonly request: unknown; readonly since: number }>();
+  return {
+    'ConnectionsList.all': ordered(prototype.all),
+    'ConnectionsList.idle': ordered(prototype.idle),
+    'ConnectionsList.active': active,
+    'ConnectionsList.expired'(this: object, headersMs: number, requestMs: number) {
+      return active.call(this).filter(({ socket, incoming }) => {
+        if (!socket) return false;
+        const request: unknown = incoming ?? socket.bytesWritten;
+        if (seen.get(socket)?.request !== request) seen.set(socket, { request, since: clock.monotonic });
+        const limitMs = (incoming?.complete === false ? requestMs : headersMs) || requestMs || Infinity;
+        return clock.monotonic - (seen.get(socket)?.since ?? 0) >= limitMs;
+      });
+    },
+  };
+}
+
+export function network({ hostname, hosts }: Launch): Replacements {
+  host = hosts[hostname] as string;
+  const addresses = new Map(Object.entries({ ...hosts, localhost: '127.0.0.1' }));
+  return {
+    tcp_wrap() {
+      streams = internalBinding('stream_wrap');
+      return { TCP };
+    },
+    http_parser: replaceConnectionLists,
+    cares_wrap: () => ({
+      'ChannelWrap.getServers': () => [],
+      getaddrinfo(request: Internal, name: string) {
+        const address = addresses.get(name.toLowerCase());
+        soon(() =>
+          address ? request.oncomplete(0, [address]) : request.oncomplete(errorNumber('EAI_NONAME'), null),
+        );
+        return 0;
+      },
+    }),
+  };
+}

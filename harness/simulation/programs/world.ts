@@ -1,0 +1,79 @@
+/** Plays a cluster of machines that run Node programs. */
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { SimulatedNetwork } from '../network.ts';
+import { Tcp } from '../tcp.ts';
+import type { Timeline } from '../timeline.ts';
+import { ProgramMachine, type Program } from './machine.ts';
+import type { Launch } from './protocol.ts';
+import type { Trace } from './trace.ts';
+
+const INSTALLATION = join(import.meta.dirname, '../../..');
+
+export interface WorldOptions {
+  readonly timeline: Timeline;
+  readonly seed: number;
+  /** The names of all machines. */
+  readonly names: readonly string[];
+  /** The path of the system's file. */
+  readonly systemFile: string;
+  readonly replacedPackages?: Readonly<Record<string, string>> | undefined;
+  readonly trace: Trace;
+}
+
+export class ProgramWorld extends SimulatedNetwork implements Disposable {
+  readonly tcp: Tcp;
+  readonly machines: ProgramMachine[] = [];
+  /** What is the same for all programs. */
+  readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
+  readonly #trace: Trace;
+  readonly #systemFile: string;
+  #lastPid = 100;
+
+  constructor({ timeline, seed, names, systemFile, replacedPackages = {}, trace }: WorldOptions) {
+    super(timeline, seed);
+    const hosts = Object.fromEntries(names.map((name, i) => [name, `10.0.0.${i + 1}`]));
+    this.launchSettings = { hosts, replacedPackages, systemUrl: pathToFileURL(systemFile).href };
+    this.tcp = new Tcp(this, hosts, (text, bytes) => this.trace(text, bytes));
+    this.#trace = trace;
+    this.#systemFile = systemFile;
+  }
+
+  addMachine(name: string, program: Program): ProgramMachine {
+    const machine = new ProgramMachine(this, name, program);
+    this.machines.push(machine);
+    return machine;
+  }
+
+  /** Process ids are never used again, so that a lock file does not seem to belong to the next life. */
+  nextPid(): number {
+    return ++this.#lastPid;
+  }
+
+  trace(text: string, data?: Uint8Array | string): void {
+    this.#trace.add(this.now, text, data);
+  }
+
+  /** A text with relative paths for the files of the project, of packages and of Labrys. */
+  withoutFolders(text: string): string {
+    const folders = [dirname(this.#systemFile), process.cwd(), INSTALLATION].filter(
+      (folder) => folder !== '/',
+    );
+    return folders
+      .toSorted((a, b) => b.length - a.length)
+      .reduce(
+        (rest, folder) => rest.replaceAll(`${pathToFileURL(folder).href}/`, '').replaceAll(`${folder}/`, ''),
+        text,
+      )
+      .replaceAll(/(?:file:\/\/)?\/[^\s()]*?\/(?=node_modules\/)/g, '');
+  }
+
+  /** End all threads. */
+  [Symbol.dispose](): void {
+    this.#trace.end();
+    for (const machine of this.machines) {
+      machine.onEnd.clear();
+      machine.kill();
+    }
+  }
+}
