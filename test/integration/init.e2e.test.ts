@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { templates } from '../../harness/cli/commands/init.ts';
-import { labrys, labrysInProcess, noNamespaces, scratch, unless } from './labrys.ts';
+import { labrys, labrysInProcess, scratch } from './labrys.ts';
 
 interface Written {
   readonly findsBug: string;
@@ -44,8 +44,10 @@ test('files are named so that tsc takes them for modules', async () => {
   }
 });
 
-test.skipIf(noNamespaces !== undefined)(
-  unless(noNamespaces, 'the printed commands find the bug of a template, and pass without it'),
+// They run in the simulation, which takes long on a busy machine.
+test(
+  'the printed commands find the bug of a template, and pass without it',
+  { timeout: 600_000 },
   async () => {
     using folder = scratch();
     const write = async (kind: string, command: 'findsBug' | 'passes'): Promise<readonly string[]> => {

@@ -25,9 +25,9 @@ export const templates: Readonly<Record<string, Template>> = {
     about:
       'a command that starts a server with an HTTP API, or any other that a client in TypeScript can use',
     files: [`${store}/system.ts`, `${store}/server.mjs`],
-    test: '--time 10s',
+    test: '--runtime sim --nemesis partition --time 10s --seed 1',
     bug: '--bug stale-reads',
-    next: 'start your own server in `recipe`, and send your own requests in `clients`',
+    next: 'start your own server in `recipe`, and send your own requests in `clients`. If `node` does not run it, omit --runtime sim',
   },
   image: {
     about: 'a container image of such a server',
