@@ -16,7 +16,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createPlan } from '../harness/plan/create-plan.ts';
 import register from '../workloads/register.ts';
-import { record, writeJepsen, writeJsonl, writeNeutral } from './history-files.ts';
+import { record, writeJepsen, writeJsonl, writeNeutral, writeShape } from './history-files.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -50,7 +50,25 @@ const rows: readonly Row[] = [
     write: (path) => writeJsonl(path, registers),
     options: ['--json'],
   },
-  { name: 'registers, neutral', path: 'neutral.jsonl', write: (path) => writeNeutral(path, registers) },
+  ...(
+    [
+      ['jsonl of a Go program', 'go'],
+      ['jsonl of a Python program', 'python'],
+      ['Jepsen’s EDN', 'edn'],
+      ['Jepsen’s history.txt', 'text'],
+    ] as const
+  ).map(([name, shape]): Row => ({
+    name: `registers, ${name}, without a report`,
+    path: shape,
+    write: (path) => writeShape(path, registers, shape),
+    options: ['--json'],
+  })),
+  {
+    name: 'registers, neutral, in the order of returns, without a report',
+    path: 'neutral.jsonl',
+    write: (path) => writeNeutral(path, registers),
+    options: ['--json'],
+  },
   {
     name: 'list-append, Jepsen’s EDN',
     path: 'append.edn',

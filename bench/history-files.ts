@@ -58,7 +58,7 @@ export function record(folder: string, load: RegisterLoad): void {
 /** The number of operations that are simulated. A longer history repeats them with other keys and values. */
 const SIMULATED_MAX = 1_000_000;
 
-interface RegisterEvent extends Pick<Operation, 'process' | 'f' | 'outcome'> {
+interface RegisterEvent extends Pick<Operation, 'process' | 'f' | 'outcome' | 'input'> {
   readonly isCall: boolean;
   readonly time: number;
   readonly node: string;
@@ -73,7 +73,7 @@ function* registerEvents(load: RegisterLoad): Generator<RegisterEvent> {
     const { process, f, key, callTime, returnTime, input, output, outcome } = operation;
     const [time, value] = isCall ? [callTime, input] : [returnTime, output];
     const node = `n${(process % 3) + 1}`;
-    return { isCall, time: Math.round(time), process, node, f, outcome, key: Number(key ?? 0), value };
+    return { isCall, time: Math.round(time), process, node, f, outcome, key: Number(key ?? 0), input, value };
   });
   const lastTime = events.at(-1)?.time ?? 0;
   const keys = load.keys ?? 1;
@@ -82,7 +82,13 @@ function* registerEvents(load: RegisterLoad): Generator<RegisterEvent> {
       typeof value === 'number' ? value + part * operations : Array.isArray(value) ? value.map(shift) : value;
     for (const event of events) {
       const time = part * (lastTime + 1) + event.time;
-      yield { ...event, time, key: part * keys + event.key, value: shift(event.value) };
+      yield {
+        ...event,
+        time,
+        key: part * keys + event.key,
+        input: shift(event.input),
+        value: shift(event.value),
+      };
     }
   }
 }
@@ -98,24 +104,59 @@ function* inOrder<T extends Pick<Operation, 'call' | 'return'>>(
   for (const event of events) if (event) yield event;
 }
 
-/** The neutral format: one operation a line. */
+/** How other programs write an event of a register. `index` counts events, and `time` is in ns. */
+const shapes = {
+  /** Go prints every field of a struct. */
+  go: ({ time, process, f, key, value = null }, type, index) =>
+    JSON.stringify({ index, time, process, type, f, key, value }),
+  /** Python's `json.dumps` with `time.time_ns()`, names of clients and keys, and a field of its own. */
+  python: ({ time, process, f, key, value = null }, type) =>
+    `{"time": ${1_790_000_000_000_000_000n + BigInt(time)}, "process": "client-${process}", "type": "${type}", "f": "${f}", "key": "k${key}", "value": ${JSON.stringify(value).replace(',', ', ')}, "attempt": 1}`,
+  /** Jepsen with `jepsen.independent`. */
+  edn: (event, type, index) =>
+    `{:index ${index}, :time ${event.time}, :type :${type}, :process ${event.process}, :f :${event.f}, :value ${jepsenValue(event)}}`,
+  /** The same in Jepsen's `history.txt`. */
+  text: (event, type) => `${event.process}\t:${type}\t:${event.f}\t${jepsenValue(event)}`,
+} satisfies Record<string, (event: RegisterEvent, type: string, index: number) => string>;
+
+/** Jepsen repeats the input of a write in its completion. */
+const jepsenValue = ({ f, key, input, value }: RegisterEvent): string =>
+  printEdn([key, (f === 'write' ? input : value) ?? null]);
+
+export async function writeShape(
+  file: string,
+  load: RegisterLoad,
+  shape: keyof typeof shapes,
+): Promise<void> {
+  let index = 0;
+  await writeLines(
+    file,
+    registerEvents(load).map((event) =>
+      shapes[shape](event, event.isCall ? 'invoke' : event.outcome, index++),
+    ),
+  );
+}
+
+/** The neutral format: one operation a line, in the order of their returns, as clients log them. */
 export async function writeNeutral(file: string, load: RegisterLoad): Promise<void> {
   const { history } = registerHistory(load);
   const letters = { read: 'r', write: 'w', cas: 'cas' } as const;
   await writeLines(
     file,
-    Array.from(history, ({ process: p, f, key: k, input, output, outcome: t, call: i, return: e }) =>
-      JSON.stringify({
-        p,
-        f: letters[f],
-        k,
-        a: input ?? null,
-        o: output ?? null,
-        t,
-        i,
-        e: e === Infinity ? null : e,
-      }),
-    ),
+    [...history]
+      .toSorted((a, b) => a.return - b.return || 0)
+      .map(({ process: p, f, key: k, input, output, outcome: t, call: i, return: e }) =>
+        JSON.stringify({
+          p,
+          f: letters[f],
+          k,
+          a: input ?? null,
+          o: output ?? null,
+          t,
+          i,
+          e: e === Infinity ? null : e,
+        }),
+      ),
   );
 }
 
@@ -145,5 +186,7 @@ export function* jepsenEvents(load: Simulation): Generator<string> {
 }
 
 function printEdn(value: unknown): string {
-  return Array.isArray(value) ? `[${value.join(' ')}]` : JSON.stringify(value).replace('null', 'nil');
+  return Array.isArray(value)
+    ? `[${value.map(printEdn).join(' ')}]`
+    : JSON.stringify(value).replace('null', 'nil');
 }

@@ -7,6 +7,7 @@ import { numberIn } from '../tools/groups.ts';
 
 /** The columns take 50 bytes for each operation, and the checks of registers 20. */
 const BYTES_PER_ROW = 70;
+const SAMPLE_ROWS = 1000;
 
 /** A history does not fit into memory. */
 export class HistoryTooLong extends Error {
@@ -47,6 +48,18 @@ export class TableBuilder<Ops extends Operations = Operations> {
     if (available !== undefined && rows * BYTES_PER_ROW > available)
       throw new HistoryTooLong(rows, available);
     this.#expected = Math.ceil(rows);
+  }
+
+  /** Whether there are just enough rows to estimate the length of the history, see {@link TableBuilder.expectMore}. */
+  get hasSample(): boolean {
+    return this.#length === SAMPLE_ROWS;
+  }
+
+  /** Prepares for this many times the rows and lists so far. */
+  expectMore(times: number): void {
+    // Later lines are longer, because their numbers are, so this is enough for the rows. Lists become longer.
+    this.expect(1.05 * this.#length * times);
+    this.encoder.lists.expect(1.2 * this.encoder.lists.length * times);
   }
 
   /** Adds an invocation. Names are numbers in their dictionaries, or −1. Returns why the event is invalid here, or `undefined`. */

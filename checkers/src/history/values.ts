@@ -34,11 +34,20 @@ export function decode(code: number, values: Values): unknown {
   return code === NOTHING ? undefined : code;
 }
 
+/** A value that has its code already. */
+export class Encoded {
+  readonly code: number;
+
+  constructor(code: number) {
+    this.code = code;
+  }
+}
+
 /** Assigns codes to the values of one table. */
 export class ValueEncoder {
   readonly values: unknown[] = [null, true, false];
   readonly lists: ListPacker = new ListPacker();
-  readonly #codes = new Map<string, number>();
+  readonly #codes = new Map<string | number | bigint, number>();
   readonly #pairs = new Map<number | string, number>();
 
   encode(value: unknown): number {
@@ -47,8 +56,9 @@ export class ValueEncoder {
     if (value === null) return NULL;
     if (value === true) return TRUE;
     if (value === false) return FALSE;
-    if (typeof value === 'string') return this.#addOnce(`s${value}`, value);
-    if (typeof value === 'bigint') return this.#addOnce(`n${value}`, value);
+    if (typeof value === 'string') return this.#addOnce(value);
+    if (typeof value === 'bigint') return this.#addOnce(value);
+    if (value instanceof Encoded) return value.code;
     if (Array.isArray(value) && value.length === 2) {
       const [first, second] = value as readonly unknown[];
       if (isScalar(first) && isScalar(second))
@@ -77,12 +87,12 @@ export class ValueEncoder {
   }
 
   #number(value: number): number {
-    return (value | 0) === value && value < DICTIONARY && value >= -DICTIONARY
-      ? value
-      : this.#addOnce(`n${value}`, value);
+    return (value | 0) === value && value < DICTIONARY && value >= -DICTIONARY ? value : this.#addOnce(value);
   }
 
-  #addOnce(key: string, value: unknown): number {
+  #addOnce(value: string | number | bigint): number {
+    // Equal numbers have one code, whatever their type.
+    const key = typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value;
     let code = this.#codes.get(key);
     if (code === undefined) {
       code = this.append(value);

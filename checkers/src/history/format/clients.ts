@@ -16,9 +16,10 @@ export class Clients {
   numberOf(process: unknown, type: unknown): number | undefined {
     if (isNumber(process)) return process;
     const name = keyOf(process);
-    if (/^-?\d{1,9}$/.test(`${name}`)) return Number(name);
     const number = this.#numbers.get(name);
-    if (number !== undefined || isNemesis(process) || type === 'info') return number;
+    if (number !== undefined) return number;
+    if (/^-?\d{1,9}$/.test(`${name}`)) return Number(name);
+    if (isNemesis(process) || type === 'info') return undefined;
     this.#numbers.set(name, FIRST_NAMED + this.#numbers.size);
     return FIRST_NAMED + this.#numbers.size - 1;
   }

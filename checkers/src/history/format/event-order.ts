@@ -1,4 +1,3 @@
-import type { History } from '../../history.ts';
 import type { MalformedHistory } from './malformed.ts';
 import { NEVER } from '../table.ts';
 
@@ -37,7 +36,7 @@ export function inOrder<T>(
     Array.from(moments.keys())
       .toSorted((a, b) => value(moments[a]) - value(moments[b]))
       .map((i) => events[i]);
-  if (moments.every(({ index }) => isPosition(index))) {
+  if (moments.every(({ index }) => isIndex(index))) {
     const isLater = ({ index }: Moment, i: number): boolean =>
       i === 0 || (index as number) >= (moments[i - 1]?.index as number);
     const isSorted = moments.every(isLater);
@@ -66,7 +65,7 @@ export function inOrder<T>(
   );
 }
 
-function isPosition(index: unknown): boolean {
+export function isIndex(index: unknown): index is number {
   return Number.isInteger(index) && (index as number) >= 0 && (index as number) < NEVER;
 }
 
@@ -123,28 +122,4 @@ export class LineOrder {
   get isDoubtful(): boolean {
     return this.#delay > 0 && 10 * this.#delay > this.#last - this.#first;
   }
-}
-
-/** Whether the times of a history allow the order in which its events were read. Linear. */
-export function isInOrder(history: History): boolean {
-  const { length, process, call, callTime, returnTime } = history;
-  const end = history.return.map((position) => (position === NEVER ? -1 : position));
-  const last = Math.max(
-    call.at(-1) ?? 0,
-    end.reduce((a, b) => Math.max(a, b), 0),
-  );
-  /** For each position, the row whose event it is, plus 1; negative for the end of an operation. */
-  const rows = new Int32Array(last + 1);
-  for (let row = 0; row < length; row++) {
-    rows[call[row]] = row + 1;
-    if (end[row] >= 0) rows[end[row]] = -row - 1;
-  }
-  const lines = new LineOrder();
-  for (const event of rows) {
-    if (event === 0) continue;
-    const row = Math.abs(event) - 1;
-    const time = (event > 0 ? callTime : returnTime)[row];
-    if (!lines.add({ index: undefined, time, process: process[row], isCall: event > 0 })) return false;
-  }
-  return !lines.isDoubtful;
 }

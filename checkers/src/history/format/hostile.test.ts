@@ -12,7 +12,7 @@ test('a file longer than the longest string is rejected with a clear error, unle
   const large = new Uint8Array(2 ** 29).fill(32);
   for (const format of [undefined, ...formats.filter((name) => name !== 'jsonl' && name !== 'neutral')])
     expect(read(large, format)).toMatch(
-      /^history:1:1: expected less than 512 MiB; only jsonl, the neutral format/,
+      /^history:1:1: expected less than 512 MiB; only files with one event a line/,
     );
   expect(read(large, 'neutral')).toMatch('expected lines of less than 128 MiB');
   expect(() => readTransactions(large)).toThrow('expected lines of less than 128 MiB');

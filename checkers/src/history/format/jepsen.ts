@@ -2,7 +2,7 @@ import type { Position } from './edn.ts';
 import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Key, Mark } from '../../history.ts';
 import { canonical, keyOf } from '../values.ts';
-import type { Clients } from './clients.ts';
+import { isNemesis, type Clients } from './clients.ts';
 import { RunClock } from './run-clock.ts';
 import type { Semantics } from './semantics.ts';
 import type { MalformedHistory } from './malformed.ts';
@@ -27,8 +27,8 @@ export class JepsenTranslator {
   readonly #initial: string;
   readonly #clients: Clients;
   readonly #clock = new RunClock();
-  /** Processes whose pending operation is a transaction, regardless of its `:f`. */
-  readonly #inTransaction = new Set<unknown>();
+  /** Whether the pending operation of a process is a transaction, regardless of its `:f`. */
+  readonly #inTransaction = new Map<unknown, boolean>();
 
   constructor(options: JepsenOptions, clients: Clients) {
     this.#options = options;
@@ -42,7 +42,10 @@ export class JepsenTranslator {
     index: number,
     errorAt: (expected: string, field: string) => MalformedHistory,
   ): HistoryEvent | Mark {
-    const { type, f, process: recorded, error } = this.#normalise(map);
+    const { type, error } = map;
+    const isRenamed = this.#isTransactionByAnotherName(map);
+    const f = isRenamed ? 'txn' : map['f'];
+    const recorded = isRenamed ? (map['process'] ?? 0) : map['process'];
     const time = this.#clock.read(map['time']);
     if (typeof f !== 'string') throw errorAt('an operation to have an :f', 'f');
     if (recorded === undefined) throw errorAt('an event to say its :process', 'process');
@@ -50,49 +53,47 @@ export class JepsenTranslator {
     if (process === undefined)
       return { index, time, type: 'mark', name: f, what: describeMark(f, map['value']) };
     const { key, value: plain } = this.#splitKey(map, errorAt);
-    const value = this.#replaceInitial(f, f === 'txn' ? shortNames(plain) : plain);
-    const event = { index, time, process, f, ...(key !== undefined && { key }) };
-    const reason =
-      error === undefined || error === null
-        ? {}
-        : { error: typeof error === 'string' ? error : printJson(error) };
-    switch (type) {
-      case 'invoke':
-        // Writing nil deletes the value. Other operations are invoked with nil if they take no input.
-        return f === 'write'
-          ? { ...event, type, value: value ?? null }
-          : {
-              ...event,
-              type,
-              ...(value !== null &&
-                value !== undefined &&
-                (f !== 'read' || typeof value === 'object') && { value }),
-            };
-      case 'ok':
-        return this.#onOk(event, value, plain !== null && plain !== undefined);
-      case 'fail':
-        if (f === 'cas' && (this.#options.failedCas === 'refused' || map['refused'] === true))
-          return { ...event, type: 'ok', value: false };
-        return { ...event, type, ...reason };
-      case 'info':
-        return { ...event, type, ...reason };
-      default:
-        throw errorAt('a type of :invoke, :ok, :fail or :info', 'type');
+    let value = this.#replaceInitial(f, f === 'txn' ? shortNames(plain) : plain);
+    let outcome = type;
+    let reason: string | undefined;
+    if (type === 'invoke') {
+      // Writing nil deletes the value. Other operations are invoked with nil if they take no input.
+      if (f === 'write') value ??= null;
+      else if (value === null || (f === 'read' && typeof value !== 'object')) value = undefined;
+    } else if (type === 'ok') {
+      if (f === 'cas') value = value !== false;
+      else if (WITHOUT_OUTPUT.has(f)) value = undefined;
+      else if (f === 'read' && (plain ?? null) === null) {
+        if (this.#options.nilRead === 'initial value') value = null;
+        else [outcome, value, reason] = ['fail', undefined, 'nil: nothing is known of the value'];
+      }
+    } else if (type !== 'fail' && type !== 'info')
+      throw errorAt('a type of :invoke, :ok, :fail or :info', 'type');
+    else if (
+      type === 'fail' &&
+      f === 'cas' &&
+      (this.#options.failedCas === 'refused' || map['refused'] === true)
+    )
+      [outcome, value] = ['ok', false];
+    else {
+      value = undefined;
+      if (error !== undefined && error !== null)
+        reason = typeof error === 'string' ? error : printJson(error);
     }
+    // Always the same fields, because V8 creates such objects ten times faster.
+    return { index, time, process, type: outcome, f, key, value, error: reason } as HistoryEvent;
   }
 
   /**
    * Elle's examples omit `:f` and `:process`. Other tests, such as Jepsen's long-fork, name a read-only
    * transaction `:read` and a write-only one `:write`.
    */
-  #normalise(map: JepsenMap): JepsenMap {
-    const { f, type, value, process } = map;
-    const isTransaction =
-      isSteps(value, f !== undefined) || (type !== 'invoke' && this.#inTransaction.has(process));
-    if (type === 'invoke' && isTransaction) this.#inTransaction.add(process);
-    else if (type !== 'invoke') this.#inTransaction.delete(process);
-    if (!isTransaction || (f !== undefined && f !== 'read' && f !== 'write')) return map;
-    return { ...map, f: 'txn', process: process ?? 0 };
+  #isTransactionByAnotherName({ f, type, value, process }: JepsenMap): boolean {
+    const pending = this.#inTransaction;
+    const wasTransaction = pending.size > 0 && pending.get(process) === true;
+    const isTransaction = isSteps(value, f !== undefined) || (type !== 'invoke' && wasTransaction);
+    if (type === 'invoke' ? isTransaction : wasTransaction) pending.set(process, type === 'invoke');
+    return isTransaction && (f === undefined || f === 'read' || f === 'write');
   }
 
   /** Replaces the initial value by `null` in every input and output, as the checkers expect it. */
@@ -116,33 +117,69 @@ export class JepsenTranslator {
     );
   }
 
-  #onOk(event: Omit<HistoryEvent, 'type'>, value: unknown, hasValue: boolean): HistoryEvent {
-    if (event.f === 'cas') return { ...event, type: 'ok', value: value !== false };
-    if (WITHOUT_OUTPUT.has(String(event.f))) return { ...event, type: 'ok' };
-    if (event.f === 'read' && !hasValue)
-      return this.#options.nilRead === 'initial value'
-        ? { ...event, type: 'ok', value: null }
-        : { ...event, type: 'fail', error: 'nil: nothing is known of the value' };
-    return { ...event, type: 'ok', ...(value !== undefined && { value }) };
-  }
-
   #splitKey(
     map: JepsenMap,
     errorAt: (expected: string, field: string) => MalformedHistory,
-  ): { key?: Key; value: unknown } {
+  ): { key: Key | undefined; value: unknown } {
     const { key, value } = map;
     if (isKey(key)) return { key: keyOf(key), value };
     // The key of a completion is that of its call.
-    if (!this.#options.keyed || (map['type'] !== 'invoke' && (value ?? null) === null)) return { value };
+    if (!this.#options.keyed || (map['type'] !== 'invoke' && (value ?? null) === null))
+      return { key: undefined, value };
     // Some tests write a compare-and-set as [key old new] instead of [key [old new]].
     const isFlat = Array.isArray(value) && value.length === 3 && map['f'] === 'cas';
     if (!Array.isArray(value) || (value.length !== 2 && !isFlat))
       throw errorAt('a value of the form [key value]', 'value');
-    const [first, second, third] = value as readonly unknown[];
+    const first: unknown = value[0];
     if (first === null || first === undefined) throw errorAt('a key', 'value');
-    return { key: keyOf(first), value: isFlat ? [second, third] : second };
+    return { key: keyOf(first), value: isFlat ? value.slice(1) : value[1] };
   }
 }
+
+/**
+ * Whether the values of a file's events are pairs of a key and a value, as by `jepsen.independent`: every operation without input
+ * is invoked with a key and nil, and reads return a pair as well. Without such operations: each compare-and-set has the form
+ * `[key [old new]]`, and each write the form `[key value]`, with a number or a name as the key.
+ */
+export class KeyedValues {
+  #withoutInput = false;
+  #isInvoked = false;
+  #areKeyed = true;
+  #hasCas = false;
+  #areWritesKeyed = true;
+
+  add({ type, f, process, value }: JepsenMap): void {
+    const pair = isPair(value) ? value : undefined;
+    if (f === 'write' || f === 'cas') {
+      this.#hasCas ||= f === 'cas';
+      this.#areWritesKeyed &&= pair !== undefined && isKey(pair[0]) && (f === 'write' || isPair(pair[1]));
+    } else if (WITHOUT_INPUT.has(f) && !isNemesis(process)) {
+      this.#withoutInput = true;
+      this.#isInvoked ||= type === 'invoke';
+      this.#areKeyed &&=
+        type === 'invoke' ? pair?.[1] === null : type !== 'ok' || f !== 'read' || pair !== undefined;
+    }
+  }
+
+  /** By the events so far. */
+  get arePairs(): boolean {
+    return this.#withoutInput ? this.#isInvoked && this.#areKeyed : this.#hasCas && this.#areWritesKeyed;
+  }
+}
+
+const isPair = (value: unknown): value is readonly [unknown, unknown] =>
+  Array.isArray(value) && value.length === 2;
+
+const WITHOUT_INPUT = new Set<unknown>([
+  'read',
+  'get',
+  'dequeue',
+  'drain',
+  'pop',
+  'take',
+  'acquire',
+  'release',
+]);
 
 /** What a register with another initial value than nil holds after a write of nil. */
 const DELETED = 'nil (deleted)';
@@ -160,23 +197,21 @@ export function isSteps(value: unknown, strictly = false): boolean {
   if (!Array.isArray(value) || !value.every((step: unknown) => Array.isArray(step))) return false;
   return (
     !strictly ||
-    (value.length > 0 && value.every((step: unknown[]) => step.length === 3 && STEPS.has(String(step[0]))))
+    (value.length > 0 && value.every((step: unknown[]) => step.length === 3 && STEPS.has(step[0])))
   );
 }
 
-const STEPS = new Set(['r', 'w', 'append', 'read', 'write']);
+const STEPS = new Set<unknown>(['r', 'w', 'append', 'read', 'write']);
 
 /** Operations whose `:ok` event repeats the input. */
 const WITHOUT_OUTPUT = new Set(['write', 'add', 'put', 'append']);
 
 /** Abbreviates the step names `:read` and `:write` to the more common `:r` and `:w`. */
 function shortNames(value: unknown): unknown {
-  if (!Array.isArray(value)) return value;
-  return value.map((step: unknown) => {
-    if (!Array.isArray(step)) return step;
-    const [f, ...rest] = step as unknown[];
-    return [f === 'read' ? 'r' : f === 'write' ? 'w' : f, ...rest];
-  });
+  const isLong = (step: unknown): step is unknown[] =>
+    Array.isArray(step) && (step[0] === 'read' || step[0] === 'write');
+  if (!Array.isArray(value) || !value.some(isLong)) return value;
+  return value.map((step: unknown) => (isLong(step) ? step.with(0, step[0] === 'read' ? 'r' : 'w') : step));
 }
 
 export function describeMark(f: string, value: unknown): string {

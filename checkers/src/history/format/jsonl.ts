@@ -1,9 +1,8 @@
 import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Mark, Operations } from '../../history.ts';
-import { blocksOf, lengthOf, type Source } from './source.ts';
+import type { Source } from './source.ts';
 import { TableBuilder } from '../builder.ts';
 import { add, type Tabulated } from '../tabulate.ts';
-import { decodeText } from './decode-text.ts';
 import { LineScanner } from './line-scanner.ts';
 import { MalformedHistory } from './malformed.ts';
 import { Clients } from './clients.ts';
@@ -109,47 +108,34 @@ function readLines<Ops extends Operations>(
   visit?: (event: HistoryEvent<Ops> | Mark, line: number) => void,
 ): ReadHistory<Ops> & { readonly isDoubtful: boolean } {
   const builder = new TableBuilder<Ops>();
-  const scanner = new LineScanner(builder);
+  const lines = new LineScanner(source, file, 'json', FIELDS, visit ? undefined : builder.encoder);
   const context: LineContext = { clock: new RunClock(), clients, isNumbered: undefined };
   const order = new LineOrder();
   const marks: Mark[] = [];
   let torn: Torn | undefined;
-  let line = 0;
-  const isShort = visit !== undefined || lengthOf(source) < SHORT_BYTES;
-  for (const block of blocksOf(source)) {
-    const { bytes, length } = block;
-    scanner.open(block);
-    for (let start = 0; start < length;) {
-      line++;
-      const next = isShort ? 0 : scanner.scan(start);
-      if (next > 0) {
-        if (scanner.problem !== undefined) throw unexpectedEvent(scanner.problem, { file, line });
-        context.isNumbered ??= true;
-        start = next;
-        if (line === SAMPLE) builder.expect((ROWS_PER_EVENT * line * lengthOf(source)) / next);
-        continue;
+  try {
+    while (lines.next()) {
+      const { line } = lines;
+      let event = lines.scan() ? scannedEvent<Ops>(lines.values, line, context) : undefined;
+      if (event === undefined) {
+        const content = lines.text();
+        if (content.trim() === '') continue;
+        event = parseEvent<Ops>(content, { file, line }, context);
       }
-      const from = start;
-      const newline = bytes.subarray(0, length).indexOf(0x0a, from);
-      const end = newline < 0 ? length : newline;
-      start = end + 1;
-      const content = decodeText(bytes.subarray(from, end), file, line);
-      if (content.trim() === '') continue;
-      try {
-        const event = parseEvent<Ops>(content, { file, line }, context);
-        if (visit) visit(event, line);
-        else if (event.type === 'mark') marks.push(event);
-        else {
-          const isPossible = context.isNumbered || order.add(momentOf(event, false));
-          const problem = isPossible ? add(builder, event) : 'its time is earlier';
-          if (problem !== undefined) throw unexpectedEvent(clients.withNames(problem), { file, line });
-        }
-      } catch (error) {
-        // A proper prefix of a JSON object is not JSON, so a line that parses is complete.
-        if (newline >= 0 || !(error instanceof MalformedHistory) || error.expected !== 'JSON') throw error;
-        torn = { line, bytes: end - from };
+      if (visit) visit(event, line);
+      else if (event.type === 'mark') marks.push(event);
+      else {
+        const isPossible = context.isNumbered || order.add(momentOf(event, false));
+        const problem = isPossible ? add(builder, event) : 'its time is earlier';
+        if (problem !== undefined) throw unexpectedEvent(clients.withNames(problem), { file, line });
+        if (builder.hasSample) builder.expectMore(lines.scale);
       }
     }
+  } catch (error) {
+    if (!lines.isTornBy(error)) throw error;
+    torn = { line: lines.line, bytes: lines.bytes };
+  } finally {
+    lines.close();
   }
   return {
     ...clients.finish(builder.finish()),
@@ -160,12 +146,41 @@ function readLines<Ops extends Operations>(
   };
 }
 
-/** In a shorter file, every line is parsed as JSON: V8 takes longer to compile the scanner than it saves. */
-const SHORT_BYTES = 2 ** 17;
-/** The number of the line at which the length of the history is estimated. */
-const SAMPLE = 1000;
-/** Most operations have two events. Later events are longer, because their numbers are. */
-const ROWS_PER_EVENT = 0.55;
+const FIELDS: readonly string[] = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'node', 'error'];
+
+/** The event of a client with the values of {@link FIELDS}. `undefined` if it is unusual: see {@link parseEvent}. */
+function scannedEvent<Ops extends Operations>(
+  values: readonly unknown[],
+  line: number,
+  { clock, clients, isNumbered }: LineContext,
+): HistoryEvent<Ops> | Mark | undefined {
+  const event = {
+    index: isNumbered ? values[0] : line,
+    time: clock.read(values[1]),
+    process: values[2],
+    type: values[3],
+    f: values[4],
+    key: values[5],
+    value: values[6],
+    node: values[7],
+    error: values[8],
+  };
+  const { index, time, type, f, key, node, error } = event;
+  const isUsual =
+    isNumbered !== undefined &&
+    Number.isInteger(index) &&
+    (values[1] === undefined || Number.isFinite(time)) &&
+    event.process !== undefined &&
+    (type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info') &&
+    typeof f === 'string' &&
+    (key === undefined || typeof key === 'number' || typeof key === 'string') &&
+    (node === undefined || typeof node === 'string') &&
+    (error === undefined || error === null || typeof error === 'string');
+  if (!isUsual) return undefined;
+  if (error === null) event.error = undefined;
+  event.process = clients.numberOf(event.process, type);
+  return event.process === undefined ? undefined : (event as HistoryEvent<Ops>);
+}
 
 function unexpectedEvent(
   problem: string,
@@ -228,8 +243,7 @@ function parseEvent<Ops extends Operations>(
   }
   // No verdict depends on these, so they may be anything that another program writes.
   for (const field of ['node', 'error'])
-    if (event[field] !== undefined && typeof event[field] !== 'string')
-      event[field] = printJson(event[field]);
+    if (typeof event[field] !== 'string') event[field] = printJson(event[field] ?? undefined) || undefined;
   const { type, process, f, key } = event;
   expect(process !== undefined, 'process', '"process" to be a number or a name');
   expect(typeof f === 'string', 'f', '"f" to be a string');

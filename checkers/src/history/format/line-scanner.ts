@@ -1,288 +1,382 @@
-import { parseJson, wholeNumber } from '../../exact-json.ts';
-import type { Operations } from '../../history.ts';
-import type { Dictionary, TableBuilder } from '../builder.ts';
-import { FALSE, NOTHING, NULL, TRUE, type ValueEncoder } from '../values.ts';
+import { DIGITS_OF_A_NUMBER } from '../../exact-json.ts';
+import { Encoded, type ValueEncoder } from '../values.ts';
 import { decodeText } from './decode-text.ts';
-import { IntegerReader, wordOf } from './integer-reader.ts';
-import { MAX_NESTING } from './nesting.ts';
-import type { Block } from './source.ts';
+import { MalformedHistory } from './malformed.ts';
+import { blocksOf, lengthOf, type Block, type Source } from './source.ts';
 
 /**
- * Adds lines of `history.jsonl` to a table, if they have the form that this package and most others write: flat
- * objects, integers, strings without escapes. It reads four bytes at a time and creates no objects, which is ten times
- * faster than `JSON.parse`.
+ * Goes through the lines of a file, and parses those that hold one flat record, in JSON or in EDN:
  *
- * {@link LineScanner.scan} gives up at anything else, and the line must be parsed with `JSON.parse`. The
- * scanner therefore never has to recognise malformed input, only well-formed input.
+ * ```
+ * {"time": 97, "type": "ok", "process": 1, "f": "cas", "value": [3, null]}
+ * {:time 97, :type :ok, :process 1, :f :txn, :value [[:append 3 1] [:r 4 nil]]}
+ * ```
+ *
+ * Its values may be numbers, strings of ASCII without escapes, keywords, booleans, null, and lists of these. That is five to
+ * twenty times faster than the general parsers, and gives the same values. {@link LineScanner.scan} gives up at anything
+ * else, so it never has to explain malformed input: the caller then parses {@link LineScanner.text}.
  */
-export class LineScanner<Ops extends Operations> {
-  /** Why the event that was scanned last cannot come next. */
-  problem: string | undefined;
+export class LineScanner {
+  /** The number of the current line, from 1. */
+  line = 0;
+  /** After a successful scan, the value of each field that was asked for; `undefined` if the line lacks it. */
+  readonly values: unknown[];
 
-  readonly #builder: TableBuilder<Ops>;
-  readonly #encoder: ValueEncoder;
-  readonly #integers = new IntegerReader();
-  readonly #names: NameScanner<keyof Ops & string>;
-  readonly #keys: NameScanner<string | number>;
-  readonly #nodes: NameScanner<string>;
-  readonly #errors: NameScanner<string>;
-  #block: Block = { bytes: new Uint8Array(), view: new DataView(new ArrayBuffer(0)), length: 0 };
-  /** The position after the value that was read last. */
+  readonly #file: string;
+  readonly #blocks: Iterator<Block>;
+  readonly #bytesInAll: number;
+  readonly #isJson: boolean;
+  readonly #words: Words;
+  readonly #encoder: ValueEncoder | undefined;
+  readonly #f: number;
+  readonly #stepsField: number;
+  #bytes: Uint8Array = new Uint8Array(1);
+  #view: DataView = new DataView(new ArrayBuffer(0));
+  #length = 0;
+  #bytesBefore = 0;
+  /** Where the current line begins, and where it ends, or −1 while that is not known. */
+  #start = 0;
   #end = 0;
+  /** The position after the value that was read last. */
+  #at = 0;
+  /** The first digits of the last long number, which those of times share. */
+  #high = { digits: 0, value: 0n };
 
-  constructor(builder: TableBuilder<Ops>) {
-    this.#builder = builder;
-    this.#encoder = builder.encoder;
-    this.#names = new NameScanner(builder.names);
-    this.#keys = new NameScanner(builder.keys);
-    this.#nodes = new NameScanner(builder.nodes);
-    this.#errors = new NameScanner(builder.errors);
+  /** With an `encoder`, the `value` that follows an `f` of `txn` is packed without creating its lists, and is {@link Encoded}. */
+  constructor(
+    source: Source,
+    file: string,
+    notation: 'json' | 'edn',
+    fields: readonly string[],
+    encoder?: ValueEncoder,
+  ) {
+    this.#encoder = encoder;
+    this.#f = fields.indexOf('f');
+    this.#stepsField = encoder ? fields.indexOf('value') : -1;
+    this.#file = file;
+    this.#blocks = blocksOf(source);
+    this.#bytesInAll = lengthOf(source);
+    this.#isJson = notation === 'json';
+    this.#words = new Words(fields);
+    // The last place takes the values of other fields.
+    this.values = [...fields, ''].map(() => undefined);
   }
 
-  /** Sets the bytes that {@link LineScanner.scan} reads. */
-  open(block: Block): void {
-    this.#block = block;
-    this.#integers.open(block);
+  /** Goes to the next line. Returns `false` at the end of the file. */
+  next(): boolean {
+    this.#start = this.#endOfLine() + 1;
+    if (this.#start >= this.#length) {
+      const { done, value } = this.#blocks.next();
+      if (done) return false;
+      this.#bytesBefore += this.#length;
+      ({ bytes: this.#bytes, view: this.#view, length: this.#length } = value);
+      this.#start = 0;
+    }
+    this.#end = -1;
+    this.line++;
+    return true;
+  }
+
+  /** Closes the file, if its end was not reached. */
+  close(): void {
+    this.#blocks.return?.();
+  }
+
+  /** The current line, without its line break. */
+  text(): string {
+    return decodeText(this.#bytes.subarray(this.#start, this.#endOfLine()), this.#file, this.line);
+  }
+
+  /** The length of the current line. */
+  get bytes(): number {
+    return this.#endOfLine() - this.#start;
+  }
+
+  /** Whether an error says that the file ends within the current line. A proper prefix of a JSON object is not JSON. */
+  isTornBy(error: unknown): boolean {
+    return (
+      error instanceof MalformedHistory && error.expected === 'JSON' && this.#endOfLine() === this.#length
+    );
+  }
+
+  /** How many times the file is longer than its lines so far. */
+  get scale(): number {
+    return this.#bytesInAll / (this.#bytesBefore + this.#endOfLine() + 1);
+  }
+
+  #endOfLine(): number {
+    if (this.#end < 0) {
+      const newline = this.#bytes.indexOf(NEWLINE, this.#start);
+      this.#end = newline < 0 || newline > this.#length ? this.#length : newline;
+    }
+    return this.#end;
   }
 
   /**
-   * Reads the event that begins at `start`, and adds it. Returns the start of the next line, or −1 if it gives up. If
-   * the event cannot come next, it is not added, and `problem` says why.
+   * Reads the current line into {@link LineScanner.values}. Returns `false` if it gives up. `inList` allows a comma after the
+   * record.
    */
-  scan(start: number): number {
-    const { bytes, view } = this.#block;
-    const integers = this.#integers;
-    let index = 0;
-    let time = 0;
-    let process = 0;
-    let type = -1;
-    // Where the strings begin, or 0. They are numbered once the line is known to be complete.
-    let f = 0;
-    let key = 0;
-    let node = 0;
-    let error = 0;
-    let keyNumber = NaN;
-    let value = NOTHING;
-    let fields = 0;
-    let at = start + 1;
-    if (bytes[start] !== 0x7b) return -1;
+  scan(inList = false): boolean {
+    const bytes = this.#bytes;
+    const view = this.#view;
+    const words = this.#words;
+    const values = this.values;
+    const isJson = this.#isJson;
+    for (let i = 0; i < values.length; i++) values[i] = undefined;
+    let at = afterSpaces(bytes, this.#start);
+    if (bytes[at++] !== OPEN_MAP) return false;
     for (;;) {
-      const begin = view.getInt32(at, true);
-      const field = FIELD_BY_HASH[hashOf(begin)];
-      const length = NAME_LENGTH[field];
-      // `JSON.parse` handles duplicate fields: the last one counts.
-      if (begin !== NAME_BEGIN[field] || fields & (1 << field)) return -1;
-      if (view.getInt32(at + length - 4, true) !== NAME_END[field]) return -1;
-      if (field === PROCESS && view.getInt32(at + 4, true) !== PROCESS_MIDDLE) return -1;
-      fields |= 1 << field;
-      at += length;
-      if (field <= PROCESS) {
-        const number = integers.read(at);
-        at = integers.end;
-        if (at < 0) return -1;
-        if (field === INDEX) index = number;
-        else if (field === TIME) time = number;
-        else if (number >= 2 ** 31) return -1;
-        else process = number;
-      } else if (field === TYPE) {
-        type = TYPE_BEGIN.indexOf(view.getInt32(at, true));
-        if (type < 0) return -1;
-        at += TYPE_LENGTH[type];
-        if (view.getInt32(at - 4, true) !== TYPE_END[type]) return -1;
-      } else if (field === KEY && bytes[at] !== 0x22) {
-        keyNumber = integers.read(at);
-        at = integers.end;
-        if (at < 0) return -1;
-      } else if (field === VALUE) {
-        const number = integers.read(at);
-        if (integers.end >= 0) {
-          value = this.#encoder.encode(number);
-          at = integers.end;
-        } else {
-          value = this.#value(at);
-          at = this.#end;
-          if (at < 0) return -1;
-        }
+      if (bytes[at] !== (isJson ? QUOTE : COLON)) return false;
+      const word = words.find(bytes, view, at);
+      if (word < 0) return false;
+      const field = words.fields[word];
+      at += words.lengths[word];
+      if (isJson && bytes[at++] !== COLON) return false;
+      at = afterSpaces(bytes, at);
+      const value = isDigit(bytes[at])
+        ? this.#number(at)
+        : bytes[at] !== OPEN_LIST
+          ? this.#atom(at)
+          : field === this.#stepsField && values[this.#f] === 'txn'
+            ? this.#steps(at)
+            : this.#list(at, 1);
+      if (value === undefined || (values[field] !== undefined && field < values.length - 1)) return false;
+      values[field] = value;
+      if (bytes[this.#at] === CLOSE_MAP) break;
+      at = this.#afterSeparator();
+      if (at < 0) return false;
+    }
+    at = this.#at + 1;
+    if (inList && bytes[at] === COMMA) at++;
+    if (bytes[at] === RETURN) at++;
+    if (bytes[at] !== NEWLINE) return false;
+    this.#end = at;
+    return true;
+  }
+
+  /** Where the value after the last one begins, or −1 if nothing separates them. */
+  #afterSeparator(): number {
+    const byte = this.#bytes[this.#at];
+    return byte === COMMA || (byte === SPACE && !this.#isJson) ? afterSpaces(this.#bytes, this.#at + 1) : -1;
+  }
+
+  /** The value at a position if it is no list, or `undefined`. The caller checks that a separator or a bracket follows it. */
+  #atom(at: number): unknown {
+    const first = this.#bytes[at];
+    if (isDigit(first) || first === MINUS) return this.#number(at);
+    if (first === QUOTE || (first === COLON && !this.#isJson)) {
+      const word = this.#words.find(this.#bytes, this.#view, at);
+      if (word < 0) return undefined;
+      this.#at = at + this.#words.lengths[word];
+      return this.#words.texts[word];
+    }
+    const four = this.#view.getInt32(at, true);
+    this.#at = at + 4;
+    if (four === TRUE) return true;
+    if (four === FALS) return this.#bytes[this.#at++] === 0x65 ? false : undefined;
+    if (this.#isJson) return four === NULL ? null : undefined;
+    this.#at--;
+    return (four & 0xffffff) === NIL ? null : undefined;
+  }
+
+  #list(start: number, depth: number): unknown[] | undefined {
+    const bytes = this.#bytes;
+    const list: unknown[] = [];
+    for (let at = (this.#at = start + 1); bytes[this.#at] !== CLOSE_LIST; at = this.#afterSeparator()) {
+      if (at < 0 || depth > DEPTH_MAX) return undefined;
+      const element = bytes[at] === OPEN_LIST ? this.#list(at, depth + 1) : this.#atom(at);
+      if (element === undefined) return undefined;
+      list.push(element);
+    }
+    this.#at++;
+    return list;
+  }
+
+  #steps(start: number): Encoded | undefined {
+    const encoder = this.#encoder as ValueEncoder;
+    encoder.lists.begin();
+    const length = this.#pack(encoder, start, 1);
+    if (length >= 0) return new Encoded(encoder.lists.end(length));
+    encoder.lists.cancel();
+    return undefined;
+  }
+
+  /** Like `#list`. Returns the number of elements, or −1. */
+  #pack(encoder: ValueEncoder, start: number, depth: number): number {
+    const bytes = this.#bytes;
+    const { lists } = encoder;
+    let length = 0;
+    for (
+      let at = (this.#at = start + 1);
+      bytes[this.#at] !== CLOSE_LIST;
+      at = this.#afterSeparator(), length++
+    ) {
+      if (at < 0 || depth > DEPTH_MAX) return -1;
+      if (bytes[at] === OPEN_LIST) {
+        const list = lists.open();
+        const elements = this.#pack(encoder, at, depth + 1);
+        if (elements < 0) return -1;
+        lists.close(list, elements);
       } else {
-        if (field === F) f = at;
-        else if (field === KEY) key = at;
-        else if (field === NODE) node = at;
-        else error = at;
-        at = bytes[at] === 0x22 ? endOfPlainString(bytes, at) : -1;
-        if (at < 0) return -1;
-      }
-      const next = bytes[at++];
-      if (next === 0x2c) continue;
-      if (next !== 0x7d || bytes[at] !== 0x0a) return -1;
-      break;
-    }
-    if ((fields & REQUIRED) !== REQUIRED) return -1;
-    const name = this.#names.read(bytes, view, f);
-    if (type === INVOKE) {
-      const keyCode =
-        key > 0
-          ? this.#keys.read(bytes, view, key)
-          : fields & (1 << KEY)
-            ? this.#builder.keys.indexOf(keyNumber)
-            : -1;
-      const nodeCode = node > 0 ? this.#nodes.read(bytes, view, node) : -1;
-      this.problem = this.#builder.callOf(index, time, process, name, keyCode, value, nodeCode);
-    } else {
-      const errorCode = error > 0 ? this.#errors.read(bytes, view, error) : -1;
-      this.problem = this.#builder.endOf(index, time, process, name, type, value, errorCode);
-    }
-    return at + 1;
-  }
-
-  /** Reads any value but a short integer. Returns its code, and sets `#end`, which is −1 if it gives up. */
-  #value(at: number): number {
-    const { bytes } = this.#block;
-    const first = bytes[at];
-    this.#end = -1;
-    if (first === 0x22) {
-      const text = plainString(bytes, at);
-      if (bytes[at + text.length + 1] !== 0x22) return NOTHING;
-      this.#end = at + text.length + 2;
-      return this.#encoder.encode(text);
-    }
-    if (first === 0x5b) {
-      const pair = this.#pair(at);
-      return this.#end >= 0 ? pair : this.#nested(at);
-    }
-    if (first === 0x7b) return this.#nested(at);
-    if (first === 0x6e) return this.#word(at, 0x6c, 4, NULL);
-    if (first === 0x74) return this.#word(at, 0x72, 4, TRUE);
-    if (first === 0x66) return this.#word(at, 0x61, 5, FALSE);
-    return this.#longInteger(at);
-  }
-
-  /** Reads an integer of any length. */
-  #longInteger(start: number): number {
-    const { bytes } = this.#block;
-    let end = start + (bytes[start] === 0x2d ? 1 : 0);
-    const isPadded = bytes[end] === 0x30;
-    while (bytes[end] >= 0x30 && bytes[end] <= 0x39) end++;
-    // A fraction or an exponent follows, or it is not a number.
-    if (end - start < 16 || isPadded || (bytes[end] !== 0x2c && bytes[end] !== 0x7d)) return NOTHING;
-    this.#end = end;
-    return this.#encoder.encode(wholeNumber(decodeText(bytes.subarray(start, end))));
-  }
-
-  #word(at: number, second: number, length: number, code: number): number {
-    if (this.#block.bytes[at + 1] === second) this.#end = at + length;
-    return code;
-  }
-
-  /** `[1,2]`, the operands of a compare-and-set. */
-  #pair(at: number): number {
-    const { bytes } = this.#block;
-    const integers = this.#integers;
-    const first = integers.read(at + 1);
-    if (integers.end < 0 || bytes[integers.end] !== 0x2c) return NOTHING;
-    const second = integers.read(integers.end + 1);
-    if (integers.end < 0 || bytes[integers.end] !== 0x5d) return NOTHING;
-    this.#end = integers.end + 1;
-    const encoder = this.#encoder;
-    return encoder.pair(encoder.encode(first), encoder.encode(second), first, second);
-  }
-
-  /** Reads a list or an object, up to its closing bracket. */
-  #nested(start: number): number {
-    const { bytes, length } = this.#block;
-    let depth = 0;
-    let quoted = false;
-    for (let at = start; at < length; at++) {
-      const byte = bytes[at];
-      if (byte === 0x0a) return NOTHING;
-      if (quoted) {
-        if (byte === 0x5c) at++;
-        else if (byte === 0x22) quoted = false;
-      } else if (byte === 0x22) quoted = true;
-      else if (byte === 0x5b || byte === 0x7b) {
-        if (++depth > MAX_NESTING) return NOTHING;
-      } else if ((byte === 0x5d || byte === 0x7d) && --depth === 0) {
-        try {
-          const code = this.#encoder.encode(parseJson(decodeText(bytes.subarray(start, at + 1))));
-          this.#end = at + 1;
-          return code;
-        } catch {
-          return NOTHING;
-        }
+        const element = this.#atom(at);
+        // Jepsen's steps with these names are renamed.
+        if (element === undefined || element === 'read' || element === 'write') return -1;
+        lists.add(encoder.encode(element));
       }
     }
-    return NOTHING;
-  }
-}
-
-/** Numbers strings that are mostly repeated. */
-class NameScanner<T extends string | number> {
-  readonly #dictionary: Dictionary<T>;
-  /** The string that was read last, by its first letters, and its number. */
-  readonly #recent: string[] = Array.from({ length: 256 }, () => '');
-  readonly #numbers = new Int32Array(256).fill(-1);
-
-  constructor(dictionary: Dictionary<T>) {
-    this.#dictionary = dictionary;
+    this.#at++;
+    return length;
   }
 
-  /** The number of the plain string that begins at a position. */
-  read(bytes: Uint8Array, view: DataView, at: number): number {
-    const slot = Math.imul(view.getInt32(at, true), HASH_FACTOR) >>> 24;
-    const recent = this.#recent[slot];
-    if (bytes[at + 1 + recent.length] === 0x22 && this.#numbers[slot] >= 0) {
-      let i = 0;
-      while (i < recent.length && recent.charCodeAt(i) === bytes[at + 1 + i]) i++;
-      if (i === recent.length) return this.#numbers[slot];
+  #number(start: number): number | bigint | undefined {
+    const bytes = this.#bytes;
+    const view = this.#view;
+    const first = bytes[start] === MINUS ? start + 1 : start;
+    let at = first;
+    let number = 0;
+    let four = view.getInt32(at, true);
+    // Four bytes are digits if their high halves are 3, and remain 3 when 6 is added.
+    while ((four & HIGH) === DIGITS && ((four + 0x06060606) & HIGH) === DIGITS) {
+      const pairs = (Math.imul(four & 0x0f0f0f0f, 2561) >>> 8) & 0x00ff00ff;
+      number = number * 10_000 + (Math.imul(pairs, 6553601) >>> 16);
+      at += 4;
+      four = view.getInt32(at, true);
     }
-    const text = plainString(bytes, at);
-    this.#recent[slot] = text;
-    return (this.#numbers[slot] = this.#dictionary.indexOf(text as T));
+    for (; isDigit(four & 0xff); four >>>= 8, at++) number = number * 10 + ((four & 0xff) - ZERO);
+    this.#at = at;
+    if (at === first || (bytes[first] === ZERO && at > start + 1)) return undefined;
+    if (at - first > EXACT_DIGITS || bytes[at] === POINT) return this.#longNumber(start, first);
+    return first > start ? -number : number;
+  }
+
+  /** A decimal, or a whole number that may exceed 2⁵³: times since 1970, in seconds or nanoseconds. */
+  #longNumber(start: number, first: number): number | bigint | undefined {
+    const bytes = this.#bytes;
+    const point = this.#at;
+    if (bytes[point] === POINT) {
+      do this.#at++;
+      while (isDigit(bytes[this.#at]));
+      if (this.#at === point + 1 || this.#at - first > DIGITS_OF_A_NUMBER + 1) return undefined;
+      return Number(ascii(bytes, start, this.#at));
+    }
+    if (point - first > 2 * EXACT_DIGITS || first > start) return undefined;
+    let high = 0;
+    let low = 0;
+    for (let at = first; at < point - EXACT_DIGITS; at++) high = high * 10 + (bytes[at] - ZERO);
+    for (let at = point - EXACT_DIGITS; at < point; at++) low = low * 10 + (bytes[at] - ZERO);
+    const number = high * 1e15 + low;
+    if (Number.isSafeInteger(number)) return number;
+    if (high !== this.#high.digits) this.#high = { digits: high, value: BigInt(high) * 10n ** 15n };
+    return this.#high.value + BigInt(low);
   }
 }
 
-/** Whether a byte is a printable ASCII character that needs no escape in a string. */
-const IS_PLAIN: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
-  byte >= 0x20 && byte <= 0x7e && byte !== 0x22 && byte !== 0x5c ? 1 : 0,
-);
+/**
+ * Strings and keywords, which mostly repeat. Short ones are remembered with the byte that ends them, and recognised by
+ * comparing twelve bytes in three steps. The first word with its first four bytes has a slot that these select. Later ones share
+ * slots that all their bytes select.
+ */
+class Words {
+  /** For each slot: the word, its length in the file, and its number among the fields. */
+  readonly texts: string[] = Array.from({ length: 2 * SLOTS }, () => '');
+  readonly lengths = new Int32Array(2 * SLOTS);
+  readonly fields = new Uint8Array(2 * SLOTS);
+  /** For each slot: three times four bytes, and the masks of those that count. No word matches an empty slot. */
+  readonly #patterns = new Int32Array(12 * SLOTS).fill(-1);
+  readonly #names: readonly string[];
 
-/** The position after the string of plain characters whose opening quote is at a position, or −1. */
-function endOfPlainString(bytes: Uint8Array, quote: number): number {
-  let at = quote + 1;
-  while (IS_PLAIN[bytes[at]] === 1) at++;
-  return bytes[at] === 0x22 ? at + 1 : -1;
+  constructor(names: readonly string[]) {
+    this.#names = names;
+  }
+
+  /** The slot of the word whose quote or colon is at a position, or −1 if it is not plain. */
+  find(bytes: Uint8Array, view: DataView, at: number): number {
+    const slot = slotOf(view.getInt32(at, true));
+    return this.#matches(slot, view, at) ? slot : this.#read(bytes, view, at, slot);
+  }
+
+  #matches(slot: number, view: DataView, at: number): boolean {
+    const patterns = this.#patterns;
+    const i = 6 * slot;
+    const difference =
+      ((view.getInt32(at, true) ^ patterns[i]) & patterns[i + 1]) |
+      ((view.getInt32(at + 4, true) ^ patterns[i + 2]) & patterns[i + 3]) |
+      ((view.getInt32(at + 8, true) ^ patterns[i + 4]) & patterns[i + 5]);
+    return difference === 0;
+  }
+
+  #read(bytes: Uint8Array, view: DataView, at: number, first: number): number {
+    const isString = bytes[at] === QUOTE;
+    const allowed = isString ? IN_STRING : IN_KEYWORD;
+    let end = at + 1;
+    let hash = 0;
+    while (allowed[bytes[end]] === 1) hash = Math.imul(hash, 31) + bytes[end++];
+    if (isString ? bytes[end] !== QUOTE : AFTER_KEYWORD[bytes[end]] === 0) return -1;
+    const isShort = end - at < 12;
+    const slot = isShort && this.lengths[first] === 0 ? first : SLOTS + slotOf(hash);
+    if (this.#matches(slot, view, at)) return slot;
+    const text = ascii(bytes, at + 1, end);
+    const field = this.#names.indexOf(text);
+    // V8 compares the names of properties by their addresses.
+    this.texts[slot] = slot === first ? Object.keys({ [text]: 0 })[0] : text;
+    this.lengths[slot] = end - at + (isString ? 1 : 0);
+    this.fields[slot] = field < 0 ? this.#names.length : field;
+    for (let i = 0; i < 3; i++) {
+      const rest = end + 1 - at - 4 * i;
+      this.#patterns[6 * slot + 2 * i] = isShort ? view.getInt32(at + 4 * i, true) : -1;
+      this.#patterns[6 * slot + 2 * i + 1] = rest >= 4 ? -1 : (1 << (8 * Math.max(0, rest))) - 1;
+    }
+    return slot;
+  }
 }
 
-/** The string of plain characters whose opening quote is at a position. */
-function plainString(bytes: Uint8Array, quote: number): string {
-  let end = quote + 1;
-  while (IS_PLAIN[bytes[end]] === 1) end++;
-  return decodeText(bytes.subarray(quote + 1, end));
+const SLOTS = 4096;
+const slotOf = (hash: number): number => Math.imul(hash, 0x1132d8fb) >>> 20;
+
+function ascii(bytes: Uint8Array, from: number, to: number): string {
+  // V8 copies shorter strings when it joins them, and otherwise builds a tree of their parts.
+  if (to - from > 12) return decodeText(bytes.subarray(from, to));
+  let text = '';
+  for (let at = from; at < to; at++) text += String.fromCharCode(bytes[at]);
+  return text;
 }
 
-const FIELDS: readonly string[] = ['index', 'time', 'process', 'type', 'f', 'key', 'node', 'error', 'value'];
-const [INDEX, TIME, PROCESS, TYPE, F, KEY, NODE, VALUE] = [0, 1, 2, 3, 4, 5, 6, 8] as const;
-const REQUIRED = 0b11111;
-
-/** Field names with their quotes and colon. They have at least four characters. */
-const NAMES: readonly string[] = FIELDS.map((name) => `"${name}":`);
-const NAME_LENGTH: Int32Array = Int32Array.from(NAMES, (name) => name.length);
-const NAME_BEGIN: Int32Array = Int32Array.from(NAMES, (name) => wordOf(name, 0));
-const NAME_END: Int32Array = Int32Array.from(NAMES, (name) => wordOf(name, name.length - 4));
-/** The only name with more than eight characters. */
-const PROCESS_MIDDLE = wordOf('"process":', 4);
-
-/** A number below 32 that differs between the fields. */
-function hashOf(begin: number): number {
-  return Math.imul(begin, HASH_FACTOR) >>> 27;
+function afterSpaces(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while (bytes[at] === SPACE) at++;
+  return at;
 }
 
-const HASH_FACTOR = 0x1132d8fb;
-const FIELD_BY_HASH: Uint8Array = new Uint8Array(32);
-for (const [field, begin] of NAME_BEGIN.entries()) FIELD_BY_HASH[hashOf(begin)] = field;
+const isDigit = (byte: number): boolean => byte >= ZERO && byte <= ZERO + 9;
 
-/** The types of events: the three outcomes of a history, then calls. */
-const TYPES: readonly string[] = ['"ok"', '"fail"', '"info"', '"invoke"'];
-const INVOKE = 3;
-const TYPE_BEGIN: readonly number[] = TYPES.map((type) => wordOf(type, 0));
-const TYPE_END: readonly number[] = TYPES.map((type) => wordOf(type, type.length - 4));
-const TYPE_LENGTH: readonly number[] = TYPES.map((type) => type.length);
+const DEPTH_MAX = 8;
+/** A whole number with at most this many digits is below 2⁵³. */
+const EXACT_DIGITS = 15;
+
+const NEWLINE = 10;
+const RETURN = 13;
+const SPACE = 32;
+const QUOTE = 34;
+const COMMA = 44;
+const MINUS = 45;
+const POINT = 46;
+const ZERO = 48;
+const COLON = 58;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_MAP = 0x7b;
+const CLOSE_MAP = 0x7d;
+/** Words as a `DataView` reads them. */
+const TRUE = 0x65757274;
+const FALS = 0x736c6166;
+const NULL = 0x6c6c756e;
+const NIL = 0x6c696e;
+/** The high halves of four bytes, and those of four digits. */
+const HIGH = 0xf0f0f0f0 | 0;
+const DIGITS = 0x30303030;
+
+const bytesLike = (pattern: RegExp): Uint8Array =>
+  Uint8Array.from({ length: 256 }, (_, byte) => Number(pattern.test(String.fromCharCode(byte))));
+const IN_STRING = bytesLike(/[ !#-[\]-~]/);
+const IN_KEYWORD = bytesLike(/[\w./?!*+-]/);
+const AFTER_KEYWORD = bytesLike(/[ ,\]}]/);

@@ -4,12 +4,12 @@ import { TableBuilder } from '../builder.ts';
 import { add } from '../tabulate.ts';
 import { decodeText } from './decode-text.ts';
 import { readEdn, type Position } from './edn.ts';
-import { Clients, isNemesis } from './clients.ts';
-import { type PlacedEvent, isKey, JepsenTranslator, type JepsenMap } from './jepsen.ts';
+import { Clients } from './clients.ts';
+import { type PlacedEvent, JepsenTranslator, KeyedValues, type JepsenMap } from './jepsen.ts';
 import { jsonValues } from './json-values.ts';
 import { lineOfEvent, readJsonl, type ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
-import { readTransactionEvents } from './transaction-events.ts';
+import { readJepsenLines, type ParsedEvents } from './jepsen-lines.ts';
 import { beginningOf, blocksOf, lengthOf, TEXT_BYTES_MAX, wholeOf, type Source } from './source.ts';
 import { FORMAT_SEMANTICS, type Semantics } from './semantics.ts';
 import { readPorcupine } from './porcupine.ts';
@@ -17,7 +17,6 @@ import { readNeutral } from './neutral.ts';
 import { addMissingCalls } from './missing-calls.ts';
 import { inOrder } from './event-order.ts';
 import { RunClock } from './run-clock.ts';
-import type { Torn } from './lines.ts';
 
 export type Format = keyof typeof FORMAT_SEMANTICS;
 
@@ -57,25 +56,17 @@ export function readHistory<Ops extends Operations = Operations>(
   const file = options.file ?? 'history';
   // Read in pieces, because the file may be longer than the longest possible string.
   if (format === 'jsonl') return { ...readJsonl<Ops>(source, file), format };
-  const semantics = { ...FORMAT_SEMANTICS[format], ...dropUndefined(options) };
-  if (format === 'edn') {
-    const read = tryLines(source, () =>
-      readTransactionEvents<Ops>(source, { ...semantics, keyed: semantics.keyed ?? false }, file),
-    );
-    if (read) return { ...read, format };
-  }
   if (format === 'neutral') return { ...readNeutral<Ops>(source, file), format };
-  const text = decodeText(wholeOf(source, file), file);
-  if (format === 'porcupine-json') return { ...readPorcupine<Ops>(text, file), format };
-  return { ...translate<Ops>(readEvents(text, file, format), semantics, file), format };
+  const whole = (): string => decodeText(wholeOf(source, file), file);
+  if (format === 'porcupine-json') return { ...readPorcupine<Ops>(whole(), file), format };
+  const semantics = { ...FORMAT_SEMANTICS[format], ...dropUndefined(options) };
+  const parse = (text: string): ParsedEvents => readEvents(text, file, format);
+  const inLines = tryLines(source, () => readJepsenLines<Ops>(source, file, format, semantics, parse));
+  return { ...(inLines ?? translate<Ops>(parse(whole()), semantics, file)), format };
 }
 
 /** The events of a file in any of Jepsen's notations. */
-function readEvents(
-  text: string,
-  file: string,
-  format: Format,
-): { readonly events: readonly PlacedEvent[]; readonly torn?: Torn } {
+function readEvents(text: string, file: string, format: Format): ParsedEvents {
   if (format === 'jepsen-text' || format === 'jepsen-log')
     return { events: readLogEvents(text, file, format) };
   if (format !== 'jepsen-json') return readEdnEvents(text, file);
@@ -147,21 +138,22 @@ export function detectFormat(source: Source, file?: string): Format {
   if (/jepsen\.util - /.test(beginning)) return 'jepsen-log';
   if (/:f :(get|put|append)\b/.test(beginning) && /:key /.test(beginning)) return 'porcupine-kv';
   // A log may begin with any character that does not begin a map or a vector.
-  if (
-    /^\s*[^\s{[(;#]/.test(beginning) &&
-    /\t:(?:invoke|ok|fail|info)\t:/.test(decodeText(wholeOf(source, file), file))
-  )
-    return 'jepsen-text';
+  if (/^\s*[^\s{[(;#]/.test(beginning))
+    for (const { bytes, length } of blocksOf(source))
+      if (/\t:(?:invoke|ok|fail|info)\t:/.test(decodeText(bytes.subarray(0, length), file)))
+        return 'jepsen-text';
   return 'edn';
 }
 
 function translate<Ops extends Operations>(
-  { events: recorded, torn }: { readonly events: readonly PlacedEvent[]; readonly torn?: Torn },
+  { events: recorded, torn }: ParsedEvents,
   semantics: Semantics & Pick<ReadOptions, 'keyed' | 'initial'>,
   file: string,
 ): ReadHistory<Ops> {
   const clients = new Clients();
-  const keyed = semantics.keyed ?? callsNameKeys(recorded);
+  const values = new KeyedValues();
+  for (const { map } of recorded) values.add(map);
+  const keyed = semantics.keyed ?? values.arePairs;
   const translator = new JepsenTranslator({ ...semantics, keyed }, clients);
   const builder = new TableBuilder<Ops>();
   const marks: Mark[] = [];
@@ -217,44 +209,11 @@ function placeEvents(
 }
 
 /**
- * Whether every operation without input is invoked with a pair of a key and nil, as by `jepsen.independent`, and reads
- * return a pair as well. Without such operations: whether each compare-and-set has the form `[key [old new]]`, and each write
- * the form `[key value]`, with a number or a name as the key.
- */
-function callsNameKeys(events: readonly PlacedEvent[]): boolean {
-  const isPair = (value: unknown): value is readonly [unknown, unknown] =>
-    Array.isArray(value) && value.length === 2;
-  const calls = events.filter(({ map }) => WITHOUT_INPUT.has(String(map['f'])) && !isNemesis(map['process']));
-  if (calls.length === 0) {
-    const isKeyed = (value: unknown): boolean => isPair(value) && isKey(value[0]);
-    const values = (f: string): unknown[] =>
-      events.flatMap(({ map }) => (map['f'] === f ? [map['value']] : []));
-    const cas = values('cas');
-    return (
-      cas.length > 0 &&
-      cas.every((value) => isKeyed(value) && isPair((value as readonly unknown[])[1])) &&
-      values('write').every(isKeyed)
-    );
-  }
-  return (
-    calls.some(({ map }) => map['type'] === 'invoke') &&
-    calls.every(({ map: { type, f, value } }) =>
-      type === 'invoke' ? isPair(value) && value[1] === null : type !== 'ok' || f !== 'read' || isPair(value),
-    )
-  );
-}
-
-const WITHOUT_INPUT = new Set(['read', 'get', 'dequeue', 'drain', 'pop', 'take', 'acquire', 'release']);
-
-/**
  * The events of an EDN file: top-level maps, or the maps in one vector. The complete maps of an incomplete
  * vector are included.
  */
-function readEdnEvents(
-  text: string,
-  file: string,
-): { readonly events: readonly PlacedEvent[]; readonly torn?: Torn } {
-  const { forms, torn } = readEdn(text, file);
+function readEdnEvents(text: string, file: string): ParsedEvents {
+  const { forms, torn, discards = 0 } = readEdn(text, file);
   const partial = torn && Array.isArray(torn.value) ? [torn] : [];
   const events = [...forms, ...partial].flatMap(({ value, elementPositions: elements, line, column }) =>
     (Array.isArray(value) && !isRow(value) ? (value as unknown[]) : [value]).map((map, i) => {
@@ -262,7 +221,7 @@ function readEdnEvents(
       return { map: asMap(map, () => ({ file, ...at })), position: () => at, line: at.line };
     }),
   );
-  return { events, ...(torn && { torn: { line: torn.tear.line, bytes: text.length } }) };
+  return { events, discards, ...(torn && { torn: { line: torn.tear.line, bytes: text.length } }) };
 }
 
 /** Whether a value is an event in Knossos' old notation: `[3 :invoke :write 4]`. */

@@ -49,7 +49,7 @@ export function wholeOf(source: Source, file = 'history', line = 1): string | Ui
   if (lengthOf(source) > TEXT_BYTES_MAX)
     throw new MalformedHistory(
       { file, line, column: 1 },
-      'less than 512 MiB; only jsonl, the neutral format and transactions in Jepsen’s EDN may be longer, because they are read line by line. Split the file by key, or at a time when no operation is pending',
+      'less than 512 MiB; only files with one event a line, in order, may be longer. Split the file by key, or at a time when no operation is pending',
     );
   if (!isPieces(source)) return source;
   const whole = new Uint8Array(source.bytes);

@@ -1,12 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { JepsenOptions } from './jepsen.ts';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import type { ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
-import { readHistory, type ReadOptions } from './read-history.ts';
-import { FORMAT_SEMANTICS } from './semantics.ts';
+import { readHistory } from './read-history.ts';
 import { inPieces } from './testing/in-pieces.ts';
-import { readTransactionEvents } from './transaction-events.ts';
 
 const mostly = <T>(common: fc.Arbitrary<T>, rare: fc.Arbitrary<T>): fc.Arbitrary<T> =>
   fc.oneof({ arbitrary: common, weight: 12 }, { arbitrary: rare, weight: 1 });
@@ -82,42 +80,75 @@ const histories = fc
     );
   });
 
+/** Registers as Jepsen and Knossos record them: with or without keys, indexes and a list around them, sometimes out of order. */
+const registerHistories = fc
+  .record({
+    calls: fc.array(
+      fc.record({
+        process: mostly(fc.constantFrom('0', '1', '2'), fc.constantFrom('"a"', ':nemesis')),
+        f: fc.constantFrom('read', 'write', 'cas'),
+        value: scalar,
+        type: fc.constantFrom('ok', 'ok', 'fail', 'info'),
+        late: mostly(fc.constant(0), fc.constantFrom(-3, 1, 30)),
+      }),
+      { maxLength: 5 },
+    ),
+    keyed: fc.boolean(),
+    numbered: fc.boolean(),
+    inList: fc.boolean(),
+  })
+  .map(({ calls, keyed, numbered, inList }) => {
+    const lines = calls.flatMap(({ process, f, value, type, late }, i) =>
+      ['invoke', type].map((shown, end) => {
+        const plain = f === 'cas' ? `[1 ${value}]` : f === 'read' && end === 0 ? 'nil' : value;
+        const index = 2 * i + end + late;
+        return `{${numbered ? `:index ${index}, ` : ''}:time ${7 * index}, :type :${shown}, :process ${process}, :f :${f}, :value ${keyed ? `[${i % 2} ${plain}]` : plain}}`;
+      }),
+    );
+    return inList ? `[${lines.join('\n ')}]\n` : `${lines.join('\n')}\n`;
+  });
+
 /** The contents of a file, or the position of the error. */
-function read(text: string, options: ReadOptions = {}): unknown {
+function contentsOf(read: () => ReadHistory): unknown {
   try {
-    const { history, marks, countedIn } = readHistory(text, { ...options, format: 'edn' });
-    return { operations: [...history], marks, countedIn, names: history.names };
+    const { history, marks, countedIn, clients, torn } = read();
+    return { operations: [...history], marks, countedIn, clients, torn: torn?.line, names: history.names };
   } catch (error) {
     if (!(error instanceof MalformedHistory)) throw error;
     return { line: error.line, expected: error.expected };
   }
 }
 
-test('a file of transactions is read in pieces as if it was parsed as a whole', () => {
-  const options = { ...FORMAT_SEMANTICS.edn, keyed: false } satisfies JepsenOptions;
-  let scanned = 0;
+test.each([
+  ['transactions', histories],
+  ['registers', registerHistories],
+])('a file of %s is read in pieces as if it was parsed as a whole', (_, texts) => {
+  let inLines = 0;
+  const initials = mostly<unknown>(fc.constant(undefined), fc.constant(1));
   fc.assert(
-    fc.property(histories, fc.nat(400), fc.integer({ min: 1, max: 300 }), (text, missing, length) => {
-      const part = missing > 300 ? text.slice(0, missing - 300) : text;
-      // With an initial value, which does not occur here, the file is always parsed as a whole.
-      const whole = read(part, { initial: 'unused' });
-      expect(read(part)).toEqual(whole);
-      const inLines = tryTo(() => readTransactionEvents(inPieces(part, length), options, 'history'));
-      if (!inLines) return;
-      scanned++;
-      const { history, marks, countedIn } = inLines;
-      expect({ operations: [...history], marks, countedIn, names: history.names }).toEqual(whole);
-    }),
+    fc.property(
+      texts,
+      fc.nat(400),
+      fc.integer({ min: 1, max: 300 }),
+      initials,
+      (text, missing, length, initial) => {
+        const part = missing > 300 ? text.slice(0, missing - 300) : text;
+        const options = { format: 'edn', initial } as const;
+        // A file whose first line is that long is always parsed as a whole.
+        const whole = contentsOf(() => readHistory(' '.repeat(2 ** 16) + part, options));
+        const pieces = inPieces(part, length);
+        let passes = 0;
+        const counted = {
+          bytes: pieces.bytes,
+          [Symbol.iterator]: () => (passes++, pieces[Symbol.iterator]()),
+        };
+        const read = contentsOf(() => readHistory(counted, options));
+        expect(read).toEqual(whole);
+        // For the length of its first line, for the sample, and for the events.
+        if (passes === 3 && 'operations' in (read as object)) inLines++;
+      },
+    ),
     { numRuns: runs(600) },
   );
-  expect(scanned).toBeGreaterThan(runs(600) / 10);
+  expect(inLines).toBeGreaterThan(runs(600) / 10);
 });
-
-function tryTo<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof MalformedHistory) return undefined;
-    throw error;
-  }
-}
