@@ -143,3 +143,13 @@ test('a full disk takes writes to blocks that a file has, or that were freed', (
   disk.perform(['unlink', '/a']);
   expect(write(b)).toBe(PAGE_BYTES);
 });
+
+test('a full disk takes the part of a write that fits, and fails the next write', () => {
+  const disk = newFileSystem();
+  const file = disk.perform(['open', '/a', mode]) as number;
+  const write = (bytes: number): unknown =>
+    outcomeOf(() => disk.perform(['write', file, null, Buffer.alloc(bytes)]));
+  write(PAGE_BYTES - 10);
+  disk.setFault('allocate', { error: 'ENOSPC' });
+  expect([write(30), write(20)]).toEqual([10, 'ENOSPC']);
+});

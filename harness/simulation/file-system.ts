@@ -265,8 +265,12 @@ export class FileSystem {
     const { inode, mode } = handle;
     if (!mode.write) fail('EBADF');
     if (bytes.length === 0) return 0;
-    this.#mayFail('write');
     const start = mode.append ? inode.size : (offset ?? handle.position);
+    // As in Linux, a full disk takes the bytes that fit, and reports no error before the next write.
+    const room = (Math.ceil(inode.size / PAGE_BYTES) + this.#freePages) * PAGE_BYTES - start;
+    if (room > 0 && room < bytes.length && this.#faults.get('allocate')?.error !== undefined)
+      return this.#write(handle, offset, bytes.subarray(0, room));
+    this.#mayFail('write');
     const end = start + bytes.length;
     const newPages = Math.max(0, Math.ceil(end / PAGE_BYTES) - Math.ceil(inode.size / PAGE_BYTES));
     if (newPages > this.#freePages) this.#mayFail('allocate');

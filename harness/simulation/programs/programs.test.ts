@@ -254,4 +254,20 @@ describe('faults', () => {
       return [nodes.n1.printed(), `${500 + syncMs}\nENOSPC: no space left on device, write\n`];
     }).then(([printed, expected]) => expect(printed).toBe(expected));
   });
+
+  test('appendFileSync fails if only a part fits on a full disk', async () => {
+    const n1 = `const fs = require('fs');
+      fs.writeFileSync('log', 'a');
+      setTimeout(() => {
+        try { fs.appendFileSync('log', 'b'.repeat(5000)) } catch (error) { console.log(error.code) }
+        console.log(fs.statSync('log').size);
+      }, 2000);`;
+    const printed = await withPrograms({ n1 }, async ({ nodes, sleep }) => {
+      await sleep(1000);
+      await nodes.n1.disk?.setFault('allocate', { error: 'ENOSPC' });
+      await nodes.n1.ended();
+      return nodes.n1.printed();
+    });
+    expect(printed).toBe('ENOSPC\n4096\n');
+  });
 });

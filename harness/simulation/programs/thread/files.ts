@@ -109,7 +109,11 @@ function* writeFile(
   flags: number,
   permissions: number,
 ): Steps<undefined> {
-  yield* withFile(file, modeOf(flags, permissions), (fd) => write(fd, [bytes], null));
+  yield* withFile(file, modeOf(flags, permissions), function* (fd) {
+    let done = 0;
+    do done += yield* write(fd, [bytes.subarray(done)], null);
+    while (done < bytes.length);
+  });
 }
 
 /** Returns the first folder that it has created. */
