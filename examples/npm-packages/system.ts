@@ -1,0 +1,44 @@
+// Packages from npm behind one server. docs/bugs-found.md has the commands to install and test them, and the results.
+import { join } from 'node:path';
+import { clientFor, defineSystem, type Node } from 'labrys';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+
+async function request(node: Node, method: string, path: string, signal: AbortSignal): Promise<string> {
+  const reply = await fetch(`http://${node.address('http')}/${path}`, { method, signal });
+  const text = await reply.text();
+  if (!reply.ok) throw new Error(text);
+  return text;
+}
+
+export default defineSystem({
+  name: 'npm-packages',
+  about: 'stores from npm: -w register for skiff, -w set for the others',
+  size: 1,
+  rate: 20,
+  ports: { http: 8080, raft: 9490 },
+  options: { package: { about: 'one of the stores in server.mjs', default: 'lowdb' } },
+  replacedPackages: { leveldown: 'memdown' },
+  recipe(self, members, { options }) {
+    const server = join(import.meta.dirname, 'server.mjs');
+    const peers = members.map(({ host }) => host).filter((host) => host !== self.host);
+    return { command: ['node', server, options['package']!, self.host, '8080', ...peers] };
+  },
+  ready: async (node, { signal }) => void (await request(node, 'HEAD', '', signal)),
+  clients: [
+    clientFor(set, ({ node }) => ({
+      add: async ({ key, value, signal }) => void (await request(node, 'POST', `${key}-${value}`, signal)),
+      read: async ({ key, signal }) =>
+        (JSON.parse(await request(node, 'GET', '', signal)) as string[])
+          .filter((entry) => entry.startsWith(`${key}-`))
+          .map((entry) => Number(entry.split('-')[1])),
+    })),
+    clientFor(register, ({ node }) => ({
+      write: async ({ key, value, signal }) => void (await request(node, 'PUT', `${key}/${value}`, signal)),
+      async read({ key, signal }) {
+        const value = JSON.parse(await request(node, 'GET', `${key}`, signal)) as string | null;
+        return value === null ? null : Number(value);
+      },
+    })),
+  ],
+});
