@@ -217,7 +217,7 @@ test('a file that is longer than the longest string is rejected without being re
   truncateSync(file, 2 ** 31);
   expect(await run(undefined, file)).toMatchObject({
     code: 64,
-    err: expect.stringContaining('…/large:1:1: expected less than 512 MiB; only jsonl, the neutral format'),
+    err: expect.stringContaining('…/large:1:1: expected less than 512 MiB; only files with one event a line'),
   });
   rmSync(file);
 });
