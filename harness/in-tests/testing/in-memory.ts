@@ -6,6 +6,8 @@ import counter from '../../../workloads/counter.ts';
 import echo from '../../../workloads/echo.ts';
 import lease from '../../../workloads/lease.ts';
 import log from '../../../workloads/log.ts';
+import predicates from '../../../workloads/predicates.ts';
+import redelivery from '../../../workloads/redelivery.ts';
 import rwRegister from '../../../workloads/rw-register.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
 import { clientFor, type Call, type Client, type ClientBinding } from '../../client.ts';
@@ -75,6 +77,40 @@ const inMemory: System = {
         return ttl;
       };
       return { grant, renew: async (call) => isLive(call.key) && (await grant(call)), list, settled: list };
+    }),
+    objectFor(predicates, () => {
+      const tables = new Map<Key, readonly (readonly [string, number])[]>();
+      return {
+        txn: async ({ key, value: steps }) =>
+          steps.map((step) => {
+            const rows = tables.get(key) ?? [];
+            if (step[0] === 'insert') {
+              tables.set(key, [...rows, [step[1], step[2]]]);
+              return step;
+            }
+            const [, divisor, remainder] = step[1];
+            return [
+              'rp',
+              step[1],
+              Object.fromEntries(rows.filter(([, value]) => value % divisor === remainder)),
+            ];
+          }),
+      };
+    }),
+    objectFor(redelivery, (time) => {
+      /** The queue of each message, and when it can be delivered, in ns. */
+      const messages = new Map<number, { readonly key: Key; due: number }>();
+      return {
+        enqueue: async ({ key, value }) => void messages.set(value, { key, due: 0 }),
+        async receive({ key }) {
+          const [value = null, found] =
+            [...messages].find(([, one]) => one.key === key && one.due <= time.now()) ?? [];
+          if (found) found.due = time.now() + 1e9;
+          return value;
+        },
+        ack: async ({ value }) => void messages.delete(value),
+        nack: async ({ key, value }) => void (messages.has(value) && messages.set(value, { key, due: 0 })),
+      };
     }),
     objectFor(rwRegister, () => {
       const values = new Map<Key, unknown>();
