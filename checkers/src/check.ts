@@ -9,6 +9,8 @@ import { verdictFrom } from './verdict-from.ts';
 export interface CheckOptions extends Partial<Omit<CheckContext, 'deadline'>> {
   /** Default: 60. */
   readonly seconds?: number;
+  /** A {@link CheckContext} is rejected, because its deadline would be ignored. */
+  readonly deadline?: never;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { bank } from '../counts/bank/bank.ts';
 import { causal } from '../transactions/causal/causal.ts';
+import { remaining } from '../check.ts';
 import type { Checker } from '../checker.ts';
 import { convergence } from '../counts/convergence/convergence.ts';
 import { counterBounds } from '../counts/counter-bounds/counter-bounds.ts';
@@ -84,7 +85,7 @@ const consistencyMap: Checker = {
       anomalies: [],
       facts: {},
     };
-    const map = await registerMap(history, context, [notLinearizable]);
+    const map = await registerMap(history, remaining(context), [notLinearizable]);
     const stopped = map.find(({ reason = '' }) => reason.startsWith('out of '));
     return {
       checker: 'consistency map',

@@ -67,7 +67,7 @@ test('no line contradicts the checker of its model, whichever verdicts were know
   await fc.assert(
     fc.asyncProperty(histories, fc.subarray(Object.values(checkerByModel)), async (history, subset) => {
       const known = subset.map((checker) => check(checker, history));
-      const map = (await registerMap(history, unlimited(), known)) ?? [];
+      const map = (await registerMap(history, {}, known)) ?? [];
       const wrong = map.filter(({ promise, proof }) => {
         const { valid } = check(checkerOf(promise), history);
         // If k is unknown, only bounds of it are known.
@@ -95,7 +95,7 @@ test('a linearizable history satisfies every weaker model, and no other checker 
 });
 
 test('after a violation it lists the models that hold, and how stale reads were', async () => {
-  const map = await registerMap(STALE, unlimited());
+  const map = await registerMap(STALE);
   expect(map.map(({ promise, proof, by }) => `${proof} ${promise}, by ${by}`)).toEqual([
     'refuted linearizable, by linearizable',
     'refuted strongly regular, by strongly regular',
