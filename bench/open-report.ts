@@ -14,7 +14,7 @@ import { pass, writeRun } from '../harness/report/testing/runs.ts';
 
 const [clients, keys, end] = [200, 256, 60e9];
 const faults = [{ name: 'kill', what: 'n2', nodes: ['n2'], from: 33, to: 37 }];
-const load = generateLoad({ seed: 1, nodes: 5, clients, keys, seconds: 60, faults, perSecond: 29_400 });
+const load = generateLoad({ seed: 1, nodes: 5, clients, keys, seconds: 60, faults, perSecond: 31_000 });
 await using run = await writeRun({ ...pass(), plan: { ...pass().plan, clients }, events: load.events });
 const random = seeded(1);
 const node = (i: number): string => `n${1 + (i % 5)}`;
