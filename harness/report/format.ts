@@ -149,7 +149,9 @@ export function formatResponse(
   if (!revealsState(operation)) return 'ok';
   const results =
     logStepsOf(output)?.flatMap((step) => logResults(step, limit, named)) ??
-    microOperationsOf(output)?.flatMap((step) => (step[0] === 'r' ? readOf(step, list) : []));
+    microOperationsOf(output)?.flatMap((step) =>
+      step[0] === 'r' ? readOf(step, list) : step[0] === 'rp' ? formatValue(step[2], limit) : [],
+    );
   if (results !== undefined) {
     const room = Math.max(limit, 60);
     const isNamed = (result: string): boolean => named.has(result.split(' = ')[0] as string);
@@ -248,6 +250,7 @@ export function formatMicroOperation(
   [f, key, content]: readonly [f: string, key: unknown, value?: unknown],
   list: FormatList = fromStart,
 ): string {
+  if (f === 'rp') return `select ${formatPredicate(key)}${content ? ` → ${formatValue(content, 32)}` : ''}`;
   const verb = f === 'r' ? 'read' : f === 'w' ? 'write' : formatName(f);
   const operand =
     content === null || content === undefined
@@ -290,3 +293,11 @@ export const nameOfSystem = ({ name, system }: Pick<Plan, 'name' | 'system'>): s
 export const faultNamesOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] => [
   ...new Set(faults.flatMap(({ fault, parts }) => parts ?? fault)),
 ];
+
+/** `value % 2 = 0` for `["mod", 2, 0]`. Other predicates are shown as they are. */
+function formatPredicate(predicate: unknown): string {
+  const [name, divisor, remainder] = [predicate].flat();
+  return name === 'mod'
+    ? `value % ${formatValue(divisor, 12)} = ${formatValue(remainder, 12)}`
+    : formatValue(predicate, 24);
+}

@@ -27,7 +27,9 @@ export function figure(proof: Proof, screen: 'wide' | 'narrow'): Html {
   const frame = layOut(proof, screen);
   const { size } = frame;
   const { operations, counterexample, object, holds } = proof;
-  const height = frame.bottom + (object === undefined ? 26 + holds.length * HOLD : size === 'wide' ? 58 : 74);
+  // Holds are below the possible states, if there are any.
+  const holdsAt = frame.bottom + (object === undefined ? 26 : size === 'wide' ? 58 : 74);
+  const height = holdsAt + holds.length * HOLD;
   return picture(
     frame.right + 14,
     height,
@@ -39,7 +41,7 @@ export function figure(proof: Proof, screen: 'wide' | 'narrow'): Html {
     gap(proof, frame),
     ticks(proof, frame),
     possibleStates(proof, frame),
-    holds.map((hold, i) => holdBar(hold, i, frame)),
+    holds.map((hold, i) => holdBar(hold, holdsAt + i * HOLD, frame)),
   );
 }
 

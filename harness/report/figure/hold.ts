@@ -8,13 +8,9 @@ import { SANS, type Frame } from './frame.ts';
 export const HOLD = 36;
 
 /** A hold as a bar below the time axis. It is red where the promise was broken. */
-export function holdBar(
-  { label, from, to, broken }: Hold,
-  row: number,
-  { axis, left, right, bottom }: Frame,
-): Html {
+export function holdBar({ label, from, to, broken }: Hold, top: number, { axis, left, right }: Frame): Html {
   const x = (time: number): number => (time > axis.last ? right : axis.x(time));
-  const y = bottom + 40 + row * HOLD;
+  const y = top + 14;
   const span = (start: number, end: number, fill: string): Html =>
     rect(x(start), y, Math.max(3, x(end) - x(start)), 12, { rx: 3, fill });
   const start = Math.max(left, Math.min(x(from), right - label.length * SANS));
