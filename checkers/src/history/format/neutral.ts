@@ -5,6 +5,7 @@ import { keyOf, NOTHING } from '../values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { LineScanner } from './line-scanner.ts';
 import { parseJsonAt, type Torn } from './lines.ts';
+import { resized } from '../../tools/doubled.ts';
 import { grouped, membersOf } from '../../tools/groups.ts';
 import { MalformedHistory } from './malformed.ts';
 import type { Source } from './source.ts';
@@ -137,12 +138,6 @@ function wrongField([p, f, k, , , t, i, e]: readonly unknown[]): readonly [strin
   if (!OUTCOMES.includes(t as Outcome)) return ['t', 'ok, fail or info'];
   if (!isPosition(p) || p >= 2 ** 31) return ['p', 'a process'];
   return k === undefined || isKey(k) ? undefined : ['k', 'a number or a name'];
-}
-
-function resized<T extends Int32Array | Float64Array>(from: T, length: number): T {
-  const to = new (from.constructor as new (length: number) => T)(length);
-  to.set(from);
-  return to;
 }
 
 /**
