@@ -42,7 +42,8 @@ export class ListPacker {
   }
 
   add(code: number): void {
-    if (this.#length === this.#words.length) this.#grow();
+    // `begin` may have skipped the end.
+    if (this.#length >= this.#words.length) this.#grow();
     this.#words[this.#length++] = code;
   }
 
