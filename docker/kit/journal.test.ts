@@ -68,7 +68,11 @@ test('stored values cannot be changed through the original or through what is re
 });
 
 function backing(records: string[]): JournalStorage {
-  return { records: [...records], write: (it) => void records.push(it), sync: async () => {} };
+  return {
+    records: [...records],
+    write: (it) => void records.push(JSON.stringify(it)),
+    sync: async () => {},
+  };
 }
 
 function replayed(changes: readonly Change[]): Disk {

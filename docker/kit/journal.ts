@@ -1,11 +1,12 @@
+import { copyJson } from './copy-json.ts';
 import type { Disk, DurableList } from './kit.ts';
 
 /** Storage for a journal's records: memory in the simulation, a file in a real process. */
 export interface JournalStorage {
   /** The records that survived the last crash, oldest first, each as its text or as it was passed to `write`. */
   readonly records: readonly (string | JournalRecord)[];
-  /** Store a record. `text` is its JSON; `record` never changes, so that memory can keep it as it is. */
-  write(text: string, record: JournalRecord): void;
+  /** Store a record. It never changes, so that memory can keep it as it is. */
+  write(record: JournalRecord): void;
   /**
    * Make all written records durable. Storage that has grown large may replace them by one record,
    * `snapshot()`.
@@ -43,9 +44,8 @@ export function openJournal(storage: JournalStorage): Disk {
   };
   /** Stores a frozen copy, which the node cannot change any more. */
   const write = (change: JournalRecord): void => {
-    const text = JSON.stringify(change);
-    const record = parse(text);
-    storage.write(text, record);
+    const record = frozen(change);
+    storage.write(record);
     apply(record);
   };
   const snapshot = (): string =>
@@ -55,7 +55,8 @@ export function openJournal(storage: JournalStorage): Disk {
       Object.fromEntries(lists),
     ] satisfies JournalRecord);
 
-  for (const record of storage.records) apply(typeof record === 'string' ? parse(record) : record);
+  for (const record of storage.records)
+    apply(typeof record === 'string' ? frozen(JSON.parse(record)) : record);
   return {
     // Only the node knows the type of the value that it stored.
     get: <T>(name: string) => values.get(name) as T | undefined,
@@ -73,15 +74,4 @@ export function openJournal(storage: JournalStorage): Disk {
   };
 }
 
-function parse(text: string): JournalRecord {
-  const record = JSON.parse(text) as JournalRecord;
-  freeze(record);
-  return record;
-}
-
-/** Freeze an object of parsed JSON and everything in it. */
-function freeze(value: object): void {
-  for (const nested of Array.isArray(value) ? value : Object.values(value))
-    if (typeof nested === 'object' && nested !== null) freeze(nested);
-  Object.freeze(value);
-}
+const frozen = (record: unknown): JournalRecord => copyJson(record, Object.freeze) as JournalRecord;

@@ -1,3 +1,4 @@
+import type { Timer } from '../time.ts';
 import type { Random } from '../random.ts';
 import type { NetworkConditions } from './conditions.ts';
 
@@ -8,7 +9,7 @@ export interface LinkContext {
   readonly random: Random;
   readonly conditions: NetworkConditions;
   /** Run `callback` after `ms` of virtual time. */
-  after(ms: number, callback: () => void): void;
+  after(ms: number, callback: () => void): Timer;
   /** Add an event to the trace of everything that happened. */
   trace(text: string): void;
 }

@@ -1,5 +1,6 @@
 import { seeded, type Random } from '../random.ts';
 import type { Link as LinkEnds, Network, ShapedLink } from '../runtime.ts';
+import type { Timer } from '../time.ts';
 import { randomConditions, type NetworkConditions } from './conditions.ts';
 import type { LinkContext } from './context.ts';
 import { holdConnection, measureLink } from './link-measurement.ts';
@@ -23,14 +24,15 @@ export abstract class SimulatedNetwork implements LinkContext {
     this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
   }
 
-  abstract trace(text: string): void;
+  /** Note an event for the comparison of two runs. Only simulated programs need it. */
+  trace(_text: string): void {}
 
   get now(): number {
     return this.timeline.now;
   }
 
-  after(ms: number, then: () => void): void {
-    this.timeline.after(ms, then);
+  after(ms: number, then: () => void): Timer {
+    return this.timeline.after(ms, then);
   }
 
   link(from: string, to: string): Link {

@@ -71,7 +71,7 @@ class Stream {
     if (link.path.held && !link.cut && segment.bytes > 0)
       return link.whenReleased(() => this.#arrive(segment, retried));
     if (link.cut || outcome.lost || outcome.corrupted)
-      return this.#network.after(Math.min(retries.firstMs * 2 ** retried, MAX_RETRY_MS), () => {
+      return void this.#network.after(Math.min(retries.firstMs * 2 ** retried, MAX_RETRY_MS), () => {
         if (this.#segments[0] !== segment) return;
         if (retried === retries.count) return this.#onBroken('ETIMEDOUT');
         this.#await(Object.assign(segment, this.#transmit(segment.bytes)), retried + 1);

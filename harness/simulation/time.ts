@@ -3,17 +3,7 @@ import type { Timeline } from './timeline.ts';
 
 /** The {@link Time} of a simulated run, for the test driver, the clients and the faults. */
 export function timeOf(timeline: Timeline): Time {
-  const after: Time['after'] = (ms, then) => {
-    let cancelled = false;
-    timeline.after(ms, () => {
-      if (!cancelled) then();
-    });
-    return {
-      cancel: () => {
-        cancelled = true;
-      },
-    };
-  };
+  const after: Time['after'] = (ms, then) => timeline.after(ms, then);
   return {
     now: () => Math.round(timeline.now * 1e6),
     after,

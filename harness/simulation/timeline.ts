@@ -1,3 +1,5 @@
+import type { Timer } from '../time.ts';
+
 /** Virtual time. It jumps from each scheduled event to the next. */
 export class Timeline {
   /** Virtual milliseconds since the start. */
@@ -10,10 +12,13 @@ export class Timeline {
   /** Work outside of the simulation for which virtual time stands still. It resolves with what continues the simulation. */
   outside: (() => Promise<() => void>) | undefined;
   readonly #queue = new Queue();
+  #events = 0;
 
   /** Run `callback` after `ms` of virtual time. */
-  after(ms: number, callback: () => void): void {
-    this.#queue.push(this.now + Math.max(0, ms), callback, this.cause);
+  after(ms: number, callback: () => void): Timer {
+    const event = new Event(this.now + Math.max(0, ms), this.#events++, callback, this.cause);
+    this.#queue.push(event);
+    return event;
   }
 
   /** Perform `work` in real time, as soon as all microtasks have finished. */
@@ -29,8 +34,9 @@ export class Timeline {
 
   /** Run the next event. Returns false if there is none. */
   step(): boolean {
-    const event = this.#queue.pop();
-    if (!event) return false;
+    let event = this.#queue.pop();
+    while (event && !event.run) event = this.#queue.pop();
+    if (!event?.run) return false;
     this.now = event.at;
     this.cause = event.cause;
     event.run();
@@ -39,20 +45,33 @@ export class Timeline {
 }
 
 /** A scheduled event. `at` is in virtual milliseconds. */
-interface Event {
+class Event implements Timer {
   readonly at: number;
-  readonly run: () => void;
+  /** The number of events that were scheduled before it. */
+  readonly order: number;
+  /** Absent if it was cancelled. */
+  run: (() => void) | undefined;
   readonly cause: number | undefined;
+
+  constructor(at: number, order: number, run: () => void, cause: number | undefined) {
+    this.at = at;
+    this.order = order;
+    this.run = run;
+    this.cause = cause;
+  }
+
+  cancel(): void {
+    this.run = undefined;
+  }
 }
 
 /** A binary heap of events, ordered by time and then by insertion. */
 class Queue {
-  readonly #heap: (Event & { readonly order: number })[] = [];
-  #order = 0;
+  readonly #heap: Event[] = [];
 
-  push(at: number, run: () => void, cause: number | undefined): void {
+  push(event: Event): void {
     const heap = this.#heap;
-    const event = { at, run, cause, order: this.#order++ };
+
     let i = heap.push(event) - 1;
     while (i > 0) {
       const parent = (i - 1) >> 1;
@@ -72,9 +91,8 @@ class Queue {
     let i = 0;
     for (;;) {
       let child = 2 * i + 1;
-      const [left, right] = [heap[child], heap[child + 1]];
-      if (!left) break;
-      if (right && before(right, left)) child++;
+      if (child >= heap.length) break;
+      if (child + 1 < heap.length && before(heap[child + 1] as Event, heap[child] as Event)) child++;
       const smaller = heap[child] as typeof last;
       if (!before(smaller, last)) break;
       heap[i] = smaller;
@@ -85,7 +103,4 @@ class Queue {
   }
 }
 
-interface Ordered extends Event {
-  readonly order: number;
-}
-const before = (a: Ordered, b: Ordered): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
+const before = (a: Event, b: Event): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);

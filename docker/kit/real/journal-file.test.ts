@@ -30,7 +30,7 @@ test('a damaged end is cut off, and the records before it are kept', async () =>
         const records = texts.map((text) => JSON.stringify(text));
         const journalFolder = newFolder();
         await using first = await openJournalFile(journalFolder);
-        for (const record of records) first.write(record);
+        for (const text of texts) first.write(text);
         await first.sync(noSnapshot);
         const file = join(journalFolder, 'journal');
         const length = cut % (statSync(file).size + 1);
@@ -41,7 +41,7 @@ test('a damaged end is cut off, and the records before it are kept', async () =>
         // The random bytes may restore what was cut off, but cannot add records.
         expect(second.records.slice(0, whole.length)).toEqual(whole);
         expect(records.slice(0, second.records.length)).toEqual(second.records);
-        second.write('"after"');
+        second.write('after');
         await second.sync(noSnapshot);
         expect(readValidRecords(readFileSync(file)).records.at(-1)).toBe('"after"');
       },
@@ -53,9 +53,9 @@ test('a damaged end is cut off, and the records before it are kept', async () =>
 test('unsynced records are not in the file', async () => {
   const journalFolder = newFolder();
   await using journal = await openJournalFile(journalFolder);
-  journal.write('1');
+  journal.write(1);
   await journal.sync(noSnapshot);
-  journal.write('2');
+  journal.write(2);
   expect(readValidRecords(readFileSync(join(journalFolder, 'journal'))).records).toEqual(['1']);
 });
 
@@ -65,7 +65,7 @@ test('sync makes all earlier records durable, also with many concurrent calls', 
   const durable: boolean[] = [];
   await Promise.all(
     Array.from({ length: 50 }, async (_, i) => {
-      journal.write(String(i));
+      journal.write(i);
       await journal.sync(noSnapshot);
       durable.push(
         readValidRecords(readFileSync(join(journalFolder, 'journal'))).records.includes(String(i)),
@@ -94,7 +94,7 @@ test('a journal is compacted when it grows, and loses nothing', async () => {
 test('an unfinished compaction is ignored', async () => {
   const journalFolder = newFolder();
   await using journal = await openJournalFile(journalFolder);
-  journal.write('"kept"');
+  journal.write('kept');
   await journal.sync(noSnapshot);
   writeFileSync(join(journalFolder, 'journal.new'), lineOf('["half of'));
   await using again = await openJournalFile(journalFolder);

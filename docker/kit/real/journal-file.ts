@@ -8,7 +8,7 @@ import { passFailpoint } from './failpoint.ts';
 /** The journal of a real process: its records are texts. */
 interface JournalFile extends JournalStorage, AsyncDisposable {
   readonly records: readonly string[];
-  write(text: string): void;
+  write(record: unknown): void;
 }
 
 /** A journal shorter than this is never compacted. */
@@ -60,7 +60,7 @@ export async function openJournalFile(folder: string, compactBytes = COMPACT_BYT
   };
   return {
     records,
-    write: (record) => void buffer.push(lineOf(record)),
+    write: (record) => void buffer.push(lineOf(JSON.stringify(record))),
     // Calls during a sync share the next sync. If there is nothing to write, they wait for the current one.
     sync: (snapshot) =>
       buffer.length === 0 ? lastFlush : (nextFlush ??= lastFlush = lastFlush.then(() => flush(snapshot))),

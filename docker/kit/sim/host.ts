@@ -1,3 +1,4 @@
+import { copyJson } from '../copy-json.ts';
 import { openJournal } from '../journal.ts';
 import { NotApplied, Unreachable } from '../kit.ts';
 import type { Host, Timer } from '../kit.ts';
@@ -21,7 +22,7 @@ export interface SimCluster {
   readonly realTimeRules: RealTimeRules;
   /** Add a line to a node's log. */
   logLine(id: string, line: object): void;
-  readonly messageLog: MessageLog;
+  readonly messageLog: MessageLog | undefined;
 }
 
 /** The {@link Host} of one incarnation of a machine. After a crash it has no effect any more. */
@@ -31,23 +32,23 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
   const random = machine.random.fork(`life ${incarnation}`);
   const reports = cluster.reportsOf(id);
   const { messageLog } = cluster;
-  const recorded = messageLog.started(id);
-  machine.onCrash(recorded.end);
-  const state = stateEvents(recorded.now, recorded.add);
+  const recorded = messageLog?.started(id);
+  if (recorded) machine.onCrash(recorded.end);
+  const state = recorded && stateEvents(recorded.now, recorded.add);
   const logLine = (line: object): void => {
     const { role, term } = machine.status ?? {};
     cluster.logLine(id, { time: Math.round(machine.clocks.wall()), node: id, role, term, ...line });
   };
   const after = (ms: number, callback: () => void): Timer => {
     let cancelled = false;
-    machine.schedule(ms, () => {
-      if (cancelled) return;
-      context.trace(`timer ${id}`);
-      machine.runTimer(callback);
+    const timer = machine.schedule(ms, () => {
+      // It may have become due during a pause.
+      if (!cancelled) machine.runTimer(callback);
     });
     return {
       cancel: () => {
         cancelled = true;
+        timer.cancel();
       },
     };
   };
@@ -63,19 +64,24 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
     },
     disk: diskOf(machine, isCurrent),
     cast: (to, name, body) => {
-      const text = JSON.stringify(body ?? null);
+      const copy = copyJson(body) ?? null;
       const target = cluster.machine(to);
       if (!isCurrent()) return;
-      const { arrived } = messageLog.sent(id, to, name, body);
-      cluster.link(id, to).datagram(() => {
-        arrived();
-        const { node } = target;
-        if (node)
-          target.whenStarted(() => {
-            void target.run(() => node.peer[name]?.(JSON.parse(text), id)).catch(() => {});
-            target.messageArrived(name);
-          });
-      }, text.length);
+      const sent = messageLog?.sent(id, to, name, body);
+      const link = cluster.link(id, to);
+      link.datagram(
+        () => {
+          sent?.arrived();
+          const { node } = target;
+          if (node)
+            target.whenStarted(() => {
+              // A duplicate gets a copy of its own.
+              void target.run(() => node.peer[name]?.(copyJson(copy), id)).catch(() => {});
+              target.messageArrived(name);
+            });
+        },
+        bytesOn(link, copy),
+      );
     },
     call: (to, name, body, timeoutMs = CALL_MS) =>
       new Promise((resolve, reject) => {
@@ -91,44 +97,46 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
             callback();
           });
         };
-        const text = JSON.stringify(body ?? null);
+        const copy = copyJson(body) ?? null;
         const target = cluster.machine(to);
         const fail = (error: Error): void => settle(() => reject(error));
         const onBroken = context.withCause(() => fail(new Unreachable(`the connection to ${to} broke`)));
-        const reply = (output: unknown, bytes: number, callback: () => void): void => {
-          const answer = messageLog.sent(to, id, `${name} reply`, output, { replyTo });
-          cluster.link(to, id).stream(
+        const reply = (output: unknown, callback: () => void): void => {
+          const back = cluster.link(to, id);
+          const answer = messageLog?.sent(to, id, `${name} reply`, output, { replyTo: sent?.id });
+          back.stream(
             () => {
-              answer.arrived();
+              answer?.arrived();
               settle(callback);
             },
             onBroken,
-            bytes,
+            bytesOn(back, output),
           );
         };
-        const { arrived, id: replyTo } = messageLog.sent(id, to, name, body);
-        cluster.link(id, to).stream(
+        const sent = messageLog?.sent(id, to, name, body);
+        const link = cluster.link(id, to);
+        link.stream(
           () => {
             if (!isCurrent()) return; // the sender has crashed, which closed the connection
-            arrived();
+            sent?.arrived();
             request(
               target,
               (node) => {
                 target.messageArrived(name);
-                return node.peer[name]?.(JSON.parse(text), id);
+                return node.peer[name]?.(copy, id);
               },
               // The caller and the method are compiled against the same message types.
-              (output, json) => reply(output, json.length, () => resolve(output as never)),
+              (output) => reply(output, () => resolve(output as never)),
               // A refused connection concerns only this call. The client of the calling node must not
               // conclude that its operation was not applied.
               (error) =>
-                reply(undefined, 0, () =>
+                reply(undefined, () =>
                   reject(error instanceof NotApplied ? error : new Unreachable(error.message)),
                 ),
             );
           },
           onBroken,
-          text.length,
+          bytesOn(link, copy),
         );
       }),
     report: (status) => {
@@ -136,13 +144,13 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
       const previous = machine.status;
       machine.status = status;
       if (previous?.role !== status.role || previous.term !== status.term) context.roleChanged(id, status);
-      context.trace(`${id} ${status.role} ${status.term}`);
+
       logLine({ ...status });
       reports.status(status);
-      state.report(status);
+      state?.report(status);
     },
-    logEnds: state.logEnds,
-    stores: state.stores,
+    logEnds: (position) => state?.logEnds(position),
+    stores: (key, value) => state?.stores(key, value),
     applied: (position, entry) => {
       if (isCurrent()) reports.applied(position, entry);
     },
@@ -170,13 +178,17 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
   };
 }
 
+/** The size of a message, if it matters on this link. */
+const bytesOn = ({ path }: Link, body: unknown): number =>
+  path.shaping.bytesPerSecond === undefined || body === undefined ? 0 : JSON.stringify(body).length;
+
 function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
   const { disk, context } = machine;
   /** The callers that wait for a sync, in their order. */
   const waiting: (() => void)[] = [];
   return openJournal({
     records: [...disk.records],
-    write: (_, record) => {
+    write: (record) => {
       if (isCurrent()) disk.records.push(record);
     },
     sync: () =>
@@ -185,7 +197,7 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
         if (upTo === disk.durable) return done();
         waiting.push(done);
         const write = (): void =>
-          machine.schedule(context.conditions.syncMs, () => {
+          void machine.schedule(context.conditions.syncMs, () => {
             disk.durable = Math.max(disk.durable, upTo);
             if (machine.crashesAt('after-sync')) return;
             // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.

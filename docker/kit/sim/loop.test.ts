@@ -49,7 +49,7 @@ async function runScenario(seed: number, draining: Draining): Promise<string> {
     },
     draining,
   );
-  return `${lines.join('\n')}\n${world.traceHash}`;
+  return lines.join('\n');
 }
 
 test('equal seeds give equal runs, byte for byte, and different seeds different runs', async () => {

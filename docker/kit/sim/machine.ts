@@ -2,7 +2,7 @@ import { Clocks } from '../../../harness/simulation/clocks.ts';
 import type { Random } from '../../../harness/random.ts';
 import { AT_MESSAGE, MAX_OTHER_MESSAGES, parseFailpoint, type Failpoint } from '../failpoints.ts';
 import type { JournalRecord } from '../journal.ts';
-import type { Messages, Node, Status } from '../kit.ts';
+import type { Messages, Node, Status, Timer } from '../kit.ts';
 import type { SimContext } from './context.ts';
 import { nodeContext } from '../../../harness/simulation/uncaught-errors.ts';
 
@@ -56,7 +56,7 @@ export class Machine {
     this.#enter = nodeContext((error) => this.#crash(error, incarnation));
     const node = this.#make(this);
     this.node = node;
-    this.context.trace(`start ${this.id}`);
+
     this.#deferredByStart = [];
     this.run(() => node.start()).then(
       () => {
@@ -82,7 +82,6 @@ export class Machine {
     const listeners = this.#crashListeners;
     this.#crashListeners = new Set();
     for (const listener of listeners) listener();
-    this.context.trace(`kill ${this.id}`);
   }
 
   /**
@@ -149,9 +148,9 @@ export class Machine {
    * Run `callback` after `ms` on this machine's monotonic clock, unless the node crashes first. Delayed while
    * it is paused.
    */
-  schedule(ms: number, run: () => void): void {
+  schedule(ms: number, run: () => void): Timer {
     const { incarnation } = this;
-    this.context.after(ms / this.clocks.rate, () =>
+    return this.context.after(ms / this.clocks.rate, () =>
       this.whenRunning(() => {
         if (this.incarnation === incarnation) run();
       }),

@@ -1,16 +1,17 @@
+import { copyJson } from '../copy-json.ts';
 import { Unreachable } from '../kit.ts';
 import type { Messages, Node } from '../kit.ts';
 import type { Machine } from './machine.ts';
 
 /**
  * A request that has reached a machine. Its node handles the request as soon as it has started and is not
- * paused. `onResult` receives a copy of what the node returned, and its JSON. `onError` is called with
+ * paused. `onResult` receives a copy of what the node returned. `onError` is called with
  * {@link Unreachable} if the machine crashes first.
  */
 export function request(
   machine: Machine,
   handle: (node: Node<Messages, Messages>) => unknown,
-  onResult: (output: unknown, json: string) => void,
+  onResult: (output: unknown) => void,
   onError: (error: Error) => void,
 ): void {
   const { node, incarnation: life, id } = machine;
@@ -25,11 +26,7 @@ export function request(
     machine
       .run(() => handle(node))
       .then(
-        (output) =>
-          settle(() => {
-            const json = JSON.stringify(output ?? null);
-            onResult(JSON.parse(json), json);
-          }),
+        (output) => settle(() => onResult(copyJson(output) ?? null)),
         (error: Error) => settle(() => onError(error)),
       );
   });

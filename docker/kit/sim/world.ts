@@ -1,6 +1,7 @@
 import { isMistake } from '../../../harness/errors.ts';
 import type { Random } from '../../../harness/random.ts';
 import { CLIENTS } from '../../../harness/runtime.ts';
+import { copyJson } from '../copy-json.ts';
 import { parseFailpoint } from '../failpoints.ts';
 import { NotApplied, Unreachable, type Key, type MakeNode, type Messages, type Status } from '../kit.ts';
 import { clientMethod } from '../method.ts';
@@ -8,7 +9,7 @@ import { ReportLog } from '../report-log.ts';
 import { hostOf, type SimCluster } from './host.ts';
 import { SimulatedNetwork } from '../../../harness/simulation/network.ts';
 import { Machine } from './machine.ts';
-import { MessageLog } from './message-log.ts';
+import type { MessageLog } from './message-log.ts';
 import { RealTimeRules } from './real-time-rules.ts';
 import { ConnectionRefused, request } from './request.ts';
 import type { SimContext } from './context.ts';
@@ -39,14 +40,13 @@ export interface WorldOptions {
 
 /** A simulated cluster whose machines run nodes of the kit. */
 export class World extends SimulatedNetwork implements SimContext, SimCluster {
-  /** A running hash of all events in order. Two runs with the same hash were equal. */
-  traceHash = 0x811c9dc5;
   readonly machines: ReadonlyMap<string, Machine>;
   /** Unexpected errors that nodes threw. */
   readonly nodeErrors: string[] = [];
   /** The log lines of each node, as JSON, with their virtual times. */
   readonly nodeLogs: ReadonlyMap<string, { readonly at: number; readonly line: string }[]>;
-  readonly messageLog: MessageLog;
+  /** Absent if nobody will read it. */
+  messageLog: MessageLog | undefined;
   readonly realTimeRules: RealTimeRules = new RealTimeRules();
   readonly #reports: ReadonlyMap<string, ReportLog>;
   /** Called for each change of a node's role. */
@@ -55,7 +55,7 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
 
   constructor({ timeline, seed, nodes, make, conditions }: WorldOptions) {
     super(timeline, seed, conditions);
-    this.messageLog = new MessageLog(timeline);
+
     this.#clientRandom = this.random.fork('clients');
     this.nodeLogs = new Map(nodes.map((id) => [id, []]));
     this.#reports = new Map(nodes.map((id) => [id, new ReportLog(id, () => timeline.now)]));
@@ -95,15 +95,16 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
     // These are no messages to the node.
     if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = parseFailpoint(value as string)));
     if (f === 'reports') return Promise.resolve(this.reportsOf(node).collect(value as string));
-    const argument = JSON.stringify(value ?? null);
+    const argument = copyJson(value) ?? null;
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason as Error);
       const onAbort = (): void => reject(signal?.reason as Error);
       signal?.addEventListener('abort', onAbort, { once: true });
-      const asked = client < 0 ? undefined : this.messageLog.sent(CLIENTS, node, 'request', null, { client });
+      const asked =
+        client < 0 ? undefined : this.messageLog?.sent(CLIENTS, node, 'request', null, { client });
       const reply = (name: string, settle: () => void): void => {
         const answer =
-          asked && this.messageLog.sent(node, CLIENTS, name, null, { client, replyTo: asked.id });
+          asked && this.messageLog?.sent(node, CLIENTS, name, null, { client, replyTo: asked.id });
         this.#deliverOnClientLink({ from: node, to: CLIENTS }, signal, () => {
           answer?.arrived();
           signal?.removeEventListener('abort', onAbort);
@@ -112,14 +113,14 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
       };
       this.#deliverOnClientLink({ from: CLIENTS, to: node }, signal, () => {
         asked?.arrived();
-        this.trace(`${f} ${node}`);
+
         request(
           machine,
           (target) => {
             if (f === 'status') return { id: node, ...machine.status };
             const method = clientMethod(target, f);
             if (!method) throw new Unreachable(`no operation ${f}`);
-            return method(JSON.parse(argument), key);
+            return method(argument, key);
           },
           (output) => reply('answer', () => resolve(output)),
           (error) => reply(nameOf(error), () => reject(error)),
@@ -142,12 +143,6 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
       if (signal?.aborted !== true) this.after(RETRY_MS, arrive);
     };
     this.after(this.#clientDelay() + outcome.delayMs, arrive);
-  }
-
-  trace(text: string): void {
-    let hash = this.traceHash;
-    for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
-    this.traceHash = Math.imul(hash ^ Math.floor(this.now * 1000), 0x01000193) >>> 0;
   }
 
   roleChanged(id: string, status: Status): void {

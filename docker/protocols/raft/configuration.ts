@@ -38,7 +38,8 @@ export function serverOf({ servers }: Configuration, node: string): Server | und
 }
 
 export function votersOf({ servers }: Configuration): readonly Server[] {
-  return servers.filter(({ role }) => role === 'voter');
+  // The log's arrays are frozen, and filtering those directly is slow.
+  return [...servers].filter(({ role }) => role === 'voter');
 }
 
 export function isVoter(configuration: Configuration, node: string): boolean {

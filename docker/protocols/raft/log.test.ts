@@ -16,7 +16,11 @@ function make(): {
   readonly reopen: (records: readonly string[]) => Log;
 } {
   const records: string[] = [];
-  const disk = openJournal({ records: [], write: (it) => void records.push(it), sync: async () => {} });
+  const disk = openJournal({
+    records: [],
+    write: (it) => void records.push(JSON.stringify(it)),
+    sync: async () => {},
+  });
   const reopen = (from: readonly string[]): Log =>
     new Log(openJournal({ records: from, write: () => {}, sync: async () => {} }), configuration, undefined);
   return { records, log: new Log(disk, configuration, undefined), reopen };

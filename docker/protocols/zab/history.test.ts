@@ -19,7 +19,11 @@ function make(zxids: readonly Zxid[] = []): {
   readonly reopen: (records: readonly string[]) => History;
 } {
   const records: string[] = [];
-  const disk = openJournal({ records: [], write: (it) => void records.push(it), sync: async () => {} });
+  const disk = openJournal({
+    records: [],
+    write: (it) => void records.push(JSON.stringify(it)),
+    sync: async () => {},
+  });
   const history = new History(disk, undefined);
   for (const zxid of zxids) history.append(txn(zxid));
   const reopen = (from: readonly string[]): History =>

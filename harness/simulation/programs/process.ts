@@ -132,7 +132,7 @@ export class SimulatedProcess implements SocketOwner {
         this.#blockedBy = call[1];
         return;
       case 'sleep':
-        return machine.world.after(call[2] / machine.clocks.rate, () =>
+        return void machine.world.after(call[2] / machine.clocks.rate, () =>
           this.deliver(['done', call[1], null]),
         );
       case 'file':

@@ -109,6 +109,7 @@ function startCluster(
     network: world.asNetwork(),
     [Symbol.asyncDispose]: async () => {
       world[Symbol.dispose]();
+      if (blueprint.folder === '') return;
       for (const { name, output } of world.machines)
         if (name !== CLIENTS || output.length > 0) writeOutput(blueprint.folder, name, output);
     },

@@ -50,7 +50,7 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
     return ++this.#lastPid;
   }
 
-  trace(text: string, data?: Uint8Array | string): void {
+  override trace(text: string, data?: Uint8Array | string): void {
     this.#trace.add(this.now, text, data);
   }
 
