@@ -15,8 +15,8 @@ test('a simulated swarm is divided into tests of about 15 s with consecutive see
     { ...options, time: '10s', seed: '7' },
   ]);
   const long = divideSwarm({ ...options, time: '10m' });
-  expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 10 }, () => '60s'));
-  expect(new Set(long.map(({ seed }) => seed)).size).toBe(10);
+  expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => '15s'));
+  expect(new Set(long.map(({ seed }) => seed)).size).toBe(40);
 });
 
 test('other tests are not divided', () => {

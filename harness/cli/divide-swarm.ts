@@ -4,7 +4,6 @@ import type { TestOptions } from './test-command.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
-const MAX_TESTS = 10;
 
 /**
  * In the simulation, `--nemesis swarm` divides its time among several tests, and the seed draws each of them anew: what a
@@ -16,7 +15,7 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [options];
   const seed = seedOf(options);
   const ms = parseDuration(time, '--time');
-  const count = Math.min(MAX_TESTS, Math.max(1, Math.round(ms / TEST_MS)));
+  const count = Math.max(1, Math.round(ms / TEST_MS));
   return Array.from({ length: count }, (_, i) => ({
     ...options,
     time: printDuration(Math.round(ms / count)),

@@ -69,6 +69,10 @@ export async function run(argv: readonly string[]): Promise<number> {
       "the arguments of each `labrys test`, in quotes: 'raft -w set --nemesis kill' (default: as configured)",
     )
     .option('--budget <duration>', 'repeat the tests with new seeds for this long (default: run each once)')
+    .option(
+      '--stop-on-violation',
+      'with --budget: try no more seeds after the first violation that is not known',
+    )
     .option('--deadline <duration>', 'for tests without a --deadline of their own (default: 3s)')
     .option('--seed <n>', 'determines the seeds of all runs (default: the date)')
     .option('--keep <limits>', KEEP)

@@ -4,7 +4,10 @@ import { ClientError, LabrysError } from '../errors.ts';
 import { drive } from '../drive/drive.ts';
 import type { DriveSummary } from '../drive/request.ts';
 import { memoryRecorder, type Recorder } from '../record/recorder.ts';
-import { surveyFile } from '../judge/survey.ts';
+import type { Result } from '../record/result.ts';
+import { checkedOf } from '../judge/checked.ts';
+import { resultOf } from '../judge/result-of.ts';
+import { survey } from '../judge/survey.ts';
 import { registerRun } from '../provision/run-registry.ts';
 import type { Cluster } from '../runtime.ts';
 import { checkLogs } from './check-logs.ts';
@@ -21,23 +24,35 @@ export interface SimulatedRun {
 
 const checkMs = 20_000;
 
-/** Whether a check of the history, or one during the run, has found a violation. */
-export function hasViolation({ history, marks, verdicts }: SimulatedRun): boolean {
-  return verdicts.some(({ valid }) => valid === false) || surveyFile(history, marks).violations.length > 0;
+/** The result that `labrys test` has for the same run, without files. */
+export function resultOfSimulated(
+  { plan, workload }: Pick<PreparedTest, 'plan' | 'workload'>,
+  { history, marks, verdicts }: SimulatedRun,
+): Result {
+  return resultOf({
+    folder: '',
+    plan,
+    survey: survey(history, marks, workload, plan.workload.options, plan),
+    surveyProblems: [],
+    checks: verdicts.map((verdict) => checkedOf(verdict, history, marks)),
+    cutShort: undefined,
+    checkMs: 0,
+  });
 }
 
 /**
  * Run a simulated test and check it, in this thread and without a report. The history is that of `labrys test`.
  *
- * @param folder for the output and messages of the nodes. Default: one that is removed at the end, or by `labrys clean`.
+ * @param folder for the output and messages of the nodes. Without one, they are not recorded, unless a specification
+ * needs them: then the folder is removed at the end, or by `labrys clean`.
  */
-export async function simulateTest(prepared: PreparedTest, folder?: string): Promise<SimulatedRun> {
-  if (folder === undefined) {
+export async function simulateTest(prepared: PreparedTest, folder = ''): Promise<SimulatedRun> {
+  if (folder === '' && prepared.system.specification?.(prepared.settings)) {
     await using registration = await registerRun({ run: prepared.plan.run, folders: [] });
     return await simulateTest(prepared, registration.folder);
   }
   const { plan, workload, environment } = prepared;
-  mkdirSync(folder, { recursive: true });
+  if (folder !== '') mkdirSync(folder, { recursive: true });
   const recorder = memoryRecorder(environment.time);
   await environment.run(async () => {
     await using cluster = await provision(prepared, folder);
@@ -72,7 +87,7 @@ export async function differenceOnRepeating(prepared: PreparedTest): Promise<str
   const environment = await selectRuntime(system, plan.system, plan.seed, settings);
   const { trace = first.trace } = environment;
   const again = { ...prepared, environment };
-  // The cluster is not disposed, so it writes no files. Its threads end with the simulation.
+  // The cluster is not disposed. Its threads end with the simulation.
   const repeat = async (): Promise<unknown> =>
     driveQuietly(again, await provision(again, ''), memoryRecorder(environment.time));
   try {

@@ -151,6 +151,9 @@ Examples:
   labrys test ./my-node.py -w broadcast --nemesis partition
   labrys test raft --runtime ssh --hosts db1,db2,db3 --nemesis partition,kill --yes
 
+As many seeds as fit into ten minutes, on all processors:
+  labrys nightly 'raft --runtime sim --nemesis swarm' --budget 10m --stop-on-violation
+
 Exit codes: 0 pass · 1 violation · 2 undecided · 3 could not run · 64 wrong command line · 130 interrupted`;
 
 const errorExamples = `

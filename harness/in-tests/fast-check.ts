@@ -6,12 +6,9 @@ import { registerMap, type Operations } from 'knossos-js';
 import { inferredMap } from 'knossos-js/results';
 import { prepare, type PreparedTest } from '../cli/prepare.ts';
 import { selectRuntime } from '../cli/select-runtime.ts';
-import { simulateTest, type SimulatedRun } from '../cli/simulate.ts';
+import { resultOfSimulated, simulateTest, type SimulatedRun } from '../cli/simulate.ts';
 import { generatorOf } from '../drive/source.ts';
 import type { Fault } from '../fault.ts';
-import { checkedOf } from '../judge/checked.ts';
-import { resultOf } from '../judge/result-of.ts';
-import { survey } from '../judge/survey.ts';
 import { writeResult } from '../judge/write-result.ts';
 import { writePlan } from '../plan/files.ts';
 import { parseNemesis } from '../plan/parse.ts';
@@ -226,16 +223,9 @@ class SimulatedSystem {
     return { plan, ...simulated };
   }
 
-  async #check(plan: Plan, { history, marks, verdicts }: SimulatedRun): Promise<Result> {
-    const result = resultOf({
-      folder: '',
-      plan,
-      survey: survey(history, marks, this.#prepared.workload, plan.workload.options, plan),
-      surveyProblems: [],
-      checks: verdicts.map((verdict) => checkedOf(verdict, history, marks)),
-      cutShort: undefined,
-      checkMs: 0,
-    });
+  async #check(plan: Plan, simulated: SimulatedRun): Promise<Result> {
+    const { history, verdicts } = simulated;
+    const result = resultOfSimulated({ ...this.#prepared, plan }, simulated);
     // Few operations are no reason against a pass.
     if (result.verdict === 'undecided' && verdicts.every(({ valid }) => valid === true))
       return { ...result, verdict: 'pass', sentence: 'This scenario has no violation.' };

@@ -15,7 +15,7 @@ export function formatTime(seconds: number, decimals = 3): string {
   return seconds.toFixed(decimals);
 }
 
-/** A duration in a suitable unit: `340 µs`, `1.7 ms`, `196 ms`, `2.14 s`, `3 min 20 s`. */
+/** A duration in a suitable unit: `340 µs`, `1.7 ms`, `196 ms`, `2.14 s`, `3 min 20 s`, `2 h 3 min`. */
 export function formatDuration(seconds: number): string {
   const micro = Math.round(seconds * 1e6);
   if (micro < 1000) return `${micro} µs`;
@@ -24,6 +24,7 @@ export function formatDuration(seconds: number): string {
   if (micro < 9_995_000) return `${seconds.toFixed(2)} s`;
   if (micro < 99_950_000) return `${seconds.toFixed(1)} s`;
   const whole = Math.round(seconds);
+  if (whole >= 7200) return `${Math.floor(whole / 3600)} h ${Math.floor(whole / 60) % 60} min`;
   return `${Math.floor(whole / 60)} min ${whole % 60} s`;
 }
 

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Searched } from '../../harness/report/nights/trend.ts';
 import { scratch, start } from './labrys.ts';
 
 const correct = 'raft --runtime sim --time 4s --rate 100';
@@ -54,4 +55,60 @@ test('a night without tests, or with an invalid one, is refused', async () => {
     64,
     expect.stringMatching(/raft --bug typo.*no bug called "typo"/),
   ]);
+}, 120_000);
+
+interface Run {
+  readonly verdict: string;
+  readonly seed: number;
+  readonly run: string;
+  readonly searched: Searched;
+}
+
+async function nightWith(results: string, ...words: readonly string[]) {
+  const argv = ['nightly', ...words, '--shrink', '0', '--json', '--results', results];
+  const { stdout, stderr, code } = await start(argv).finished;
+  const folders = readdirSync(results).filter((name) => existsSync(join(results, name, 'plan.json')));
+  return { code, stderr, folders, runs: (JSON.parse(stdout) as { runs: Run[] }).runs };
+}
+
+test('with a budget, many seeds are simulated, and only the last pass leaves a folder', async () => {
+  using folder = scratch();
+  const line = 'raft --runtime sim --nemesis kill:leader --time 6s --rate 100 --seed 100';
+  const { code, stderr, runs, folders } = await nightWith(folder.path, line, '--budget', '12s');
+  const [{ searched, seed, run }] = runs as [Run];
+  expect([code, folders], stderr).toEqual([0, [run]]);
+  expect(searched).toMatchObject({ violations: 0, failed: 0 });
+  expect(seed).toBeGreaterThanOrEqual(100);
+  expect(seed).toBeLessThan(100 + searched.tests);
+  expect(searched.elections).toBeGreaterThan(searched.tests);
+  expect(searched.faults['kill']).toBeGreaterThanOrEqual(searched.tests);
+  expect(searched.states).toBeGreaterThan(2);
+}, 120_000);
+
+test('--stop-on-violation ends a search, and the violation appears again alone', async () => {
+  using folder = scratch();
+  const { code, stderr, runs } = await nightWith(
+    folder.path,
+    withBug,
+    '--budget',
+    '1h',
+    '--stop-on-violation',
+  );
+  expect([code, runs[0]?.verdict], stderr).toEqual([0, 'violation']);
+  expect(runs[0]?.searched.violations).toBeGreaterThan(0);
+}, 120_000);
+
+test('a search whose process dies could not run', async () => {
+  using folder = scratch();
+  const system = join(folder.path, 'system.ts');
+  const raft = join(import.meta.dirname, '../../docker/protocols/raft/system.ts');
+  // Only the processes of a search have a channel to their parent.
+  writeFileSync(
+    system,
+    `export { default } from ${JSON.stringify(raft)};\nif (process.send) process.exit(1);\n`,
+  );
+  const results = join(folder.path, 'results');
+  const { code, runs } = await nightWith(results, `${system} --runtime sim --time 2s`, '--budget', '1s');
+  expect([code, runs[0]?.verdict]).toEqual([3, 'could-not-run']);
+  expect(readFileSync(join(results, 'junit.xml'), 'utf8')).toContain('but not in the same way alone');
 }, 120_000);

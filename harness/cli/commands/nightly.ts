@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { availableParallelism, freemem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
@@ -9,6 +9,7 @@ import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
+import { describeSearch } from '../../report/nights/sentences.ts';
 import { PASSES } from '../../report/nights/signature-states.ts';
 import { isKnown } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
@@ -25,6 +26,7 @@ import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
 import { removeIfFull } from '../nights/room.ts';
 import { labrys, runTest, type Ended, type TestRequest } from '../nights/run-test.ts';
+import { Search, Searchers } from '../nights/search.ts';
 import { assignShards, parseShard } from '../nights/shards.ts';
 import { sideBySide } from '../nights/side-by-side.ts';
 import { timeLeft, USUAL_SECONDS } from '../nights/time-left.ts';
@@ -33,6 +35,7 @@ import { parseInteger } from '../options.ts';
 
 export interface NightlyOptions extends EndOptions {
   readonly budget?: string;
+  readonly stopOnViolation?: boolean;
   readonly deadline?: string;
   readonly seed?: string;
   readonly shrink?: string;
@@ -48,10 +51,15 @@ const REPLAYS = 3;
 const PROCESSORS = 4;
 /** The memory that a simulated test needs, with its check. */
 const TEST_BYTES = 2 ** 30;
+/** How long the seeds of a simulated test are tried before it is the next test's turn. */
+const TURN_MS = 10_000;
+/** How often the progress of such a search is printed. */
+const PROGRESS_MS = 60_000;
 
 /**
  * `labrys nightly`: run many tests, each as a `labrys test` of its own. With a time budget, they are repeated with
- * new seeds for as long as another run fits. The reports are written after each test, and whatever happens to one test does
+ * new seeds for as long as another run fits. Simulated tests then run in processes that are kept, and `labrys test` repeats only
+ * the seeds that are worth a folder. The reports are written after each test, and whatever happens to one test does
  * not affect the others.
  */
 export const nightly = (named: readonly string[], options: NightlyOptions): Promise<number> =>
@@ -96,7 +104,20 @@ async function runNight(named: readonly string[], options: NightlyOptions, notif
   const keep = limits && new KeptRuns(record, limits, (line) => print(escapeControls(line)));
 
   using interrupted = interrupts(print);
-  const night = new NightRun({ record, seed, seconds, budgetMs, shrinkMs, keep, print, interrupted });
+  await using searchers = new Searchers(interrupted.stop);
+  const { stopOnViolation = false } = options;
+  const night = new NightRun({
+    record,
+    seed,
+    seconds,
+    budgetMs,
+    stopOnViolation,
+    shrinkMs,
+    keep,
+    print,
+    interrupted,
+    searchers,
+  });
   await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
   const exitCode = await endNight(record, await night.end(), options, notify);
   return interrupted.stop.aborted && exitCode !== 1 ? 130 : exitCode;
@@ -119,6 +140,8 @@ interface NightRequest {
   /** How long each test took, and is updated. */
   readonly seconds: Map<string, number>;
   readonly budgetMs: number;
+  readonly stopOnViolation: boolean;
+  readonly searchers: Searchers;
   readonly shrinkMs: number;
   readonly keep: KeptRuns | undefined;
   readonly print: (line: string) => void;
@@ -130,6 +153,8 @@ interface Job {
   readonly seed: number;
   /** It is run to find out whether an earlier violation is fixed. */
   readonly isRepetition?: boolean;
+  /** It ends a search, and only the second Ctrl-C interrupts it. */
+  readonly isLast?: boolean;
 }
 
 class NightRun {
@@ -142,26 +167,45 @@ class NightRun {
   readonly #runs = new Set<string>();
   /** Each test with each signature whose origin has been looked for. */
   readonly #investigated = new Set<string>();
+  /** How many seeds each test has had. */
+  readonly #seeds = new Map<NightTest, number>();
+  /** The last line of each test, and the last one with a pass. */
+  readonly #last = new Map<string, TrendLine>();
+  readonly #lastPass = new Map<string, TrendLine>();
+  readonly #searches = new Map<NightTest, { search: Search; printedMs: number }>();
+  /** No more seeds are tried after this time. */
+  #endMs: number;
 
   constructor(request: NightRequest) {
     this.#request = request;
+    this.#endMs = request.budgetMs;
     this.#reports = new NightReports(request.record, request.print);
   }
 
   async run(tests: readonly NightTest[]): Promise<void> {
     this.#tests = tests;
     await this.#reports.write();
-    const jobs = this.#jobs();
+    const turns = this.#turns();
     const room = Math.max(1, Math.min(availableParallelism(), Math.floor(freemem() / TEST_BYTES)));
-    const sizeOf = ({ test }: Job): number =>
+    const sizeOf = (test: NightTest): number =>
       ({ sim: 1, ssh: Infinity, kubernetes: Infinity, local: PROCESSORS, docker: PROCESSORS })[
         test.options.runtime ?? 'local'
       ];
     await sideBySide(
-      () => jobs.next().value,
+      () => turns.next().value,
       sizeOf,
       room,
-      async (job) => void (await this.#runJob(job)),
+      async (test) => {
+        if (this.#isSearched(test)) await this.#search(test);
+        else await this.#runJob({ test, seed: this.#nextSeed(test) });
+      },
+    );
+    const searched = [...this.#searches.keys()];
+    await sideBySide(
+      () => searched.shift(),
+      sizeOf,
+      room,
+      (test) => this.#recordSearch(test),
     );
     await this.#repeatAbsent();
   }
@@ -177,25 +221,73 @@ class NightRun {
     return this.#reports.write();
   }
 
-  /** All tests once, and then again with other seeds, as long as another run fits into the budget. */
-  *#jobs(): Generator<Job, undefined> {
-    const { interrupted, budgetMs } = this.#request;
+  /** All tests once, and then in turn those that fit into the budget. `undefined` while none does. */
+  *#turns(): Generator<NightTest | undefined, never> {
+    const { interrupted, seconds } = this.#request;
+    // The duration of a new test is known when its first run has ended.
+    const expectedMs = (test: NightTest): number =>
+      this.#isSearched(test) ? 0 : 1000 * (seconds.get(test.test) ?? Infinity);
     const fits = (test: NightTest): boolean =>
-      test.problem === undefined && this.#elapsedMs + 1000 * this.#expected(test) <= budgetMs;
-    for (let round = 0; ; round++) {
-      let isOver = true;
+      test.problem === undefined && this.#elapsedMs + expectedMs(test) < this.#endMs;
+    for (let isFirst = true; ; isFirst = false) {
+      let isIdle = true;
       for (const test of this.#tests) {
-        if (interrupted.stop.aborted) return undefined;
-        if (round > 0 && !fits(test)) continue;
-        isOver = false;
-        const seed =
-          test.options.seed === undefined
-            ? seeded(this.#request.seed).fork(`${test.test} ${round}`).below(1_000_000)
-            : Number(test.options.seed) + round;
-        yield { test, seed };
+        if (interrupted.stop.aborted || !(isFirst || fits(test))) continue;
+        isIdle = false;
+        yield test;
       }
-      if (isOver || budgetMs === 0) return undefined;
+      if (isIdle) yield undefined;
     }
+  }
+
+  /** The seeds of a test are consecutive, so that a swarm draws every kind of test in turn. */
+  #nextSeed(test: NightTest): number {
+    const earlier = this.#seeds.get(test) ?? 0;
+    this.#seeds.set(test, earlier + 1);
+    const first = test.options.seed ?? seeded(this.#request.seed).fork(`${test.test} 0`).below(1_000_000);
+    return (Number(first) + earlier) % 2 ** 32;
+  }
+
+  #isSearched({ options, problem }: NightTest): boolean {
+    return options.runtime === 'sim' && problem === undefined && this.#request.budgetMs > 0;
+  }
+
+  /** Try seeds of a simulated test for one turn. Those that show something new are repeated by `labrys test`. */
+  async #search(test: NightTest): Promise<void> {
+    const { searchers, interrupted, print } = this.#request;
+    const state = this.#searches.get(test) ?? { search: new Search(), printedMs: 0 };
+    this.#searches.set(test, state);
+    const until = this.#elapsedMs + TURN_MS;
+    do {
+      const seed = this.#nextSeed(test);
+      const options = { ...test.options, seed: String(seed) };
+      const tried = await searchers.try({ system: test.system, options, test: test.test });
+      if (interrupted.stop.aborted) return;
+      if (!state.search.add(seed, tried)) continue;
+      const line = await this.#runJob({ test, seed });
+      if (
+        line?.verdict !== tried.at(-1)?.verdict &&
+        line?.verdict !== 'violation' &&
+        !interrupted.stop.aborted
+      )
+        await this.#withoutRun({ test, seed }, dependsOnEarlierTests(seed));
+    } while (this.#elapsedMs < Math.min(until, this.#endMs));
+    if (this.#elapsedMs < state.printedMs + PROGRESS_MS || this.#elapsedMs > this.#endMs) return;
+    state.printedMs = this.#elapsedMs;
+    print(escapeControls(`  ${shortName(test.test)}: ${describeSearch(state.search.searched)}`));
+    // So the reports have the test, even if the night is killed.
+    if (!this.#last.has(test.test)) await this.#recordSearch(test);
+  }
+
+  /** Record the last seed without a violation, and add the figures of the search to the test's last line. */
+  async #recordSearch(test: NightTest): Promise<void> {
+    const { record, interrupted } = this.#request;
+    const { search } = this.#searches.get(test) as { search: Search };
+    const seed = search.lastSeed;
+    // After the first Ctrl-C, this short run still takes place: without it, nothing would show what has passed.
+    if (seed !== undefined && !interrupted.abandon.aborted) await this.#runJob({ test, seed, isLast: true });
+    const line = this.#last.get(test.test);
+    if (line !== undefined) record.add({ ...line, searched: search.searched });
   }
 
   /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
@@ -226,10 +318,6 @@ class NightRun {
     return performance.now() - this.#began;
   }
 
-  #expected({ test }: NightTest): number {
-    return this.#request.seconds.get(test) ?? USUAL_SECONDS;
-  }
-
   /** Run a test and record its result. Whatever fails costs only this test. */
   async #runJob(job: Job): Promise<TrendLine | undefined> {
     const { record, interrupted, print } = this.#request;
@@ -242,6 +330,9 @@ class NightRun {
       line = await this.#withoutRun(job, (error as Error).message);
     }
     if (line === undefined) return undefined;
+    if (line.verdict === 'violation' && this.#request.stopOnViolation && !isKnown(line, record.plan))
+      this.#endMs = 0;
+    if (line.verdict === 'pass' && !job.isRepetition) this.#keepOnly(line);
     // The violation is in all reports before it is repeated.
     await this.#reports.write();
     const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
@@ -254,12 +345,21 @@ class NightRun {
       await this.#reports.write();
     }
     this.#ended.add(test);
+    this.#last.set(test, line);
     print(`${describe({ ...line, known: isKnown(line, record.plan) })}${isFirst ? this.#progress() : ''}`);
     return line;
   }
 
+  /** Remove the folder of the previous pass of a test in this night. Its line in the trend remains. */
+  #keepOnly(pass: TrendLine): void {
+    const previous = this.#lastPass.get(pass.test);
+    this.#lastPass.set(pass.test, pass);
+    if (previous) rmSync(join(this.#request.record.results, previous.run), { recursive: true, force: true });
+  }
+
   /** Run a test, and return its line in the trend. `undefined` if it was interrupted before it began. */
-  async #lineOf({ test, seed }: Job): Promise<TrendLine | undefined> {
+  async #lineOf(job: Job): Promise<TrendLine | undefined> {
+    const { test, seed } = job;
     const { record, interrupted, seconds } = this.#request;
     const { results, plan } = record;
     if (test.problem !== undefined) return this.#withoutRun({ test, seed }, test.problem);
@@ -267,7 +367,7 @@ class NightRun {
     const attempt = async (): Promise<Ended> => {
       await this.#makeRoom();
       const ended = await runTest({
-        ...this.#requestOf({ test, seed }),
+        ...this.#requestOf(job),
         results,
         night: { name: plan.night, test: test.test, seed },
       });
@@ -290,11 +390,12 @@ class NightRun {
     return line;
   }
 
-  #requestOf({ test, seed }: Job): Pick<TestRequest, 'words' | 'seed' | 'interrupts'> {
+  #requestOf({ test, seed, isLast }: Job): Pick<TestRequest, 'words' | 'seed' | 'interrupts'> {
+    const { stop, abandon } = this.#request.interrupted;
     return {
       words: [...test.words, '--seed', String(seed)],
       seed,
-      interrupts: this.#request.interrupted,
+      interrupts: { stop: isLast ? abandon : stop, abandon },
     };
   }
 
@@ -367,7 +468,7 @@ class NightRun {
 
   /** `  (3 of 12, about 14 min left)`, if the other tests are as fast as those that have ended. */
   #progress(): string {
-    const { seconds, budgetMs } = this.#request;
+    const { seconds } = this.#request;
     const { ended = [], left = [] } = Object.groupBy(this.#tests, ({ test }) =>
       this.#ended.has(test) ? 'ended' : 'left',
     );
@@ -376,17 +477,22 @@ class NightRun {
       tests.filter(({ problem }) => problem === undefined).map(({ test }) => seconds.get(test));
     const secondsLeft = Math.max(
       timeLeft(durations(ended) as number[], durations(left), this.#elapsedMs / 1000),
-      (budgetMs - this.#elapsedMs) / 1000,
+      (this.#endMs - this.#elapsedMs) / 1000,
     );
     return `  (${ended.length} of ${this.#tests.length}${secondsLeft > 0 ? `, about ${formatDuration(Math.ceil(secondsLeft))} left` : ''})`;
   }
 }
 
+const shortName = (test: string): string => test.replace(/^npx labrys test /, '');
+
+const dependsOnEarlierTests = (seed: number): string =>
+  `Seed ${seed} failed after other seeds in the same process, but not in the same way alone. Nodes must keep no state in the variables of a module.`;
+
 const couldNotRun = ({ verdict = 'could-not-run' }: Ended): boolean => verdict === 'could-not-run';
 
 function describe({ verdict, known, bug, test, seed, sentence, replays }: TrendLine): string {
   const isExpected = bug === undefined ? verdict === 'pass' || known : verdict === 'violation';
-  const name = `${known ? 'known violation' : verdict}  ${test.replace(/^npx labrys test /, '')} --seed ${seed}`;
+  const name = `${known ? 'known violation' : verdict}  ${shortName(test)} --seed ${seed}`;
   const again =
     replays === undefined ? '' : `  ${replays.violations} of ${replays.of} repetitions showed it.`;
   return (

@@ -12,7 +12,7 @@ import type { TestOptions } from '../test-command.ts';
 import { printResult } from '../print.ts';
 import { NIGHT_VARIABLE, runTest, type TestRun } from '../run.ts';
 import { openProgressView } from '../progress-view.ts';
-import { hasViolation, simulateTest } from '../simulate.ts';
+import { resultOfSimulated, simulateTest } from '../simulate.ts';
 
 /** `labrys test`: run one test and check it. */
 export async function test(system: string, options: TestOptions): Promise<number> {
@@ -30,7 +30,7 @@ async function selectTest(system: string, options: TestOptions): Promise<TestOpt
   const tests = divideSwarm(options);
   for (const [i, test] of tests.slice(0, -1).entries()) {
     const prepared = await prepare(system, test);
-    if (hasViolation(await simulateTest(prepared))) return test;
+    if (resultOfSimulated(prepared, await simulateTest(prepared)).verdict === 'violation') return test;
     if (!options.quiet)
       process.stderr.write(`no violation in test ${i + 1} of ${tests.length}: ${prepared.plan.reproduce}\n`);
   }

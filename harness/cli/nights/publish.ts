@@ -18,7 +18,7 @@ import {
   type Test,
 } from '../../report/nights/nights.ts';
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/nights/regression.ts';
-import { noteOf, sentenceOf } from '../../report/nights/sentences.ts';
+import { describeSearch, noteOf, sentenceOf } from '../../report/nights/sentences.ts';
 import { EXPECTED, headlineOf } from '../../report/nights/summary.ts';
 import { writeFromTrend } from '../../report/nights/write-from-trend.ts';
 import { renderResults } from '../../report/results-page.ts';
@@ -117,7 +117,7 @@ export async function endNight(
   const { text, detail } = headlineOf(campaign);
   if (json) {
     const runs = tonight.map((test) => {
-      const { worst, outcome } = test.nights.at(-1) as Night;
+      const { worst, outcome, searched } = test.nights.at(-1) as Night;
       const { run, verdict, sentence, signatures, replays, seed } = worst;
       return {
         test: test.test,
@@ -128,6 +128,7 @@ export async function endNight(
         sentence,
         signatures,
         replays,
+        searched,
         asExpected: isExpected(test),
       };
     });
@@ -138,6 +139,7 @@ export async function endNight(
     const lines = [
       text,
       ...(detail === undefined ? [] : [`  ${detail}`]),
+      ...tonight.flatMap(coverage),
       ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
       ...(text.endsWith(EXPECTED)
         ? []
@@ -156,6 +158,22 @@ export async function endNight(
   if (process.env['GITHUB_ACTIONS'] === 'true') writeSync(2, annotations(tonight, campaign));
   record.end();
   return exitCode;
+}
+
+/** How many seeds of a test were simulated, and what they covered. */
+function coverage({ test, nights }: Test): string[] {
+  const { searched } = nights.at(-1) as Night;
+  if (searched === undefined) return [];
+  const { elections, states, faults } = searched;
+  const kinds = Object.entries(faults).map(([name, count]) => `${formatCount(count)} ${name}`);
+  return [
+    `  ${test.replace(/^npx labrys test /, '')}`,
+    `    ${describeSearch(searched)}`,
+    ...(states > 0
+      ? [`    ${plural(elections, 'election')}, ${plural(states, 'combination')} of the nodes’ roles`]
+      : []),
+    ...(kinds.length > 0 ? [`    faults: ${kinds.join(', ')}`] : []),
+  ];
 }
 
 /** How to repeat a new violation, its origin, and its signature for the configuration's `known`. */

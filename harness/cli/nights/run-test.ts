@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -12,7 +12,7 @@ import type { Interrupts } from '../interrupt.ts';
 import { NIGHT_VARIABLE } from '../run.ts';
 import { removeMessagesIfFull } from './room.ts';
 
-const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
+const MAIN = new URL('../main.ts', import.meta.url);
 
 export interface TestRequest {
   /** The arguments of `labrys test`, with `--seed`. */
@@ -88,13 +88,15 @@ interface Process {
   readonly last: string | undefined;
 }
 
-/** Run a command of Labrys as a process of its own. */
-export async function labrys(
-  { interrupts, night }: Pick<TestRequest, 'interrupts' | 'night'>,
+/** Start a program of Labrys in a process that does not outlive this one. */
+export function startNode(
+  program: URL,
   argv: readonly string[],
-): Promise<Process> {
-  const child = spawn(process.execPath, [...process.execArgv, MAIN, ...argv], {
-    stdio: ['ignore', 'pipe', 'pipe'],
+  stdio: StdioOptions,
+  night?: Plan['night'],
+): ChildProcess {
+  const child = spawn(process.execPath, [...process.execArgv, fileURLToPath(program), ...argv], {
+    stdio,
     // The terminal's signals reach only this process, which sends each one on once.
     detached: true,
     // If this process is killed, the test ends as after Ctrl-C.
@@ -109,10 +111,18 @@ export async function labrys(
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,
   }).on('error', () => {});
-  child.on('exit', () => guard.kill('SIGKILL')).on('error', () => guard.kill('SIGKILL'));
+  return child.on('exit', () => guard.kill('SIGKILL')).on('error', () => guard.kill('SIGKILL'));
+}
+
+/** Run a command of Labrys as a process of its own. */
+export async function labrys(
+  { interrupts, night }: Pick<TestRequest, 'interrupts' | 'night'>,
+  argv: readonly string[],
+): Promise<Process> {
+  const child = startNode(MAIN, argv, ['ignore', 'pipe', 'pipe'], night);
   let [stdout, stderr] = ['', ''];
-  child.stdout.setEncoding('utf8').on('data', (data: string) => (stdout += data));
-  child.stderr.setEncoding('utf8').on('data', (data: string) => (stderr = (stderr + data).slice(-10_000)));
+  child.stdout?.setEncoding('utf8').on('data', (data: string) => (stdout += data));
+  child.stderr?.setEncoding('utf8').on('data', (data: string) => (stderr = (stderr + data).slice(-10_000)));
   const interrupt = (): void => void child.kill('SIGINT');
   const signals = [interrupts.stop, interrupts.abandon];
   for (const signal of signals) signal.addEventListener('abort', interrupt, { once: true });

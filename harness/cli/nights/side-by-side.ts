@@ -1,7 +1,8 @@
 /**
  * Run jobs in their order, as many at once as there is room for.
  *
- * @param next returns the next job, or undefined if there is none. It is called when there is room for another job.
+ * @param next returns the next job, or undefined if there is none. It is called when there is room for another job, and again
+ * whenever one has ended.
  * @param sizeOf how much room a job takes. One that takes more than there is runs alone.
  */
 export async function sideBySide<Job>(
@@ -15,7 +16,11 @@ export async function sideBySide<Job>(
   for (;;) {
     while (free < 1) await Promise.race(running);
     const job = next();
-    if (job === undefined) break;
+    if (job === undefined) {
+      if (running.size === 0) return;
+      await Promise.race(running);
+      continue;
+    }
     const size = Math.min(room, sizeOf(job));
     while (free < size) await Promise.race(running);
     free -= size;
@@ -25,5 +30,4 @@ export async function sideBySide<Job>(
     });
     running.add(ended);
   }
-  await Promise.all(running);
 }

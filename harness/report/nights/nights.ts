@@ -4,7 +4,7 @@ import { signatureStates, type SignatureState } from './signature-states.ts';
 import { isAccepted, isKnown, knownStatus, type KnownStatus } from './known.ts';
 import { joinNights, testsOf, type NightPlan } from './night-plan.ts';
 import { slower } from './slower.ts';
-import { isNight, type TrendLine } from './trend.ts';
+import { isNight, type Searched, type TrendLine } from './trend.ts';
 
 /**
  * The result of a test on one night, over all its seeds. `known`: a violation that the configuration lists as known. `found`
@@ -20,6 +20,7 @@ export interface Night {
   /** The run with the worst verdict, which decides the outcome. */
   readonly worst: TrendLine;
   readonly runs: readonly TrendLine[];
+  readonly searched?: Searched;
 }
 
 export interface Test {
@@ -140,10 +141,12 @@ function missingOf(plan: NightPlan, lines: readonly TrendLine[]): readonly strin
 function nightOf(night: string, runs: readonly TrendLine[], fresh: ReadonlySet<TrendLine>): Night {
   const severity = ({ verdict, known }: TrendLine): number =>
     known ? bySeverity.length - 1.5 : bySeverity.indexOf(verdict);
-  const [worst] = runs.toSorted(
+  // Of the passes, only the last one keeps its folder.
+  const [worst] = (runs.every(({ verdict }) => verdict === 'pass') ? runs.toReversed() : runs).toSorted(
     (a, b) => severity(a) - severity(b) || Number(fresh.has(b)) - Number(fresh.has(a)),
   ) as [TrendLine];
-  return { night, outcome: outcomeOf(worst), worst, runs };
+  const searched = runs.findLast((run) => run.searched)?.searched;
+  return { night, outcome: outcomeOf(worst), worst, runs, ...(searched && { searched }) };
 }
 
 /** With a seeded bug, a violation is the expected result. */

@@ -6,10 +6,22 @@ import { nightLabel } from './labels.ts';
 import type { Campaign, Night, Test } from './nights.ts';
 import { sinceWhen } from './since.ts';
 import { covers } from './signature.ts';
+import type { Searched } from './trend.ts';
+import { formatCount, formatDuration, plural } from '../format.ts';
+
+/** `1,204 simulated tests, 6 h 4 min in all: 3 with a violation, 14 undecided.` */
+export function describeSearch({ tests, seconds, violations, undecided, failed }: Searched): string {
+  const outcomes = [
+    violations === 0 ? 'no violation' : `${formatCount(violations)} with a violation`,
+    ...(undecided > 0 ? [`${formatCount(undecided)} undecided`] : []),
+    ...(failed > 0 ? [`${formatCount(failed)} could not run`] : []),
+  ];
+  return `${plural(tests, 'simulated test')}, ${formatDuration(seconds)} in all: ${outcomes.join(', ')}.`;
+}
 
 /** What happened in a test's last night, in one or two sentences. */
 export function sentenceOf({ change, nights }: Test, { known }: Campaign): string {
-  const { worst, night, runs } = nights.at(-1) as Night;
+  const { worst, night, runs, searched } = nights.at(-1) as Night;
   if (change?.kind === 'slower') return change.what;
   if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
   if (change?.kind === 'not seen')
@@ -28,9 +40,11 @@ export function sentenceOf({ change, nights }: Test, { known }: Campaign): strin
     ...(worst.replays === undefined
       ? []
       : [`Repeated with the same seed, ${worst.replays.violations} of ${worst.replays.of} runs showed it.`]),
-    ...(violations > 0 && runs.length > 1
-      ? [`${violations} of ${runs.length} seeds showed a violation.`]
-      : []),
+    ...(searched
+      ? [describeSearch(searched)]
+      : violations > 0 && runs.length > 1
+        ? [`${violations} of ${runs.length} seeds showed a violation.`]
+        : []),
     ...entries.map(({ until }) => `It was listed as known until ${until}.`),
   ].join(' ');
 }

@@ -22,6 +22,23 @@ import { signaturesOf } from './signature.ts';
 export const Replays = record({ violations: number, of: number });
 export type Replays = TypeOf<typeof Replays>;
 
+/** What `labrys nightly --budget` has simulated for one test. Only a few of these tests are runs with a line of their own. */
+export const Searched = record({
+  tests: number,
+  violations: number,
+  undecided: number,
+  /** The tests that could not run. */
+  failed: number,
+  /** Of virtual time. */
+  seconds: number,
+  elections: number,
+  /** How often each fault was injected. */
+  faults: v.record(string, number),
+  /** The number of different combinations of roles that the nodes had, such as two leaders and a candidate. */
+  states: number,
+});
+export type Searched = TypeOf<typeof Searched>;
+
 /**
  * One run as a line of `trend.jsonl` in the results folder. The file keeps the figures of runs whose folders were deleted. Nights
  * follow each other in the order of their lines, whatever the clock said.
@@ -60,6 +77,8 @@ export const TrendLine = record({
   difference: v.optional(string),
   /** The smallest run that the night has found to show the violation. Its files are in `shrunk` in the run's folder. */
   shrunk: v.optional(record({ size: string, sentence: string, reproduce: command })),
+  /** In one line of each simulated test of a night with a budget. */
+  searched: v.optional(Searched),
   /** How long `labrys test` took, from its start to its end. */
   tookSeconds: v.optional(number),
   operations: number,
