@@ -36,6 +36,26 @@ const protocol: Protocol<Messages, Operations> =
     };
   };
 
+test('the rules see an immediate answer before a message that arrives at the same time', async () => {
+  const seen: string[] = [];
+  const count = () => {
+    seen.push('request');
+    return () => void seen.push('answer');
+  };
+  const make = withRules(protocol, { rules: () => ({ executes: { count } }) })({
+    options: {},
+    bug: undefined,
+  });
+  const twice: typeof make = (host) => {
+    const node = make(host);
+    const both = async () =>
+      (await Promise.all([0, 1].map(async () => node.client.count(undefined, 'x')))).length;
+    return { ...node, client: { ...node.client, count: both } };
+  };
+  await brokenRules(() => twice, [['count']]);
+  expect(seen).toEqual(['request', 'answer', 'request', 'answer']);
+});
+
 test('an answer that promises durable changes must follow their sync', async () => {
   const settings: RuleSettings<Messages, Operations> = { durable: { store: true, own: (synced) => synced } };
   expect(await brokenRules(withRules(protocol, settings), [['write', 1]])).toEqual([]);

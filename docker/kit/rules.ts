@@ -100,7 +100,8 @@ export function withRules<M extends Messages, Ops extends Messages>(
           const before = progress.written;
           const answering = handle(...input);
           const after = progress.written;
-          const answer = (await answering) as never;
+          // Several messages may arrive at once. The rules must see an immediate answer before the next of them.
+          const answer = (answering instanceof Promise ? await answering : answering) as never;
           const isDurable = after === before || progress.durable >= after;
           if (!isDurable && (promise === true || promise?.(answer) === true))
             host.broken(`answered ${name} before the changes that it had made were durable`);
