@@ -8,12 +8,13 @@ test('a simulated swarm is divided into tests of about 15 s with consecutive see
       ...options,
       time: '15s',
       seed,
-      ...(seed !== '31' && { outages: false }),
+      ...((seed === '29' || seed === '30') && { outages: false }),
     })),
   );
   expect(divideSwarm({ ...options, time: '10s', seed: '7' })).toEqual([
     { ...options, time: '10s', seed: '7' },
   ]);
+  expect(divideSwarm({ runtime: 'sim', nemesis: 'swarm' })).toHaveLength(12);
   const long = divideSwarm({ ...options, time: '10m' });
   expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => '15s'));
   expect(new Set(long.map(({ seed }) => seed)).size).toBe(40);

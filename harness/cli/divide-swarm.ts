@@ -4,15 +4,17 @@ import type { TestOptions } from './test-command.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
+/** The default of `--time`, and that of a simulated swarm: twelve tests, one of each size and rate. */
+export const TIME = { test: '30s', swarm: '3m' } as const;
 
 /**
  * In the simulation, `--nemesis swarm` divides its time among several tests, and the seed draws each of them anew: what a
- * test can find depends more on its shape than on its duration. Returns the options of all tests, in their order. Other
- * options are returned as they are. Only the last test looks for lasting damage.
+ * test can find depends more on its shape than on its duration. Returns the options of all tests, in their order. Any other
+ * test is returned alone. Only every third test, counted from the last, looks for lasting damage.
  */
 export function divideSwarm(options: TestOptions): readonly TestOptions[] {
-  const { nemesis, runtime, time = '30s' } = options;
-  if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [options];
+  const { nemesis, runtime, time = TIME.swarm } = options;
+  if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [{ time: TIME.test, ...options }];
   const seed = seedOf(options);
   const ms = parseDuration(time, '--time');
   const count = Math.max(1, Math.round(ms / TEST_MS));
@@ -22,7 +24,7 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
     // Consecutive seeds draw different tests, see `drawTest`.
     seed: String((seed * count + i) % 2 ** 32),
     // Killing each node once takes a third of a short test.
-    ...(i < count - 1 && { outages: false }),
+    ...((count - 1 - i) % 3 !== 0 && { outages: false }),
   }));
 }
 

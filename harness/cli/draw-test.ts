@@ -1,3 +1,4 @@
+import { parseDuration, printDuration } from '../plan/parse.ts';
 import { seeded } from '../random.ts';
 import type { System } from '../system.ts';
 import { parsePairs, systemOptions } from './options.ts';
@@ -9,10 +10,13 @@ import type { TestOptions } from './test-command.ts';
  * Larger clusters take longer to simulate, and real ones need more of the machine. With four nodes, two halves are no
  * majorities.
  */
-const SIZES = { sim: [3, 5, 4], real: [3, 5, 3] } as const;
+const SIZES = { sim: [3, 3, 3, 3, 5, 5, 5, 4, 4, 7, 'small', 'large'], real: [3, 5, 3] } as const;
+const RARE_SIZES = { small: [1, 2, 3], large: [6, 8, 9] } as const;
 const CLIENTS = [8, 20, 30] as const;
 /** Simulated operations per second. Some orders of events need a busy cluster, and others a quiet one. */
-const RATES = [30, 100] as const;
+const RATES = [10, 30, 30, 30, 30, 100, 100, 100, 100, 100, 300, 1000] as const;
+/** With a rate that the seed has drawn, a simulated test is shortened to this many operations. */
+const MOST_OPERATIONS = 4000;
 
 /**
  * Let the seed choose everything that the command line leaves open: the workload and its settings, the
@@ -47,22 +51,36 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
       ? {}
       : ((workloadIn(system, name) as AnyWorkload | undefined) ?? (await loadWorkload(name)));
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
+  const size =
+    (runtime === 'sim' ? drawInTurn(SIZES.sim, 'nodes', seed) : undefined) ?? pickInTurn(SIZES.real, seed);
   const nodes = hasFixedSize
     ? undefined
-    : String(Math.max(minNodes, pickInTurn(runtime === 'sim' ? SIZES.sim : SIZES.real, seed)));
+    : String(
+        Math.max(
+          minNodes,
+          typeof size === 'number' ? size : seeded(seed).fork('size').pick(RARE_SIZES[size]),
+        ),
+      );
   return {
     outages: true,
     ...given,
     ...(chosen !== undefined && { workload: chosen }),
     ...(nodes !== undefined && given.nodes === undefined && { nodes }),
     clients: given.clients ?? String(drawInTurn(CLIENTS, 'clients', seed)),
-    ...(runtime === 'sim' && { rate: given.rate ?? String(drawInTurn(RATES, 'rate', seed)) }),
+    ...(runtime === 'sim' && given.rate === undefined && drawRate(given.time, seed)),
     option,
     with: withDrawn(drawn(variations, 'with'), [
       ...Object.entries(alias?.with ?? {}).map(([name, value]) => `${name}=${value}`),
       ...(given.with ?? []),
     ]),
   };
+}
+
+function drawRate(time: string | undefined, seed: number): Pick<TestOptions, 'rate' | 'time'> {
+  const rate = drawInTurn(RATES, 'rate', seed) as number;
+  const mostMs = Math.round(MOST_OPERATIONS / rate) * 1000;
+  const isLong = time !== undefined && parseDuration(time, '--time') > mostMs;
+  return { rate: String(rate), ...(isLong && { time: printDuration(mostMs) }) };
 }
 
 function drawWorkload(

@@ -1,4 +1,5 @@
 import { quoted } from '../shell-words.ts';
+import { TIME } from './divide-swarm.ts';
 import { addCommonOptions, testCommand, type TestOptions } from './test-command.ts';
 
 /** These do not change what is tested. */
@@ -15,8 +16,8 @@ export function reproduceCommand(system: string, { seed, ...options }: TestOptio
   const words = addCommonOptions(testCommand()).options.flatMap((option) => {
     const name = option.attributeName() as keyof typeof options;
     const value = options[name];
-    if (value === undefined || value === false || value === option.defaultValue || omitted.has(name))
-      return [];
+    const usual: unknown = name === 'time' ? TIME.test : option.defaultValue;
+    if (value === undefined || value === false || value === usual || omitted.has(name)) return [];
     const flag = option.short ?? `--${option.name()}`;
     return value === true ? [flag] : [value].flat().flatMap((one) => [flag, one]);
   });

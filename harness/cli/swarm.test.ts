@@ -17,7 +17,7 @@ test('the seed determines a swarm, and three consecutive seeds get the three kin
     for (const name of names) seen.add(name);
     expect(names.some((name) => scenarios.includes(name))).toBe(seed % 3 === 2);
     if (seed % 3 === 0) expect(names).toEqual(expect.arrayContaining(['kill', 'partition', 'pause']));
-    if (seed % 3 === 1) expect(names.length).toBeLessThanOrEqual(3);
+    if (seed % 3 === 1) expect(names.length).toBeLessThanOrEqual(names[0] === 'membership' ? 4 : 3);
   }
   expect(seen.size).toBe(faults.length);
 });

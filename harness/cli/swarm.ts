@@ -5,7 +5,7 @@ const MEMBERSHIP = 'membership';
 /** Most bugs need one of them, and the standard scenarios are made of them. */
 const BASIC_FAULTS: ReadonlySet<string> = new Set(['kill', 'partition', 'pause']);
 /** The main faults of focused swarms, in turn. */
-const FOCUS = ['partition', 'kill', 'clock', 'pause', 'message-crash'] as const;
+const FOCUS = ['partition', 'kill', 'clock', 'pause', MEMBERSHIP, 'message-crash'] as const;
 type Kind = 'focused' | 'broad' | 'scenarios';
 /**
  * Three kinds of swarms, in turn. Many different selections find more bugs than one with everything, because some faults
@@ -58,7 +58,8 @@ export function randomSwarm(
   if (kind === 'focused' && focus.length > 0) {
     const main = focus[turn % focus.length] as Fault;
     const some = random.shuffle([...others.slice(0, 3), ...membership].filter((fault) => fault !== main));
-    return [main, ...some.slice(0, random.below(3))];
+    // Members that have left must meet an election before they return.
+    return main.name === MEMBERSHIP ? [main, ...basic] : [main, ...some.slice(0, random.below(3))];
   }
   if (kind === 'scenarios') {
     // In the simulation, the two halves change places each time, so that each of them is combined with all workloads.

@@ -46,7 +46,7 @@ export function testCommand(): Command {
     workload:
       'operations to invoke and consistency models to check (default: register, or the system’s first)',
     nemesis: 'none',
-    time: '30s',
+    time: '30s; a simulated swarm: 3m',
     deadline: '3s',
   })
     .option(
@@ -100,7 +100,7 @@ function addRunOptions(
       '--nemesis <faults>',
       `faults to inject: partition,kill:leader; swarm: a random selection; all: each one by itself, then mixed; none (default: ${usual.nemesis})`,
     )
-    .option('--time <duration>', 'how long to generate load', usual.time)
+    .option('--time <duration>', `how long to generate load (default: ${usual.time})`)
     .addOption(
       new Option('--runtime <where>', 'where to run the nodes')
         .choices(['local', 'docker', 'kubernetes', 'ssh', 'sim'])

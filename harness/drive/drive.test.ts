@@ -146,15 +146,17 @@ test('acknowledged operations are ok, refused ones fail, unknown ones info, exce
     { misbehaviour: { lossyPercent: 10 } },
   );
   const seen = new Set(
-    [...history].map(({ f, outcome, error }) => `${f} ${outcome} ${error?.replace(/n\d/, 'n')}`),
+    [...history].map(
+      ({ f, outcome, error }) => `${f} ${outcome} ${error?.replace(/n\d/, 'n').replace(/\d+ ms/, 'time')}`,
+    ),
   );
   expect([...seen].toSorted()).toEqual(
     expect.arrayContaining([
       'read fail n refused the connection',
-      'read fail no answer in 500 ms',
+      'read fail no answer in time',
       'read ok undefined',
       'write fail n refused the connection',
-      'write info no answer in 500 ms',
+      'write info no answer in time',
       'write ok undefined',
     ]),
   );

@@ -16,6 +16,8 @@ import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
 import { BlockedWrites } from './blocked-writes.ts';
 import { OperationErrors } from './operation-errors.ts';
+import type { Moments } from './moments.ts';
+import type { SuspectNodes } from './suspect-nodes.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
 export interface Counts {
@@ -31,6 +33,8 @@ export interface Counts {
 
 /** If a client lacks this many operations in a row, the workload cannot do without them. */
 const MAX_SKIPPED = 1000;
+/** The share of arrivals that become reads at suspect nodes, if there are any. */
+const SUSPECT_READS = 0.2;
 
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
@@ -44,6 +48,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   /** Whether a fault has been injected, which may be the reason for errors. */
   readonly hadFaults: () => boolean;
   readonly random: Random;
+  readonly moments: Moments;
+  readonly suspects: SuspectNodes;
   /** Called for each acknowledged write, with the time of its invocation. */
   readonly onWrite?: (name: string, invokedAt: number) => void;
 }
@@ -75,6 +81,7 @@ export class Load {
   readonly #clientNodes: ClientNodes;
   /** The operations that were skipped because the client lacks them. */
   readonly #leftOut = new Set<string>();
+  readonly #suspectRandom: Random;
   #acknowledgedWrites = 0;
   readonly #counts = { invoked: 0, ok: 0, failed: 0, unknown: 0, late: 0, shed: 0 };
   /** Workers with a connected client and no operation. */
@@ -90,6 +97,7 @@ export class Load {
   constructor(request: LoadRequest, onTick: () => void) {
     this.#request = request;
     this.#time = request.time;
+    this.#suspectRandom = request.random.fork('suspects');
     const { nodes } = request;
     this.#clientNodes = new ClientNodes(nodes, request.time);
     const options = { ...request, clientNodes: this.#clientNodes };
@@ -190,6 +198,21 @@ export class Load {
     return delay;
   }
 
+  /**
+   * In the main phase, let an idle client of one of these nodes read, if the workload has reads. The last idle client is left for
+   * later, because a node that is cut off may block it. Returns whether an operation was invoked.
+   */
+  readAt(isWanted: (node: string) => boolean): boolean {
+    if (this.#phase?.name !== 'main' || this.#request.reads.size === 0) return false;
+    const wanted = this.#idle.filter(({ node, done }) => !done && isWanted(node.name));
+    if (wanted.length < 2 || this.clients.isLimited(this.#time.now())) return false;
+    const worker = this.#suspectRandom.pick(wanted);
+    this.#idle.splice(this.#idle.indexOf(worker), 1);
+    if (this.#tryInvoke(worker, true)) return true;
+    this.#idle.push(worker);
+    return false;
+  }
+
   /** Open-loop load: operations arrive at the given rate, however slow the replies are. */
   #startArrivals(running: RunningPhase, perSecond: number, timers: PhaseTimers): void {
     const random = this.#request.random.fork('arrivals');
@@ -209,6 +232,11 @@ export class Load {
   /** Handle an arrival: pick a random idle worker for which the source has an operation. */
   #onArrival(random: Random): void {
     if (this.clients.isLimited(this.#time.now())) return;
+    if (
+      this.#suspectRandom.fraction() < SUSPECT_READS &&
+      this.readAt((node) => this.#request.suspects.has(node))
+    )
+      return;
     const idle = this.#idle;
     for (let untried = idle.length; untried > 0; untried--) {
       const at = random.below(untried);
@@ -272,7 +300,7 @@ export class Load {
   /**
    * Invoke the worker's next operation. Returns false if the source has none now, or if the worker must wait.
    */
-  #tryInvoke(worker: ClientWorker): boolean {
+  #tryInvoke(worker: ClientWorker, prefersRead = false): boolean {
     const phase = this.#phase;
     const { client } = worker;
     if (phase === undefined || phase.stopped || worker.done || client === undefined) return false;
@@ -283,7 +311,7 @@ export class Load {
       const { source, random } = phase;
       const { process, node } = worker;
       const isBlocked = !this.clients.allowsBlockedWrites && this.#blockedWrites.isLimitReached(node, now);
-      const readOnly = isBlocked || this.clients.isReadOnly(node);
+      const readOnly = prefersRead || isBlocked || this.clients.isReadOnly(node);
       const next = this.#nextFor(client, source, { process, node: node.name, time: now, random, readOnly });
       if (next === 'wait') return false;
       if (next === 'done') {
@@ -304,7 +332,10 @@ export class Load {
       this.#counts.invoked++;
       this.clients.invoked(now, phase.perSecond);
       this.#underWay.add(operation);
-      if (!this.#request.reads.has(f)) this.#blockedWrites.started(operation, now);
+      if (!this.#request.reads.has(f)) {
+        this.#blockedWrites.started(operation, now);
+        this.#request.moments.happened(`${f} was invoked`, node.name);
+      }
       source.observe?.({ process, type: 'invoke', f, ...(key !== undefined && { key }), value });
       this.#armDeadline();
       this.#call(operation, client, method);
@@ -466,6 +497,7 @@ export class Load {
     }
     if (type === 'ok' && !this.#request.reads.has(f)) {
       this.#acknowledgedWrites++;
+      this.#request.moments.happened(`${f} was acknowledged`, operation.worker.node.name);
       this.#request.onWrite?.(f, operation.deadline - this.#request.deadlineMs * 1e6);
     }
     this.#counts[type === 'ok' ? 'ok' : type === 'fail' ? 'failed' : 'unknown']++;

@@ -17,6 +17,7 @@ import type { Cluster, Node } from '../runtime.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
+import type { Moment, Moments } from './moments.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { Readiness } from './ready.ts';
 import { ReturningNodes } from './returning-nodes.ts';
@@ -63,6 +64,7 @@ export interface NemesisRequest {
   readonly journal: HealJournal;
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
   readonly monitor: NodeMonitor;
+  readonly moments: Moments;
   readonly readiness: Readiness;
   /** Start a node and wait until it is ready. */
   readonly restart: (node: Node) => Promise<void>;
@@ -111,6 +113,8 @@ interface DueFault extends ScheduledFault {
   readonly quorum: FaultContext['quorum'];
   /** Default: the fault chooses among all nodes. */
   readonly targets?: readonly Node[];
+  /** What it has waited for, see {@link ScheduledFault.aimed}. */
+  readonly moment?: Moment;
 }
 
 /**
@@ -309,13 +313,22 @@ export class Nemesis {
     while (this.#returning.notReady.length > 0 && time.now() < readyBy && !signal.aborted)
       await time.sleep(retryMs, signal).catch(() => {});
     if (parts) return this.#play(due, signal);
-    const fault = await this.#injectOrRetry(due, signal);
+    const fault = await this.#injectOrRetry(scheduled.aimed ? await this.#aim(due, signal) : due, signal);
     if (!fault) return;
     if (fault.injection.finished !== true) await time.sleep(durationMs, signal).catch(() => {});
     // When the phase ends, healAll heals the faults in order.
     if (signal.aborted) return;
     await this.#heal(fault);
     await this.#restartLateExits(fault, signal);
+  }
+
+  /** Wait for a moment. If the fault hits one node, it is that of the moment, unless that is down. */
+  async #aim(due: DueFault, signal: AbortSignal): Promise<DueFault> {
+    const moment = await this.#request.moments.next(due.random.fork('moment'), signal);
+    if (moment === undefined) return due;
+    const isDown = this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(moment.node);
+    const targets = this.#request.cluster.nodes.filter(({ name }) => name === moment.node);
+    return { ...due, moment, ...(due.variant === 'one' && !isDown && { targets }) };
   }
 
   /**
@@ -448,14 +461,15 @@ export class Nemesis {
   }
 
   async #recordInjection(
-    scheduled: ScheduledFault,
+    scheduled: ScheduledFault & Pick<DueFault, 'moment'>,
     injection: Injection,
     fault: Fault,
     since: number,
   ): Promise<InjectedFault | undefined> {
     const { log, journal } = this.#request;
     const { number, variant } = scheduled;
-    const { what, nodes, evidence, disables, finished } = injection;
+    const { what, nodes, disables, finished } = injection;
+    const evidence = withMoment(injection.evidence, scheduled.moment);
     const cuts = disables?.intermittent ? undefined : disables?.cuts?.map(nameOf);
     const details = {
       fault: scheduled.fault,
@@ -465,6 +479,7 @@ export class Nemesis {
       since,
       ...(cuts && { cuts }),
       ...(finished && { finished }),
+
       ...(fault.leaves && { leaves: fault.leaves }),
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
@@ -598,4 +613,10 @@ export class Nemesis {
       return undefined;
     }
   }
+}
+
+function withMoment(evidence: Evidence, moment: Moment | undefined): Evidence {
+  if (moment === undefined || evidence.outcome !== 'confirmed') return evidence;
+  const { kind, node, afterMs } = moment;
+  return { ...evidence, how: `${evidence.how}; it was due ${afterMs} ms after “${kind}” at ${node}` };
 }

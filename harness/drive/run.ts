@@ -9,6 +9,9 @@ import { maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
 import { Load } from './load.ts';
 import { restoreMembers } from './members.ts';
+import { Moments } from './moments.ts';
+import { SuspectNodes } from './suspect-nodes.ts';
+import type { Recorder } from '../record/recorder.ts';
 import { Nemesis } from './nemesis.ts';
 import { measureSizes } from './measure-sizes.ts';
 import { collectMessages } from './collect-messages.ts';
@@ -50,7 +53,20 @@ export class Run {
   #stage: RunStage = 'main';
   #reportedAt = -Infinity;
 
-  constructor(request: DriveRequest, binding: ClientBinding) {
+  constructor(given: DriveRequest, binding: ClientBinding) {
+    const moments = new Moments(given.time);
+    const suspects = new SuspectNodes(given.time);
+    given.cluster.watchMessages?.((kind, from, to) => moments.happened(kind, to, from));
+    const mark: Recorder['mark'] = (name, what, extra) => {
+      const index = given.recorder.mark(name, what, extra);
+      if (name === 'role')
+        moments.happened(`became ${String(extra?.details?.['role'])}`, extra?.nodes?.[0] ?? '');
+      // Not from within the code of a simulated node, which may have caused the mark.
+      for (const node of suspects.marked(name, extra))
+        given.time.after(0, () => this.#load.readAt((one) => one === node));
+      return index;
+    };
+    const request = { ...given, recorder: { ...given.recorder, mark }, moments, suspects };
     const { plan, cluster, workload, journal = noJournal } = request;
     const isSimulated = request.settings.runtime === 'sim';
     this.#request = request;
@@ -185,6 +201,7 @@ export class Run {
     signal.addEventListener('abort', end, { once: true });
     const timer = phase.seconds === undefined ? undefined : time.after(phase.seconds * 1000, end);
     this.#nemesis.begin(phaseEnd.signal);
+    void this.#delayDuringFaults(phaseEnd.signal);
     // Faults are healed before the last operations complete, because some may wait for an isolated node.
     const healed = new Promise<void>((resolve, reject) => {
       phaseEnd.signal.addEventListener('abort', () => void this.#nemesis.healAll().then(resolve, reject), {
@@ -204,6 +221,27 @@ export class Run {
         this.#recovery.recordFailure(reason.message);
       throw reason;
     }
+  }
+
+  /**
+   * From the first planned fault to the end of the last one, the simulation delays a few messages and syncs, unless the system or
+   * the workload needs them to be on time.
+   */
+  async #delayDuringFaults(signal: AbortSignal): Promise<void> {
+    const { plan, cluster, system, workload, time } = this.#request;
+    if (cluster.allowDelays === undefined || plan.faults.length === 0) return;
+    const intolerantOf = new Set([...(system.intolerantOf ?? []), ...(workload.intolerantOf ?? [])]);
+    const from = Math.min(...plan.faults.map(({ atMs }) => atMs));
+    const until = Math.max(...plan.faults.map(({ atMs, durationMs }) => atMs + durationMs));
+    try {
+      await time.sleep(from, signal);
+      const messages = !intolerantOf.has('cut') && !intolerantOf.has('shape');
+      cluster.allowDelays({ messages, syncs: !intolerantOf.has('pause') });
+      await time.sleep(until - from, signal);
+    } catch {
+      // The phase has ended.
+    }
+    cluster.allowDelays({ messages: false, syncs: false });
   }
 
   async #recover(main?: { phase: Phase; source: OperationGenerator<Operations> }): Promise<void> {

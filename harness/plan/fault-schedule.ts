@@ -1,5 +1,5 @@
 import type { ScheduledFault } from './plan.ts';
-import type { Random } from '../random.ts';
+import { logUniform, type Random } from '../random.ts';
 
 /** A fault that the schedule may use. */
 export interface PossibleFault {
@@ -57,13 +57,30 @@ export function scheduleFaults(
   const beginningAt = (from: number): readonly Entry[] =>
     fillWindows(faults, { from, until: end }, random, electionMs !== undefined);
   let entries = beginningAt(begin);
+  const leastMs = electionMs === undefined ? Infinity : Math.min(electionMs, (end - begin) / 2);
   if (electionMs !== undefined) {
-    const leastMs = Math.min(electionMs, (end - begin) / 2);
     const failover = missingFailover(faults, entries, leastMs, random, hasLeader);
     if (failover !== undefined)
       entries = [{ ...failover, atMs: Math.round(begin) }, ...beginningAt(begin + 1.1 * failover.durationMs)];
   }
-  return entries.map((entry, number) => ({ number, ...entry }));
+  const aims = random.fork('aims');
+  // The first fault comes at once, so that even a short run has one.
+  return entries.map((entry, number) => ({
+    number,
+    ...(number > 0 ? aimed(entry, faults, aims, leastMs) : entry),
+  }));
+}
+
+/** Half of the faults of a mix wait for a moment. Most of these hit the node at which it happens, if they can hit a single one. */
+function aimed(entry: Entry, faults: readonly PossibleFault[], random: Random, leastLongMs: number): Entry {
+  // A long fault is there for what follows it, such as a failover, and keeps its target.
+  if (entry.exclusive || entry.parts || entry.durationMs >= leastLongMs || random.fraction() < 0.5)
+    return entry;
+  const canHitOne = faults.some(
+    ({ name, variant, variants }) =>
+      name === entry.fault && variant === undefined && variants.includes('one'),
+  );
+  return { ...entry, aimed: true, ...(canHitOne && random.fraction() < 0.7 && { variant: 'one' }) };
 }
 
 /**
@@ -186,9 +203,9 @@ function addMix(
   const mix = subset.length > 0 ? subset : [random.pick(faults)];
   const [gapMs, medianMs] = [random.pick(mixGapsMs), random.pick(mixDurationsMs)];
   // The first fault of a run comes at once, so that even a short run has one.
-  const first = from + (schedule.length === 0 ? 0 : logUniform(gapMs, random) / 2);
-  for (let at = first; at < until; at += logUniform(gapMs, random)) {
-    const duration = Math.min(logUniform(medianMs, random), healBy - at);
+  const first = from + (schedule.length === 0 ? 0 : around(gapMs, random) / 2);
+  for (let at = first; at < until; at += around(gapMs, random)) {
+    const duration = Math.min(around(medianMs, random), healBy - at);
     const active = schedule.filter(({ atMs, durationMs }) => atMs + durationMs > at);
     // A second cut of an isolated node, say, would have no effect.
     const inactive = mix.filter(({ name }) => active.every(({ fault }) => fault !== name));
@@ -200,7 +217,7 @@ function addMix(
 }
 
 /** From a third of the median to three times the median. */
-const logUniform = (median: number, random: Random): number => median * 3 ** (2 * random.fraction() - 1);
+const around = (median: number, random: Random): number => logUniform(median / 3, median * 3, random);
 
 /**
  * One fault in three is aimed at the leader: most bugs are in how a cluster replaces it, and random targets

@@ -35,6 +35,11 @@ export const ScheduledFault = record({
   parts: v.optional(list(text)),
   /** Wait, for a few seconds at most, until all earlier faults have been healed. */
   exclusive: v.optional(flag),
+  /**
+   * Wait, for 1.5 s at most, for a message, an operation or a change of role of a random kind. The variant `one` then hits a node
+   * that took part in it.
+   */
+  aimed: v.optional(flag),
 });
 export type ScheduledFault = TypeOf<typeof ScheduledFault>;
 

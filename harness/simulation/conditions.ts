@@ -10,6 +10,10 @@ export interface NetworkConditions {
   readonly lossFraction: number;
   readonly duplicateFraction: number;
   readonly syncMs: number;
+  /** In the whole cluster. See `Delays`. */
+  readonly latePerSecond: number;
+  /** On a disk that is not busy. */
+  readonly slowSyncsPerSecond: number;
 }
 
 /** Each seed gets its own conditions: many different clusters reveal more bugs than one average cluster. */
@@ -20,5 +24,7 @@ export function randomConditions(random: Random): NetworkConditions {
     lossFraction: random.pick([0, 0.02, 0.1]),
     duplicateFraction: random.pick([0, 0.02]),
     syncMs: random.pick([1, 2, 5, 20]),
+    latePerSecond: random.pick([0, 0.5, 2]),
+    slowSyncsPerSecond: random.pick([0, 0.03, 0.15]),
   };
 }

@@ -1,6 +1,7 @@
 import type { Timer } from '../time.ts';
 import type { Random } from '../random.ts';
 import type { NetworkConditions } from './conditions.ts';
+import type { Delays } from './delays.ts';
 
 /** What links use of the simulation that they are part of. */
 export interface LinkContext {
@@ -8,6 +9,7 @@ export interface LinkContext {
   readonly now: number;
   readonly random: Random;
   readonly conditions: NetworkConditions;
+  readonly delays: Delays;
   /** Run `callback` after `ms` of virtual time. */
   after(ms: number, callback: () => void): Timer;
   /** Add an event to the trace of everything that happened. */

@@ -35,6 +35,7 @@ const WRITE: OpenMode = { ...READ, write: true, create: true };
 export class Disk implements NodeDisk {
   readonly fileSystem: FileSystem;
   readonly #context: LinkContext;
+  readonly #name: string;
   readonly #dataFolder: string;
   /** The contents of damaged files before and after the damage, by path. */
   readonly #damaged = new Map<string, { readonly original: Buffer; readonly damaged: Buffer }>();
@@ -45,6 +46,7 @@ export class Disk implements NodeDisk {
   constructor(context: LinkContext, name: string, wallMs: () => number, dataFolder: string) {
     this.fileSystem = new FileSystem(context.random.fork(`disk ${name}`), wallMs);
     this.#context = context;
+    this.#name = name;
     this.#dataFolder = dataFolder;
     for (const folder of [PROBES, dataFolder]) this.makeFolder(folder);
     this.#save(`${PROBES}/page`, Buffer.alloc(PAGE_BYTES));
@@ -55,7 +57,7 @@ export class Disk implements NodeDisk {
   durationOf(operation: FileOperation): number {
     const { fileSystem } = this;
     return (
-      (fileSystem.syncs(operation) ? this.#context.conditions.syncMs : CACHED_MS) +
+      (fileSystem.syncs(operation) ? this.#context.delays.ofSync(this.#name, this.#context.now) : CACHED_MS) +
       fileSystem.delayOf(operation)
     );
   }

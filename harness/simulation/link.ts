@@ -1,5 +1,6 @@
 import type { Random } from '../random.ts';
 import type { Shaping } from '../runtime.ts';
+import type { Timer } from '../time.ts';
 import { type PacketOutcome, ShapedPath } from './shaped-path.ts';
 import type { LinkContext } from './context.ts';
 
@@ -29,6 +30,7 @@ export class Link {
    * Messages that are in transit while the link is shaped with `hold`. They are delivered when the hold ends.
    */
   #held: (() => void)[] = [];
+  #sending: Timer | undefined;
   readonly #random: Random;
   readonly #context: LinkContext;
   readonly #name: string;
@@ -56,7 +58,7 @@ export class Link {
     this.#held.push(release);
   }
 
-  datagram(deliver: () => void, bytes: number = DEFAULT_BYTES): void {
+  datagram(deliver: () => void, bytes: number = DEFAULT_BYTES, lateMs = 0): void {
     const { lossFraction, duplicateFraction } = this.#context.conditions;
     if (this.#random.fraction() < lossFraction) return;
     const outcome = this.path.transmit(this.#context.now, bytes);
@@ -66,7 +68,8 @@ export class Link {
       if (this.path.held) this.#held.push(arrive);
       else if (!this.cut) this.#deliver(deliver);
     };
-    for (let i = 0; i < copies; i++) this.#context.after(this.randomDelay() + outcome.delayMs, arrive);
+    for (let i = 0; i < copies; i++)
+      this.#context.after(this.randomDelay() + outcome.delayMs + lateMs, arrive);
   }
 
   stream(deliver: () => void, onBroken: () => void, bytes: number = DEFAULT_BYTES): void {
@@ -77,10 +80,24 @@ export class Link {
   }
 
   /**
+   * Break the connection. Its messages still arrive after `ms`, in their order, while newer ones use a new connection.
+   *
+   * @param isOpen whether the receiver still has its end of the connection.
+   */
+  breakAndDeliverLate(ms: number, isOpen: () => boolean): void {
+    const messages = this.#unacknowledged.splice(0);
+    this.#sending?.cancel();
+    for (const { onBroken } of messages) onBroken();
+    this.#context.after(ms, () => {
+      if (this.carries && isOpen()) for (const { deliver } of messages) this.#deliver(deliver);
+    });
+  }
+
+  /**
    * Send the first message of the stream. The later ones wait for it, as they do behind a lost TCP segment.
    */
   #send(delay: number, retry: number, outcome: PacketOutcome): void {
-    this.#context.after(delay, () => {
+    this.#sending = this.#context.after(delay, () => {
       const first = this.#unacknowledged[0];
       if (!first) return;
       if (this.path.held && !this.cut) return this.#holdMessages();

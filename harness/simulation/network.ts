@@ -1,8 +1,9 @@
 import { seeded, type Random } from '../random.ts';
-import type { Link as LinkEnds, Network, ShapedLink } from '../runtime.ts';
+import type { Cluster, Link as LinkEnds, Network, ShapedLink } from '../runtime.ts';
 import type { Timer } from '../time.ts';
 import { randomConditions, type NetworkConditions } from './conditions.ts';
 import type { LinkContext } from './context.ts';
+import { Delays } from './delays.ts';
 import { holdConnection, measureLink } from './link-measurement.ts';
 import { Link } from './link.ts';
 import type { Timeline } from './timeline.ts';
@@ -15,6 +16,9 @@ export abstract class SimulatedNetwork implements LinkContext {
   readonly timeline: Timeline;
   readonly random: Random;
   readonly conditions: NetworkConditions;
+  readonly delays: Delays;
+  /** Called when a message from one node has arrived at another. */
+  onMessage: ((kind: string, from: string, to: string) => void) | undefined;
   readonly #links = new Map<string, Link>();
 
   /** @param conditions overrides of the conditions that the seed chooses */
@@ -22,6 +26,7 @@ export abstract class SimulatedNetwork implements LinkContext {
     this.timeline = timeline;
     this.random = seeded(seed);
     this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
+    this.delays = new Delays(this.conditions, this.random.fork('delays'));
   }
 
   /** Note an event for the comparison of two runs. Only simulated programs need it. */
@@ -54,6 +59,15 @@ export abstract class SimulatedNetwork implements LinkContext {
     const shapings = new Map(shaped.map(({ from, to, ...shaping }) => [this.link(from, to), shaping]));
     for (const link of this.#links.values()) link.shape(shapings.get(link) ?? {});
     this.trace(`shaped ${shaped.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
+  }
+
+  /** The parts of a cluster that all simulations have. */
+  asCluster(): Pick<Cluster, 'network' | 'watchMessages' | 'allowDelays'> {
+    return {
+      network: this.asNetwork(),
+      watchMessages: (onMessage) => void (this.onMessage = onMessage),
+      allowDelays: (allowed) => void (this.delays.allowed = allowed),
+    };
   }
 
   /** The interface for faults. */

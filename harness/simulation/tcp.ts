@@ -1,4 +1,5 @@
 /** Plays the TCP of the machines' kernels: connections over simulated links, which retransmit and time out as in Linux. */
+import { CLIENTS } from '../runtime.ts';
 import type { Link } from './link.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { Address, SocketCall, SocketEvent } from './programs/protocol.ts';
@@ -44,8 +45,9 @@ class Stream {
     this.#onBroken = onBroken;
   }
 
-  send(bytes: number, arrive: () => void, retries: Segment['retries'] = RETRIES.data): void {
+  send(bytes: number, arrive: () => void, retries: Segment['retries'] = RETRIES.data, lateMs = 0): void {
     const segment = { bytes, retries, arrive, ...this.#transmit(bytes) };
+    segment.arrivesAt += lateMs;
     if (this.#segments.push(segment) === 1) this.#await(segment, 0);
   }
 
@@ -195,11 +197,17 @@ export class Tcp {
 
   #write(from: Endpoint, bytes: Uint8Array): void {
     const to = from.peer as Endpoint;
-    from.toPeer.send(bytes.length, () => {
+    const [sender, receiver] = [from.owner.name, to.owner.name];
+    const kind =
+      sender === receiver || sender === CLIENTS || receiver === CLIENTS ? undefined : kindOf(bytes);
+    const lateMs = kind === undefined ? 0 : this.#network.delays.ofMessage(kind, this.#network.now);
+    const arrive = (): void => {
+      if (kind !== undefined) this.#network.onMessage?.(kind, sender, receiver);
       this.#trace(`${to.owner.name} receives from ${from.owner.name}`, bytes);
       if (to.isOpen) to.owner.deliver(['data', to.socket, bytes]);
       else this.#reset(to);
-    });
+    };
+    from.toPeer.send(bytes.length, arrive, RETRIES.data, lateMs);
   }
 
   #notify({ peer, toPeer }: Endpoint, what: 'ended' | 'window-probe' | 'window-open'): void {
@@ -232,4 +240,10 @@ export class Tcp {
     endpoint.isOpen = false;
     this.#endpoints.get(endpoint.owner)?.delete(endpoint.socket);
   }
+}
+
+/** The kind of a message is guessed from its first words: `POST /vote`, `type:append`. Binary messages are all of one kind. */
+function kindOf(bytes: Uint8Array): string {
+  const text = String.fromCharCode(...bytes.subarray(0, 40)).replaceAll(/["{[]/g, '');
+  return /^(?:[A-Z]+ \/[a-zA-Z-]*|[a-zA-Z_]+(?:: ?[a-zA-Z_]+)?)/.exec(text)?.[0] ?? 'a message';
 }

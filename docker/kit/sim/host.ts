@@ -23,6 +23,7 @@ export interface SimCluster {
   /** Add a line to a node's log. */
   logLine(id: string, line: object): void;
   readonly messageLog: MessageLog | undefined;
+  readonly onMessage: ((kind: string, from: string, to: string) => void) | undefined;
 }
 
 /** The {@link Host} of one incarnation of a machine. After a crash it has no effect any more. */
@@ -30,6 +31,8 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
   const { context, id, incarnation } = machine;
   const isCurrent = (): boolean => machine.incarnation === incarnation;
   const random = machine.random.fork(`life ${incarnation}`);
+  /** The kernel still sends what a killed process has written. But the process may die before it has written to every peer. */
+  const outlivesCrash = (to: string): boolean => random.fork(`last messages to ${to}`).fraction() < 0.6;
   const reports = cluster.reportsOf(id);
   const { messageLog } = cluster;
   const recorded = messageLog?.started(id);
@@ -72,6 +75,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
       link.datagram(
         () => {
           sent?.arrived();
+          cluster.onMessage?.(name, id, to);
           const { node } = target;
           if (node)
             target.whenStarted(() => {
@@ -81,6 +85,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
             });
         },
         bytesOn(link, copy),
+        context.delays.ofMessage(name, context.now),
       );
     },
     call: (to, name, body, timeoutMs = CALL_MS) =>
@@ -107,6 +112,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
           back.stream(
             () => {
               answer?.arrived();
+              cluster.onMessage?.(`${name} reply`, to, id);
               settle(callback);
             },
             onBroken,
@@ -117,8 +123,9 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
         const link = cluster.link(id, to);
         link.stream(
           () => {
-            if (!isCurrent()) return; // the sender has crashed, which closed the connection
+            if (!isCurrent() && !outlivesCrash(to)) return;
             sent?.arrived();
+            cluster.onMessage?.(name, id, to);
             request(
               target,
               (node) => {
@@ -138,6 +145,9 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
           onBroken,
           bytesOn(link, copy),
         );
+        const lateMs = context.delays.ofMessage(name, context.now);
+        const { incarnation: receiver } = target;
+        if (lateMs > 0) link.breakAndDeliverLate(lateMs, () => target.incarnation === receiver);
       }),
     report: (status) => {
       if (!isCurrent()) return;
@@ -197,7 +207,7 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
         if (upTo === disk.durable) return done();
         waiting.push(done);
         const write = (): void =>
-          void machine.schedule(context.conditions.syncMs, () => {
+          void machine.schedule(context.delays.ofSync(machine.id, context.now), () => {
             disk.durable = Math.max(disk.durable, upTo);
             if (machine.crashesAt('after-sync')) return;
             // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.

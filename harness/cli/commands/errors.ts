@@ -52,6 +52,7 @@ export async function errors(specifier: string, options: ErrorsOptions): Promise
       hint: `Available: ${Object.keys(WORKLOADS).join(', ')}.`,
     });
   const prepared = await prepare(specifier, {
+    time: '90s',
     deadline: '10s',
     ...options,
     workload: requested,

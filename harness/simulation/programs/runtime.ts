@@ -106,7 +106,7 @@ function startCluster(
   for (const machine of world.machines) machine.start();
   return {
     nodes,
-    network: world.asNetwork(),
+    ...world.asCluster(),
     [Symbol.asyncDispose]: async () => {
       world[Symbol.dispose]();
       if (blueprint.folder === '') return;

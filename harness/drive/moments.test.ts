@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { seeded } from '../random.ts';
+import { Moments, type Moment } from './moments.ts';
+import { virtualTime } from './testing/virtual-time.ts';
+
+const { signal } = new AbortController();
+
+test('a rare kind of event is waited for about as often as a frequent one, at its receiver or its sender', async () => {
+  const time = virtualTime();
+  const found = await time.run(async () => {
+    const moments = new Moments(time);
+    const repeat = (ms: number, kind: string): void =>
+      void time.after(ms, () => {
+        moments.happened(kind, 'n1', 'n2');
+        repeat(ms, kind);
+      });
+    repeat(3, 'append');
+    repeat(200, 'vote');
+    const all: (Moment | undefined)[] = [];
+    for (let seed = 0; seed < 300; seed++) all.push(await moments.next(seeded(seed), signal));
+    return all;
+  });
+  const share = (isOne: (moment: Moment) => boolean): number =>
+    found.filter((moment) => moment && isOne(moment)).length / found.length;
+  for (const half of [
+    share(({ kind }) => kind === 'vote'),
+    share(({ node }) => node === 'n2'),
+    share(({ afterMs }) => afterMs === 0),
+  ])
+    expect(half).toBeCloseTo(0.5, 0.5);
+});
+
+test('without events, the wait ends after 1.5 s', async () => {
+  const time = virtualTime();
+  const ended = await time.run(async () => [await new Moments(time).next(seeded(1), signal), time.now()]);
+  expect(ended).toEqual([undefined, 1.5e9]);
+});

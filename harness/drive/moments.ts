@@ -1,0 +1,61 @@
+import { Kinds } from '../kinds.ts';
+import { logUniform, type Random } from '../random.ts';
+import type { Time } from '../time.ts';
+import { withTimeout } from './timeout.ts';
+
+/** Something that has just happened in a run. */
+export interface Moment {
+  /** The name of a message, `write was acknowledged`, or `became leader`. */
+  readonly kind: string;
+  /** The node at which it happened. For a message, its receiver or its sender. */
+  readonly node: string;
+  /** How much later the wait ended. */
+  readonly afterMs: number;
+}
+
+/** A wait ends after a fraction of a second on average, and at this limit without a moment. */
+const PER_SECOND = 2;
+const MAX_WAIT_MS = 1500;
+/** Otherwise the first message of an election would always be chosen, and never a later one. */
+const MAX_CHANCE = 0.3;
+const AFTER_MS = [1, 100] as const;
+
+/**
+ * Lets faults aim at an event instead of a time: at a message, an operation or a change of role. Many bugs need a fault within a
+ * few milliseconds, such as those between an election and the first commit.
+ */
+export class Moments {
+  readonly #time: Time;
+  readonly #began: number;
+  readonly #kinds = new Kinds();
+  readonly #waiting = new Set<{ random: Random; end: (kind: string, node: string) => void }>();
+
+  constructor(time: Time) {
+    this.#time = time;
+    this.#began = time.now();
+  }
+
+  /** @param sender for a message that has arrived at `node`. */
+  happened(kind: string, node: string, sender = node): void {
+    const weight = this.#kinds.weigh(kind, (this.#time.now() - this.#began) / 1e9);
+    if (this.#waiting.size === 0) return;
+    for (const { random, end } of this.#waiting)
+      if (random.fraction() < Math.min(MAX_CHANCE, PER_SECOND * weight))
+        end(kind, random.pick([node, sender]));
+  }
+
+  /**
+   * Wait for an event, of each kind as likely as of any other, and in half of the cases up to 100 ms longer. Resolves with
+   * `undefined` if none was chosen in time, or the signal is aborted.
+   */
+  async next(random: Random, signal: AbortSignal): Promise<Moment | undefined> {
+    const afterMs = random.fraction() < 0.5 ? 0 : Math.round(logUniform(...AFTER_MS, random));
+    const { promise, resolve } = Promise.withResolvers<Moment>();
+    const waiter = { random, end: (kind: string, node: string) => resolve({ kind, node, afterMs }) };
+    this.#waiting.add(waiter);
+    const moment = await withTimeout(this.#time, MAX_WAIT_MS, signal, () => promise).catch(() => undefined);
+    this.#waiting.delete(waiter);
+    if (moment && afterMs > 0) await this.#time.sleep(afterMs, signal).catch(() => {});
+    return moment;
+  }
+}

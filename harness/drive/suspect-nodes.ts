@@ -1,0 +1,33 @@
+import type { MarkExtra } from '../record/lines.ts';
+import type { Time } from '../time.ts';
+
+/** How long a node is suspect after a change. */
+const SUSPECT_MS = 500;
+
+/**
+ * The nodes that are most likely to answer with outdated values: those that are cut off, or have just been restarted, resumed or
+ * reconnected, or have just changed their role. It learns of that from the marks in the history.
+ */
+export class SuspectNodes {
+  readonly #time: Time;
+  /** Until when, in ns. */
+  readonly #until = new Map<string, number>();
+
+  constructor(time: Time) {
+    this.#time = time;
+  }
+
+  /** Returns the nodes that have become suspect. */
+  marked(name: string, { nodes = [], details }: MarkExtra = {}): readonly string[] {
+    const isCut = name === 'fault' && details?.['cuts'] !== undefined;
+    if (!isCut && name !== 'heal' && name !== 'role') return [];
+    for (const node of nodes)
+      if (name !== 'role' || this.#until.get(node) !== Infinity)
+        this.#until.set(node, isCut ? Infinity : this.#time.now() + SUSPECT_MS * 1e6);
+    return nodes;
+  }
+
+  has(node: string): boolean {
+    return this.#time.now() < (this.#until.get(node) ?? 0);
+  }
+}

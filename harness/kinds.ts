@@ -1,0 +1,21 @@
+/** Names come from the tested system, which may have any number of them. Further ones count as one kind. */
+const MAX_KINDS = 100;
+
+/**
+ * Counts events by kind, in order to choose among them so that each kind is chosen as often as any other. Of messages that are
+ * chosen uniformly, nearly all are heartbeats and replicated writes, and a vote or a snapshot is one in a thousand.
+ */
+export class Kinds {
+  readonly #counts = new Map<string, number>();
+
+  /**
+   * Count an event, `seconds` after the counting began. Returns its weight: if each event is chosen with `rate` times its weight as
+   * probability, then about `rate` events are chosen per second.
+   */
+  weigh(kind: string, seconds: number): number {
+    const name = this.#counts.size < MAX_KINDS || this.#counts.has(kind) ? kind : '';
+    const count = (this.#counts.get(name) ?? 0) + 1;
+    this.#counts.set(name, count);
+    return seconds / count / this.#counts.size;
+  }
+}

@@ -1,0 +1,55 @@
+/** Plays the rare long delays of networks and disks, which no fault causes: late messages and slow syncs. */
+import { Kinds } from '../kinds.ts';
+import { logUniform, type Random } from '../random.ts';
+import type { RareDelays } from '../runtime.ts';
+import type { NetworkConditions } from './conditions.ts';
+
+const LATE_MS = [20, 2500] as const;
+const SLOW_SYNC_MS = [50, 800] as const;
+/** Otherwise every message of a rare kind would be late, and no election would succeed. */
+const MAX_CHANCE = 0.2;
+/** One disk has this many times the slow syncs of the others. */
+const WORST_DISK = 4;
+/** At this many syncs per second, slow ones are twice as frequent as on an idle disk. */
+const BUSY_SYNCS = 100;
+
+/** Draws the delays. All times are in ms of virtual time. */
+export class Delays {
+  /** There are none until the harness allows them. */
+  allowed: RareDelays = { messages: false, syncs: false };
+  readonly #conditions: NetworkConditions;
+  readonly #random: Random;
+  readonly #kinds = new Kinds();
+  /** For each disk: when its last sync began, and when its last slow one ends. */
+  readonly #disks = new Map<string, { last: number; slowUntil: number }>();
+  #worstDisk: string | undefined;
+
+  constructor(conditions: NetworkConditions, random: Random) {
+    this.#conditions = conditions;
+    this.#random = random;
+  }
+
+  /** How late a message between two nodes is. Mostly 0. */
+  ofMessage(kind: string, now: number): number {
+    const chance = this.#conditions.latePerSecond * this.#kinds.weigh(kind, now / 1000);
+    return this.allowed.messages && this.#random.fraction() < Math.min(MAX_CHANCE, chance)
+      ? logUniform(...LATE_MS, this.#random)
+      : 0;
+  }
+
+  /** How long a sync takes. Syncs that begin during a slow one wait for it. */
+  ofSync(node: string, now: number): number {
+    const { syncMs, slowSyncsPerSecond } = this.#conditions;
+    let disk = this.#disks.get(node);
+    if (disk === undefined) this.#disks.set(node, (disk = { last: now, slowUntil: 0 }));
+    if (this.allowed.syncs && now >= disk.slowUntil) {
+      this.#worstDisk ??= this.#random.pick([...this.#disks.keys()]);
+      const seconds = Math.min(1, (now - disk.last) / 1000) + 1 / BUSY_SYNCS;
+      const chance = slowSyncsPerSecond * seconds * (node === this.#worstDisk ? WORST_DISK : 1);
+      if (this.#random.fraction() < Math.min(MAX_CHANCE, chance))
+        disk.slowUntil = now + logUniform(...SLOW_SYNC_MS, this.#random);
+    }
+    disk.last = now;
+    return Math.max(syncMs, disk.slowUntil - now);
+  }
+}
