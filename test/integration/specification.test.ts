@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkLogs } from '../../harness/cli/check-logs.ts';
 import { prepare } from '../../harness/cli/prepare.ts';
+import { simulatedShows } from '../../harness/cli/shrink/shrink.ts';
 import { simulateTest } from '../../harness/cli/simulate.ts';
 import { memoryRecorder } from '../../harness/record/recorder.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
@@ -28,6 +29,18 @@ test('a seeded bug is the first unexplained event, in the run and in its trace',
   const { code, stdout } = await labrysInProcess('check', join(folder.path, 'trace.jsonl'), '--model', MODEL);
   expect(stdout).toContain(sentence);
   expect(code).toBe(1);
+});
+
+test('a violation that only the nodes show is seen while a run is shrunk', async () => {
+  const shows = simulatedShows({
+    system: 'two-phase-commit',
+    options: { ...traced, time: '1s', bug: 'majority-commits' },
+    words: [],
+    seed: 1,
+    checker: 'specification TwoPhase',
+  });
+  const operations = Array.from({ length: 300 }, (_, number) => number);
+  expect(await shows({ faults: [], operations, clients: 6 })).toBe(true);
 });
 
 test.each([

@@ -89,7 +89,11 @@ const violates = (checks: readonly Verdict[], name: string): boolean =>
 export function simulatedShows({ system, options, checker }: ShrinkRequest): Shows {
   return async (reduced) => {
     const prepared = await prepare(system, { ...options, ...optionsOf(reduced) });
-    return violates((await simulateTest(prepared)).verdicts, checker);
+    const { verdicts, marks } = await simulateTest(prepared);
+    return (
+      violates(verdicts, checker) ||
+      marks.some(({ name, details }) => name === 'violation' && details?.['check'] === checker)
+    );
   };
 }
 
