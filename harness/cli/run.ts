@@ -29,7 +29,7 @@ import type { PreparedTest } from './prepare.ts';
 import type { KeepData } from './test-command.ts';
 import type { ProgressView } from './progress-view.ts';
 import { checkProgress } from './check-progress.ts';
-import { checkLogs } from './check-logs.ts';
+import { checkLogs, needsLogs } from './check-logs.ts';
 import { errorMessage } from './error-message.ts';
 import { differenceOnRepeating } from './simulate.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
@@ -209,7 +209,7 @@ async function runCluster(
         if (simulated) await teardown.takeDown();
       }
     });
-    if (!simulated && system.specification?.(settings)) {
+    if (!simulated && needsLogs(prepared)) {
       await teardown.killNodes();
       await environment.time.sleep(LAST_OUTPUT_MS);
     }

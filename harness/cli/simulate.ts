@@ -10,7 +10,7 @@ import { resultOf } from '../judge/result-of.ts';
 import { survey } from '../judge/survey.ts';
 import { registerRun } from '../provision/run-registry.ts';
 import type { Cluster } from '../runtime.ts';
-import { checkLogs } from './check-logs.ts';
+import { checkLogs, needsLogs } from './check-logs.ts';
 import type { PreparedTest } from './prepare.ts';
 import { selectRuntime } from './select-runtime.ts';
 
@@ -43,11 +43,11 @@ export function resultOfSimulated(
 /**
  * Run a simulated test and check it, in this thread and without a report. The history is that of `labrys test`.
  *
- * @param folder for the output and messages of the nodes. Without one, they are not recorded, unless a specification
+ * @param folder for the output and messages of the nodes. Without one, they are not recorded, unless a check
  * needs them: then the folder is removed at the end, or by `labrys clean`.
  */
 export async function simulateTest(prepared: PreparedTest, folder = ''): Promise<SimulatedRun> {
-  if (folder === '' && prepared.system.specification?.(prepared.settings)) {
+  if (folder === '' && needsLogs(prepared)) {
     await using registration = await registerRun({ run: prepared.plan.run, folders: [] });
     return await simulateTest(prepared, registration.folder);
   }

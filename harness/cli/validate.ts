@@ -26,11 +26,21 @@ export const problemsOfSystem = (plugin: unknown): string[] => {
     ['workloads', 'object', 'optional'],
   ]);
   if (problems.length > 0) return problems;
-  const { name, ports, clients } = plugin as {
+  const {
+    name,
+    ports,
+    clients,
+    printedReports = 'json',
+  } = plugin as {
     name: string;
     ports: Record<string, unknown>;
     clients: unknown[];
+    printedReports?: unknown;
   };
+  if (printedReports !== 'json' && typeof printedReports !== 'function')
+    problems.push(
+      `printedReports: is ${describe(printedReports)}; it should be 'json', or a function from a line to its reports`,
+    );
   if (!/^[a-z0-9][a-z0-9-]*$/.test(name))
     problems.push(
       `name: ${JSON.stringify(name)} must consist of lower-case letters, digits and dashes, for folders and containers`,

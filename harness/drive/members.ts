@@ -1,3 +1,4 @@
+import type { Mark } from 'knossos-js';
 import type { FaultContext, Members } from '../fault.ts';
 import type { Node } from '../runtime.ts';
 import type { MembershipContext, MemberRole } from '../system.ts';
@@ -15,6 +16,10 @@ const retryMs = 200;
 const joinTimeoutMs = 60_000;
 const readyTimeoutMs = 5000;
 const never = new AbortController().signal;
+const AS_NEW = 'to add it as a new';
+
+/** Whether the node of this mark next starts as a new member, with empty data. */
+export const isReplacement = ({ name, what }: Mark): boolean => name === 'step' && what.includes(AS_NEW);
 
 /**
  * The members of the cluster, with a timeout for each request. Undefined if the system does not support membership
@@ -42,7 +47,7 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
    */
   const addAndStart = async (node: Node, as: MemberRole, note?: FaultContext['note']): Promise<void> => {
     for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
-      note?.(`kill ${node.name}, to add it as a new ${as}`, [node.name]);
+      note?.(`kill ${node.name}, ${AS_NEW} ${as}`, [node.name]);
       await node.kill();
       await viaAnother(node, `add ${node.name}`, (at) =>
         request((context) => membership.add(node, at, context, as)),

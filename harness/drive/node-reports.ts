@@ -54,6 +54,12 @@ export class NodeReports {
     };
   }
 
+  /** Forget what this node had reached, and the decisions that it reported first. Takes time linear in the number of subjects. */
+  forget(node: string): void {
+    for (const key of this.#reached.keys()) if (key.startsWith(`${node} `)) this.#reached.delete(key);
+    for (const [subject, first] of this.#decided) if (first.node === node) this.#decided.delete(subject);
+  }
+
   #onApplied(node: string, position: number | string, entry: string): Contradiction | undefined {
     const first = this.#applied.get(position);
     if (first === undefined) remember(this.#applied, position, { entry, node });
@@ -124,6 +130,23 @@ function compare(a: Level, b: Level): number {
   return 0;
 }
 
+/** Returns a function that records a contradiction at a time in ns as a violation of this check, unless it has enough of its kind. */
+export function contradictionRecorder(
+  recorder: Recorder,
+  check: string,
+): (contradiction: Contradiction, since: number) => void {
+  const counts = new Map<string, number>();
+  return ({ kind, explanation, nodes, details }, since) => {
+    const count = (counts.get(kind) ?? 0) + 1;
+    counts.set(kind, count);
+    if (count > MAX_PER_KIND) return;
+    recorder.mark('violation', explanation, {
+      nodes,
+      details: { check, kind, since: Math.round(since), ...(details !== undefined && { details }) },
+    });
+  };
+}
+
 export interface ReportCollection extends Readiness {
   readonly nodes: readonly Node[];
   readonly recorder: Recorder;
@@ -136,18 +159,7 @@ export async function collectReports(collection: ReportCollection, signal: Abort
   const ask = system.reports?.bind(system);
   if (ask === undefined) return;
   const reports = new NodeReports();
-  const counts = new Map<string, number>();
-  const record = ({ kind, explanation, nodes, details }: Contradiction, ageNs: number): void => {
-    const count = (counts.get(kind) ?? 0) + 1;
-    counts.set(kind, count);
-    if (count > MAX_PER_KIND) return;
-    // The node's clock may have been skewed, or set back.
-    const since = Math.max(0, Math.round(time.now() - (ageNs > 0 ? ageNs : 0)));
-    recorder.mark('violation', explanation, {
-      nodes,
-      details: { check: NODE_REPORTS, kind, since, ...(details !== undefined && { details }) },
-    });
-  };
+  const record = contradictionRecorder(recorder, NODE_REPORTS);
   await collectBatches(
     {
       ...collection,
@@ -156,7 +168,10 @@ export async function collectReports(collection: ReportCollection, signal: Abort
         try {
           for (const event of events) {
             const contradiction = reports.add(name, event);
-            if (contradiction) record(contradiction, at - (event.at ?? at));
+            if (contradiction === undefined) continue;
+            const ageNs = at - (event.at ?? at);
+            // The node's clock may have been skewed, or set back.
+            record(contradiction, Math.max(0, time.now() - (ageNs > 0 ? ageNs : 0)));
           }
         } catch (error) {
           // Malformed reports, or a history that is no longer writable, which ends the load.

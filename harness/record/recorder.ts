@@ -9,7 +9,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Key, Outcome } from 'knossos-js';
+import type { Key, Mark, Outcome } from 'knossos-js';
 import { EnvironmentError, UsageError, writeFailure } from '../errors.ts';
 import type { Time } from '../time.ts';
 import { endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.ts';
@@ -34,6 +34,8 @@ export interface Recorder {
   ): number;
   /** Record an event that is not an operation, such as a fault or the start of a phase. */
   mark(name: string, what: string, extra?: MarkExtra): number;
+  /** The marks so far. */
+  readonly marks: readonly Mark[];
   /** Write and sync the remaining events. Can be called repeatedly. */
   close(): void;
 }
@@ -153,7 +155,9 @@ const PART_LENGTH = 2 ** 22;
 /** Assigns indexes and timestamps. */
 function eventWriter(time: Time, append: (line: string, now: number) => void): Omit<Recorder, 'close'> {
   let next = 0;
+  const marks: Mark[] = [];
   return {
+    marks,
     invoke: (process, node, f, key, value) => {
       const now = time.now();
       append(invokeLine(next, now, process, node, f, key, jsonOf(value)), now);
@@ -168,6 +172,7 @@ function eventWriter(time: Time, append: (line: string, now: number) => void): O
     mark: (name, what, extra) => {
       const now = time.now();
       append(markLine(next, now, name, what, extra), now);
+      marks.push({ index: next, time: now, type: 'mark', name, what, ...extra });
       return next++;
     },
   };

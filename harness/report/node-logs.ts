@@ -12,6 +12,22 @@ export interface LogEntry {
   readonly text: string;
 }
 
+/** A line as it was written. */
+export interface RawLine extends LogEntry {
+  readonly stream: 'stdout' | 'stderr';
+  /**
+   * False if it has no end, includes the freed middle of the log, or was seen unfinished: then it may have been begun by a process
+   * that was killed, and ended by the next one.
+   */
+  readonly isWhole: boolean;
+}
+
+export interface RawLogs {
+  readonly lines: readonly RawLine[];
+  /** False if a log is too large, or if its middle has been freed. */
+  readonly isComplete: boolean;
+}
+
 /** Larger logs are not read. They are in the run's folder. */
 const MOST_BYTES = 64 * 2 ** 20;
 /** The longest line, in characters. */
@@ -20,14 +36,11 @@ const LONGEST = 300;
 /** The lines of all nodes' logs in order of time. Logs without recorded times are left out. */
 export async function readNodeLogs(folder: string, nodes: readonly string[]): Promise<readonly LogEntry[]> {
   const { lines } = await readLogLines(folder, nodes);
-  return lines.map((line) => ({ ...line, text: formatLine(line.text.slice(0, 4 * LONGEST)) }));
+  return lines.map(({ node, at, text }) => ({ node, at, text: formatLine(text.slice(0, 4 * LONGEST)) }));
 }
 
-/** The same lines as they were written. They are incomplete if a log is too large, or if its middle has been freed. */
-export async function readLogLines(
-  folder: string,
-  nodes: readonly string[],
-): Promise<{ readonly lines: readonly LogEntry[]; readonly isComplete: boolean }> {
+/** The same lines as they were written. */
+export async function readLogLines(folder: string, nodes: readonly string[]): Promise<RawLogs> {
   const logs = (await Promise.all(nodes.map((node) => logsOf(join(folder, 'nodes', node), node)))).flat();
   const lines = logs.flatMap((log) => log ?? []).toSorted((a, b) => a.at - b.at);
   return { lines, isComplete: !logs.includes(undefined) && !lines.some(({ text }) => text.includes('\0\0')) };
@@ -41,7 +54,7 @@ interface LogLengths {
 }
 
 /** The lines of each stream, or `undefined` for one that is too large. */
-async function logsOf(folder: string, node: string): Promise<(readonly LogEntry[] | undefined)[]> {
+async function logsOf(folder: string, node: string): Promise<(readonly RawLine[] | undefined)[]> {
   if (!existsSync(folder)) return [];
   requireRegularFiles(folder);
   const lengths = await lengthsOf(join(folder, 'times.jsonl'));
@@ -56,7 +69,7 @@ async function logsOf(folder: string, node: string): Promise<(readonly LogEntry[
     if (size === 0) return [];
     return linesOf(
       await readFile(path),
-      node,
+      { node, stream },
       lengths.map((line) => ({ time: line.time, length: line[stream] })),
     );
   });
@@ -77,19 +90,25 @@ async function lengthsOf(path: string): Promise<readonly LogLengths[]> {
 
 function linesOf(
   bytes: Buffer,
-  node: string,
+  source: Pick<RawLine, 'node' | 'stream'>,
   lengths: readonly { readonly time: number; readonly length: number }[],
-): readonly LogEntry[] {
-  const lines: LogEntry[] = [];
+): readonly RawLine[] {
+  const lines: RawLine[] = [];
   let next = 0;
+  /** When the log first had this length, in seconds. The lengths of successive calls must not decrease. */
+  const timeOf = (length: number): number => {
+    while (next < lengths.length - 1 && (lengths[next] as { length: number }).length < length) next++;
+    return (lengths[next] as { time: number }).time / 1e9;
+  };
   // Later lines were written after the run, at an unknown time.
   const timed = Math.min(bytes.length, lengths.at(-1)?.length ?? 0);
   for (let start = 0; start < timed;) {
     const newline = bytes.indexOf(0x0a, start);
     const end = newline < 0 ? bytes.length : newline + 1;
-    while (next < lengths.length - 1 && (lengths[next] as { length: number }).length < end) next++;
+    const [begun, at] = [timeOf(start + 1), timeOf(end)];
     const text = bytes.toString('utf8', start, end).trimEnd();
-    if (text !== '') lines.push({ node, at: (lengths[next] as { time: number }).time / 1e9, text });
+    const isWhole = newline >= 0 && begun === at && !text.includes('\0\0');
+    if (text !== '') lines.push({ ...source, at, text, isWhole });
     start = end;
   }
   return lines;

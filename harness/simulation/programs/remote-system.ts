@@ -50,6 +50,7 @@ const LOCAL: ReadonlySet<string> = new Set<keyof System>([
   'minNodes',
   'workloads',
   'swarmWorkloads',
+  'printedReports',
   'specification',
   'traceEvent',
 ]);

@@ -1,0 +1,146 @@
+/** Holds the reports in the nodes' output to the rules of {@link NodeReports}. See {@link System.printedReports}. */
+import { inspect } from 'node:util';
+import type { Verdict } from 'knossos-js';
+import { escapeControls } from 'knossos-js/results';
+import { isReplacement } from '../drive/members.ts';
+import { contradictionRecorder, NodeReports, type Contradiction } from '../drive/node-reports.ts';
+import { messageOf } from '../drive/timeout.ts';
+import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
+import type { Recorder } from '../record/recorder.ts';
+import type { RawLine } from '../report/node-logs.ts';
+import type { NodeReport, System } from '../system.ts';
+
+type Format = NonNullable<System['printedReports']>;
+
+/** Of a line in a message, in characters. */
+const SHOWN = 200;
+
+/**
+ * Record the contradictions in these lines as violations, and return undefined. Without any, return the result of the check, which is
+ * unknown if a report is malformed or if there is none. Takes O(1) time per line.
+ */
+export function checkPrintedReports(
+  format: Format,
+  lines: readonly RawLine[],
+  recorder: Recorder,
+): Pick<Verdict, 'valid' | 'reason' | 'facts'> | undefined {
+  const { printed, problem } = readReports(format, lines);
+  const reports = new NodeReports();
+  const record = contradictionRecorder(recorder, PRINTED_REPORTS);
+  const replacements = recorder.marks.filter(isReplacement);
+  const facts: Record<string, number> = {};
+  let isViolated = false;
+  for (const { line, kind, report } of printed) {
+    const { node, at } = line;
+    const fact = `reports of ${kind}`;
+    facts[fact] = (facts[fact] ?? 0) + 1;
+    const contradiction = reports.add(node, report);
+    if (contradiction === undefined) continue;
+    // Output arrives late, so the times do not tell the first line of a new member. It is taken to be the first that shows amnesia.
+    const replacement = isAmnesia(contradiction)
+      ? replacements.findIndex(({ time, nodes }) => nodes?.includes(node) && time / 1e9 <= at)
+      : -1;
+    if (replacement >= 0) {
+      replacements.splice(replacement, 1);
+      reports.forget(node);
+      reports.add(node, report);
+    } else {
+      record(contradiction, at * 1e9);
+      isViolated = true;
+    }
+  }
+  if (isViolated) return undefined;
+  const reason = problem ?? (printed.length === 0 ? noReports(format) : undefined);
+  return reason === undefined ? { valid: true, facts } : { valid: 'unknown', reason, facts };
+}
+
+/** Whether the loss of a node's data explains it. */
+const isAmnesia = ({ kind, nodes }: Contradiction): boolean =>
+  kind === 'went back' || (kind === 'two decisions' && nodes.length === 1);
+
+const noReports = (format: Format): string =>
+  `no node printed ${format === 'json' ? 'a line such as {"labrys":{"leaderOf":3}}' : 'a line for which printedReports returned a report'}; see nodes/ in the run’s folder, and make sure that the program does not buffer its output`;
+
+interface Printed {
+  readonly line: RawLine;
+  readonly kind: string;
+  readonly report: NodeReport;
+}
+
+/** The reports that can be used, and what is wrong with the first other one. */
+function readReports(
+  format: Format,
+  lines: readonly RawLine[],
+): { readonly printed: readonly Printed[]; readonly problem: string | undefined } {
+  const read = format === 'json' ? jsonReports : format;
+  const printed: Printed[] = [];
+  /** The stream on which each node reports what it has reached. */
+  const streams = new Map<string, RawLine['stream']>();
+  let problem: string | undefined;
+  for (const line of lines.filter(({ isWhole }) => isWhole)) {
+    const { node, stream, text } = line;
+    try {
+      const found = read(text, node) ?? [];
+      for (const report of Array.isArray(found) ? (found as unknown[]) : [found]) {
+        const kind = kindOf(report);
+        if (kind === 'reached' && !streams.has(node)) streams.set(node, stream);
+        if (kind === 'reached' && streams.get(node) !== stream)
+          throw new Error('the order between stdout and stderr is unknown, so print `reached` on only one');
+        printed.push({ line, kind, report: report as NodeReport });
+      }
+    } catch (error) {
+      problem ??= escapeControls(`${node} printed ${text.slice(0, SHOWN)}, but ${messageOf(error)}`);
+    }
+  }
+  return { printed, problem };
+}
+
+/** The member `labrys` of the JSON object that ends the line. Ordinary logs have members such as `error`, too. */
+function jsonReports(line: string): unknown {
+  if (!/["']labrys["']\s*:/.test(line)) return undefined;
+  try {
+    return (JSON.parse(line.slice(line.indexOf('{'))) as { readonly labrys?: unknown }).labrys;
+  } catch {
+    throw new Error('that is not a JSON object; print each one on a line of its own, in a single write');
+  }
+}
+
+type Field = readonly [expected: string, accepts: (value: unknown) => boolean];
+
+/** Larger numbers are rounded, so that different ones would be taken for the same. */
+const isNumber = (value: unknown): boolean =>
+  typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+const isString = (value: unknown): boolean => typeof value === 'string';
+const isScalar = (value: unknown): boolean => isNumber(value) || isString(value);
+const string: Field = ['a string', isString];
+
+/** The fields of each kind of {@link NodeReport}. */
+const KINDS: Readonly<Record<string, Readonly<Record<string, Field>>>> = {
+  leaderOf: { leaderOf: ['a number below 2^53', isNumber] },
+  applied: { applied: string, position: ['a number below 2^53, or a string', isScalar] },
+  decided: { decided: string, value: string },
+  reached: {
+    reached: string,
+    value: [
+      'a number below 2^53, or an array of such numbers and strings',
+      (value) => (Array.isArray(value) ? value.every(isScalar) : isNumber(value)),
+    ],
+  },
+  broken: { broken: string },
+  error: { error: string },
+};
+
+/** Throws if it is no {@link NodeReport}. */
+function kindOf(report: unknown): string {
+  const given = Object(report) as Readonly<Record<string, unknown>>;
+  const [kind, fields] = Object.entries(KINDS).find(([name]) => name in given) ?? [];
+  if (kind === undefined || fields === undefined)
+    throw new Error(`a report must be an object with one of ${Object.keys(KINDS).join(', ')}`);
+  for (const [name, [expected, accepts]] of Object.entries(fields))
+    if (!accepts(given[name]))
+      throw new Error(`\`${name}\` should be ${expected}, and is ${inspect(given[name]).slice(0, SHOWN)}`);
+  const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name));
+  if (other !== undefined)
+    throw new Error(`a report of \`${kind}\` has no \`${other}\`; several reports need an array`);
+  return kind;
+}

@@ -1,0 +1,35 @@
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { prepare } from '../../harness/cli/prepare.ts';
+import { resultOfSimulated, simulateTest } from '../../harness/cli/simulate.ts';
+
+// They only compute, which takes long on a busy machine.
+vi.setConfig({ testTimeout: 600_000 });
+
+const ELECTION = join(import.meta.dirname, '../../examples/election/system.ts');
+
+/** Without a folder, as in a search. */
+async function checksOf(bug?: string) {
+  const options = {
+    runtime: 'sim',
+    nemesis: 'power-failure:one',
+    time: '5s',
+    seed: '1',
+    ...(bug && { bug }),
+  } as const;
+  const prepared = await prepare(ELECTION, options);
+  return resultOfSimulated(prepared, await simulateTest(prepared)).checks;
+}
+
+test('a correct program keeps the rules across power failures', async () => {
+  expect(await checksOf()).toMatchObject([
+    { checker: 'unique ids', valid: true },
+    { checker: 'printed reports', valid: true },
+  ]);
+});
+
+test('its reports show a missing sync after a single power failure', async () => {
+  const [, reports] = await checksOf('no-sync');
+  expect(reports).toMatchObject({ checker: 'printed reports', valid: false });
+  expect(reports?.anomalies.map(({ kind }) => kind)).toContain('went back');
+});
