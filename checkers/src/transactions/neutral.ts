@@ -7,7 +7,8 @@ import { MalformedHistory } from '../history/format/malformed.ts';
 import { OPEN, type Transactions } from './columns.ts';
 import { TransactionsBuilder } from './builder.ts';
 import { addStep, type Contents, type MicroOperation } from './from-history.ts';
-import { parseJsonAt, eachLine } from '../history/format/lines.ts';
+import { LineScanner } from '../history/format/line-scanner.ts';
+import { parseJsonAt, type Torn } from '../history/format/lines.ts';
 import { OUTCOMES } from '../history/table.ts';
 
 /**
@@ -33,9 +34,7 @@ export function readNeutralTransactions(
   /** For each session, the call of its last transaction. */
   const calls = new Map<number, number | bigint>();
   let isInOrder = true;
-  let ids = 0;
-  const torn = eachLine(source, file, parseJsonAt, (value, content, line) => {
-    const row = rowOf(value, content, { file, line, column: 1 }, ids++);
+  const torn = eachRow(source, file, (row) => {
     isInOrder &&= !isLarge(row.i) && !isLarge(row.e) && (row.i ?? 0) >= (calls.get(row.p) ?? 0);
     if (row.i !== undefined) calls.set(row.p, row.i);
     if (isInOrder) add(builder, row, contents);
@@ -52,9 +51,7 @@ export function readNeutralTransactions(
  */
 function readRanked(source: Source, file: string, contents: Contents, initial: unknown): Transactions {
   const rows: Row[] = [];
-  eachLine(source, file, parseJsonAt, (value, content, line) =>
-    rows.push(rowOf(value, content, { file, line, column: 1 }, rows.length)),
-  );
+  eachRow(source, file, (row) => rows.push(row));
   const rank = ranked(rows.flatMap(({ i, e }) => [i, e]));
   const builder = new TransactionsBuilder(initial);
   if (rows.every(({ i }) => i !== undefined)) rows.sort((a, b) => rank(a.i ?? 0) - rank(b.i ?? 0));
@@ -89,6 +86,16 @@ interface Row {
   readonly i?: number | bigint;
   readonly e?: number | bigint | null;
   readonly ops: readonly MicroOperation[];
+}
+
+function eachRow(source: Source, file: string, visit: (row: Row) => void): Torn | undefined {
+  const lines = new LineScanner(source, file);
+  let id = 0;
+  return lines.eachLine(() => {
+    const [text, line] = [lines.text(), lines.line];
+    if (text.trim() !== '')
+      visit(rowOf(parseJsonAt(text, file, line), text, { file, line, column: 1 }, id++));
+  });
 }
 
 function rowOf(value: unknown, content: string, where: Row['where'], id: number): Row {

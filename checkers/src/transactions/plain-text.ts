@@ -1,9 +1,8 @@
 import { decodeText } from '../history/format/decode-text.ts';
-import { MalformedHistory } from '../history/format/malformed.ts';
 import type { Key } from '../history.ts';
 import { OK, type Transactions, FAIL } from './columns.ts';
 import { TransactionsBuilder } from './builder.ts';
-import { eachLine } from '../history/format/lines.ts';
+import { LineScanner } from '../history/format/line-scanner.ts';
 
 /**
  * Reads two text formats that isolation checkers share, both without times:
@@ -20,7 +19,8 @@ import { eachLine } from '../history/format/lines.ts';
  */
 export function readPlainTransactions(source: string | Uint8Array, file = 'history.txt'): Transactions {
   const format = /^\s*[rw]\(/.test(decodeText(source.slice(0, 4096))) ? PLUME : AWDIT;
-  const parse = (text: string, _: string, line: number): readonly string[] => {
+  const lines = new LineScanner(source, file);
+  const parse = (text: string): readonly string[] => {
     const content = text.trim();
     if (format === AWDIT && /^(-+|=+)$/.test(content)) return [content[0]];
     let at = 0;
@@ -28,22 +28,18 @@ export function readPlainTransactions(source: string | Uint8Array, file = 'histo
       part.lastIndex = at;
       const [found] = part.exec(content) ?? [];
       if (found === undefined)
-        throw new MalformedHistory(
-          { file, line, column: text.indexOf(content) + at + 1 },
-          format.expected,
-          content.slice(at),
-        );
+        throw lines.error(format.expected, content.slice(at), text.indexOf(content) + at + 1);
       at += found.length;
       return found;
     });
   };
   const transactions = new Map<string, { session: number; ok: true; steps: PlainStep[] }>();
   let [sessions, rules] = [0, 0];
-  const torn = eachLine(
-    source,
-    file,
-    parse,
-    ([f, , key, , value, , session = sessions, , transaction = rules]) => {
+  const torn = lines.eachLine(
+    () => {
+      const text = lines.text();
+      if (text.trim() === '') return;
+      const [f, , key, , value, , session = sessions, , transaction = rules] = parse(text);
       if (f === '-') rules++;
       else if (f === '=') sessions++;
       else {
@@ -54,6 +50,7 @@ export function readPlainTransactions(source: string | Uint8Array, file = 'histo
           ?.steps.push({ writes: f === 'w', key: exactNumber(key), value: exactNumber(value) });
       }
     },
+    () => lines.line > 1,
   );
   return { ...fromPlainSteps([...transactions.values()]), ...(torn && { torn }) };
 }

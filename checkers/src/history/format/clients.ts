@@ -32,9 +32,10 @@ export class Clients {
     if (size === 0) return { history };
     const { process } = history;
     const end = FIRST_NAMED + size;
-    const first = process.reduce((next, number) => (number >= end ? Math.max(next, number + 1) : next), 0);
-    for (const [row, number] of process.entries())
-      if (number < end) process[row] = number - FIRST_NAMED + first;
+    let first = 0;
+    for (let row = 0; row < process.length; row++) first = Math.max(first, process[row] + 1);
+    for (let row = 0; row < process.length; row++)
+      if (process[row] < end) process[row] += first - FIRST_NAMED;
     return {
       history,
       clients: new Map([...this.#numbers].map(([name, number]) => [number - FIRST_NAMED + first, `${name}`])),

@@ -152,3 +152,26 @@ test.each([
   );
   expect(inLines).toBeGreaterThan(runs(600) / 10);
 });
+
+test('the lines of history.txt are scanned as they are parsed', () => {
+  const call = fc.record({
+    process: mostly(fc.constantFrom('0', '1'), fc.constantFrom('-1', '01', '1234567890', ':nemesis', '"1"')),
+    f: mostly(fc.constantFrom(':read', ':write', ':cas', ':txn'), fc.constantFrom(':a/b', '"read"', '3')),
+    type: mostly(fc.constantFrom(':ok', ':fail', ':info'), fc.constantFrom(':okay', '"ok"')),
+    value: fc.oneof(scalar, list, steps),
+    end: mostly(fc.constant(''), fc.constantFrom('\t:timeout', ' 1', '\r')),
+  });
+  fc.assert(
+    fc.property(fc.array(call, { maxLength: 5 }), (calls) => {
+      const lines = calls.flatMap(({ process, f, type, value, end }) =>
+        [':invoke', type].map((shown) => `${process}\t${shown}\t${f}\t${value}${end}\n`),
+      );
+      // The scanner gives up at a prefix.
+      const [scanned, parsed] = ['', 'INFO '].map((prefix) =>
+        contentsOf(() => readHistory(lines.map((line) => prefix + line).join(''), { format: 'jepsen-text' })),
+      );
+      expect(scanned).toEqual(parsed);
+    }),
+    { numRuns: runs(300) },
+  );
+});

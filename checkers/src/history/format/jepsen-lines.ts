@@ -15,7 +15,7 @@ import {
 import type { ReadHistory } from './jsonl.ts';
 import { LineScanner } from './line-scanner.ts';
 import type { Torn } from './lines.ts';
-import { MalformedHistory } from './malformed.ts';
+import type { MalformedHistory } from './malformed.ts';
 import { RunClock } from './run-clock.ts';
 import { hasShortLine, type Source } from './source.ts';
 
@@ -60,7 +60,7 @@ export function readJepsenLines<Ops extends Operations>(
   const lines = open(keyed || (options.initial ?? null) !== null ? undefined : builder.encoder);
   let current: JepsenMap = {};
   const errorAt = (expected: string, field: string): MalformedHistory =>
-    new MalformedHistory({ file, line: lines.line, column: 1 }, expected, printJson(current[field]));
+    lines.error(expected, printJson(current[field]));
   /** Whether events have an `:index`, as the first one has. Otherwise their positions are their lines, or are counted. */
   let isNumbered: boolean | undefined;
   const hasLines = format !== 'jepsen-json';
@@ -102,6 +102,21 @@ const FIELDS: readonly string[] = [
   'refused',
 ];
 
+/** The fields of a line of `history.txt`. */
+const COLUMNS = ['process', 'type', 'f', 'value'].map((field) => FIELDS.indexOf(field));
+
+/** Whether the columns of a line are those of an event, as the parser of logs finds them. */
+function isLogged(process: unknown, type: unknown, f: unknown): boolean {
+  const isType = type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info';
+  return (
+    isType &&
+    Number.isInteger(process) &&
+    Math.abs(process as number) < 1e9 &&
+    typeof f === 'string' &&
+    /^[\w-]+$/.test(f)
+  );
+}
+
 /** Passes on the event of each line while `visit` returns `true`. Returns whether that was the whole file. */
 function eachEvent(
   lines: LineScanner,
@@ -112,33 +127,34 @@ function eachEvent(
   const isLog = format === 'jepsen-text' || format === 'jepsen-log';
   const { values: v } = lines;
   let isInList = false;
-  try {
-    while (lines.next()) {
-      if (!isLog && lines.scan(true)) {
-        const map = {
-          index: v[0],
-          time: v[1],
-          process: v[2],
-          type: v[3],
-          f: v[4],
-          key: v[5],
-          value: v[6],
-          error: v[7],
-          refused: v[8],
-        };
-        if (visit(map)) continue;
-        return false;
-      }
-      let text = lines.text();
-      if (!isLog && !isInList && /^\s*\[\s*(\{|$)/.test(text))
-        [text, isInList] = [text.replace('[', ''), true];
-      if (isInList && /(^|\})\s*\]\s*$/.test(text)) [text, isInList] = [text.replace(/\]\s*$/, ''), false];
-      const { events, torn, discards } = parse(`${text}\n`);
-      if (torn || discards || events.length > 1) return false;
-      if (events.length === 1 && !visit(events[0].map, events[0].logged)) return false;
-    }
-    return !isInList;
-  } finally {
-    lines.close();
-  }
+  let isRead = true;
+  const read = (): boolean => {
+    if (
+      isLog
+        ? format === 'jepsen-text' && lines.scanColumns(COLUMNS) && isLogged(v[2], v[3], v[4])
+        : lines.scan(true)
+    )
+      return visit({
+        index: v[0],
+        time: v[1],
+        process: v[2],
+        type: v[3],
+        f: v[4],
+        key: v[5],
+        value: v[6],
+        error: v[7],
+        refused: v[8],
+      });
+    let text = lines.text();
+    if (!isLog && !isInList && /^\s*\[\s*(\{|$)/.test(text)) [text, isInList] = [text.replace('[', ''), true];
+    if (isInList && /(^|\})\s*\]\s*$/.test(text)) [text, isInList] = [text.replace(/\]\s*$/, ''), false];
+    const { events, torn, discards } = parse(`${text}\n`);
+    if (torn || discards || events.length > 1) return false;
+    return events.length === 0 || visit(events[0].map, events[0].logged);
+  };
+  lines.eachLine(
+    () => (isRead = read()),
+    () => false,
+  );
+  return isRead && !isInList;
 }

@@ -5,6 +5,7 @@ import type { HistoryEvent, Mark } from '../../history.ts';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { tabulate } from '../tabulate.ts';
 import { printEvent, readJsonl } from './jsonl.ts';
+import { MalformedHistory } from './malformed.ts';
 import { inPieces } from './testing/in-pieces.ts';
 import { eventLines } from './testing/event-lines.ts';
 
@@ -100,6 +101,47 @@ test('the fast and the slow reader return the same for any JSON, in pieces of an
       const expected = tabulate(events).history;
       expect([...history]).toEqual([...expected]);
       expect([history.names, history.keys]).toEqual([expected.names, expected.keys]);
+    }),
+    { numRuns: runs(500) },
+  );
+});
+
+test('a scanned line has the event or the error of a parsed one, whatever its fields are', () => {
+  const any = fc.constantFrom(
+    ...'null true -1 2.5 12345678901234567890 "x" "nemesis" "mark" "info" "txn" [] [["r",1]]'.split(' '),
+  );
+  const usual = {
+    index: '1',
+    time: '6',
+    process: '0',
+    type: '"ok"',
+    f: '"read"',
+    key: '1',
+    value: '2',
+    node: '"n"',
+    error: '"e"',
+  };
+  const changes = fc.dictionary(fc.constantFrom(...Object.keys(usual), 'name'), fc.option(any), {
+    maxKeys: 3,
+  });
+  const contentsOf = (fields: string, end: string): unknown => {
+    try {
+      const { history, marks } = readJsonl(
+        `{"index":0,"process":0,"type":"invoke","f":"read"}\n{${fields}}${end}\n`,
+      );
+      return [[...history], marks];
+    } catch (error) {
+      if (!(error instanceof MalformedHistory)) throw error;
+      return [error.line, error.column, error.expected];
+    }
+  };
+  fc.assert(
+    fc.property(changes, (changed) => {
+      const fields = Object.entries({ ...usual, ...changed }).flatMap(([name, value]) =>
+        value ? `"${name}":${value}` : [],
+      );
+      // The scanner gives up at a space after the record.
+      expect(contentsOf(fields.join(), '')).toEqual(contentsOf(fields.join(), ' '));
     }),
     { numRuns: runs(500) },
   );

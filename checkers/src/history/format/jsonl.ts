@@ -9,7 +9,7 @@ import { Clients } from './clients.ts';
 import { inOrder, LineOrder, type Moment } from './event-order.ts';
 import { describeMark } from './jepsen.ts';
 import { RunClock } from './run-clock.ts';
-import { parseJsonAt, type Torn } from './lines.ts';
+import type { Torn } from './lines.ts';
 
 export interface ReadHistory<Ops extends Operations = Operations> extends Tabulated<Ops> {
   readonly torn?: Torn;
@@ -112,31 +112,22 @@ function readLines<Ops extends Operations>(
   const context: LineContext = { clock: new RunClock(), clients, isNumbered: undefined };
   const order = new LineOrder();
   const marks: Mark[] = [];
-  let torn: Torn | undefined;
-  try {
-    while (lines.next()) {
-      const { line } = lines;
-      let event = lines.scan() ? scannedEvent<Ops>(lines.values, line, context) : undefined;
-      if (event === undefined) {
-        const content = lines.text();
-        if (content.trim() === '') continue;
-        event = parseEvent<Ops>(content, { file, line }, context);
-      }
-      if (visit) visit(event, line);
+  const torn = lines.eachLine(
+    () => {
+      const event = eventOf<Ops>(lines, context);
+      if (event === undefined) return;
+      if (visit) visit(event, lines.line);
       else if (event.type === 'mark') marks.push(event);
       else {
         const isPossible = context.isNumbered || order.add(momentOf(event, false));
         const problem = isPossible ? add(builder, event) : 'its time is earlier';
-        if (problem !== undefined) throw unexpectedEvent(clients.withNames(problem), { file, line });
+        if (problem !== undefined)
+          throw unexpectedEvent(clients.withNames(problem), { file, line: lines.line });
         if (builder.hasSample) builder.expectMore(lines.scale);
       }
-    }
-  } catch (error) {
-    if (!lines.isTornBy(error)) throw error;
-    torn = { line: lines.line, bytes: lines.bytes };
-  } finally {
-    lines.close();
-  }
+    },
+    ({ expected }) => expected === 'JSON',
+  );
   return {
     ...clients.finish(builder.finish()),
     marks,
@@ -147,40 +138,6 @@ function readLines<Ops extends Operations>(
 }
 
 const FIELDS: readonly string[] = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'node', 'error'];
-
-/** The event of a client with the values of {@link FIELDS}. `undefined` if it is unusual: see {@link parseEvent}. */
-function scannedEvent<Ops extends Operations>(
-  values: readonly unknown[],
-  line: number,
-  { clock, clients, isNumbered }: LineContext,
-): HistoryEvent<Ops> | Mark | undefined {
-  const event = {
-    index: isNumbered ? values[0] : line,
-    time: clock.read(values[1]),
-    process: values[2],
-    type: values[3],
-    f: values[4],
-    key: values[5],
-    value: values[6],
-    node: values[7],
-    error: values[8],
-  };
-  const { index, time, type, f, key, node, error } = event;
-  const isUsual =
-    isNumbered !== undefined &&
-    Number.isInteger(index) &&
-    (values[1] === undefined || Number.isFinite(time)) &&
-    event.process !== undefined &&
-    (type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info') &&
-    typeof f === 'string' &&
-    (key === undefined || typeof key === 'number' || typeof key === 'string') &&
-    (node === undefined || typeof node === 'string') &&
-    (error === undefined || error === null || typeof error === 'string');
-  if (!isUsual) return undefined;
-  if (error === null) event.error = undefined;
-  event.process = clients.numberOf(event.process, type);
-  return event.process === undefined ? undefined : (event as HistoryEvent<Ops>);
-}
 
 function unexpectedEvent(
   problem: string,
@@ -194,8 +151,6 @@ export function printEvent(event: HistoryEvent | Mark): string {
   return printJson(event);
 }
 
-const TYPES = new Set(['invoke', 'ok', 'fail', 'info', 'mark']);
-
 interface LineContext {
   readonly clock: RunClock;
   readonly clients: Clients;
@@ -203,59 +158,68 @@ interface LineContext {
   isNumbered: boolean | undefined;
 }
 
-function parseEvent<Ops extends Operations>(
-  content: string,
-  where: { readonly file: string; readonly line: number },
+const EVENT = 'an event, {"index":…,"type":…}';
+
+/** The event in the current line, or `undefined` if it is empty. */
+function eventOf<Ops extends Operations>(
+  lines: LineScanner,
   context: LineContext,
-): HistoryEvent<Ops> | Mark {
-  const value = parseJsonAt(content, where.file, where.line);
-  const expect = (holds: boolean, field: string, what: string): void => {
-    if (holds) return;
-    const at = Math.max(0, content.indexOf(`"${field}"`));
-    throw new MalformedHistory({ ...where, column: at + 1 }, what, content.slice(at));
+): HistoryEvent<Ops> | Mark | undefined {
+  if (!lines.scan() && !lines.parse(EVENT)) return undefined;
+  const { values } = lines;
+  const type = values[3];
+  if (type !== 'invoke' && type !== 'ok' && type !== 'fail' && type !== 'info' && type !== 'mark')
+    throw wrongField(lines, 'type', 'invoke, ok, fail, info or mark');
+  context.isNumbered ??= values[0] !== undefined;
+  const index = (context.isNumbered ? values[0] : lines.line) as number;
+  if (!Number.isInteger(index)) throw wrongField(lines, 'index', 'a whole number');
+  const time = context.clock.read(values[1]);
+  if (values[1] !== undefined && !Number.isFinite(time))
+    throw wrongField(lines, 'time', 'a number of nanoseconds');
+  if (type === 'mark') return markOf(lines, index, time);
+  if (values[2] === undefined) throw wrongField(lines, 'process', 'a number or a name');
+  const f = values[4];
+  if (typeof f !== 'string') throw wrongField(lines, 'f', 'a string');
+  const process = context.clients.numberOf(values[2], type);
+  if (process === undefined)
+    return { index, time, type: 'mark', name: f, what: describeMark(f, lines.parse(EVENT)?.['value']) };
+  const key = typeof values[5] === 'bigint' ? String(values[5]) : values[5];
+  if (key !== undefined && typeof key !== 'string' && typeof key !== 'number')
+    throw wrongField(lines, 'key', 'a string or a number');
+  const event = {
+    index,
+    time,
+    process,
+    type,
+    f,
+    key,
+    value: values[6],
+    node: textOf(values[7]),
+    error: textOf(values[8]),
   };
-  expect(
-    typeof value === 'object' && value !== null && !Array.isArray(value),
-    '',
-    'an event, {"index":…,"type":…}',
-  );
-  const event = value as Record<string, unknown>;
-  expect(TYPES.has(event['type'] as string), 'type', '"type" to be invoke, ok, fail, info or mark');
-  context.isNumbered ??= event['index'] !== undefined;
-  if (!context.isNumbered) event['index'] = where.line;
-  expect(Number.isInteger(event['index']), 'index', '"index" to be a whole number');
-  const hasTime = event['time'] !== undefined;
-  event['time'] = context.clock.read(event['time']);
-  expect(!hasTime || Number.isFinite(event['time']), 'time', '"time" to be a number of nanoseconds');
-  if (typeof event['key'] === 'bigint') event['key'] = String(event['key']);
-  if (event['type'] === 'mark') {
-    const { name, what = '', nodes = [], ends = 0, details = {} } = event;
-    expect(typeof name === 'string', 'name', '"name" to be a string');
-    expect(typeof what === 'string', 'what', '"what" to be a string');
-    expect(
-      Array.isArray(nodes) && nodes.every((node) => typeof node === 'string'),
-      'nodes',
-      '"nodes" to be a list of strings',
-    );
-    expect(Number.isInteger(ends), 'ends', '"ends" to be the index of a mark');
-    expect(typeof details === 'object' && details !== null, 'details', '"details" to be an object');
-    return { ...event, what } as Mark;
-  }
-  // No verdict depends on these, so they may be anything that another program writes.
-  for (const field of ['node', 'error'])
-    if (typeof event[field] !== 'string') event[field] = printJson(event[field] ?? undefined) || undefined;
-  const { type, process, f, key } = event;
-  expect(process !== undefined, 'process', '"process" to be a number or a name');
-  expect(typeof f === 'string', 'f', '"f" to be a string');
-  event['process'] = context.clients.numberOf(process, type);
-  if (event['process'] === undefined) {
-    const { index, time } = event as unknown as Mark;
-    return { index, time, type: 'mark', name: f as string, what: describeMark(f as string, event['value']) };
-  }
-  expect(
-    key === undefined || typeof key === 'string' || typeof key === 'number',
-    'key',
-    '"key" to be a string or a number',
-  );
-  return value as HistoryEvent<Ops>;
+  return event as HistoryEvent<Ops>;
+}
+
+/** No verdict depends on nodes and errors, so they may be anything that another program writes. */
+function textOf(value: unknown): string | undefined {
+  if (value === undefined || value === null) return undefined;
+  return typeof value === 'string' ? value : printJson(value);
+}
+
+function markOf(lines: LineScanner, index: number, time: number): Mark {
+  const mark = lines.parse(EVENT) ?? {};
+  const { name, what = '', nodes = [], ends = 0, details = {} } = mark;
+  if (typeof name !== 'string') throw wrongField(lines, 'name', 'a string');
+  if (typeof what !== 'string') throw wrongField(lines, 'what', 'a string');
+  if (!Array.isArray(nodes) || nodes.some((node) => typeof node !== 'string'))
+    throw wrongField(lines, 'nodes', 'a list of strings');
+  if (!Number.isInteger(ends)) throw wrongField(lines, 'ends', 'the index of a mark');
+  if (typeof details !== 'object' || details === null) throw wrongField(lines, 'details', 'an object');
+  return { ...mark, index, time, what } as Mark;
+}
+
+function wrongField(lines: LineScanner, field: string, expected: string): MalformedHistory {
+  const text = lines.text();
+  const at = Math.max(0, text.indexOf(`"${field}"`));
+  return lines.error(`"${field}" to be ${expected}`, text.slice(at), at + 1);
 }

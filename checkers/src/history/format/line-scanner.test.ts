@@ -84,12 +84,12 @@ test.each(['json', 'edn'] as const)(
         const encoder = new ValueEncoder();
         const source = inPieces(texts.map((text) => `${text}\n`).join(''), length);
         const scanner = new LineScanner(source, 'history', notation, FIELDS, encoder);
-        for (const text of texts) {
+        scanner.eachLine(() => {
+          const text = texts[scanner.line - 1];
           all++;
-          expect(scanner.next()).toBe(true);
           const isScanned = scanner.scan();
           expect(scanner.text()).toBe(text);
-          if (!isScanned) continue;
+          if (!isScanned) return;
           scanned++;
           const parsed = parsers[notation](text) as Record<string, unknown>;
           const stored = (value: unknown): unknown => {
@@ -101,8 +101,8 @@ test.each(['json', 'edn'] as const)(
           expect(FIELDS.map((_, i) => stored(scanner.values[i]))).toEqual(
             FIELDS.map((field) => printed(parsed[field])),
           );
-        }
-        expect(scanner.next()).toBe(false);
+        });
+        expect(scanner.line).toBe(texts.length);
       }),
       { numRuns: runs(500) },
     );
@@ -120,5 +120,7 @@ test.each([
   ['edn', '{:index 5, :time 83, :type :ok, :process 13, :f :cas, :value [25 [nil 4]], :error :timed-out}'],
 ] as const)('what other programs write is scanned: %s %s', (notation, line) => {
   const scanner = new LineScanner(`${line}\n`, 'history', notation, FIELDS);
-  expect(scanner.next() && scanner.scan()).toBe(true);
+  const scanned: boolean[] = [];
+  scanner.eachLine(() => void scanned.push(scanner.scan()));
+  expect(scanned).toEqual([true]);
 });

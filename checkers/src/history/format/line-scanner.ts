@@ -1,8 +1,9 @@
 import { DIGITS_OF_A_NUMBER } from '../../exact-json.ts';
 import { Encoded, type ValueEncoder } from '../values.ts';
 import { decodeText } from './decode-text.ts';
+import { parseJsonAt, type Torn } from './lines.ts';
 import { MalformedHistory } from './malformed.ts';
-import { blocksOf, lengthOf, type Block, type Source } from './source.ts';
+import { blocksOf, lengthOf, type Source } from './source.ts';
 
 /**
  * Goes through the lines of a file, and parses those that hold one flat record, in JSON or in EDN:
@@ -23,8 +24,8 @@ export class LineScanner {
   readonly values: unknown[];
 
   readonly #file: string;
-  readonly #blocks: Iterator<Block>;
-  readonly #bytesInAll: number;
+  readonly #source: Source;
+  readonly #fields: readonly string[];
   readonly #isJson: boolean;
   readonly #words: Words;
   readonly #encoder: ValueEncoder | undefined;
@@ -46,40 +47,52 @@ export class LineScanner {
   constructor(
     source: Source,
     file: string,
-    notation: 'json' | 'edn',
-    fields: readonly string[],
+    notation: 'json' | 'edn' = 'json',
+    fields: readonly string[] = [],
     encoder?: ValueEncoder,
   ) {
     this.#encoder = encoder;
     this.#f = fields.indexOf('f');
     this.#stepsField = encoder ? fields.indexOf('value') : -1;
     this.#file = file;
-    this.#blocks = blocksOf(source);
-    this.#bytesInAll = lengthOf(source);
+    this.#source = source;
+    this.#fields = fields;
     this.#isJson = notation === 'json';
     this.#words = new Words(fields);
     // The last place takes the values of other fields.
     this.values = [...fields, ''].map(() => undefined);
   }
 
-  /** Goes to the next line. Returns `false` at the end of the file. */
-  next(): boolean {
-    this.#start = this.#endOfLine() + 1;
-    if (this.#start >= this.#length) {
-      const { done, value } = this.#blocks.next();
-      if (done) return false;
+  /**
+   * Calls `visit` at each line, until it returns `false`. If it throws a {@link MalformedHistory} for a last line without a line break,
+   * that line is returned as torn if `isTear` agrees. By default it does if the line follows others and is not JSON, as no proper
+   * prefix of an object is.
+   */
+  eachLine(
+    visit: () => boolean | void,
+    isTear = (error: MalformedHistory): boolean => this.line > 1 && error.expected === 'JSON',
+  ): Torn | undefined {
+    for (const block of blocksOf(this.#source)) {
       this.#bytesBefore += this.#length;
-      ({ bytes: this.#bytes, view: this.#view, length: this.#length } = value);
-      this.#start = 0;
+      ({ bytes: this.#bytes, view: this.#view, length: this.#length } = block);
+      try {
+        if (!this.#eachInBlock(visit)) break;
+      } catch (error) {
+        if (!(error instanceof MalformedHistory) || this.#endOfLine() < this.#length || !isTear(error))
+          throw error;
+        return { line: this.line, bytes: this.#length - this.#start };
+      }
     }
-    this.#end = -1;
-    this.line++;
-    return true;
+    return undefined;
   }
 
-  /** Closes the file, if its end was not reached. */
-  close(): void {
-    this.#blocks.return?.();
+  #eachInBlock(visit: () => boolean | void): boolean {
+    for (this.#start = 0; this.#start < this.#length; this.#start = this.#endOfLine() + 1) {
+      this.#end = -1;
+      this.line++;
+      if (visit() === false) return false;
+    }
+    return true;
   }
 
   /** The current line, without its line break. */
@@ -87,21 +100,28 @@ export class LineScanner {
     return decodeText(this.#bytes.subarray(this.#start, this.#endOfLine()), this.#file, this.line);
   }
 
-  /** The length of the current line. */
-  get bytes(): number {
-    return this.#endOfLine() - this.#start;
+  /**
+   * Reads a line of JSON into {@link LineScanner.values} with the general parser, and returns its object, or `undefined` if the
+   * line is empty. Throws a {@link MalformedHistory} that expects `record` for any other value.
+   */
+  parse(record: string): Readonly<Record<string, unknown>> | undefined {
+    const text = this.text();
+    if (text.trim() === '') return undefined;
+    const parsed = parseJsonAt(text, this.#file, this.line) as Readonly<Record<string, unknown>>;
+    if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
+      throw this.error(record, text);
+    this.#fields.forEach((field, i) => (this.values[i] = parsed[field]));
+    return parsed;
   }
 
-  /** Whether an error says that the file ends within the current line. A proper prefix of a JSON object is not JSON. */
-  isTornBy(error: unknown): boolean {
-    return (
-      error instanceof MalformedHistory && error.expected === 'JSON' && this.#endOfLine() === this.#length
-    );
+  /** An error in the current line. */
+  error(expected: string, found?: string, column = 1): MalformedHistory {
+    return new MalformedHistory({ file: this.#file, line: this.line, column }, expected, found);
   }
 
   /** How many times the file is longer than its lines so far. */
   get scale(): number {
-    return this.#bytesInAll / (this.#bytesBefore + this.#endOfLine() + 1);
+    return lengthOf(this.#source) / (this.#bytesBefore + this.#endOfLine() + 1);
   }
 
   #endOfLine(): number {
@@ -133,13 +153,7 @@ export class LineScanner {
       at += words.lengths[word];
       if (isJson && bytes[at++] !== COLON) return false;
       at = afterSpaces(bytes, at);
-      const value = isDigit(bytes[at])
-        ? this.#number(at)
-        : bytes[at] !== OPEN_LIST
-          ? this.#atom(at)
-          : field === this.#stepsField && values[this.#f] === 'txn'
-            ? this.#steps(at)
-            : this.#list(at, 1);
+      const value = isDigit(bytes[at]) ? this.#number(at) : this.#value(at, field);
       if (value === undefined || (values[field] !== undefined && field < values.length - 1)) return false;
       values[field] = value;
       if (bytes[this.#at] === CLOSE_MAP) break;
@@ -147,11 +161,33 @@ export class LineScanner {
       if (at < 0) return false;
     }
     at = this.#at + 1;
-    if (inList && bytes[at] === COMMA) at++;
-    if (bytes[at] === RETURN) at++;
-    if (bytes[at] !== NEWLINE) return false;
-    this.#end = at;
+    return this.#endsAt(inList && bytes[at] === COMMA ? at + 1 : at);
+  }
+
+  /** Like `scan` for a line of EDN values that tabs separate, one for each of these fields, by their numbers. */
+  scanColumns(fields: readonly number[]): boolean {
+    const { values } = this;
+    for (let i = 0; i < values.length; i++) values[i] = undefined;
+    this.#at = this.#start;
+    for (let i = 0; i < fields.length; i++) {
+      if (i > 0 && this.#bytes[this.#at++] !== TAB) return false;
+      // A string would have the same value as a keyword.
+      if (i < fields.length - 1 && this.#bytes[this.#at] === QUOTE) return false;
+      if ((values[fields[i]] = this.#value(this.#at, fields[i])) === undefined) return false;
+    }
+    return this.#endsAt(this.#at);
+  }
+
+  #endsAt(at: number): boolean {
+    const end = this.#bytes[at] === RETURN ? at + 1 : at;
+    if (this.#bytes[end] !== NEWLINE) return false;
+    this.#end = end;
     return true;
+  }
+
+  #value(at: number, field: number): unknown {
+    if (this.#bytes[at] !== OPEN_LIST) return this.#atom(at);
+    return field === this.#stepsField && this.values[this.#f] === 'txn' ? this.#steps(at) : this.#list(at, 1);
   }
 
   /** Where the value after the last one begins, or −1 if nothing separates them. */
@@ -272,17 +308,17 @@ export class LineScanner {
 }
 
 /**
- * Strings and keywords, which mostly repeat. Short ones are remembered with the byte that ends them, and recognised by
- * comparing twelve bytes in three steps. The first word with its first four bytes has a slot that these select. Later ones share
- * slots that all their bytes select.
+ * Strings and keywords, which mostly repeat. The first short word with its first four bytes has a slot that these select. It is
+ * remembered with the byte that ends it, and recognised by comparing twelve bytes in three steps. Other words share slots that all
+ * their bytes select.
  */
 class Words {
   /** For each slot: the word, its length in the file, and its number among the fields. */
   readonly texts: string[] = Array.from({ length: 2 * SLOTS }, () => '');
   readonly lengths = new Int32Array(2 * SLOTS);
   readonly fields = new Uint8Array(2 * SLOTS);
-  /** For each slot: three times four bytes, and the masks of those that count. No word matches an empty slot. */
-  readonly #patterns = new Int32Array(12 * SLOTS).fill(-1);
+  /** For each of the first slots: three times four bytes, and the masks of those that count. No word matches an empty slot. */
+  readonly #patterns = new Int32Array(6 * SLOTS).fill(-1);
   readonly #names: readonly string[];
 
   constructor(names: readonly string[]) {
@@ -312,22 +348,29 @@ class Words {
     let hash = 0;
     while (allowed[bytes[end]] === 1) hash = Math.imul(hash, 31) + bytes[end++];
     if (isString ? bytes[end] !== QUOTE : AFTER_KEYWORD[bytes[end]] === 0) return -1;
-    const isShort = end - at < 12;
-    const slot = isShort && this.lengths[first] === 0 ? first : SLOTS + slotOf(hash);
-    if (this.#matches(slot, view, at)) return slot;
+    const isFirst = end - at < 12 && this.lengths[first] === 0;
+    const slot = isFirst ? first : SLOTS + slotOf(hash);
+    const length = end - at + (isString ? 1 : 0);
+    if (this.lengths[slot] === length && isAt(this.texts[slot], bytes, at + 1, end)) return slot;
     const text = ascii(bytes, at + 1, end);
     const field = this.#names.indexOf(text);
     // V8 compares the names of properties by their addresses.
-    this.texts[slot] = slot === first ? Object.keys({ [text]: 0 })[0] : text;
-    this.lengths[slot] = end - at + (isString ? 1 : 0);
+    this.texts[slot] = isFirst ? Object.keys({ [text]: 0 })[0] : text;
+    this.lengths[slot] = length;
     this.fields[slot] = field < 0 ? this.#names.length : field;
-    for (let i = 0; i < 3; i++) {
+    for (let i = 0; isFirst && i < 3; i++) {
       const rest = end + 1 - at - 4 * i;
-      this.#patterns[6 * slot + 2 * i] = isShort ? view.getInt32(at + 4 * i, true) : -1;
+      this.#patterns[6 * slot + 2 * i] = view.getInt32(at + 4 * i, true);
       this.#patterns[6 * slot + 2 * i + 1] = rest >= 4 ? -1 : (1 << (8 * Math.max(0, rest))) - 1;
     }
     return slot;
   }
+}
+
+function isAt(text: string, bytes: Uint8Array, from: number, to: number): boolean {
+  if (text.length !== to - from) return false;
+  for (let at = from; at < to; at++) if (text.charCodeAt(at - from) !== bytes[at]) return false;
+  return true;
 }
 
 const SLOTS = 4096;
@@ -353,6 +396,7 @@ const DEPTH_MAX = 8;
 /** A whole number with at most this many digits is below 2⁵³. */
 const EXACT_DIGITS = 15;
 
+const TAB = 9;
 const NEWLINE = 10;
 const RETURN = 13;
 const SPACE = 32;
@@ -379,4 +423,4 @@ const bytesLike = (pattern: RegExp): Uint8Array =>
   Uint8Array.from({ length: 256 }, (_, byte) => Number(pattern.test(String.fromCharCode(byte))));
 const IN_STRING = bytesLike(/[ !#-[\]-~]/);
 const IN_KEYWORD = bytesLike(/[\w./?!*+-]/);
-const AFTER_KEYWORD = bytesLike(/[ ,\]}]/);
+const AFTER_KEYWORD = bytesLike(/[ ,\]}\t\r\n]/);

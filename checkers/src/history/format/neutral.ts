@@ -4,10 +4,9 @@ import { TableBuilder } from '../builder.ts';
 import { keyOf, NOTHING } from '../values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { LineScanner } from './line-scanner.ts';
-import { parseJsonAt, type Torn } from './lines.ts';
+import type { Torn } from './lines.ts';
 import { resized } from '../../tools/doubled.ts';
 import { grouped, membersOf } from '../../tools/groups.ts';
-import { MalformedHistory } from './malformed.ts';
 import type { Source } from './source.ts';
 import { isKey } from './jepsen.ts';
 import { OUTCOMES, NEVER } from '../table.ts';
@@ -16,30 +15,104 @@ const NAMES = new Map<unknown, string>(Object.entries({ r: 'read', w: 'write', c
 
 const FIELDS: readonly string[] = ['p', 'f', 'k', 'a', 'o', 't', 'i', 'e'];
 
-/** The numbers that are kept of each line until all are read: the last one holds its name and its outcome. */
+/** The numbers that are kept of a line until its events are added: the last one holds its name and its outcome. */
 const [PROCESS, KEY, INPUT, OUTPUT, KIND, WIDTH] = [0, 1, 2, 3, 4, 5];
+
+/** The number of lines by which an operation may be late, so that the file is still sorted piece by piece. */
+const WINDOW = 2 ** 15;
 
 /**
  * Reads one operation a line, in any order. `p` is the process, `f` is `r`, `w` or `cas`, `k` the key, `a` the input, `o`
  * the output, and `t` the outcome. `i` and `e` are the positions of the call and the return among all events;
- * `e` is null if the operation never returned. The value 0 is the initial value. O(n log n).
+ * `e` is null if the operation never returned. The value 0 is the initial value. O(n log n). Lines that are far from
+ * their place, by more than `window`, need 50 more bytes for each operation of the file.
  */
-export function readNeutral<Ops extends Operations>(source: Source, file: string): ReadHistory<Ops> {
+export function readNeutral<Ops extends Operations>(
+  source: Source,
+  file: string,
+  window: number = WINDOW,
+): ReadHistory<Ops> {
+  return (
+    readInWindows<Ops>(source, file, window) ??
+    (readInWindows<Ops>(source, file, Infinity) as ReadHistory<Ops>)
+  );
+}
+
+/**
+ * Keeps lines until `window` later ones have been read, and then adds the events that precede all of these. `undefined` if a yet later
+ * line contradicts that, or if the events are impossible: without a window, that is an error.
+ */
+function readInWindows<Ops extends Operations>(
+  source: Source,
+  file: string,
+  window: number,
+): ReadHistory<Ops> | undefined {
   const builder = new TableBuilder<Ops>();
   let rows = new Int32Array(1024 * WIDTH);
-  /** `2r` is the call of row `r`, and `2r + 1` its return, or NaN. */
+  /** `2r` is the call of row `r`, and `2r + 1` its return. NaN if there is none, or it was added. */
   let positions = new Float64Array(1024 * 2);
-  let length = 0;
+  /** The number of rows, and of those among them that were read since events were last added. */
+  let [length, recent] = [0, 0];
+  /** The number of events that were added, and the position of the last one. */
+  let [added, last] = [0, -Infinity];
   /** Times since 1970 exceed 2⁵³. They are counted from the first call. */
   let origin: bigint | undefined;
   const position = (given: number | bigint): number => Number(origin ? BigInt(given) - origin : given);
-  const torn = eachOperation(source, file, (values, scale) => {
-    if (2 * length === positions.length) {
-      const expected = Math.ceil(length * Math.max(1.5, 1.05 * scale()));
-      builder.expect(expected);
-      [rows, positions] = [resized(rows, expected * WIDTH), resized(positions, expected * 2)];
+  let areIndexes: boolean | undefined;
+
+  /** Adds the events before a position, and removes the rows that have no others. */
+  const addBefore = (end: number): boolean => {
+    const events = inOrder(
+      positions.subarray(0, 2 * length),
+      (event) => rows[WIDTH * (event >> 1) + PROCESS],
+    );
+    if (positions[events[0]] <= last) return false;
+    // Times are too large for indexes, and several events may share one.
+    const areDistinct =
+      !origin &&
+      events.every(
+        (event, i) => positions[event] < NEVER && (i === 0 || positions[event] > positions[events[i - 1]]),
+      );
+    if ((areIndexes ??= areDistinct) && !areDistinct) return false;
+    for (let i = 0; i < events.length && positions[events[i]] < end; i++, added++) {
+      const event = events[i];
+      const row = WIDTH * (event >> 1);
+      last = positions[event];
+      positions[event] = NaN;
+      const index = areIndexes ? last : added;
+      const f = rows[row + KIND] >> 2;
+      const problem =
+        event % 2 === 0
+          ? builder.callOf(index, index, rows[row + PROCESS], f, rows[row + KEY], rows[row + INPUT], -1)
+          : builder.endOf(index, NaN, rows[row + PROCESS], f, rows[row + KIND] & 3, rows[row + OUTPUT], -1);
+      if (problem === undefined) continue;
+      if (window < Infinity) return false;
+      let before = event >> 1;
+      eachOperation(source, file, (lines) => {
+        if (before-- === 0) throw lines.error(`an operation that can come next (${problem})`);
+      });
     }
-    const [p, f, k, a, o, t, i, e] = values as Fields;
+    let kept = 0;
+    for (let row = 0; row < length; row++) {
+      if (Number.isNaN(positions[2 * row]) && Number.isNaN(positions[2 * row + 1])) continue;
+      for (let i = 0; i < WIDTH; i++) rows[WIDTH * kept + i] = rows[WIDTH * row + i];
+      positions[2 * kept] = positions[2 * row];
+      positions[2 * kept++ + 1] = positions[2 * row + 1];
+    }
+    [length, recent] = [kept, 0];
+    return true;
+  };
+
+  let isPossible = true;
+  let earliest = Infinity;
+  const torn = eachOperation(source, file, (lines) => {
+    if (2 * length === positions.length) {
+      const expected = Math.ceil(1.05 * lines.line * lines.scale);
+      if (added === 0) builder.expect(expected);
+      const room = Math.max(Math.ceil(1.5 * length), Math.min(expected, 3 * window));
+      [rows, positions] = [resized(rows, room * WIDTH), resized(positions, room * 2)];
+    }
+    const [p, f, k, a, o, t, i, e] = lines.values as unknown as Fields;
     const row = WIDTH * length;
     rows[row + PROCESS] = p;
     rows[row + KEY] = k === undefined ? -1 : builder.keys.indexOf(keyOf(k));
@@ -48,33 +121,17 @@ export function readNeutral<Ops extends Operations>(source: Source, file: string
     rows[row + KIND] = 4 * builder.names.indexOf(NAMES.get(f) as string) + OUTCOMES.indexOf(t);
     origin ??= typeof i === 'bigint' ? i : 0n;
     positions[2 * length] = position(i);
-    positions[2 * length++ + 1] = e === null ? NaN : position(e);
+    positions[2 * length + 1] = e === null ? NaN : position(e);
+    earliest = Math.min(earliest, positions[2 * length++]);
+    // Rows that remain are sorted again, so at least as many new ones must pay for that.
+    if (++recent < window || 2 * recent < length - window) return true;
+    isPossible = addBefore(earliest);
+    earliest = Infinity;
+    return isPossible;
   });
-  builder.expect(length);
-  const events = inOrder(positions.subarray(0, 2 * length), (event) => rows[WIDTH * (event >> 1) + PROCESS]);
-  // Times are too large for indexes, and several events may share one.
-  const areIndexes =
-    !origin &&
-    events.every(
-      (event, i) => positions[event] < NEVER && (i === 0 || positions[event] > positions[events[i - 1]]),
-    );
-  for (let i = 0; i < events.length; i++) {
-    const event = events[i];
-    const row = WIDTH * (event >> 1);
-    const index = areIndexes ? positions[event] : i;
-    const f = rows[row + KIND] >> 2;
-    const problem =
-      event % 2 === 0
-        ? builder.callOf(index, index, rows[row + PROCESS], f, rows[row + KEY], rows[row + INPUT], -1)
-        : builder.endOf(index, NaN, rows[row + PROCESS], f, rows[row + KIND] & 3, rows[row + OUTPUT], -1);
-    if (problem === undefined) continue;
-    let before = event >> 1;
-    eachOperation(source, file, (_, __, line) => {
-      if (before-- === 0)
-        throw new MalformedHistory({ file, line, column: 1 }, `an operation that can come next (${problem})`);
-    });
-  }
-  return { history: builder.finish(), marks: [], ...(torn && { torn }) };
+  return isPossible && addBefore(Infinity)
+    ? { history: builder.finish(), marks: [], ...(torn && { torn }) }
+    : undefined;
 }
 
 /** The values of {@link FIELDS}. */
@@ -89,45 +146,21 @@ type Fields = readonly [
   number | bigint | null,
 ];
 
-/** Passes on the values of each line, once they are checked. `scale` is {@link LineScanner.scale}. */
+/** Calls `visit` at each operation, once its values are checked, until it returns `false`. */
 function eachOperation(
   source: Source,
   file: string,
-  visit: (values: readonly unknown[], scale: () => number, line: number) => void,
+  visit: (lines: LineScanner) => boolean | void,
 ): Torn | undefined {
   const lines = new LineScanner(source, file, 'json', FIELDS);
-  const scale = (): number => lines.scale;
-  try {
-    while (lines.next()) {
-      const { line } = lines;
-      let { values } = lines;
-      if (!lines.scan()) {
-        const text = lines.text();
-        if (text.trim() === '') continue;
-        const value = parseJsonAt(text, file, line);
-        if (typeof value !== 'object' || value === null || Array.isArray(value))
-          throw new MalformedHistory({ file, line, column: 1 }, 'one operation, {"p":…,"f":…}', text);
-        values = FIELDS.map((field) => (value as Readonly<Record<string, unknown>>)[field]);
-      }
-      const wrong = wrongField(values);
-      if (wrong !== undefined) {
-        const [field, what] = wrong;
-        const where = { file, line, column: Math.max(0, lines.text().indexOf(`"${field}"`)) + 1 };
-        throw new MalformedHistory(
-          where,
-          `"${field}" to be ${what}`,
-          printJson(values[FIELDS.indexOf(field)]),
-        );
-      }
-      visit(values, scale, line);
-    }
-    return undefined;
-  } catch (error) {
-    if (lines.line === 1 || !lines.isTornBy(error)) throw error;
-    return { line: lines.line, bytes: lines.bytes };
-  } finally {
-    lines.close();
-  }
+  return lines.eachLine(() => {
+    if (!lines.scan() && !lines.parse('one operation, {"p":…,"f":…}')) return true;
+    const wrong = wrongField(lines.values);
+    if (wrong === undefined) return visit(lines);
+    const [field, what] = wrong;
+    const column = Math.max(0, lines.text().indexOf(`"${field}"`)) + 1;
+    throw lines.error(`"${field}" to be ${what}`, printJson(lines.values[FIELDS.indexOf(field)]), column);
+  });
 }
 
 /** The first field with a wrong value, and what it must be. */

@@ -269,7 +269,7 @@ function readLogEvents(
     const error = hasReason && typeof value === 'string' ? value : reason;
     events.push({
       map: {
-        process,
+        process: /^-?\d{1,9}$/.test(process) ? Number(process) : process,
         type,
         f,
         value: hasReason && error === value ? undefined : value,
