@@ -263,14 +263,10 @@ async function checkTransactions(
  * The requested level. For transactions, the default is the strongest one that can be checked: without calls,
  * real-time order is unknown.
  */
-function withLevel(
-  model: string,
-  level: Level | undefined,
-  { callTime }: History,
-): { readonly level?: Level } {
+function withLevel(model: string, level: Level | undefined, history: History): { readonly level?: Level } {
   if (level !== undefined) return { level };
   if (model !== 'list-append' && model !== 'rw-register') return {};
-  return { level: callTime.includes(UNKNOWN_CALL_TIME) ? 'serializable' : 'strict serializable' };
+  return { level: history.callTime.includes(UNKNOWN_CALL_TIME) ? 'serializable' : 'strict serializable' };
 }
 
 function tornAt(file: string, { line }: Torn): string {

@@ -2,11 +2,12 @@ import { availableMemory } from '../available-memory.ts';
 import type { History, Key, Operations } from '../history.ts';
 import { sharedBuffer } from './packed-lists.ts';
 import { NOTHING, NULL, ValueEncoder } from './values.ts';
-import { NEVER, mapColumns, type Columns, historyWith } from './table.ts';
+import { NEVER, mapColumns, type Columns, historyWithTimes } from './table.ts';
+import { TimeColumn } from './time-column.ts';
 import { numberIn } from '../tools/groups.ts';
 
-/** The columns take 50 bytes for each operation, and the checks of registers 20. */
-const BYTES_PER_ROW = 70;
+/** The columns take 29 to 34 bytes for each operation, and the check of many registers 2. */
+const BYTES_PER_ROW = 35;
 const SAMPLE_ROWS = 1000;
 
 /** A history does not fit into memory. */
@@ -33,11 +34,13 @@ export class TableBuilder<Ops extends Operations = Operations> {
   readonly nodes: Dictionary<string> = new Dictionary();
   readonly errors: Dictionary<string> = new Dictionary();
   #length = 0;
-  #columns = allocate(1024);
-  /** The row of each process's last operation while it is pending, also after an `info`, otherwise −1. */
+  #columns = emptyColumns();
+  readonly #callTime = new TimeColumn();
+  readonly #returnTime = new TimeColumn();
+  /** The row of each process's last operation while it is pending, otherwise −1. After an `info`, it is `-2 - row`. */
   readonly #pending = new Map<number, number>();
   #last = -1;
-  #expected = 0;
+  #expected = 1024;
 
   /**
    * Prepares for about this number of rows, so that they need not be moved. Rows that are not added take no memory. Throws
@@ -47,7 +50,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     const available = availableMemory();
     if (available !== undefined && rows * BYTES_PER_ROW > available)
       throw new HistoryTooLong(rows, available);
-    this.#expected = Math.ceil(rows);
+    this.#expected = Math.max(1024, Math.ceil(rows));
   }
 
   /** Whether there are just enough rows to estimate the length of the history, see {@link TableBuilder.expectMore}. */
@@ -72,8 +75,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     input: number,
     node: number,
   ): string | undefined {
-    const pending = this.#pending.get(process) ?? -1;
-    if (pending >= 0 && !this.#hasEnded(pending))
+    if ((this.#pending.get(process) ?? -1) >= 0)
       return `process ${process} invokes ${this.names.entries[f]} before its last operation has ended`;
     if (f > 255) return `${this.names.entries[f]} is the 257th operation name, and the limit is 256`;
     const problem = this.#checkIndex(index);
@@ -86,12 +88,14 @@ export class TableBuilder<Ops extends Operations = Operations> {
     to.outcome[row] = 2;
     to.call[row] = index;
     to.return[row] = NEVER;
-    to.callTime[row] = time;
-    to.returnTime[row] = Infinity;
     to.input[row] = input;
     to.output[row] = NOTHING;
     to.node[row] = node;
     to.error[row] = -1;
+    if (to.process[row] !== process) this.#widen('process', row, process);
+    if (to.key[row] !== key) this.#widen('key', row, key);
+    if (to.node[row] !== node) this.#widen('node', row, node);
+    this.#callTime.set(row, time);
     this.#pending.set(process, row);
     return undefined;
   }
@@ -101,7 +105,6 @@ export class TableBuilder<Ops extends Operations = Operations> {
    * follow an `info` of the same operation: its answer came late. Returns why the event is invalid here, or
    * `undefined`.
    */
-
   endOf(
     index: number,
     time: number,
@@ -111,37 +114,43 @@ export class TableBuilder<Ops extends Operations = Operations> {
     output: number,
     error: number,
   ): string | undefined {
-    const row = this.#pending.get(process) ?? -1;
-    if (row < 0 || (outcome === 2 && this.#hasEnded(row)))
-      return `process ${process} ends ${this.names.entries[f]}, but has no pending operation`;
+    const pending = this.#pending.get(process) ?? -1;
+    const row = pending < 0 && outcome !== 2 ? -2 - pending : pending;
+    if (row < 0) return `process ${process} ends ${this.names.entries[f]}, but has no pending operation`;
     const to = this.#columns;
     if (to.f[row] !== f)
       return `process ${process} ends ${this.names.entries[f]}, but its pending operation is ${this.names.entries[to.f[row]]}`;
     const problem = this.#checkIndex(index);
     if (problem !== undefined) return problem;
-    if (outcome !== 2) {
-      this.#pending.set(process, -1);
-      to.return[row] = index;
-    }
+    this.#pending.set(process, outcome === 2 ? -2 - row : -1);
+    if (outcome !== 2) to.return[row] = index;
     to.outcome[row] = outcome;
     // A read without a result found nothing: many programs omit null when they print JSON.
     if (outcome === 0)
       to.output[row] = output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
-    to.returnTime[row] = time;
     to.error[row] = error;
+    if (to.error[row] !== error) this.#widen('error', row, error);
+    this.#returnTime.set(row, time);
     return undefined;
   }
 
-  /** Whether the pending operation of a process has ended with `info`. */
-  #hasEnded(row: number): boolean {
-    return this.#columns.returnTime[row] !== Infinity;
+  /** Stores a number that does not fit into its column, in a wider one. */
+  #widen(name: 'process' | 'key' | 'node' | 'error', row: number, value: number): void {
+    const narrow = this.#columns[name];
+    if (narrow instanceof Int32Array) return;
+    const Wider = (value << 16) >> 16 === value ? Int16Array : Int32Array;
+    const wider = new Wider(sharedBuffer(narrow.length * Wider.BYTES_PER_ELEMENT) as ArrayBuffer);
+    wider.set(narrow.subarray(0, this.#length));
+    wider[row] = value;
+    this.#columns[name] = wider;
   }
 
   finish(): History<Ops> {
+    for (const row of this.#pending.values()) if (row >= 0) this.#returnTime.set(row, Infinity);
     // The first access to memory is slow, so columns are not copied. That of further rows was never used, and therefore does not exist.
     const columns = mapColumns(this.#columns, (column) => column.subarray(0, this.#length));
     const lists = this.encoder.lists.finish();
-    return historyWith<Ops>({
+    const data = {
       length: this.#length,
       names: this.names.entries,
       keys: this.keys.entries,
@@ -149,13 +158,24 @@ export class TableBuilder<Ops extends Operations = Operations> {
       errors: this.errors.entries,
       values: lists ? Object.assign(this.encoder.values, { lists }) : this.encoder.values,
       ...columns,
-    });
+    };
+    return historyWithTimes(data, { callTime: this.#callTime, returnTime: this.#returnTime });
   }
 
   /** Makes room for another row, and returns its number. Replaces the columns if they are full. */
   #addRow(): number {
-    if (this.#length === this.#columns.f.length)
-      this.#columns = allocate(Math.max(this.#length * 2, this.#expected), this.#columns);
+    if (this.#length === this.#columns.f.length) {
+      const rows = Math.max(this.#length * 2, this.#expected);
+      this.#columns = mapColumns(this.#columns, (column) => {
+        // In shared memory, if available, so that it can be sent to workers without copying.
+        const Type = column.constructor as new (buffer: ArrayBufferLike) => typeof column;
+        const larger = new Type(sharedBuffer(rows * column.BYTES_PER_ELEMENT));
+        larger.set(column);
+        return larger;
+      });
+      this.#callTime.grow(rows);
+      this.#returnTime.grow(rows);
+    }
     return this.#length++;
   }
 
@@ -184,25 +204,17 @@ export class Dictionary<T extends string | number> {
   }
 }
 
-/** Creates columns in shared memory, if available, so that they can be sent to workers without copying. */
-function allocate(rows: number, from?: Columns): Columns {
-  const u8 = () => new Uint8Array(sharedBuffer(rows));
-  const i32 = () => new Int32Array(sharedBuffer(rows * 4));
-  const f64 = () => new Float64Array(sharedBuffer(rows * 8));
-  const columns: Columns = {
-    f: u8(),
-    process: i32(),
-    key: i32(),
-    outcome: u8(),
-    call: i32(),
-    return: i32(),
-    callTime: f64(),
-    returnTime: f64(),
-    input: i32(),
-    output: i32(),
-    node: i32(),
-    error: i32(),
+function emptyColumns(): Columns {
+  return {
+    f: new Uint8Array(),
+    process: new Int8Array(),
+    key: new Int8Array(),
+    outcome: new Uint8Array(),
+    call: new Int32Array(),
+    return: new Int32Array(),
+    input: new Int32Array(),
+    output: new Int32Array(),
+    node: new Int8Array(),
+    error: new Int8Array(),
   };
-  if (from) for (const name of Object.keys(columns) as (keyof Columns)[]) columns[name].set(from[name]);
-  return columns;
 }

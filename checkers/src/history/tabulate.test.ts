@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonical, decode, sameCodes, ValueEncoder } from './values.ts';
 import { HistoryTooLong, TableBuilder } from './builder.ts';
+import { dataOf, historyWith, select } from './table.ts';
 import { tabulate } from './tabulate.ts';
 
 test('any JSON value can be decoded from its code, and equal values have equal canonical codes', () => {
@@ -89,9 +90,65 @@ test('an answer after an info completes the operation, at the time when it came'
     ).toThrow(`event ${type === 'ok' ? 3 : 2}: process 3 ends write, but has no pending operation`);
 });
 
+test('columns widen for any processes, times and numbers of names, and lose nothing', () => {
+  const time = fc.oneof(fc.nat(), fc.integer(), fc.maxSafeInteger(), fc.double()).map((any) => any + 0);
+  const process = fc.oneof(
+    fc.integer(),
+    fc.integer({ min: -130, max: 130 }),
+    fc.constantFrom(32_767, 32_768, -32_769),
+  );
+  const row = fc.record({
+    process,
+    callTime: time,
+    returnTime: time,
+    type: fc.constantFrom('ok', 'fail', 'info', 'none'),
+  });
+  const rows = fc.uniqueArray(row, { minLength: 1, selector: (one) => one.process });
+  // Earlier rows fill the columns up to where they must widen or grow.
+  const filled = fc.constantFrom(0, 60, 125, 1020);
+  const losesNothing = (
+    drawn: typeof rows extends fc.Arbitrary<infer Rows> ? Rows : never,
+    before: number,
+  ): void => {
+    const all = [
+      ...Array.from({ length: before }, (_, i) => ({
+        process: 0,
+        callTime: i,
+        returnTime: i + 1,
+        type: 'fail',
+      })),
+      ...drawn,
+    ];
+    const expected = all.map(({ process, callTime, returnTime, type }, i) => ({
+      process,
+      key: `k${i}`,
+      node: `n${i}`,
+      callTime,
+      ...(type === 'none' ? { returnTime: Infinity, error: undefined } : { returnTime, error: `e${i}` }),
+    }));
+    const { history } = tabulate(
+      expected.flatMap(({ process, key, node, callTime, returnTime, error }, i) => [
+        { type: 'invoke', f: 'read', process, key, node, time: callTime },
+        ...(error ? [{ type: all[i].type, f: 'read', process, error, time: returnTime }] : []),
+      ]),
+    );
+    const from = Math.max(0, before - 100);
+    const last = select(history, [...all.keys()].slice(from));
+    expect([...last]).toMatchObject(expected.slice(from));
+    expect([...history].slice(from)).toMatchObject(expected.slice(from));
+    // A copy has the times as arrays, and afterwards the history itself.
+    for (const expanded of [historyWith(dataOf(history)), history])
+      expect([0, from].map((id) => expanded.operation(id))).toMatchObject([expected[0], expected[from]]);
+    expect([...history.callTime].join()).toBe(expected.map((one) => one.callTime).join());
+    expect([...history.returnTime].join()).toBe(expected.map((one) => one.returnTime).join());
+  };
+  fc.assert(fc.property(rows, filled, losesNothing));
+  losesNothing(fc.sample(rows, 1)[0], 2 ** 15 + 2);
+});
+
 test('a history that does not fit into memory is refused before it is read', () => {
   const builder = new TableBuilder();
   builder.expect(1e6);
   expect(() => builder.expect(1e12)).toThrow(HistoryTooLong);
-  expect(() => builder.expect(1e12)).toThrow(/1000000 million operations.* 70000 GB/);
+  expect(() => builder.expect(1e12)).toThrow(/1000000 million operations.* 35000 GB/);
 });

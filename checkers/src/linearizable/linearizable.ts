@@ -78,7 +78,8 @@ function check<Ops extends Operations>(
   const found: KeyDecision[] = [];
   let operations = 0;
   for (const one of decide(history, model, { ...context, deadline }, validWitness)) {
-    found.push(one);
+    // An order keeps the memory of its search.
+    found.push(one.valid === true && !proof ? { ...one, order: noOrder } : one);
     context.progress?.((operations += one.length) / history.length);
   }
   const anomalies: Anomaly[] = [];
@@ -120,6 +121,8 @@ function check<Ops extends Operations>(
   };
   return withExtents(verdict, whole, model, context);
 }
+
+const noOrder = (): readonly number[] => [];
 
 const DISAGREEMENT =
   'two algorithms of this package disagree: `equals` of your model contradicts its `step`, or, for a model of this package, please report the history';

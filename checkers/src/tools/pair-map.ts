@@ -58,7 +58,7 @@ export class PairMap {
   }
 }
 
-function hash(first: number, second: number): number {
+export function hash(first: number, second: number): number {
   let mixed = Math.imul(first, 0x9e3779b1) ^ Math.imul(second, 0x85ebca6b);
   mixed ^= mixed >>> 15;
   mixed = Math.imul(mixed, 0xc2b2ae35);

@@ -51,11 +51,15 @@ export const columnNames = [
 
 export type Packed = Readonly<Record<(typeof columnNames)[number], Uint8Array>>;
 
+type IntegerColumn = Int8Array | Int16Array | Int32Array;
+type Numbered = 'process' | 'key' | 'node' | 'error';
+
 /**
  * The columns to pack. Times are computed when they are needed, because the first access to the memory of another column takes
  * longer than that.
  */
-export interface ColumnsToPack extends Omit<Columns, 'start' | 'end' | 'second'> {
+export interface ColumnsToPack
+  extends Omit<Columns, 'start' | 'end' | 'second' | Numbered>, Readonly<Record<Numbered, IntegerColumn>> {
   readonly start: (row: number) => number;
   readonly end: (row: number) => number;
   /** Absent if no input is a pair. */
@@ -113,7 +117,7 @@ function whatHappened({ f, outcome }: ColumnsToPack): ColumnPart {
   };
 }
 
-function increments(column: Int32Array): ColumnPart {
+function increments(column: IntegerColumn): ColumnPart {
   return (into, from, count) => {
     for (let i = 0; i < count; i++) into[i] = (column[from + i] as number) + 1;
   };
@@ -156,7 +160,7 @@ function packedValues({ input, output, second, key }: ColumnsToPack, name: keyof
 }
 
 /** The number of different keys, including none. */
-function slotsOf(key: Int32Array): number {
+function slotsOf(key: IntegerColumn): number {
   let slots = 0;
   for (let i = 0; i < key.length; i++) slots = Math.max(slots, (key[i] as number) + 2);
   return slots;

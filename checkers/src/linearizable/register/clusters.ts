@@ -1,6 +1,6 @@
 import { READ, CAS_REFUSED, SKIP, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
 import { NEVER } from '../../history/table.ts';
-import { PairMap } from '../../tools/pair-map.ts';
+import { hash } from '../../tools/pair-map.ts';
 
 /** Instead of a row: the value was there from the beginning. */
 export const INITIAL: number = -1;
@@ -201,15 +201,26 @@ export function numberValues({ length, kind, value, initial, history }: Register
   const of = new Int32Array(length).fill(-1);
   const writer = new Int32Array(length + keys).fill(INITIAL, 0, keys);
   const distinct = new Uint8Array(keys).fill(1);
-  const numbers = new PairMap(length / 2);
+  const writes = (i: number): boolean => kind[i] !== SKIP && kind[i] !== READ && kind[i] !== CAS_REFUSED;
+  let most = 1;
+  for (let i = 0; i < length; i++) if (writes(i)) most++;
+  // A hash table of the numbers alone, or 0, because their writers have the keys and values. A `PairMap` is three times as large.
+  const numbers = new Int32Array(2 ** Math.ceil(Math.log2(2 * most)));
+  const slotOf = (k: number, v: number): number => {
+    for (let slot = hash(k, v); ; slot++) {
+      const c = numbers[(slot &= numbers.length - 1)];
+      if (c === 0 || (value[writer[c]] === v && key[writer[c]] === k)) return slot;
+    }
+  };
   let count = keys;
   for (let i = 0; i < length; i++) {
-    if (kind[i] === SKIP || kind[i] === READ || kind[i] === CAS_REFUSED) continue;
-    if (value[i] !== initial && numbers.add(key[i], value[i], count) === count) {
-      of[i] = count;
+    if (!writes(i)) continue;
+    const slot = slotOf(key[i], value[i]);
+    if (value[i] !== initial && numbers[slot] === 0) {
+      of[i] = numbers[slot] = count;
       writer[count++] = i;
     } else distinct[key[i] + 1] = 0;
   }
-  const find = (k: number, v: number): number => (v === initial ? k + 1 : Math.max(-1, numbers.get(k, v)));
+  const find = (k: number, v: number): number => (v === initial ? k + 1 : numbers[slotOf(k, v)] || -1);
   return { of, find, count, writer: writer.subarray(0, count), distinct };
 }

@@ -23,20 +23,22 @@ export function densePositions(history: Pick<History, 'length' | 'call' | 'retur
     if (r !== NEVER && r > last) last = r;
   }
   if (last < 16 * length + 1024) return { call, return: returned, last };
-  const used = new Float64Array(2 * length).fill(Infinity);
-  for (let i = 0; i < length; i++) {
-    used[2 * i] = call[i];
-    if (returned[i] !== NEVER) used[2 * i + 1] = returned[i];
+  // The position in the high half and the event in the low half, because a sort without a comparator is ten times faster.
+  const events = new BigUint64Array(2 * length);
+  const halves = new Int32Array(events.buffer);
+  const low = new Int32Array(BigUint64Array.of(1n).buffer).indexOf(1);
+  for (let event = 0; event < 2 * length; event++) {
+    halves[2 * event + low] = event;
+    halves[2 * event + 1 - low] = (event % 2 === 0 ? call : returned)[event >> 1];
   }
-  const order = Uint32Array.from(used, (_, i) => i).sort((a, b) => used[a] - used[b] || a - b);
-  const dense = new Int32Array(2 * length).fill(NEVER);
+  events.sort();
+  const dense = [new Int32Array(length), new Int32Array(length).fill(NEVER)];
   let position = 0;
-  for (const i of order) if (used[i] !== Infinity) dense[i] = position++;
-  return {
-    call: Int32Array.from({ length }, (_, i) => dense[2 * i]),
-    return: Int32Array.from({ length }, (_, i) => dense[2 * i + 1]),
-    last: position - 1,
-  };
+  for (; position < 2 * length && halves[2 * position + 1 - low] !== NEVER; position++) {
+    const event = halves[2 * position + low];
+    dense[event % 2][event >> 1] = position;
+  }
+  return { call: dense[0], return: dense[1], last: position - 1 };
 }
 
 /** For each position, the row that is invoked or returns there; −1 for none, or if `matters` excludes it. */
