@@ -54,6 +54,7 @@ const rows: readonly Row[] = [
     [
       ['jsonl of a Go program', 'go'],
       ['jsonl of a Python program', 'python'],
+      ['jsonl of a Java program', 'java'],
       ['Jepsen’s EDN', 'edn'],
       ['Jepsen’s history.txt', 'text'],
     ] as const
@@ -67,6 +68,12 @@ const rows: readonly Row[] = [
     name: 'registers, neutral, in the order of returns, without a report',
     path: 'neutral.jsonl',
     write: (path) => writeNeutral(path, registers),
+    options: ['--json'],
+  },
+  {
+    name: 'Jepsen’s own test of registers: five values, compare-and-sets and short keys, without a report',
+    path: 'cas.edn',
+    write: (path) => writeShape(path, { ...registers, clients: 10, keys: 5000, values: 5, cas: true }, 'edn'),
     options: ['--json'],
   },
   {

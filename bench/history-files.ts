@@ -112,16 +112,30 @@ const shapes = {
   /** Python's `json.dumps` with `time.time_ns()`, names of clients and keys, and a field of its own. */
   python: ({ time, process, f, key, value = null }, type) =>
     `{"time": ${1_790_000_000_000_000_000n + BigInt(time)}, "process": "client-${process}", "type": "${type}", "f": "${f}", "key": "k${key}", "value": ${JSON.stringify(value).replace(',', ', ')}, "attempt": 1}`,
+  /** Jackson with `System.nanoTime()`, the names of threads, and null for every absent field. */
+  java: ({ time, process, f, key, value = null }, type) =>
+    JSON.stringify({
+      process: `pool-1-thread-${process}`,
+      type,
+      f,
+      key: `key-${key}`,
+      value,
+      error: null,
+      time: 86_400e9 + time,
+    }),
   /** Jepsen with `jepsen.independent`. */
   edn: (event, type, index) =>
-    `{:index ${index}, :time ${event.time}, :type :${type}, :process ${event.process}, :f :${event.f}, :value ${jepsenValue(event)}}`,
+    `{:index ${index}, :time ${event.time}, :type :${jepsenType(event, type)}, :process ${event.process}, :f :${event.f}, :value ${jepsenValue(event)}}`,
   /** The same in Jepsen's `history.txt`. */
-  text: (event, type) => `${event.process}\t:${type}\t:${event.f}\t${jepsenValue(event)}`,
+  text: (event, type) => `${event.process}\t:${jepsenType(event, type)}\t:${event.f}\t${jepsenValue(event)}`,
 } satisfies Record<string, (event: RegisterEvent, type: string, index: number) => string>;
 
-/** Jepsen repeats the input of a write in its completion. */
+/** In Jepsen, a compare-and-set that is refused fails. */
+const jepsenType = ({ value }: RegisterEvent, type: string): string => (value === false ? 'fail' : type);
+
+/** Jepsen repeats the input of a write or a compare-and-set in its completion. */
 const jepsenValue = ({ f, key, input, value }: RegisterEvent): string =>
-  printEdn([key, (f === 'write' ? input : value) ?? null]);
+  printEdn([key, (f === 'read' ? value : input) ?? null]);
 
 export async function writeShape(
   file: string,
