@@ -53,12 +53,19 @@ export async function requestOnce<Answer>(
   }
 }
 
+/** Each node is asked five times a second, so its connection is kept. It closes itself when it is idle. */
+const polls = new HttpClient({ connectMs: CONNECT_MS });
+
 /** The variables that the node publishes for debugging, such as the state of its Raft library. */
 export async function variablesOf<Variables>(node: Node, context: SystemContext): Promise<Variables> {
   using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
-  const reply = await fetch(`http://${node.address('client')}/debug/vars`, { signal: limit.signal });
-  if (!reply.ok) throw new Error(`etcd answered ${reply.status} to /debug/vars`);
-  return (await reply.json()) as Variables;
+  const reply = await polls.request({
+    address: node.address('client'),
+    path: '/debug/vars',
+    signal: limit.signal,
+  });
+  if (reply.status !== 200) throw new Error(`etcd answered ${reply.status} to /debug/vars`);
+  return JSON.parse(reply.text) as Variables;
 }
 
 /**

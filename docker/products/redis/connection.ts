@@ -88,6 +88,8 @@ async function createTemplate() {
     disableClientInfo: true,
     disableOfflineQueue: true,
     maintNotifications: 'disabled',
+    // The signal ends a command. The library's own limit of 5 s would set a timer for each.
+    commandOptions: { timeout: undefined },
   });
 }
 

@@ -1,3 +1,4 @@
+import { setImmediate as endOfTurn } from 'node:timers/promises';
 import { type Connection, NotApplied } from '../../../harness/index.ts';
 import type { RedisConnection } from './connection.ts';
 import { ConnectionPool } from './connection-pool.ts';
@@ -19,7 +20,7 @@ export function sentinelStore({ node, nodes, settings }: Connection): RedisStore
   const connections = new ConnectionPool();
   const addresses = new Set(nodes.map((one) => one.address('redis')));
   const primary = async (signal: AbortSignal): Promise<RedisConnection> => {
-    const address = await primaryAddress(await connections.get(node.address('sentinel'), signal), signal);
+    const address = await primaryAddress(node.address('sentinel'), connections, signal);
     if (!addresses.has(address))
       throw new NotApplied(
         `the Sentinel of ${node.name} reports ${address} as the primary, which is not a node`,
@@ -48,8 +49,26 @@ export function sentinelStore({ node, nodes, settings }: Connection): RedisStore
   };
 }
 
+/** The questions for the primary that have not been sent yet, by the Sentinel's address. */
+const unsent = new Map<string, Promise<string>>();
+
+/**
+ * Operations that begin in the same turn of the event loop share one question, over the connection of the first. It is sent after all
+ * of them have begun, so no operation uses an older answer than if it had asked by itself.
+ */
+function primaryAddress(sentinel: string, connections: ConnectionPool, signal: AbortSignal): Promise<string> {
+  const question =
+    unsent.get(sentinel) ??
+    endOfTurn().then(async () => {
+      unsent.delete(sentinel);
+      return await askForPrimary(await connections.get(sentinel, signal), signal);
+    });
+  unsent.set(sentinel, question);
+  return question;
+}
+
 /** Any error here means that the operation was not applied, because its command has not been sent yet. */
-async function primaryAddress(sentinel: RedisConnection, signal: AbortSignal): Promise<string> {
+async function askForPrimary(sentinel: RedisConnection, signal: AbortSignal): Promise<string> {
   const address = await sentinel.send(GET_PRIMARY, signal).catch((cause: unknown) => {
     throw new NotApplied(`no primary: ${(cause as Error).message}`, { cause });
   });
