@@ -9,6 +9,7 @@ import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, relative } from 'node:path';
 import { execaSync } from 'execa';
 import { rolldown, RolldownMagicString, type Plugin } from 'rolldown';
+import { dts } from 'rolldown-plugin-dts';
 import { Visitor } from 'rolldown/utils';
 import products from './docker/products/package.json' with { type: 'json' };
 
@@ -84,7 +85,6 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
   });
   const { output } = await bundle.write({
     dir: dist,
-    sourcemap: true,
     comments: false,
     codeSplitting: {
       groups: Object.entries(GROUPS).map(([name, test], i, all) => ({
@@ -99,7 +99,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
   const modules = output.flatMap((chunk) => (chunk.type === 'chunk' ? chunk.moduleIds : []));
   writeLicenses(modules, join(dist, 'LICENSES.txt'));
   for (const file of filesOf(folder, assets)) cpSync(join(folder, file), join(dist, file));
-  declare(folder, sources, exported);
+  await declare(folder, sources, filesOf(folder, exported));
 }
 
 const filesOf = (folder: string, patterns: readonly string[]): readonly string[] =>
@@ -125,8 +125,12 @@ const sourcesOfExports = (folder: string): string[] =>
 
 const startingWith = (name: string): RegExp => new RegExp(`^${name}(/|$)`);
 
-/** Write the declarations of the exports, and of everything that they refer to. */
-function declare(folder: string, sources: string, exported: readonly string[]): void {
+/**
+ * Write the declarations: a file for each export, and chunks with the types that several use, so that each type exists once.
+ * The compiler writes a file for each source, and npm takes milliseconds for each file.
+ */
+async function declare(folder: string, sources: string, exported: readonly string[]): Promise<void> {
+  const unbundled = join(folder, 'dist/unbundled');
   const config = join(folder, 'dist/tsconfig.json');
   const options = {
     noEmit: false,
@@ -135,21 +139,24 @@ function declare(folder: string, sources: string, exported: readonly string[]): 
     // `npm run check:types` checks them.
     noCheck: true,
     rootDir: join('..', sources),
-    outDir: '.',
+    outDir: unbundled,
   };
+  const files = exported.map((file) => `../${file}`);
   writeFileSync(
     config,
-    JSON.stringify({
-      extends: relative(dirname(config), join(root, 'tsconfig.json')),
-      compilerOptions: options,
-      include: exported.map((pattern) => `../${pattern}`),
-      exclude: ['../**/*.test.ts'],
-    }),
+    JSON.stringify({ extends: join(root, 'tsconfig.json'), compilerOptions: options, files }),
   );
   execaSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config], {
     stdio: 'inherit',
   });
-  rmSync(config);
+  const names = exported.map((file) => relative(sources, file).replace(/ts$/, 'd'));
+  const bundle = await rolldown({
+    input: Object.fromEntries(names.map((name) => [name, join(unbundled, `${name}.ts`)])),
+    external: [/^node:/, ...Object.keys(manifestOf(folder).peerDependencies ?? {}).map(startingWith)],
+    plugins: [dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+  });
+  await bundle.write({ dir: join(folder, 'dist'), chunkFileNames: 'chunks/[name]-[hash].js' });
+  for (const path of [config, unbundled]) rmSync(path, { recursive: true });
 }
 
 /**
@@ -181,8 +188,7 @@ const locations = (folder: string, entries: ReadonlySet<string>): Plugin => ({
           edited.overwrite(path.end - "ts'".length, path.end, "js'");
         },
       }).visit(this.parse(code, { lang: 'ts' }));
-      // Lines stay the same, and source maps need no columns here.
-      return { code: edited.toString(), map: null };
+      return edited.toString();
     },
   },
 });

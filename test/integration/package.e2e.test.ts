@@ -42,7 +42,7 @@ let released: string;
 
 /**
  * An empty folder after `npm init -y`, with the packages of a release, which is made in a copy of this repository. Types of
- * Node and Valibot come from this project, so that no registry is needed.
+ * Node come from this project, so that no registry is needed.
  */
 beforeAll(() => {
   for (const folder of [packed, project, clone]) mkdirSync(folder);
@@ -62,7 +62,7 @@ beforeAll(() => {
   for (const name of ['knossos-js', 'labrys'])
     copyFileSync(join(clone, `${name}-9.8.7-rc.1.tgz`), join(packed, `${name}.tgz`));
   const pack = ['pack', '--silent', '--pack-destination', packed];
-  for (const types of ['@types/node', 'undici-types', 'valibot'])
+  for (const types of ['@types/node', 'undici-types'])
     succeed('npm', [...pack, '--ignore-scripts'], join(root, 'node_modules', types));
   succeed('npm', ['init', '-y']);
   const files = readdirSync(packed).map((file) => join(packed, file));
@@ -81,11 +81,20 @@ test('a release has one version everywhere, and prints the commands that publish
   expect(released).toContain('npm publish labrys-9.8.7-rc.1.tgz --tag next');
 });
 
-test('it is small, and lacks nothing that its files import', () => {
+test('it is small, and has few files, because npm takes milliseconds for each', () => {
   const sizes = globSync('node_modules/**/*', { cwd: project, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => readFileSync(join(entry.parentPath, entry.name)).length);
-  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(60e6);
+  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(15e6);
+  expect(sizes.length).toBeLessThan(850);
+});
+
+test('a type that several exports use is declared once, with its doc comment', () => {
+  const types = globSync('node_modules/labrys/dist/**/*.d.ts', { cwd: project })
+    .map((file) => readFileSync(join(project, file), 'utf8'))
+    .join('\n');
+  expect(types.match(/\binterface Workload\b/g)).toHaveLength(1);
+  expect(types).toMatch(/did not take effect and never will[^/]*\/\s*(export )?declare class NotApplied/);
 });
 
 test('it has all systems, workloads and faults', () => {
