@@ -1,5 +1,5 @@
 /**
- * The processor time of the installed packages, now and at an earlier commit: their installation, short commands, and load at full
+ * The processor time of the installed packages, now and at an earlier commit: their installation, short commands, simulated nights, and load at full
  * speed. `npm run bench -- package [COMMIT [ROUNDS [ROWS]]]`, where ROWS is a pattern for the names of rows. Both run in turns, so
  * that they see the same machine. The earlier commit's dependencies are installed for it. The load needs `etcd` and `redis-server`.
  */
@@ -7,6 +7,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { TrendLine } from '../harness/report/nights/trend.ts';
 
 const [before = 'HEAD', rounds = '5', rows = ''] = process.argv.slice(2);
 const root = join(import.meta.dirname, '..');
@@ -91,11 +92,36 @@ const load = (system: string) => (project: string) => {
   return Math.round(metrics.ok / Number(readFileSync(join(project, 'own-time'), 'utf8')));
 };
 
+/** The tests and the virtual seconds that a night of Raft simulates, for each second of processor time. */
+function night(project: string): { readonly tests: number; readonly seconds: number } {
+  // With a budget of less than a minute, eddfacfb runs a single test.
+  const command = `${LABRYS} nightly 'raft --runtime sim --nemesis swarm --time 15s' --budget 2m --quiet || [ $? = 2 ]`;
+  const { ms } = run(project, command, /report/);
+  const lines = readFileSync(join(project, 'results/trend.jsonl'), 'utf8').trim().split('\n');
+  const runs = lines.map((line) => JSON.parse(line) as TrendLine);
+  const { tests, seconds } = runs.at(-1)?.searched ?? {
+    tests: runs.length,
+    seconds: runs.reduce((sum, one) => sum + one.seconds, 0),
+  };
+  return { tests: (1000 * tests) / ms, seconds: (1000 * seconds) / ms };
+}
+
+/** The median of Raft's first seeded bugs. Each is looked for with one seed after another. */
+function timeToBug(project: string): number {
+  const bugs = ['stale-read', 'ack-before-commit', 'vote-before-sync', 'compares-lengths', 'counts-old-terms'];
+  const search = (bug: string): string =>
+    `for seed in {1..20}; do ${LABRYS} test raft --bug ${bug} --runtime sim --nemesis swarm --seed $seed; [ $? = 1 ] && break; done`;
+  return bugs.map((bug) => run(project, search(bug), /✗/).ms).toSorted((a, b) => a - b)[2] as number;
+}
+
 const ROWS: Readonly<Record<string, (project: string) => number>> = {
   'empty folder to the first verdict, ms': firstVerdict,
   'check of 100 operations, --json, ms': time('check history.jsonl --json', /"verdict":"pass"/),
   'check with a report, ms': time('check history.jsonl', /history\.jsonl: valid/),
   'local run of one second, ms': time('test ./idle.mjs --time 1s --seed 1', /is linearizable/),
+  'simulated tests in an hour': (project) => Math.round(3600 * night(project).tests),
+  'simulated seconds in a second': (project) => Math.round(night(project).seconds),
+  'until a seeded bug is found, ms': timeToBug,
   'load on etcd, operations/s': load('etcd'),
   'load on Redis, operations/s': load('redis'),
 };
