@@ -3,14 +3,12 @@
  * take minutes, and no test should wait for that. Without an engine, there is nothing to do.
  */
 import { agentImage } from '../harness/provision/docker/agent/agent.ts';
-import { programImage } from '../harness/provision/docker/agent/programs.ts';
 import { findTestEnvironment } from '../harness/provision/docker/testing/test-environment.ts';
-import { shaper } from '../harness/agent/native/build.ts';
 import { ensureImage } from '../harness/provision/docker/image/image.ts';
 import { machineImage } from '../harness/provision/ssh/testing/machines.ts';
 
 const { engine } = await findTestEnvironment();
 const until = AbortSignal.timeout(15 * 60_000);
 if (engine)
-  for (const image of [await agentImage(engine, console.log), machineImage, programImage(shaper)])
+  for (const image of [agentImage(), machineImage])
     await ensureImage(engine.docker, image, console.log, until);

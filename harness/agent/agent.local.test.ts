@@ -140,7 +140,7 @@ describe.skipIf(!unlessInside.here)(`the network agent${unlessInside.reason}`, (
     const agent = new Agent(child.stdin, child.stdout);
     await agent.request('create-namespace', 'n1');
     await agent.request('expect', 'n1', '1-1');
-    const pending = agent.request('received', 'n1', '1-1', 1, 64, 5000);
+    const pending = agent.request('received', '1-1', 1, 5000);
     child.kill('SIGKILL');
     await expect(pending).rejects.toThrow('the agent is gone: ');
     await expect(agent.request('create-namespace', 'n3')).rejects.toThrow('the agent is gone: ');

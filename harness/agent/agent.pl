@@ -12,8 +12,7 @@
 #                                   or its network closes nothing
 #
 #   create-namespace NAME         create a network namespace -> ok PATH, for nsenter --net=PATH
-#   enter NAME PATH               open an existing namespace, such as /proc/PID/ns/net, as NAME. Repeat it after a node
-#                                 has restarted with a new namespace.
+#   enter NAME PATH               open an existing namespace, such as /proc/PID/ns/net, as NAME
 #   bridge NAME DEVICE MAC ADDRESS MASK [ADDRESS6]
 #                                 create a bridge and bring it up; fails with "File exists"
 #   veth NAME BRIDGE PORT OTHER DEVICE MAC ADDRESS MASK [ADDRESS6]
@@ -42,8 +41,7 @@ use constant { UP => 0x41, COMPLETE_AND_PERMANENT => 6, ETHERNET => 1, NO_CHECKS
 use constant FORCE_BUFFER_SIZES => 33, 32;   # SO_RCVBUFFORCE and SO_SNDBUFFORCE, which need CAP_NET_ADMIN
 
 our %namespaces;      # name -> { handle, socket, port }, with IPv6 also { socket6, port6, device }
-our %probe_commands;  # command -> function that starts a task
-our %tasks;           # request id -> { due, poll }: probes in progress
+our %tasks;           # request id -> { due, poll }: commands in progress, see links/probes.pl
 
 my %commands = (
     'create-namespace' => \&create_namespace, enter => \&enter, bridge => \&bridge, veth => \&veth,
@@ -82,12 +80,18 @@ sub serve {
 sub handle_request {
     my ($id, $command, @arguments) = split ' ', $_[0];
     return unless defined $command;
-    read_commands() until $commands{$command} || $probe_commands{$command} && defined &start_task || !@unread;
-    return start_task($id, $command, @arguments) if $probe_commands{$command};
-    my $run = $commands{$command};
-    my @result = eval { $run ? $run->(@arguments) : die "unknown command $command\n" };
-    my $reason = $@ =~ s/\s*\n.*//sr;
-    print $@ ? "$id error $command @arguments: $reason\n" : join(' ', $id, 'ok', @result) . "\n";
+    read_commands() until $commands{$command} || !@unread;
+    my @result = eval { ($commands{$command} // die "unknown command $command\n")->(@arguments) };
+    return respond($id, $@ && "$command @arguments: $@", @result) unless ref $result[0];
+    # A task begins before the next request is read: a probe must have been sent before the wait for it begins.
+    $tasks{$id} = { %{ $result[0] }, due => now() };
+    read_commands() until defined &poll_tasks;
+    poll_tasks();
+}
+
+sub respond {
+    my ($id, $error, @values) = @_;
+    print join(' ', $id, $error ? ('error', $error =~ s/\s*\n.*//sr) : ('ok', grep { defined } @values)), "\n";
 }
 
 sub read_commands {
@@ -112,7 +116,7 @@ sub create_namespace {
 sub enter {
     my ($name, $path) = @_;
     # Without setns for our own namespace: it needs CAP_SYS_ADMIN, which not every agent has.
-    if ($path eq '/proc/self/ns/net') { open_sockets($name, $path); return }
+    if ((readlink($path) // '') eq readlink '/proc/self/ns/net') { open_sockets($name, $path); return }
     open(my $handle, '<', $path) or die "$!\n";
     setns($handle);
     my $opened = eval { open_sockets($name, '/proc/self/ns/net') };

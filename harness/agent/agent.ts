@@ -10,12 +10,23 @@ const folder = fileURLToPath(new URL('.', import.meta.url));
 /** The path of one of the agent's scripts. They need only perl-base. Each lists its commands at its top. */
 export const agentScript = (path: string): string => join(folder, path);
 
-/** All scripts of the agent, by their path relative to `agent.pl`. */
-export const agentScripts = (): Readonly<Record<string, string>> =>
-  Object.fromEntries(globSync('**/*.pl', { cwd: folder }).map((path) => [path, agentScript(path)]));
+/**
+ * What another machine needs of the agent: its scripts, and the sources of its programs in C. The paths on this machine, by
+ * their paths in a folder `agent`.
+ */
+export const agentFiles = (): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    globSync(['**/*.pl', 'native/*/*.[ch]'], { cwd: folder, exclude: ['**/fuzz.c'] }).map((path) => [
+      `agent/${path}`,
+      agentScript(path),
+    ]),
+  );
 
-/** Longer than any command takes, probes included. An agent that does not respond within it is considered dead. */
-const responseTimeoutMs = 10_000;
+/**
+ * An agent that does not respond within this time is considered dead. It is longer than any probe, and includes the agent's start on
+ * a machine that may be busy.
+ */
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 interface PendingRequest {
   readonly resolve: (values: string[]) => void;
@@ -33,18 +44,13 @@ export class Agent {
   readonly #input: Writable;
   readonly #pending = new Map<number, PendingRequest>();
   readonly #name: string;
-  readonly #timeoutMs: number;
   #lastId = 0;
   readonly #gone = new AbortController();
 
-  /**
-   * @param name used in errors.
-   * @param timeoutMs how long a response may take. After that, the agent is considered dead.
-   */
-  constructor(input: Writable, output: Readable, name = 'the agent', timeoutMs = responseTimeoutMs) {
+  /** @param name used in errors. */
+  constructor(input: Writable, output: Readable, name = 'the agent') {
     this.#input = input;
     this.#name = name;
-    this.#timeoutMs = timeoutMs;
     const lines = createInterface({ input: output });
     lines.on('line', (line) => this.#onLine(line));
     lines.on('close', () => this.fail('its output ended'));
@@ -56,7 +62,7 @@ export class Agent {
     if (this.closed) return Promise.reject(this.gone.reason as Error);
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
-      const ms = this.#timeoutMs;
+      const ms = RESPONSE_TIMEOUT_MS;
       const timer = setTimeout(() => this.fail(`no answer to ${command} for ${ms} ms`), ms);
       this.#pending.set(id, { resolve, reject, timer });
       this.#input.write(`${[id, command, ...parameters].join(' ')}\n`);

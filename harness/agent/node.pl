@@ -5,21 +5,18 @@
 #   container-processes ID PID START
 #                                 -> ok PID-AND-STATE...: the processes of the container, such as `812S`, except for an adopted
 #                                 one; none if its first one has ended
-#   hold PATH ARGUMENT...         run hold.pl in a copy of the agent, and adopt it -> ok PID START. The words are
-#                                 encoded as for write-file.
+#   hold PATH ARGUMENT...         run hold.pl in a copy of the agent, and adopt it -> ok PID START
 #   adopt PID                     end the container, whose first process is PID, when the agent exits
-#   signal NAME PID...            send a signal: KILL, STOP, CONT, USR1
-#   write-file PID PATH MODE CONTENT
-#                                 write a file in PID's root folder, and create missing folders. New ones get the owner of
-#                                 their folder, and at most its rights. PATH and CONTENT are hexadecimal, and start with an
-#                                 x, because they may be empty.
-#   append-file PID PATH MODE CONTENT
+#   signal NAME PID...            send a signal: KILL, STOP, CONT, USR1, USR2
+#   write-file PID PATH CONTENT   write a file in PID's root folder, and create missing folders. New ones get the owner and the
+#                                 rights of their folder. A file is executable only if it begins with #!.
 #   read-file PID PATH            -> ok CONTENT
-#   filter (NAME SCRIPT)...       execute the commands of nft, separated by `;`, in the namespace NAME, in one transaction.
-#                                 SCRIPT is hexadecimal.
+#   filter (NAME SCRIPT)...       execute the commands of nft, separated by `;`, in the namespace NAME, in one transaction
 #   namespace-path NAME           -> ok PATH, for other programs on the machine. Unlike /proc/PID/ns/net, it outlives the
 #                                 restart of a container.
 #   finish                        undo everything, and exit
+#
+# PATH, CONTENT, SCRIPT and ARGUMENT are hexadecimal, and start with an x, because they may be empty.
 #
 # When the agent exits, it also resumes the processes that it has stopped, and deletes the table `inet labrys` in each
 # namespace in which it has executed `filter`.
@@ -27,7 +24,6 @@ package Node;
 use strict;
 use warnings;
 use Errno;
-use Fcntl;
 
 my %filtered;    # namespace -> 1
 my %adopted;     # process -> 1
@@ -86,7 +82,7 @@ sub descendants {
 
 # A local run of three nodes takes 20 ms less processor time than if the harness starts Perl for each.
 sub hold {
-    my ($program, @arguments) = map { pack 'H*', substr $_, 1 } @_;
+    my ($program, @arguments) = map { decode($_) } @_;
     my $pid = open(my $output, '-|') // die "fork: $!\n";
     if ($pid == 0) {
         $SIG{$_} = 'DEFAULT' for qw(INT TERM HUP QUIT PIPE);
@@ -110,34 +106,26 @@ sub send_signal {
     return;
 }
 
-sub write_file { my ($pid, $path, $mode, $text) = @_; save($pid, $path, $mode, $text, O_TRUNC) }
-sub append_file { my ($pid, $path, $mode, $text) = @_; save($pid, $path, $mode, $text, O_APPEND) }
-
-sub save {
-    my ($pid, $path, $mode, $text, $how) = @_;
-    ($path, $text) = map { pack 'H*', substr $_, 1 } $path, $text;
+sub write_file {
+    my ($pid, $path, $text) = (shift, map { decode($_) } @_);
     return in_root_of($pid, sub {
-        my $before = umask 0;
         my ($parent, @folder) = ('', stat '/');
+        my $inherit = sub { chown(@folder[4, 5], $_[0]); chmod($_[1] & $folder[2], $_[0]) };
         for my $name (split m{/}, $path =~ s{/[^/]*$}{}r) {
-            my $is_new = mkdir $parent .= "$name/", $folder[2] & 0777 or $!{EEXIST} or die "$parent: $!\n";
-            chown(@folder[4, 5], $parent) if $is_new == 1;
+            if (mkdir $parent .= "$name/") { $inherit->($parent, 0777) } elsif (!$!{EEXIST}) { die "$parent: $!\n" }
             @folder = stat $parent;
         }
-        my $exists = -e $path;
-        my $opened = sysopen(my $file, $path, O_WRONLY | O_CREAT | $how, oct($mode) & $folder[2]);
-        umask $before;
-        $opened or die "$path: $!\n";
-        chown(@folder[4, 5], $path) unless $exists;
-        for (my $at = 0; $at < length $text;) { $at += syswrite($file, $text, 65536, $at) // die "$path: $!\n" }
+        my $is_new = !-e $path;
+        open(my $file, '>:raw', $path) or die "$path: $!\n";
+        $inherit->($file, $text =~ /^#!/ ? 0777 : 0666) if $is_new;
+        print {$file} $text and close $file or die "$path: $!\n";
         return '';
     });
 }
 
 sub read_file {
     my ($pid, $path) = @_;
-    $path = pack 'H*', substr $path, 1;
-    return 'x' . unpack 'H*', in_root_of($pid, sub { content($path) });
+    return 'x' . unpack 'H*', in_root_of($pid, sub { content(decode($path)) });
 }
 
 # Run `act` in another process, whose root folder is that of PID. Links in it, which the node may have created, then lead
@@ -147,16 +135,12 @@ sub in_root_of {
     my ($root, $own) = map { join ' ', (stat $_)[0, 1] } "/proc/$pid/root/", '/';
     return $act->() if $root eq $own;
     require POSIX;
-    pipe(my $output, my $input) or die "pipe: $!\n";
-    my $child = fork() // die "fork: $!\n";
+    my $child = open(my $output, '-|') // die "fork: $!\n";
     if ($child == 0) {
-        my $result = eval { chroot "/proc/$pid/root" and chdir '/' or die $!{ENOENT} ? "gone\n" : "chroot: $!\n"; '=' . $act->() };
-        syswrite($input, $result // "!$@");
+        syswrite STDOUT, eval { chroot "/proc/$pid/root" and chdir '/' or die $!{ENOENT} ? "gone\n" : "chroot: $!\n"; '=' . $act->() } // "!$@";
         POSIX::_exit(0);
     }
-    close $input;
-    my $result = do { local $/; <$output> } // '';
-    waitpid $child, 0;
+    my $result = read_all($output);
     $result =~ s/^=// or die $result =~ s/^!//r || "it was killed\n";
     return $result;
 }
@@ -166,39 +150,25 @@ sub filter {
     my @running;
     while (my ($name, $script) = splice(@_, 0, 2)) {
         $filtered{$name} = 1;
-        push @running, [main::in_namespace($name, sub { start_nft(pack 'H*', $script) })];
+        push @running, main::in_namespace($name, sub { start_nft(decode($script)) });
     }
-    my @errors = map {
-        my ($pid, $output) = @$_;
-        my $text = do { local $/; <$output> } // '';
-        waitpid $pid, 0;
-        $? ? 'nft: ' . $text =~ s/\s*\n\s*/ /gr : ();
-    } @running;
+    my @errors = map { my $text = read_all($_); close($_) ? () : 'nft: ' . $text =~ s/\s*\n\s*/ /gr } @running;
     die "@errors\n" if @errors;
     return;
 }
 
-sub start_nft {
-    my ($script) = @_;
-    require POSIX;
-    pipe(my $in, my $to_nft) && pipe(my $from_nft, my $out) or die "pipe: $!\n";
-    my $pid = fork() // die "fork: $!\n";
-    if ($pid == 0) {
-        open(STDIN, '<&', $in);
-        open($_, '>&', $out) for \*STDOUT, \*STDERR;
-        exec 'nft', '-f', '-' or do { print "nft: $!\n"; POSIX::_exit(127) };
-    }
-    close $_ for $in, $out;
-    syswrite($to_nft, "$script\n");
-    return ($pid, $from_nft);
-}
+sub start_nft { open(my $output, '-|', 'sh', '-c', 'exec nft "$1" 2>&1', 'sh', $_[0]) or die "sh: $!\n"; return $output }
 
-sub content { open(my $file, '<:raw', $_[0]) or return ''; local $/; return <$file> // '' }
+sub decode { pack 'H*', substr $_[0], 1 }
+
+sub read_all { my ($file) = @_; local $/; return <$file> // '' }
+
+sub content { open(my $file, '<:raw', $_[0]) or return ''; return read_all($file) }
 
 # First, because the others need that the nodes have ended.
 unshift @main::undo, sub {
     # The pod may be gone, with its namespace.
-    for (keys %filtered) { eval { filter($_, unpack 'H*', 'delete table inet labrys') } }
+    for (keys %filtered) { eval { filter($_, 'x' . unpack 'H*', 'delete table inet labrys') } }
     kill(CONT => keys %stopped);
     # hold then kills the node.
     kill(TERM => keys %adopted);
@@ -208,6 +178,6 @@ unshift @main::undo, sub {
 return {
     container => \&container, 'container-processes' => \&container_processes,
     hold => \&hold, adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
-    'write-file' => \&write_file, 'append-file' => \&append_file, 'read-file' => \&read_file, finish => sub { exit 0 },
+    'write-file' => \&write_file, 'read-file' => \&read_file, finish => sub { exit 0 },
     'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },
 };

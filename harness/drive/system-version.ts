@@ -25,7 +25,7 @@ export async function systemVersion({
       signal,
       async (limit) =>
         (await system.version?.(node, { settings, time, signal: limit })) ??
-        (await node.imageDigest?.())?.slice(0, DIGEST_LENGTH),
+        node.imageDigest?.slice(0, DIGEST_LENGTH),
     );
     return version === undefined ? undefined : escapeControls(version.trim()).slice(0, MAX_LENGTH);
   } catch (error) {

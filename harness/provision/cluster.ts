@@ -1,43 +1,28 @@
+import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UsageError } from '../errors.ts';
-import type { Blueprint, Cluster, Member, Network, Recipe, Runtime, RuntimeName } from '../runtime.ts';
+import type { Blueprint, Capability, Cluster, Member, Network, Recipe, Runtime } from '../runtime.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
 import { PlacedNetwork } from './network.ts';
-import { ExistingNode, PlacedNode, type NodeRequest } from './node.ts';
+import { byPort, ExistingNode, PlacedNode, type NodeRequest } from './node.ts';
 import { nodeFolder } from './output.ts';
 import { inContainer, type Place } from './place.ts';
 
 /** How long to wait before checking whether the nodes still run. */
 const STARTUP_CHECK_MS = 100;
 
-/** What nodes in places support. */
-const placedNodes: Pick<Runtime, 'capabilities' | 'mechanisms'> = {
-  capabilities: new Set([
-    'kill',
-    'stop',
-    'pause',
-    'cut',
-    'shape',
-    'clock',
-    'limit',
-    'group',
-    'disk',
-    'exec',
-    'write',
-  ]),
-  mechanisms: {
-    kill: 'SIGKILL to all its processes',
-    stop: 'SIGTERM, then SIGKILL',
-    pause: 'SIGSTOP to all its processes',
-    cut: 'nftables in its network namespace',
-    shape: 'the shaper (NFQUEUE)',
-    clock: 'the vDSO of each of its processes',
-    limit: 'prlimit of each of its processes',
-    group: 'its control group',
-    disk: 'labfs (FUSE)',
-    write: 'its data folder',
-  },
+/** How nodes in places support each capability, except for `exec`. */
+const mechanisms: Runtime['mechanisms'] = {
+  kill: 'SIGKILL to all its processes',
+  stop: 'SIGTERM, then SIGKILL',
+  pause: 'SIGSTOP to all its processes',
+  cut: 'nftables in its network namespace',
+  shape: 'the shaper (NFQUEUE)',
+  clock: 'the vDSO of each of its processes',
+  limit: 'prlimit of each of its processes',
+  group: 'its control group',
+  disk: 'labfs (FUSE)',
+  write: 'its data folder',
 };
 
 /**
@@ -51,9 +36,10 @@ export type FindPlaces = (
 ) => Promise<{ readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] }>;
 
 /** A runtime whose nodes have places. Runtimes differ only in how they find them. */
-export const placedRuntime = (name: RuntimeName, find: FindPlaces): Runtime => ({
+export const placedRuntime = (name: Runtime['name'], find: FindPlaces): Runtime => ({
   name,
-  ...placedNodes,
+  capabilities: new Set([...Object.keys(mechanisms), 'exec'] as Capability[]),
+  mechanisms,
   provision: (blueprint, signal) => startCluster(blueprint, signal, find),
 });
 
@@ -65,9 +51,8 @@ async function startCluster(blueprint: Blueprint, signal: AbortSignal, find: Fin
     signal.throwIfAborted();
     const network = resources.use(new PlacedNetwork(places, setCuts));
     const started = await startNodes(blueprint, places, resources, signal);
-    const lost = AbortSignal.any(
-      places.flatMap((place) => [place, place.clients ?? place]).map(({ machine }) => machine.agent.gone),
-    );
+    const machines = places.flatMap(({ machine, clients }) => [machine, clients.machine]);
+    const lost = AbortSignal.any(machines.map(({ agent }) => agent.gone));
     return { network, lost, ...started, [Symbol.asyncDispose]: () => resources.disposeAsync() };
   } catch (cause) {
     // The first error is the one to report, not one of the clean-up.
@@ -93,20 +78,20 @@ async function startNodes(
     const folder = nodeFolder(blueprint.folder, place.name);
     return { place, folder, addresses: Object.fromEntries(ports) as Record<string, string>, log };
   });
-  const existing = requests.flatMap((request) =>
-    request.place.restarter ? new ExistingNode(request, request.place.restarter) : [],
-  );
-  for (const node of existing) resources.use(node.clock);
-  if (existing.length > 0) return { nodes: existing };
+  if (places.some(({ restarter }) => restarter)) {
+    const nodes = requests.map((request) => new ExistingNode(request));
+    for (const { clock } of nodes) resources.use(clock);
+    return { nodes };
+  }
 
   const members = membersAt(blueprint, places);
   const recipes = members.map((self) => blueprint.recipe(self, members));
   const nodes = await eachOf(requests, async (request, i) => {
     const { place } = request;
     const [member, given] = [members[i] as Member, recipes[i] as Recipe];
-    const disk = failingDisks ? resources.use(await mountDisk(place)) : undefined;
+    const disk = failingDisks ? await mountDisk(place, resources) : undefined;
     const recipe = (await place.prepare?.(given)) ?? given;
-    const node = new PlacedNode({ ...request, run, member, recipe, ...(disk && { disk }) });
+    const node = new PlacedNode({ ...request, run, member, recipe, disk });
     resources.use(node.clock);
     await node.prepare(members);
     return node;
@@ -125,7 +110,6 @@ async function startNodes(
   return { nodes, keepData: async () => (await eachOf(nodes, (node) => node.keepData())).flat() };
 }
 
-const isIPv6 = (address: string): boolean => address.includes(':');
 const withPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /** The members of a cluster, by their places. */
@@ -136,20 +120,14 @@ function membersAt(
   return nodes.map((name, index) => {
     const { addresses, folders, uploadDir } = places[index] as (typeof places)[number];
     const [host = '', ...others] = addresses;
-    const host6 = others.find(isIPv6);
     return {
       name,
       number: index + 1,
       host,
-      ...(host6 && { host6 }),
+      host6: others.find(isIPv6),
       data: failingDisks ? diskDataIn(folders) : folders.data,
-      ...(uploadDir !== undefined && { uploadDir }),
-      address: (port) => {
-        const number = ports[port];
-        if (number === undefined)
-          throw new UsageError(`there is no port ${port}, only ${Object.keys(ports).join(', ')}`);
-        return withPort(host, number);
-      },
+      uploadDir,
+      address: (port) => withPort(host, byPort(ports, port)),
     };
   });
 }

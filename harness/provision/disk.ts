@@ -10,26 +10,15 @@ export const diskDataIn = (folders: Folders): string => `${mountpointIn(folders)
 
 /**
  * Mount labfs in a place, over the data folder that nodes use without it. The agent on its machine must be able to open
- * /dev/fuse.
+ * /dev/fuse. Disposing `resources` unmounts it.
  */
-export async function mountDisk({
-  name,
-  machine,
-  container,
-  folders,
-}: Pick<Place, 'name' | 'machine' | 'container' | 'folders'>): Promise<NodeDisk & AsyncDisposable> {
+export async function mountDisk(
+  { name, machine, container, folders }: Pick<Place, 'name' | 'machine' | 'container' | 'folders'>,
+  resources: AsyncDisposableStack,
+): Promise<NodeDisk> {
   const [pid, mountpoint] = [String(container.pid), mountpointIn(folders)];
-  await using resources = new AsyncDisposableStack();
-  const mounted = resources.use(
-    await machine.startHelper(`the disk of ${name}`, [
-      'perl',
-      await machine.pathOf('programs/mount-disk.pl'),
-      await machine.pathOf('labfs'),
-      pid,
-      folders.data,
-      mountpoint,
-    ]),
-  );
+  const mount = ['programs/mount-disk.pl', await machine.pathOf('labfs'), pid, folders.data, mountpoint];
+  const mounted = resources.use(await machine.startHelper(`the disk of ${name}`, mount));
   try {
     // It responds once it is mounted.
     await mounted.agent.request('set-fault', 'read', '-', 0, 0);
@@ -39,14 +28,7 @@ export async function mountDisk({
       cause,
     });
   }
-  const prober = resources.use(
-    await machine.startHelper(`the disk prober of ${name}`, [
-      'perl',
-      await machine.pathOf('disk/disk.pl'),
-      `/proc/${pid}/root${mountpoint}`,
-    ]),
-  );
-  const disk = await openNodeDisk(mounted.agent, prober.agent);
-  const owned = resources.move();
-  return { ...disk, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+  const probe = ['disk/disk.pl', `/proc/${pid}/root${mountpoint}`];
+  const prober = resources.use(await machine.startHelper(`the disk prober of ${name}`, probe));
+  return await openNodeDisk(mounted.agent, prober.agent);
 }

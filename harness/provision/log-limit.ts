@@ -6,10 +6,11 @@
 import {
   appendFileSync,
   closeSync,
+  existsSync,
   fstatSync,
   ftruncateSync,
-  globSync,
   openSync,
+  readdirSync,
   readFileSync,
   readSync,
   realpathSync,
@@ -23,6 +24,7 @@ import { formatCount } from '../format-count.ts';
 import { requireRegularFiles } from '../regular-files.ts';
 
 const VARIABLE = 'LABRYS_MAX_LOG';
+const LOGS = ['stdout.log', 'stderr.log'];
 /** Room for the line that says what is missing. */
 const NOTE_BYTES = 200;
 
@@ -59,8 +61,11 @@ export function freeMiddle(file: number, { head, tail }: LogLimit): void {
  * are not changed, so it can be repeated. Throws if a file cannot be written.
  */
 export function shortenLogs(run: string, limit: LogLimit = logLimit()): void {
-  for (const name of globSync('nodes/*/std{out,err}.log', { cwd: run })) {
-    const path = join(realpathSync(run), name);
+  if (!existsSync(join(run, 'nodes'))) return;
+  const nodes = join(realpathSync(run), 'nodes');
+  // Not by a glob pattern, because loading that part of Node takes 10 ms.
+  const logs = readdirSync(nodes).flatMap((node) => LOGS.map((name) => join(nodes, node, name)));
+  for (const path of logs.filter((one) => existsSync(one))) {
     requireRegularFiles(dirname(path));
     // A link may lead to any file.
     if (realpathSync(path) === path && statSync(path).size > limit.head + limit.tail) shorten(path, limit);
@@ -97,7 +102,8 @@ function shorten(path: string, { head, tail }: LogLimit): void {
   );
 }
 
-function readAt(file: number, position: number, length: number): Buffer {
+/** At most `length` bytes of a file. */
+export function readAt(file: number, position: number, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   return bytes.subarray(0, readSync(file, bytes, 0, length, position));
 }

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { isIPv6 } from 'node:net';
+import type { Agent } from '../agent/agent.ts';
 import { ShapedLinks } from '../agent/links/shaped-links.ts';
 import {
   CLIENTS,
@@ -15,6 +16,8 @@ import type { Machine } from './machine.ts';
 const PROBE = { count: 4, intervalMs: 25, bytes: 64 };
 /** How long the agent of another machine may take to notice a datagram, in addition to the link's delay. */
 const SLACK_MS = 100;
+/** How long the data of a connection may take to arrive after it was closed. */
+const LAST_DATA_MS = 1000;
 /** How many times to read an agent's clock. The fastest reading is the most accurate. */
 const READINGS = 8;
 
@@ -25,12 +28,16 @@ const READINGS = 8;
 export interface Endpoint {
   /** {@link CLIENTS}, or a node's name. */
   readonly name: string;
-  readonly machine: Pick<Machine, 'agent' | 'startHelper' | 'pathOf'>;
+  readonly machine: Pick<Machine, 'agent' | 'startHelper'>;
   /** Its addresses, IPv4 first. */
   readonly addresses: readonly string[];
   /** The harness's own connection to a node's machine: from this address to this port. No cut applies to it. */
   readonly exempt?: { readonly from: string; readonly port: number };
 }
+
+/** The order of {@link Endpoint.addresses}. */
+export const ipv4First = (addresses: readonly string[]): readonly string[] =>
+  addresses.toSorted((a, b) => Number(isIPv6(a)) - Number(isIPv6(b)));
 
 /** A node's end of its links, and the clients' end of those between them and the node. */
 export interface NodeEnd extends Endpoint {
@@ -84,8 +91,8 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   /** Between machines, two clocks measure the delays. Their difference is measured first. */
   async measure(link: Link, train: PacketTrain): Promise<LinkMeasurement> {
     const { from, to } = this.#ends(link);
-    const clocks = from.machine === to.machine ? [] : [await clockOffset(to), await clockOffset(from)];
-    const [receiver, sender] = clocks;
+    const agents = from.machine === to.machine ? [] : [to.machine.agent, from.machine.agent];
+    const [receiver, sender] = await Promise.all(agents.map(clockOffset));
     const differenceMs = receiver && sender ? receiver.ms - sender.ms : 0;
     const { sent, arrivals, corrupted } = await this.#send(link, train, to.addresses[0]);
     let [duplicated, reordered, latest] = [0, 0, -Infinity];
@@ -103,11 +110,10 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   async holdConnection(link: Link, ms: number): Promise<'held' | 'reset' | 'silent'> {
     const { from, to } = this.#ends(link);
     const [port = ''] = await to.machine.agent.request('listen', to.name);
-    const [[server], [client]] = await Promise.all([
-      to.machine.agent.request('accept', to.name, port, ms),
-      from.machine.agent.request('connect', from.name, to.addresses[0] ?? '', port, ms),
-    ]);
-    return client === 'reset' ? client : (server as 'held' | 'reset' | 'silent');
+    const [client] = await from.machine.agent.request('connect', from.name, to.addresses[0] ?? '', port, ms);
+    const waitMs = client === 'reset' ? 0 : LAST_DATA_MS;
+    const [server] = await to.machine.agent.request('accept', to.name, port, waitMs);
+    return client === 'reset' ? client : (server as 'held' | 'silent');
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -126,7 +132,7 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
     sending.catch(() => {});
     const [sent, [corrupted, ...received]] = await Promise.all([
       enough < count ? [] : sending,
-      receiver.request('received', to.name, label, count, bytes, count * intervalMs + waitMs, enough),
+      receiver.request('received', label, enough, count * intervalMs + waitMs),
     ]);
     const arrivals = received.map((entry) => entry.split(':').map(Number));
     return { sent: sent.map(Number), arrivals, corrupted: Number(corrupted) };
@@ -141,7 +147,7 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
 const shaperOn = (machine: Endpoint['machine'], nodes: readonly NodeEnd[]): ShapedLinks =>
   new ShapedLinks({
     start: async () => {
-      const shaper = await machine.startHelper('the shaper', [await machine.pathOf('shaper')]);
+      const shaper = await machine.startHelper('the shaper', ['shaper']);
       for (const port of new Set(nodes.flatMap(({ exempt }) => exempt?.port ?? [])))
         await shaper.agent.request('exempt-port', port);
       return shaper;
@@ -160,13 +166,11 @@ function probeDespite(shaped: readonly ShapedLink[]): PacketTrain {
 }
 
 /** How far an agent's monotonic clock is ahead of this process's. The error is at most half the fastest round trip. */
-async function clockOffset({
-  machine,
-}: Endpoint): Promise<{ readonly ms: number; readonly errorMs: number }> {
+async function clockOffset(agent: Agent): Promise<{ readonly ms: number; readonly errorMs: number }> {
   let [fastest, ahead] = [Infinity, 0];
   for (let i = 0; i < READINGS; i++) {
     const before = performance.now();
-    const [, monotonic = '0'] = await machine.agent.request('times');
+    const [, monotonic = '0'] = await agent.request('times');
     const after = performance.now();
     if (after - before > fastest) continue;
     [fastest, ahead] = [after - before, Number(monotonic) / 1e6 - (before + after) / 2];

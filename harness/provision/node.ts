@@ -2,30 +2,20 @@ import { constants } from 'node:os';
 import { posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Agent } from '../agent/agent.ts';
 import { ProcessClocks } from '../agent/clocks/process-clocks.ts';
 import { groupName } from '../agent/limits/local-groups.ts';
 import { managedGroup } from '../agent/limits/node-group.ts';
 import { agentLimits } from '../agent/limits/node-limits.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
-import type {
-  Blueprint,
-  ExitStatus,
-  Member,
-  Node,
-  NodeDisk,
-  NodeGroup,
-  NodeLimits,
-  NodeSize,
-  NodeState,
-  Recipe,
-} from '../runtime.ts';
+import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe } from '../runtime.ts';
 import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
+import type { Log } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
 import { lastLinesIn } from './output.ts';
-import { inContainer, type Place, type Restarter } from './place.ts';
-import { ContainerProcesses, encode, readFileOf, until } from './processes.ts';
+import { inContainer, type Place } from './place.ts';
+import { encode, poll, processesOf, type RunningContainer } from './processes.ts';
 
-const POLL_MS = 2;
 /** How long after its end a node's last output may arrive. */
 const OUTPUT_TIMEOUT_MS = 200;
 
@@ -36,84 +26,104 @@ export interface NodeRequest {
   readonly folder: string;
   /** The addresses of its ports, for clients in this process. */
   readonly addresses: Readonly<Record<string, string>>;
-  readonly log: Blueprint['log'];
+  readonly log: Log;
+}
+
+/** What belongs to one of a system's ports. Throws a `RangeError` if there is no such port. */
+export function byPort<T>(all: Readonly<Record<string, T>>, port: string): T {
+  const found = all[port];
+  if (found === undefined)
+    throw new RangeError(`there is no port ${port}, only ${Object.keys(all).join(', ')}`);
+  return found;
 }
 
 /** What is the same for all nodes, whatever starts them. */
-abstract class AnyNode {
+abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   readonly name: string;
   readonly clock: ProcessClocks;
-  protected readonly processes: ContainerProcesses;
-  readonly #request: NodeRequest;
+  protected readonly request: Request;
+  protected readonly place: Place;
+  protected readonly agent: Agent;
 
-  constructor(request: NodeRequest) {
-    const { name, machine, container, restarter } = request.place;
+  constructor(request: Request) {
+    const { name, machine, restarter } = request.place;
     this.name = name;
-    this.#request = request;
-    this.processes = new ContainerProcesses(machine.agent, restarter?.find ?? (async () => container));
-    const log = (line: Readonly<Record<string, unknown>>): void => request.log({ node: name, ...line });
-    this.clock = new ProcessClocks(machine.agent, () => this.processes.list(), log, restarter !== undefined);
+    this.request = request;
+    this.place = request.place;
+    this.agent = machine.agent;
+    const log: Log = (line) => request.log({ node: name, ...line });
+    this.clock = new ProcessClocks(machine.agent, this.pids, log, restarter !== undefined);
   }
 
   address(port: string): string {
-    const { addresses } = this.#request;
-    const address = addresses[port];
-    if (address === undefined)
-      throw new RangeError(`${this.name} has no port ${port}; it has ${Object.keys(addresses).join(', ')}`);
-    return address;
+    return byPort(this.request.addresses, port);
   }
 
   async kill(): Promise<void> {
-    await this.logged('kill', () => this.processes.kill());
+    await this.logged('kill', () => this.#signalAll('KILL'));
   }
 
   async pause(): Promise<void> {
-    await this.logged('pause', () => this.clock.exclusively(() => this.processes.pause()));
+    await this.logged('pause', () => this.clock.exclusively(() => this.#signalAll('STOP', 'T')));
   }
 
   async resume(): Promise<void> {
-    await this.logged('resume', () => this.clock.exclusively(() => this.processes.resume()));
+    const resume = async (): Promise<unknown> => this.agent.request('signal', 'CONT', ...(await this.pids()));
+    await this.logged('resume', () => this.clock.exclusively(resume));
   }
 
-  state(): Promise<NodeState> {
-    return this.processes.state();
+  async state(): Promise<NodeState> {
+    const states = [...(await processesOf(this.agent, await this.#container())).values()];
+    if (states.length === 0) return 'dead';
+    return states.every((state) => state === 'T') ? 'paused' : 'running';
   }
 
   lastLines(count?: number): readonly string[] {
-    return lastLinesIn(this.#request.folder, count);
+    return lastLinesIn(this.request.folder, count);
   }
 
-  async exec(command: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
-    return await this.logged(
-      'exec',
-      () => outputOf(this, this.#request.place.start, command, signal),
-      command,
-    );
+  exec(command: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
+    return this.logged('exec', () => outputOf(this, this.place.start, command, signal), command);
   }
+
+  protected readonly pids = async (): Promise<readonly number[]> => [
+    ...(await processesOf(this.agent, await this.#container())).keys(),
+  ];
 
   /** Log an action and its duration once it has succeeded. */
   protected async logged<T>(action: string, act: () => Promise<T>, argv?: readonly string[]): Promise<T> {
     const began = performance.now();
     const result = await act();
     const ms = Math.round((performance.now() - began) * 10) / 10;
-    this.#request.log({ node: this.name, message: action, ms, ...(argv && { argv }) });
+    this.request.log({ node: this.name, message: action, ms, ...(argv && { argv }) });
     return result;
+  }
+
+  async #container(): Promise<RunningContainer | undefined> {
+    return this.place.restarter ? await this.place.restarter.find() : this.place.container;
+  }
+
+  /**
+   * Send a signal until all processes have ended or are in the state `goal`, because one may fork in the meantime. A container
+   * that is started meanwhile gets none.
+   */
+  async #signalAll(signal: 'KILL' | 'STOP', goal?: string): Promise<void> {
+    const container = await this.#container();
+    const isDone = await poll(async () => {
+      const left = [...(await processesOf(this.agent, container))].filter(([, state]) => state !== goal);
+      if (left.length > 0) await this.agent.request('signal', signal, ...left.map(([pid]) => pid));
+      return left.length === 0;
+    });
+    if (!isDone) throw new Error(`${this.name}: a process still runs after SIG${signal}`);
   }
 }
 
 /** A node that was there before the run. */
 export class ExistingNode extends AnyNode implements Node {
-  readonly restartedBy: string;
-  readonly #restarter: Restarter;
-
-  constructor(request: NodeRequest, restarter: Restarter) {
-    super(request);
-    this.#restarter = restarter;
-    this.restartedBy = restarter.name;
-  }
+  readonly restartedBy = this.place.restarter?.name;
 
   async start(): Promise<void> {
-    await this.logged(`restarted by ${this.restartedBy}`, () => this.#restarter.restarted());
+    await this.logged(`restarted by ${this.restartedBy}`, async () => this.place.restarter?.restarted());
     this.clock.started();
   }
 }
@@ -127,81 +137,58 @@ export interface PlacedNodeRequest extends NodeRequest {
 }
 
 /** A node in its place. The first process there, hold, starts it. */
-export class PlacedNode extends AnyNode implements Node {
-  readonly member: Member;
-  readonly limits: NodeLimits;
-  readonly group: NodeGroup;
-  readonly disk?: NodeDisk;
-  readonly imageDigest?: () => Promise<string>;
-  readonly #request: PlacedNodeRequest;
-
-  constructor(request: PlacedNodeRequest) {
-    super(request);
-    const { run, place, member, disk } = request;
-    const { machine, container, imageDigest } = place;
-    this.member = member;
-    if (disk) this.disk = disk;
-    if (imageDigest !== undefined) this.imageDigest = async () => imageDigest;
-    this.#request = request;
-    const processes = (): Promise<readonly number[]> => this.processes.list();
-    this.limits = agentLimits(machine.agent, processes);
-    this.group = managedGroup(machine.agent, groupName(run, this.name, container.pid), processes);
-  }
+export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
+  readonly member = this.request.member;
+  readonly disk = this.request.disk;
+  readonly imageDigest = this.place.imageDigest;
+  readonly limits = agentLimits(this.agent, this.pids);
+  readonly group = managedGroup(
+    this.agent,
+    groupName(this.request.run, this.name, this.place.container.pid),
+    this.pids,
+  );
 
   /** Write the recipe's files, and the other nodes' names into its hosts file. Call this once, before the first start. */
   async prepare(members: readonly Member[]): Promise<void> {
-    const { place, recipe } = this.#request;
-    const { command, env = {}, files = {} } = recipe;
+    const { command, env = {}, files = {} } = this.request.recipe;
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    await this.#save(
-      `${place.folders.hold}/node`,
-      [this.member.data, ...variables, '', ...command].map((word) => `${word}\0`).join(''),
-    );
+    const words = [this.member.data, ...variables, '', ...command];
+    await this.#save(`${this.place.folders.hold}/node`, words.map((word) => `${word}\0`).join(''));
     await this.#saveFiles(files);
     // Machines have their own names for each other.
-    if (place.folders !== inContainer) return;
-    const hosts = members
-      .filter((member) => member !== this.member)
-      .map(({ name, host }) => `${host} ${name}\n`);
-    await this.#save('/etc/hosts', hosts.join(''), 'append-file');
+    if (this.place.folders !== inContainer) return;
+    const hosts = members.filter((one) => one !== this.member).map(({ name, host }) => `${host} ${name}\n`);
+    await this.#save('/etc/hosts', (await this.#read('/etc/hosts')) + hosts.join(''));
   }
 
   async start(): Promise<void> {
-    if ((await this.#ending()) === 'none') return;
-    const { place, recipe } = this.#request;
-    const { command } = recipe;
-    await this.logged('start', () => this.#start(place, command), command);
+    if ((await this.#ending()) === undefined) return;
+    const { command } = this.request.recipe;
+    await this.logged('start', () => this.#start(command), command);
     this.clock.started();
   }
 
   async stop(timeoutMs: number): Promise<'ended' | 'killed'> {
-    const end = performance.now() + timeoutMs;
-    await this.processes.signal('USR2', [this.#request.place.container.pid]);
-    while ((await this.state()) !== 'dead') {
-      if (performance.now() > end) {
-        await this.kill();
-        return 'killed';
-      }
-      await sleep(POLL_MS);
-    }
-    return 'ended';
+    await this.agent.request('signal', 'USR2', this.place.container.pid);
+    if (await poll(async () => (await this.state()) === 'dead', timeoutMs)) return 'ended';
+    await this.kill();
+    return 'killed';
   }
 
   async exitStatus(): Promise<ExitStatus | undefined> {
     const ending = await this.#ending();
-    if (ending === 'none') return undefined;
+    if (ending === undefined) return undefined;
     const [how, value] = ending;
     const [signal] = Object.entries(constants.signals).find(([, number]) => number === Number(value)) ?? [];
     return how === 'signal' ? { code: undefined, signal } : { code: Number(value), signal: undefined };
   }
 
   async size(signal: AbortSignal): Promise<NodeSize | undefined> {
-    const { machine, container } = this.#request.place;
-    const processes = await this.processes.list();
+    const { machine, container } = this.place;
+    const processes = await this.pids();
     if (processes.length === 0) return undefined;
-    const program = await machine.pathOf('programs/size.pl');
-    const command = ['perl', program, ...[container.pid, this.member.data, ...processes].map(String)];
-    const { stdout } = await outputOf(this, machine.start, command, signal);
+    const command = ['programs/size.pl', container.pid, this.member.data, ...processes].map(String);
+    const { stdout } = await outputOf(this, machine.startProgram, command, signal);
     const [memory = 0, disk = 0] = stdout.split(' ').map(Number);
     return { memory, disk };
   }
@@ -216,33 +203,27 @@ export class PlacedNode extends AnyNode implements Node {
     if (status === undefined) return;
     await sleep(OUTPUT_TIMEOUT_MS);
     const how = status.signal === undefined ? `with exit code ${status.code}` : `by ${status.signal}`;
-    throw new NodeError(this.name, `ended at once, ${how}: ${this.#request.recipe.command.join(' ')}`, {
+    throw new NodeError(this.name, `ended at once, ${how}: ${this.request.recipe.command.join(' ')}`, {
       lastLines: this.lastLines(),
     });
   }
 
   /** Fetch its data folder into the run's record. Returns a description of what is missing. */
   async keepData(): Promise<readonly string[]> {
-    const missing = await collectData(this.#fetchArchive, this.member.data, this.#request.folder);
+    const missing = await collectData(this.#fetchArchive, this.member.data, this.request.folder);
     return missing.map((line) => `${this.name}: ${line}`);
   }
 
   /** Fetch the logs that its recipe lists into the run's record. */
   async collectLogs(): Promise<void> {
-    const { recipe, folder, log } = this.#request;
+    const { recipe, folder, log } = this.request;
     const paths = (recipe.logs ?? []).map((path) => posix.resolve(this.member.data, path));
     await collectLogs(this.#fetchArchive, this.name, paths, folder, log);
   }
 
   readonly #fetchArchive: FetchArchive = async (path) => {
-    const { machine, container } = this.#request.place;
-    const archiver = await machine.pathOf('programs/archive.pl');
-    const { stdout, stderr, ended, close } = await machine.start([
-      'perl',
-      archiver,
-      String(container.pid),
-      path,
-    ]);
+    const command = ['programs/archive.pl', String(this.place.container.pid), path];
+    const { stdout, stderr, ended, close } = await this.place.machine.startProgram(command);
     const failure = buffer(stderr);
     void ended.then(async (code) => {
       close();
@@ -251,20 +232,23 @@ export class PlacedNode extends AnyNode implements Node {
     return stdout;
   };
 
-  /** How its main process was started, or has ended, see hold.c. Empty while it is being started. */
-  async #holdState(): Promise<readonly string[]> {
-    const { machine, container, folders } = this.#request.place;
-    const state = await readFileOf(machine.agent, container.pid, `${folders.hold}/state`);
-    return /^(\w+) ?(.*)$/.exec(state)?.slice(1) ?? [];
+  /** How its main process was started, or has ended, see hold.c. `undefined` before that. */
+  async #holdState(): Promise<readonly string[] | undefined> {
+    return /^(\w+) ?(.*)$/.exec(await this.#read(`${this.place.folders.hold}/state`))?.slice(1);
   }
 
-  /** How it has ended. Hold notices that a moment after the processes are gone, and until then would not start it again. */
-  #ending(): Promise<readonly string[] | 'none'> {
-    return until(`${this.name}: its place does not notice its end`, async () => {
-      if ((await this.state()) !== 'dead') return 'none';
-      const state = await this.#holdState();
-      return state[0] === 'running' ? undefined : state;
+  /**
+   * How it has ended; `undefined` while it runs. Hold notices the end a moment after the processes are gone, and until then would
+   * not start it again.
+   */
+  async #ending(): Promise<readonly string[] | undefined> {
+    const found = await poll(async () => {
+      if ((await this.state()) !== 'dead') return 'alive';
+      const state = (await this.#holdState()) ?? [];
+      return state[0] !== 'running' && state;
     });
+    if (!found) throw new Error(`${this.name}: its place does not notice its end`);
+    return found === 'alive' ? undefined : found;
   }
 
   async #saveFiles(files: Readonly<Record<string, string>>): Promise<void> {
@@ -275,23 +259,21 @@ export class PlacedNode extends AnyNode implements Node {
   }
 
   /** With the rights that its folder gives: in containers, for every user, because the image may run as any. */
-  async #save(
-    path: string,
-    content: string,
-    how: 'write-file' | 'append-file' = 'write-file',
-  ): Promise<void> {
-    const { machine, container } = this.#request.place;
-    const mode = content.startsWith('#!') ? '777' : '666';
-    await machine.agent.request(how, container.pid, encode(path), mode, encode(content));
+  async #save(path: string, content: string): Promise<void> {
+    await this.agent.request('write-file', this.place.container.pid, encode(path), encode(content));
   }
 
-  async #start({ folders, container }: Place, command: readonly string[]): Promise<void> {
-    await this.#save(`${folders.hold}/state`, '');
-    await this.processes.signal('USR1', [container.pid]);
-    const [how = '', reason = ''] = await until(`${this.name}: its place does not start it`, async () => {
-      const state = await this.#holdState();
-      return state[0] === undefined ? undefined : state;
-    });
+  /** Empty if there is no such file. */
+  async #read(path: string): Promise<string> {
+    const [hex = ''] = await this.agent.request('read-file', this.place.container.pid, encode(path));
+    return Buffer.from(hex.slice(1), 'hex').toString();
+  }
+
+  async #start(command: readonly string[]): Promise<void> {
+    await this.#save(`${this.place.folders.hold}/state`, '');
+    await this.agent.request('signal', 'USR1', this.place.container.pid);
+    const [how, reason] = (await poll(() => this.#holdState())) ?? [];
+    if (how === undefined) throw new Error(`${this.name}: its place does not start it`);
     if (how === 'error')
       throw new EnvironmentError(`${this.name}: ${command[0]} cannot be started: ${reason}`, {
         hint: `It must be in the node’s image, or on the PATH of its machine. The command: ${command.join(' ')}`,

@@ -1,6 +1,6 @@
-import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { freeMiddle, logLimit } from './log-limit.ts';
+import { freeMiddle, logLimit, readAt } from './log-limit.ts';
 import type { RemoteProcess } from './machine.ts';
 
 const streams = ['stdout', 'stderr'] as const;
@@ -22,10 +22,7 @@ export async function recordOutput(
       const file = openSync(join(folder, `${name}.log`), 'a+');
       // Freeing copies the end of the log, so it waits until as much is new.
       let added = fstatSync(file).size;
-      const stream = process[name];
-      const { promise: ended, resolve } = Promise.withResolvers<void>();
-      stream.once('close', resolve);
-      stream.on('data', (chunk: Buffer) => {
+      process[name].on('data', (chunk: Buffer) => {
         try {
           added += writeSync(file, chunk);
           if (added < limit.tail) return;
@@ -35,7 +32,7 @@ export async function recordOutput(
           // The disk is full. That ends the run elsewhere, and must not block the node.
         }
       });
-      await ended;
+      await new Promise((resolve) => process[name].once('close', resolve));
       closeSync(file);
     }),
   );
@@ -43,29 +40,19 @@ export async function recordOutput(
 
 /** The last lines in a node's folder, oldest first. Those of the stream that was written last come last. */
 export function lastLinesIn(folder: string, count = 20): readonly string[] {
-  const tails = streams.map((name) => tailOf(join(folder, `${name}.log`)));
-  return tails
-    .toSorted((a, b) => a.writtenMs - b.writtenMs)
-    .flatMap(({ lines }) => lines)
+  return streams
+    .map((name) => join(folder, `${name}.log`))
+    .filter((path) => existsSync(path))
+    .toSorted((a, b) => statSync(a).mtimeMs - statSync(b).mtimeMs)
+    .flatMap(tailOf)
     .slice(-count);
 }
 
-function tailOf(path: string): { readonly writtenMs: number; readonly lines: readonly string[] } {
-  let file: number;
-  try {
-    file = openSync(path, 'r');
-  } catch {
-    return { writtenMs: 0, lines: [] };
-  }
-  try {
-    const { size, mtimeMs } = fstatSync(file);
-    const from = Math.max(0, size - TAIL_BYTES);
-    const bytes = Buffer.alloc(size - from);
-    const read = readSync(file, bytes, 0, bytes.length, from);
-    const lines = bytes.toString('utf8', 0, read).split('\n');
-    // The first line may be incomplete, and the text after the last line break is empty.
-    return { writtenMs: mtimeMs, lines: (from > 0 ? lines.slice(1) : lines).filter((line) => line !== '') };
-  } finally {
-    closeSync(file);
-  }
+function tailOf(path: string): readonly string[] {
+  using resources = new DisposableStack();
+  const file = resources.adopt(openSync(path, 'r'), closeSync);
+  const from = Math.max(0, fstatSync(file).size - TAIL_BYTES);
+  const lines = readAt(file, from, TAIL_BYTES).toString().split('\n');
+  // The first line may be incomplete, and the text after the last line break is empty.
+  return (from > 0 ? lines.slice(1) : lines).filter((line) => line !== '');
 }

@@ -38,7 +38,7 @@ export interface Place extends NodeEnd {
 }
 
 /** What starts a node again that was there before the run. */
-export interface Restarter {
+interface Restarter {
   /** `Kubernetes` */
   readonly name: string;
   /** The node's current container; `undefined` while there is none. */

@@ -1,7 +1,7 @@
 import { correctClock } from '../clock.ts';
 import type { LabrysError } from '../errors.ts';
 import { CLIENTS } from '../runtime.ts';
-import type { Capability, Cluster, Diagnosis, Network, Node, Recipe, Runtime } from '../runtime.ts';
+import type { Capability, Diagnosis, Network, Node, Recipe, Runtime } from '../runtime.ts';
 import { registerRun } from './run-registry.ts';
 
 /** A capability that not every machine has. */
@@ -14,10 +14,7 @@ interface Trial {
 const toNode = { from: CLIENTS, to: 'n1' };
 const HOUR_MS = 3_600_000;
 
-type Tried = Extract<Capability, 'cut' | 'shape' | 'clock' | 'limit' | 'group' | 'disk'>;
-const isTried = (capability: Capability): capability is Tried => capability in trials;
-
-const trials: Readonly<Record<Tried, Trial>> = {
+const trials: Readonly<Partial<Record<Capability, Trial>>> = {
   cut: {
     what: 'cutting links',
     async run(_, network) {
@@ -76,10 +73,21 @@ const trials: Readonly<Record<Tried, Trial>> = {
   },
 };
 
-/** A prerequisite that is missing, because of this error. */
-export function missing(what: string, error: unknown): Diagnosis {
-  const { message, hint } = error as LabrysError;
-  return { what, works: false, detail: message, ...(hint === undefined ? {} : { hint }) };
+/**
+ * Diagnose a prerequisite. `check` throws if it is missing. Otherwise it returns how it works, followed by the diagnoses of what
+ * depends on it.
+ */
+export async function diagnosis(
+  what: string,
+  check: () => Promise<readonly [string, ...Diagnosis[]]>,
+): Promise<readonly [Diagnosis, ...Diagnosis[]]> {
+  try {
+    const [detail, ...dependent] = await check();
+    return [{ what, works: true, detail }, ...dependent];
+  } catch (error) {
+    const { message, hint } = error as LabrysError;
+    return [{ what, works: false, detail: message, hint }];
+  }
 }
 
 /**
@@ -90,53 +98,46 @@ export function missing(what: string, error: unknown): Diagnosis {
  */
 export async function tryCapabilities(
   runtime: Runtime,
-  { only, image }: { readonly only?: Capability; readonly image?: string } = {},
+  only?: Capability,
+  image?: string,
 ): Promise<readonly Diagnosis[]> {
-  const onIdleNode = async <T>(failingDisks: boolean, use: (cluster: Cluster) => Promise<T>): Promise<T> => {
+  const found: Diagnosis[] = [];
+  const wanted = Object.entries(trials).filter(([capability]) => capability === (only ?? capability));
+  // A node whose disk can fail does not start without FUSE, so the trial of disks has a node of its own.
+  for (const [failingDisks, group] of Map.groupBy(wanted, ([capability]) => capability === 'disk')) {
     const run = `doctor-${process.pid}-${++clusters}`;
     await using registration = await registerRun({ run, folders: [] });
     const recipe = (): Recipe => ({ image, command: ['sleep', '60'] });
     const { folder } = registration;
-    await using cluster = await runtime.provision(
+    const starting = runtime.provision(
       { run, folder, nodes: ['n1'], ports: {}, failingDisks, isTrial: true, recipe, log: () => {} },
       new AbortController().signal,
     );
-    return await use(cluster);
-  };
-  const tried = only === undefined ? (Object.keys(trials) as Tried[]) : [only].filter(isTried);
-  const found: Diagnosis[] = [];
-  const others = tried.filter((capability) => capability !== 'disk');
-  if (others.length > 0)
-    await onIdleNode(false, async (cluster) => {
-      for (const capability of others) found.push(await attempt(capability, (use) => use(cluster)));
-    });
-  // On a node of its own, which does not start without FUSE.
-  if (tried.includes('disk')) found.push(await attempt('disk', (use) => onIdleNode(true, use)));
+    await using _cluster = await (failingDisks ? starting.catch(() => undefined) : starting);
+    for (const [capability, trial] of group) {
+      const [result] = await diagnosis(trial.what, async () => {
+        const { nodes, network } = await starting;
+        return [await trial.run(nodes[0] as Node, network as Required<Network>)];
+      });
+      found.push({ ...result, capability: capability as Capability });
+    }
+  }
   return found;
 }
 
 let clusters = 0;
 
-async function attempt(
-  capability: Tried,
-  withCluster: (use: (cluster: Cluster) => Promise<string>) => Promise<string>,
-): Promise<Diagnosis> {
-  const { what, run } = trials[capability];
-  return await withCluster(({ nodes, network }) => run(nodes[0] as Node, network as Required<Network>)).then(
-    (detail) => ({ what, capability, works: true, detail }),
-    (error: unknown) => ({ ...missing(what, error), capability }),
-  );
-}
-
-/** Why a capability does not work, or `undefined` if it does. `tryOut` tries at least this one. */
-export async function whyUnavailable(
-  capability: Capability,
-  tryOut: () => Promise<readonly Diagnosis[]>,
-): Promise<string | undefined> {
-  // If no node can be started at all, the run itself says why.
-  const found = isTried(capability) ? await tryOut().catch(() => []) : [];
-  const reasons = found
-    .filter((one) => one.capability === capability && !one.works)
-    .map(({ what, detail, hint }) => `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}`);
-  return reasons.join(' ') || undefined;
+/** {@link Runtime.whyUnavailable}, by a function that tries at least the given capability. Only those in `uncertain` are tried. */
+export function reasonsFrom(
+  tryOut: (capability: Capability) => Promise<readonly Diagnosis[]>,
+  uncertain: readonly string[] = Object.keys(trials),
+): Runtime['whyUnavailable'] {
+  return async (capability) => {
+    // If no node can be started at all, the run itself says why.
+    const found = uncertain.includes(capability) ? await tryOut(capability).catch(() => []) : [];
+    const reasons = found
+      .filter((one) => one.capability === capability && !one.works)
+      .map(({ what, detail, hint }) => `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}`);
+    return reasons.join(' ') || undefined;
+  };
 }

@@ -29,8 +29,7 @@ export async function availableLocalRuntime(): Promise<AvailableRuntime> {
  */
 export async function availableDockerRuntime(engine: Engine | undefined): Promise<AvailableRuntime> {
   if (engine === undefined) return { runtime: dockerRuntime(), unavailable: {} };
-  const image = await agentImage(engine, () => {}, true);
-  await ensureImage(engine.docker, image, () => {}, AbortSignal.timeout(15 * 60_000));
+  await ensureImage(engine.docker, agentImage(), () => {}, AbortSignal.timeout(15 * 60_000));
   return await checkCapabilities(dockerRuntime());
 }
 

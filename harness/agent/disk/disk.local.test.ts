@@ -37,10 +37,9 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
   beforeAll(async () => {
     for (const folder of [below, mountpoint, folders.data]) mkdirSync(folder, { recursive: true });
     const machine = resources.use(await thisMachine(() => {}));
-    const program = await machine.pathOf('labfs');
-    labfs = resources.use(await machine.startHelper('labfs', [program, below, mountpoint]));
+    labfs = resources.use(await machine.startHelper('labfs', ['labfs', below, mountpoint]));
     const container = { id: '', pid: process.pid, started: 0 };
-    disk = resources.use(await mountDisk({ name: 'n1', machine, container, folders }));
+    disk = await mountDisk({ name: 'n1', machine, container, folders }, resources);
   });
   afterAll(async () => {
     await resources.disposeAsync();
@@ -50,7 +49,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
   test('the disposal of a helper waits for its end, so that its folders can be removed', async () => {
     await using machine = await thisMachine(() => {});
     const file = join(scratch, 'unmounted');
-    const helper = await machine.startHelper('sh', ['sh', '-c', 'cat; sleep 0.2; touch "$0"', file]);
+    const helper = await machine.startHelper('sh', ['/bin/sh', '-c', 'cat; sleep 0.2; touch "$0"', file]);
     await helper[Symbol.asyncDispose]();
     expect(existsSync(file)).toBe(true);
   });

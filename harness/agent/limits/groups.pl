@@ -232,8 +232,7 @@ sub write_file {
     defined(syswrite($file, $_[1])) or die "$_[0]: $!\n";
 }
 
-# These take a while and run as tasks.
-our %probe_commands;
-*probe_commands = \%main::probe_commands;
-@probe_commands{'measure-cpu', 'trigger-oom-kill'} = (\&measure_cpu, \&trigger_oom_kill);
-return { 'move-to-group' => \&move_to_group, 'limit-cpu' => \&limit_cpu };
+return {
+    'move-to-group' => \&move_to_group, 'limit-cpu' => \&limit_cpu,
+    'measure-cpu' => \&measure_cpu, 'trigger-oom-kill' => \&trigger_oom_kill,
+};

@@ -39,7 +39,7 @@ describe.skipIf(unless !== '')(`shaped links${unless}`, () => {
     lan = await createLan(['n1', 'n2', 'n3']);
     shaped = new ShapedLinks({
       start: async () => {
-        const shaper = await lan.machine.startHelper('the shaper', [await lan.machine.pathOf('shaper')]);
+        const shaper = await lan.machine.startHelper('the shaper', ['shaper']);
         shapers.push(shaper);
         return shaper;
       },

@@ -19,7 +19,7 @@ import { isOwnFolder } from '../../own-folder.ts';
 /** The folder with the sources of the C programs, one folder each. */
 const sources = fileURLToPath(new URL('.', import.meta.url));
 
-/** Compiler flags for all programs, here and in images. */
+/** Compiler flags for all programs. */
 const commonFlags = ['-std=gnu17', '-O2', '-Wall', '-Wextra'];
 
 export interface NativeProgram {
@@ -30,8 +30,6 @@ export interface NativeProgram {
   readonly libraries?: readonly string[];
 }
 
-/** The first process of a node's container. */
-export const hold: NativeProgram = { name: 'hold' };
 export const shaper: NativeProgram = { name: 'shaper' };
 export const labfs: NativeProgram = {
   name: 'labfs',
@@ -66,7 +64,7 @@ export async function buildNativeProgram(
 }
 
 /** The program's folder, and the names of the source files in it. */
-export function sourcesOf({ name }: NativeProgram): {
+function sourcesOf({ name }: NativeProgram): {
   readonly folder: string;
   readonly files: readonly string[];
 } {
@@ -116,7 +114,7 @@ export async function compile(
 }
 
 /** A folder that belongs to this user. Programs in it are executed, so no other user may be able to write there. */
-export function cacheFolder(): string {
+function cacheFolder(): string {
   const candidates = [
     join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'labrys'),
     join(tmpdir(), `labrys-${process.getuid?.() ?? 0}`),

@@ -14,14 +14,17 @@
 use strict;
 use warnings;
 use Errno;
-use Fcntl;
+use IPC::Open3;
+use IO::Handle;
+use POSIX ();
 use Socket;
 
 # More than a connection can hold, and lose.
 use constant { KEPT => 32 << 20, CHUNK => 65536, END_S => 5 };
 
 my ($path, @command) = @ARGV;
-$SIG{$_} = 'IGNORE' for qw(PIPE HUP INT QUIT);
+# Not ignored, because the program would inherit that.
+$SIG{PIPE} = sub { };
 socket(my $server, PF_UNIX, SOCK_STREAM, 0) or die "socket: $!\n";
 start() if @command && !-S $path;
 connect($server, pack_sockaddr_un($path)) or die "it has ended\n";
@@ -31,20 +34,16 @@ sub start {
     socket(my $listener, PF_UNIX, SOCK_STREAM, 0) or die "socket: $!\n";
     umask 077;
     bind($listener, pack_sockaddr_un($path)) && listen($listener, 4) or die "$path: $!\n";
-    my $pid = fork() // die "fork: $!\n";
-    if ($pid) { waitpid $pid, 0; return }
+    return if fork() // die "fork: $!\n";
+    POSIX::setsid();
     close $server;
     open(STDIN, '<', '/dev/null') && open(STDOUT, '>', '/dev/null') && open(STDERR, '>', '/dev/null');
-    # Its parent does not wait for it.
-    exit 0 if fork();
-    require POSIX;
-    POSIX::setsid();
     # By these, restore.pl finds it and the program.
     $0 = "labrys $path";
     ($ENV{LABRYS_IN}) = $path =~ m{(.*)/};
     serve($listener, @command);
     unlink $path;
-    POSIX::_exit(0);
+    exit 0;
 }
 
 # Copy data between stdin and stdout and the program in the background, until either side closes.
@@ -64,22 +63,25 @@ sub relay {
 
 sub serve {
     my ($listener, @command) = @_;
-    my ($pid, $stdin, %outputs) = run(@command);    # outputs: letter -> handle
+    # The shell reports a program that cannot be started.
+    my $pid = open3(my $stdin, my $stdout, my $stderr = IO::Handle->new, 'sh', '-c', 'exec "$@"', 'sh', @command);
+    $stdin->blocking(0);
+    my %outputs = (o => $stdout, e => $stderr);
     my ($kept, $dropped) = ('', 0);                 # the frames sent, and how many bytes before them are no longer kept
     my ($received, $unread, $input, $input_ended) = (0, '', '', 0);
-    my ($client, $greeted, $sent);                  # sent: how many bytes of all frames this client has
+    my ($client, $sent);                            # sent: how many bytes of all frames this client has, once it has said so
     my $end;
+    my $is_behind = sub { $client && defined $sent && $sent < $dropped + length $kept };
     for (;;) {
         my ($reads, $writes) = ('', '');
-        my $is_behind = $client && $greeted && $sent < $dropped + length $kept;
         vec($reads, fileno($_), 1) = 1 for $listener, values %outputs, $client // ();
-        vec($writes, fileno($client), 1) = 1 if $is_behind;
+        vec($writes, fileno($client), 1) = 1 if $is_behind->();
         vec($writes, fileno($stdin), 1) = 1 if $stdin && $input ne '';
         select($reads, $writes, undef, defined $end ? 0.1 : undef);
         if (vec($reads, fileno($listener), 1)) {
             accept($client, $listener) or next;
-            fcntl($client, F_SETFL, O_NONBLOCK);
-            ($greeted, $unread) = (0, '');
+            $client->blocking(0);
+            ($sent, $unread) = (undef, '');
             syswrite($client, "$received\n");
             next;
         }
@@ -96,8 +98,8 @@ sub serve {
         if ($client && vec($reads, fileno($client), 1)) {
             my $read = sysread($client, $unread, CHUNK, length $unread);
             if ($read) {
-                if (!$greeted && $unread =~ s/^(\d+)\n//) { ($greeted, $sent) = (1, $1) }
-                while ($greeted && length $unread >= 5 && length $unread >= 5 + unpack('x N', $unread)) {
+                $sent = $1 if !defined $sent && $unread =~ s/^(\d+)\n//;
+                while (defined $sent && length $unread >= 5 && length $unread >= 5 + unpack('x N', $unread)) {
                     my ($letter, $content) = unpack 'a N/a', $unread;
                     substr($unread, 0, 5 + length $content) = '';
                     $received += 5 + length $content;
@@ -105,7 +107,7 @@ sub serve {
                 }
             } elsif (defined $read || !$!{EAGAIN}) { undef $client }
         }
-        if ($client && $greeted && $sent < $dropped + length $kept) {
+        if ($is_behind->()) {
             my $written = $sent < $dropped ? undef : syswrite($client, $kept, CHUNK, $sent - $dropped);
             if (defined $written) { $sent += $written } elsif ($sent < $dropped || !$!{EAGAIN}) { undef $client }
         }
@@ -120,21 +122,3 @@ sub serve {
 }
 
 sub frame { my ($letter, $content) = @_; return pack 'a N/a*', $letter, $content }
-
-# (process id, its stdin, letter and handle of each output)
-sub run {
-    my (@command) = @_;
-    pipe(my $in, my $to) && pipe(my $from, my $out) && pipe(my $errors, my $err) or die "pipe: $!\n";
-    my $pid = fork() // die "fork: $!\n";
-    if ($pid == 0) {
-        open(STDIN, '<&', $in);
-        open(STDOUT, '>&', $out);
-        open(STDERR, '>&', $err);
-        $SIG{$_} = 'DEFAULT' for qw(PIPE HUP INT QUIT);
-        { no warnings; exec { $command[0] } @command }
-        print STDERR "$command[0]: $!\n";
-        POSIX::_exit(127);
-    }
-    fcntl($to, F_SETFL, O_NONBLOCK);
-    return ($pid, $to, o => $from, e => $errors);
-}

@@ -11,102 +11,75 @@
 use strict;
 use warnings;
 use Errno;
-use Fcntl;
 use Socket;
 
 use constant { HEADER => 9, CHUNK => 65536, MAX_UNSENT => 64 << 20, TCP => 6, NODELAY => 1 };
-my %connections;    # number -> { socket, unsent, is_open, is_read: all was read, ended: nothing follows `unsent` }
-my %number_of;      # file descriptor -> number
+my %connections;    # number -> { socket, unsent, is_read: all was read, ended: nothing follows `unsent` }
 my $unread = '';
-binmode $_ for *STDIN, *STDOUT;
 $SIG{PIPE} = 'IGNORE';
 
+# A socket is neither readable nor writable while it connects. If that fails, reading from it reports the error.
 for (;;) {
     my ($reads, $writes) = ('', '');
     vec($reads, fileno(STDIN), 1) = 1;
     for my $connection (values %connections) {
-        my $descriptor = fileno $connection->{socket};
-        vec($reads, $descriptor, 1) = 1 if $connection->{is_open} && !$connection->{is_read};
-        vec($writes, $descriptor, 1) = 1 if !$connection->{is_open} || $connection->{unsent} ne '';
+        vec($reads, fileno $connection->{socket}, 1) = 1 unless $connection->{is_read};
+        vec($writes, fileno $connection->{socket}, 1) = 1 if $connection->{unsent} ne '' || $connection->{ended};
     }
     next if select($reads, $writes, undef, undef) < 0;
-    for my $descriptor (keys %number_of) {
-        my $number = $number_of{$descriptor};
-        flush($number) if vec($writes, $descriptor, 1);
-        receive($number) if vec($reads, $descriptor, 1) && $connections{$number};
+    for my $number (keys %connections) {
+        my $descriptor = fileno $connections{$number}{socket};
+        receive($number) if vec($reads, $descriptor, 1);
+        flush($number) if vec($writes, $descriptor, 1) && $connections{$number};
     }
     next unless vec($reads, fileno(STDIN), 1);
     sysread(STDIN, $unread, CHUNK, length $unread) or exit 0;
-    while (length $unread >= HEADER) {
-        my ($number, $kind, $length) = unpack 'N a N', $unread;
-        last if length $unread < HEADER + $length;
-        my $content = substr $unread, HEADER, $length;
-        substr($unread, 0, HEADER + $length) = '';
-        handle($number, $kind, $content);
+    while (length $unread >= HEADER && length $unread >= HEADER + unpack('x5 N', $unread)) {
+        handle(unpack 'N a N/a', substr($unread, 0, HEADER + unpack('x5 N', $unread), ''));
     }
 }
 
 sub handle {
     my ($number, $kind, $content) = @_;
     return open_connection($number, $content) if $kind eq 'o';
+    return delete $connections{$number} if $kind eq 'c';
     my $connection = $connections{$number} // return;
-    return close_connection($number) if $kind eq 'c';
     $connection->{unsent} .= $content;
     $connection->{ended} = 1 if $kind eq 'e';
     # A node that reads nothing must not fill the memory.
-    return fail($number) if length $connection->{unsent} > MAX_UNSENT;
-    flush($number) if $connection->{is_open};
+    fail($number) if length $connection->{unsent} > MAX_UNSENT;
 }
 
 sub open_connection {
     my ($number, $address) = @_;
-    my ($host, $port) = $address =~ /^(.*):(\d+)$/;
-    my $is_ipv6 = $host =~ /:/;
-    socket(my $socket, $is_ipv6 ? PF_INET6 : PF_INET, SOCK_STREAM | Socket::SOCK_NONBLOCK(), 0) or return send_frame($number, 'c');
+    my ($host, $port) = $address =~ /^\[?(.*?)\]?:(\d+)$/;
+    my (undef, $to) = Socket::getaddrinfo($host, $port, { flags => Socket::AI_NUMERICHOST() });
+    $to && socket(my $socket, $to->{family}, SOCK_STREAM | Socket::SOCK_NONBLOCK(), 0) or return fail($number);
     setsockopt($socket, TCP, NODELAY, 1);
     $connections{$number} = { socket => $socket, unsent => '' };
-    $number_of{ fileno $socket } = $number;
-    my $to = $is_ipv6 ? pack_sockaddr_in6($port, Socket::inet_pton(AF_INET6, $host)) : pack_sockaddr_in($port, inet_aton($host));
-    connect($socket, $to) or $!{EINPROGRESS} or fail($number);
+    connect($socket, $to->{addr}) or $!{EINPROGRESS} or fail($number);
 }
 
 sub flush {
     my ($number) = @_;
     my $connection = $connections{$number};
-    if (!$connection->{is_open}) {
-        return fail($number) if unpack 'l', getsockopt($connection->{socket}, SOL_SOCKET, SO_ERROR);
-        $connection->{is_open} = 1;
-    }
-    if ($connection->{unsent} ne '') {
-        my $sent = syswrite $connection->{socket}, $connection->{unsent};
-        return $!{EAGAIN} ? () : fail($number) unless defined $sent;
-        substr($connection->{unsent}, 0, $sent) = '';
-    }
-    return unless $connection->{ended} && $connection->{unsent} eq '';
-    shutdown($connection->{socket}, 1);
-    $connection->{ended} = 0;
+    my $sent = syswrite($connection->{socket}, $connection->{unsent}) // return $!{EAGAIN} || fail($number);
+    substr($connection->{unsent}, 0, $sent) = '';
+    shutdown($connection->{socket}, SHUT_WR) if $connection->{unsent} eq '' && delete $connection->{ended};
 }
 
 sub receive {
     my ($number) = @_;
     my $connection = $connections{$number};
-    my $read = sysread $connection->{socket}, my $bytes, CHUNK;
-    return $!{EAGAIN} ? () : fail($number) unless defined $read;
-    return send_frame($number, 'd', $bytes) if $read;
-    $connection->{is_read} = 1;
-    send_frame($number, 'e');
+    my $read = sysread($connection->{socket}, my $bytes, CHUNK) // return $!{EAGAIN} || fail($number);
+    $connection->{is_read} = $read == 0;
+    send_frame($number, $read ? 'd' : 'e', $bytes);
 }
 
-sub fail { close_connection($_[0]); send_frame($_[0], 'c') }
-
-sub close_connection {
-    my $connection = delete $connections{ $_[0] } // return;
-    delete $number_of{ fileno $connection->{socket} };
-    close $connection->{socket};
-}
+# Deleting a connection closes its socket.
+sub fail { delete $connections{ $_[0] }; send_frame($_[0], 'c', '') }
 
 sub send_frame {
-    my ($number, $kind, $content) = (@_, '');
-    my $frame = pack('N a N', $number, $kind, length $content) . $content;
+    my $frame = pack 'N a N/a*', @_;
     while ($frame ne '') { substr($frame, 0, syswrite(STDOUT, $frame) // exit 1) = '' }
 }

@@ -4,7 +4,6 @@
 # Idempotent.
 use strict;
 use warnings;
-use POSIX ();
 
 my ($folder, $run, $uid) = @ARGV;
 $folder =~ m{^/.*/labrys$} or die "$folder is not a folder of Labrys\n";

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { packTar } from '../archive/tar.ts';
 import { recordOutput } from '../output.ts';
 import { inContainer, type Place } from '../place.ts';
@@ -19,8 +18,8 @@ export interface ContainerRequest {
   readonly name: string;
   readonly image: string;
   readonly network: BridgeNetwork;
-  /** The path of hold on this machine. */
-  readonly hold: string;
+  /** The program hold, compiled for the engine's machine. */
+  readonly hold: Buffer;
   /** The node's folder in the run's record. */
   readonly folder: string;
   /** Gets what waits for the container's last output. */
@@ -63,7 +62,7 @@ export async function startContainer({
       content: Buffer.alloc(0),
       mode: 0o777,
     }));
-    const program = { path: `${HOLD.slice(1)}/hold`, content: readFileSync(hold), mode: 0o755 };
+    const program = { path: `${HOLD.slice(1)}/hold`, content: hold, mode: 0o755 };
     await container.putArchive(await packTar([...folders, program]), { path: '/' });
     const stream = await container.attach({ stream: true, stdout: true, stderr: true });
     const written = recordOutput(

@@ -1,13 +1,12 @@
-import { hold } from '../../agent/native/build.ts';
+import { buffer } from 'node:stream/consumers';
 import { CLIENTS, type Capability, type Diagnosis, type Runtime } from '../../runtime.ts';
 import { ClientRelay } from '../client-relay.ts';
 import { eachOf, exampleRecipes, placedRuntime, type FindPlaces } from '../cluster.ts';
 import { nodeFolder } from '../output.ts';
 import type { Place } from '../place.ts';
-import { adoptContainer } from '../processes.ts';
-import { tryCapabilities, whyUnavailable } from '../try-capabilities.ts';
+import { enterContainer } from '../processes.ts';
+import { reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
 import { AGENT_IMAGE, agentImage, startContainerAgent } from './agent/agent.ts';
-import { programFor } from './agent/programs.ts';
 import { startContainer } from './container.ts';
 import { connect, type Engine } from './engine/engine.ts';
 import { removeRun } from './engine/remove.ts';
@@ -28,20 +27,15 @@ import { createBridgeNetwork } from './network/bridge-network.ts';
 export function dockerRuntime(findEngine: () => Promise<Engine> = connect): Runtime {
   return {
     ...placedRuntime('docker', async (...given) => await findPlaces(await findEngine(), ...given)),
-    whyUnavailable: async (only) => {
-      const engine = await findEngine();
-      return await whyUnavailable(only, () => tryEngine(engine, only));
-    },
+    whyUnavailable: reasonsFrom(async (only) => await tryEngine(await findEngine(), only)),
   };
 }
 
 /** Try the capabilities of an engine. None before the first run, which builds the agent's image. */
 export async function tryEngine(engine: Engine, only?: Capability): Promise<readonly Diagnosis[]> {
   if ((await imageId(engine.docker, AGENT_IMAGE)) === undefined) return [];
-  return await tryCapabilities(
-    dockerRuntime(async () => engine),
-    { only, image: AGENT_IMAGE },
-  );
+  const runtime = dockerRuntime(async () => engine);
+  return await tryCapabilities(runtime, only, AGENT_IMAGE);
 }
 
 async function findPlaces(
@@ -57,28 +51,21 @@ async function findPlaces(
   log({ message: 'network created', name: network.name, subnet: network.subnet, engine: engine.url });
   // One after another, because they often share layers.
   const distinct = new Map(images.map((request) => [request.image, request]));
-  for (const request of [await agentImage(engine, log, failingDisks), ...distinct.values()])
-    await ensureImage(docker, request, log, signal);
-  const holdPath = (await programFor(docker, hold, log, true)) ?? '';
+  for (const request of [agentImage(), ...distinct.values()]) await ensureImage(docker, request, log, signal);
   signal.throwIfAborted();
-  const agent = startContainerAgent(engine, run, log, failingDisks);
-  const common = { engine, run, network, hold: holdPath, resources: lastOutput };
-  const starting = eachOf(nodes, (name, i) => {
-    const { image } = images[i] as ImageRequest;
-    return startContainer({ ...common, name, image, folder: nodeFolder(blueprint.folder, name) });
-  });
-  await Promise.allSettled([agent, starting]);
-  const machine = resources.use(await agent);
-  const containers = await starting;
+  const machine = resources.use(await startContainerAgent(engine, run, log, failingDisks));
+  const hold = await buffer((await machine.start(['cat', '/hold'])).stdout);
   // The agent's own namespace: it is on the machine's network.
   await machine.agent.request('enter', CLIENTS, '/proc/self/ns/net');
   const clients = { name: CLIENTS, machine, addresses: network.gateways };
   const relay = network.hasRoute
     ? undefined
-    : resources.use(new ClientRelay(await machine.start(['perl', '/programs/relay.pl'])));
-  const places = await eachOf(containers, async ({ id, ...found }, i): Promise<Place> => {
-    const [name, container] = [nodes[i] as string, await adoptContainer(machine.agent, id)];
-    await machine.agent.request('enter', name, `/proc/${container.pid}/ns/net`);
+    : resources.use(new ClientRelay(await machine.startProgram(['programs/relay.pl'])));
+  const common = { engine, run, network, hold, resources: lastOutput };
+  const places = await eachOf(nodes, async (name, i): Promise<Place> => {
+    const [{ image }, folder] = [images[i] as ImageRequest, nodeFolder(blueprint.folder, name)];
+    const { id, ...found } = await startContainer({ ...common, name, image, folder });
+    const container = await enterContainer(machine.agent, name, id);
     return { name, machine, clients, ...found, container, relay };
   });
   return { places };

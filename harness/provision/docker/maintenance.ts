@@ -1,9 +1,9 @@
 import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
-import { missing } from '../try-capabilities.ts';
-import { BASE } from './agent/programs.ts';
+import { diagnosis } from '../try-capabilities.ts';
+import { BASE } from './agent/agent.ts';
 import { tryEngine } from './docker.ts';
-import { connect, type Engine } from './engine/engine.ts';
-import { reasonOf } from './engine/error.ts';
+import { connect } from './engine/engine.ts';
+import { dockerError } from './engine/error.ts';
 import { HARNESS, RUN } from './engine/labels.ts';
 import { isAlive } from './engine/owner.ts';
 import { ignoreMissing, removeContainer } from './engine/remove.ts';
@@ -43,25 +43,23 @@ const ownerIn = (labels: Readonly<Record<string, string>>): { run: string; inUse
 });
 
 /** Whether an engine responds, and which faults it supports. */
-async function diagnose(): Promise<readonly Diagnosis[]> {
-  const what = 'docker engine';
-  let engine: Engine;
-  try {
-    engine = await connect();
-  } catch (cause) {
-    return [missing(what, cause)];
-  }
-  try {
-    const { ServerVersion, NCPU, MemTotal } = (await engine.docker.info()) as Record<string, string | number>;
-    const detail = `${ServerVersion} at ${engine.url}, ${NCPU} CPUs, ${Math.round(Number(MemTotal) / 2 ** 30)} GiB`;
-    const found = [{ what, works: true, detail }, ...(await diagnoseImages(engine, BASE))];
-    const tried = await tryEngine(engine);
-    return [...found, ...(tried.length > 0 ? tried : [{ what: 'faults', works: true, detail: notTested }])];
-  } catch (cause) {
-    return [{ what, works: false, detail: `${engine.url} responds, but: ${reasonOf(cause)}` }];
-  }
-}
+const diagnose = (): Promise<readonly Diagnosis[]> =>
+  diagnosis('docker engine', async () => {
+    const engine = await connect();
+    try {
+      const { ServerVersion, NCPU, MemTotal } = (await engine.docker.info()) as Record<string, string>;
+      const detail = `${ServerVersion} at ${engine.url}, ${NCPU} CPUs, ${Math.round(Number(MemTotal) / 2 ** 30)} GiB`;
+      const [images, tried] = [await diagnoseImages(engine, BASE), await tryEngine(engine)];
+      return [
+        detail,
+        ...images,
+        ...(tried.length > 0 ? tried : [{ what: 'faults', works: true, detail: notTested }]),
+      ];
+    } catch (cause) {
+      throw dockerError(`${engine.url} responds, but`, cause);
+    }
+  });
 
-const notTested = 'not tested: the first run builds the agent’s image, which takes half a minute';
+const notTested = 'not tested: the first run builds the agent’s image, which takes a minute';
 
 export const dockerMaintenance: Maintenance = { leftovers, diagnose };

@@ -3,11 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster, Link, Network, Node, PacketTrain } from '../../runtime.ts';
-import { thisMachine } from '../local/this-machine.ts';
-import { shaper } from '../../agent/native/build.ts';
 import { dockerRuntime } from './docker.ts';
-import { compileInEngine } from './agent/programs.ts';
-import type { Engine } from './engine/engine.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
 import { forwardsIpv6 } from './network/bridge-network.ts';
 
@@ -88,13 +84,6 @@ describe.skipIf(!engine)(`shaping links between containers${unless}`, () => {
     expect(await network.holdConnection(n1ToN2, 3000)).toBe('reset');
     await network.setShaping([]);
     expect(await network.holdConnection(n1ToN2, 100)).toBe('held');
-  });
-
-  test('a shaper that was compiled in an image works', async () => {
-    const program = await compileInEngine((engine as Engine).docker, shaper, () => {});
-    await using machine = await thisMachine(() => {});
-    await using helper = await machine.startHelper('the shaper', [program]);
-    await expect(helper.agent.request('shape')).resolves.toEqual([]);
   });
 
   test('cuts and shaping apply to IPv6 too, or nodes have no IPv6', async () => {

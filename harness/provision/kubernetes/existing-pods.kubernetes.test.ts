@@ -22,7 +22,7 @@ describe.skipIf(cluster === undefined)(`existing pods${unless}`, () => {
   test('the pods of a StatefulSet are changed by faults only, which end with the run', async () => {
     const { core, apps } = cluster!;
     const { signal } = new AbortController();
-    const images = await prepareImages(cluster!, config, [], { log: () => {} }, signal);
+    const images = await prepareImages(cluster!, config, [], () => {}, signal);
     await core.createNamespace({ body: namespaceObject(namespace, 'existing') });
     const labels = { app: 'db' };
     await apps.createNamespacedStatefulSet({

@@ -1,9 +1,8 @@
 import type { V1Pod } from '@kubernetes/client-node';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubernetesConfig } from '../../config.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
 import type { Place } from '../place.ts';
-import { findContainer, processesOf, type RunningContainer } from '../processes.ts';
+import { findContainer, poll, processesOf, type RunningContainer } from '../processes.ts';
 import { kubernetesError, openCluster, type KubernetesCluster } from './cluster/cluster.ts';
 import { followOutput, startProcess } from './cluster/process.ts';
 
@@ -111,14 +110,10 @@ export async function existingPlace(
     return (known = await findContainer(agent, id).catch(() => undefined));
   };
   const restarted = async (): Promise<void> => {
-    const end = performance.now() + RESTART_TIMEOUT_MS;
-    while ((await find()) === undefined) {
-      if (performance.now() > end)
-        throw new EnvironmentError(`Kubernetes has not restarted the container of pod ${pod}`, {
-          hint: `See kubectl describe pod ${pod} -n ${namespace}`,
-        });
-      await sleep(POLL_MS);
-    }
+    if (!(await poll(find, RESTART_TIMEOUT_MS, POLL_MS)))
+      throw new EnvironmentError(`Kubernetes has not restarted the container of pod ${pod}`, {
+        hint: `See kubectl describe pod ${pod} -n ${namespace}`,
+      });
     await follow();
   };
   return {

@@ -1,7 +1,7 @@
 import { execa, type ExecaError } from 'execa';
 import type { KubernetesConfig } from '../../config.ts';
 import { EnvironmentError } from '../../errors.ts';
-import type { Blueprint, Recipe } from '../../runtime.ts';
+import type { Recipe } from '../../runtime.ts';
 import { agentImage } from '../docker/agent/agent.ts';
 import { connect, type Engine } from '../docker/engine/engine.ts';
 import type { Log } from '../docker/engine/progress.ts';
@@ -25,11 +25,11 @@ export async function prepareImages(
   cluster: KubernetesCluster,
   config: KubernetesConfig,
   recipes: readonly Recipe[],
-  { log, failingDisks }: Pick<Blueprint, 'log' | 'failingDisks'>,
+  log: Log,
   signal: AbortSignal,
 ): Promise<RunImages> {
   const { docker } = await connect();
-  const requests = [await agentImage({ docker }, log, failingDisks), ...recipes.map(imageOf)];
+  const requests = [agentImage(), ...recipes.map(imageOf)];
   const present = await imagesOn(cluster, config);
   const published = new Map<string, string>();
   for (const request of requests) {

@@ -1,16 +1,15 @@
 import type { V1Pod } from '@kubernetes/client-node';
 import { randomBytes } from 'node:crypto';
-import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubernetesConfig } from '../../config.ts';
-import { EnvironmentError } from '../../errors.ts';
-import { CLIENTS, type Blueprint, type Runtime } from '../../runtime.ts';
+import { CLIENTS, type Blueprint, type Capability, type Runtime } from '../../runtime.ts';
 import { ClientRelay } from '../client-relay.ts';
 import { eachOf, exampleRecipes, placedRuntime, type FindPlaces } from '../cluster.ts';
 import { machineOf, type Machine, type Start } from '../machine.ts';
+import { ipv4First } from '../network.ts';
 import { nodeFolder } from '../output.ts';
 import { inContainer, type Place } from '../place.ts';
-import { adoptContainer, findContainer } from '../processes.ts';
+import { enterContainer } from '../processes.ts';
 import { registerRun } from '../run-registry.ts';
 import { kubernetesError, openCluster, reasonOf, type KubernetesCluster } from './cluster/cluster.ts';
 import {
@@ -26,19 +25,12 @@ import {
 import { copyPullSecrets, withSettings } from './cluster/pod-settings.ts';
 import { followOutput, startProcess } from './cluster/process.ts';
 import { containerId, existingPlace, type ExistingPod, findExistingPods } from './existing-pods.ts';
-import { prepareImages } from './images.ts';
-import { removeNamespace, type KubernetesRegistration } from './maintenance.ts';
+import { prepareImages, type RunImages } from './images.ts';
+import { removeNamespace } from './maintenance.ts';
 import { waitForPods } from './wait-for-pods.ts';
 
 /** Of pods that Labrys did not create. The others could leave traces in them. */
-const existingCapabilities: Runtime['capabilities'] = new Set([
-  'kill',
-  'pause',
-  'cut',
-  'shape',
-  'clock',
-  'exec',
-]);
+const existingCapabilities = new Set<Capability>(['kill', 'pause', 'cut', 'shape', 'clock', 'exec']);
 /** After this time without a request, an agent undoes all faults and exits. */
 const LEASE_S = 20;
 
@@ -67,12 +59,10 @@ async function findPlaces(
   const cluster = await openCluster(config);
   const existing = config.selector === undefined ? undefined : await findExistingPods(cluster, config, nodes);
   const recipes = existing ? [] : exampleRecipes(blueprint);
-  const images = await prepareImages(cluster, config, recipes, blueprint, signal);
+  const images = await prepareImages(cluster, config, recipes, log, signal);
   const namespace = namespaceName(run, randomBytes(3).toString('hex'));
-  const registration = await registerRun<Pick<KubernetesRegistration, 'namespace' | 'context'>>(
-    { run, folders: [], namespace, context: cluster.context },
-    'kubernetes',
-  );
+  const { context } = cluster;
+  const registration = await registerRun({ run, folders: [], namespace, context }, 'kubernetes');
   const machines = new Map<string, Machine>();
   resources.defer(async () => {
     await removeNamespace(cluster, namespace, (machine) => machines.get(machine)?.wasLost === true);
@@ -80,73 +70,62 @@ async function findPlaces(
     await registration[Symbol.asyncDispose]();
   });
   const pods = await createPods(cluster, config, namespace, blueprint, images, existing, signal);
-  await eachOf(
-    [...pods.values()].filter(({ metadata }) => metadata?.generateName === `${AGENT}-`),
-    async (pod) => {
-      const name = pod.spec?.nodeName ?? '';
-      machines.set(name, resources.use(await startAgent(cluster, namespace, pod, log)));
-    },
-  );
-  const clients = await enterPod(CLIENTS, pods.get(CLIENTS_POD) as V1Pod, machines);
-  const inClientsPod = { namespace, pod: CLIENTS_POD, container: 'relay' };
+  const startIn =
+    (pod: string, container: string): Start =>
+    (command) =>
+      startProcess(cluster, { namespace, pod, container }, command);
+  const agentPods = pods.filter(({ metadata }) => metadata?.generateName === `${AGENT}-`);
+  await eachOf(agentPods, async ({ metadata, spec }) => {
+    const [host, start] = [spec?.nodeName ?? '', startIn(metadata?.name ?? '', 'agent')];
+    // It exits when it is disposed, when this process ends, and when its lease expires.
+    const agent = await start(['perl', '/agent.pl', String(LEASE_S)]);
+    machines.set(
+      host,
+      resources.use(machineOf({ name: `the agent on the machine ${host}`, agent, start, log })),
+    );
+  });
+  const podOf = (name: string): V1Pod => pods.find(({ metadata }) => metadata?.name === name) as V1Pod;
+  const clients = await enterPod(CLIENTS, podOf(CLIENTS_POD), machines);
   const relay = resources.use(
-    new ClientRelay(await startProcess(cluster, inClientsPod, ['perl', '/programs/relay.pl'])),
+    new ClientRelay(await startIn(CLIENTS_POD, 'relay')(['perl', '/programs/relay.pl'])),
   );
   const places = await eachOf(nodes, async (name): Promise<Place> => {
     const found = existing?.get(name);
-    const pod = found?.pod ?? (pods.get(name) as V1Pod);
+    const pod = found?.pod ?? podOf(name);
     const entered = { ...(await enterPod(name, pod, machines, found?.container)), clients, relay };
     const folder = nodeFolder(blueprint.folder, name);
     if (found) {
       log({ node: name, message: 'existing pod', pod: pod.metadata?.name });
       return await existingPlace(entered, cluster, found, folder, resources);
     }
-    const container = { namespace, pod: name, container: 'node' };
-    resources.use(await followOutput(cluster, container, folder));
-    const start: Start = (command) =>
-      startProcess(cluster, container, [`${inContainer.hold}/hold`, ...command]);
-    return { ...entered, start };
+    resources.use(await followOutput(cluster, { namespace, pod: name, container: 'node' }, folder));
+    return {
+      ...entered,
+      start: (command) => startIn(name, 'node')([`${inContainer.hold}/hold`, ...command]),
+    };
   });
   return { places };
 }
 
-/** Start the agent in its pod. It exits when it is disposed, when this process ends, and when its lease expires. */
-async function startAgent(
-  cluster: KubernetesCluster,
-  namespace: string,
-  { metadata, spec }: V1Pod,
-  log: Blueprint['log'],
-): Promise<Machine> {
-  const container = { namespace, pod: metadata?.name ?? '', container: 'agent' };
-  const start: Start = (command) => startProcess(cluster, container, command);
-  const agent = await start(['perl', '/agent.pl', String(LEASE_S)]);
-  return machineOf({ name: `the agent on the machine ${spec?.nodeName}`, agent, start, log });
-}
-
-/**
- * Create the run's namespace with its pods, and wait until they run. Returns them by name. If the nodes exist already, only
- * clients and agents get pods.
- */
+/** Create the run's namespace with its pods, and wait until they run. If the nodes exist, only clients and agents get pods. */
 async function createPods(
   cluster: KubernetesCluster,
   config: KubernetesConfig,
   namespace: string,
   { run, nodes, failingDisks = false, log }: Blueprint,
-  images: Awaited<ReturnType<typeof prepareImages>>,
+  images: RunImages,
   existing: ReadonlyMap<string, ExistingPod> | undefined,
   signal: AbortSignal,
-): Promise<ReadonlyMap<string, V1Pod>> {
+): Promise<readonly V1Pod[]> {
   const { core, apps, context } = cluster;
   try {
     await core.createNamespace({ body: namespaceObject(namespace, run, config.labels) });
     log({ message: 'namespace created', name: namespace, context });
     await copyPullSecrets(cluster, config, namespace);
     const wanted = [
-      ...(existing
-        ? []
-        : nodes.map((name, i) =>
-            withSettings(nodePod(run, name, images.nodes[i] as string, images.agent), config, 'node'),
-          )),
+      ...images.nodes.map((image, i) =>
+        withSettings(nodePod(run, nodes[i] as string, image, images.agent), config, 'node'),
+      ),
       withSettings(clientsPod(images.agent), config, 'clients'),
     ];
     await eachOf(wanted, (body) => createPod(cluster, namespace, body));
@@ -161,17 +140,11 @@ async function createPods(
       body: { ...agent, metadata: { ...agent.metadata, name: AGENT } },
     });
     await apps.createNamespacedDaemonSet({ namespace, body: agentSet(agent) });
-    const pods = await waitForPods(
-      cluster,
-      namespace,
-      wanted.length + machines.length,
-      'running',
-      log,
-      signal,
-    );
+    const count = wanted.length + machines.length;
+    const pods = await waitForPods(cluster, namespace, count, 'running', log, signal);
     for (const { metadata, spec, status } of pods)
       log({ message: 'pod runs', pod: metadata?.name, machine: spec?.nodeName, host: status?.podIP });
-    return new Map(pods.map((pod) => [pod.metadata?.name ?? '', pod]));
+    return pods;
   } catch (cause) {
     signal.throwIfAborted();
     throw kubernetesError(`the pods of the run cannot be created in ${context}`, cause);
@@ -202,26 +175,12 @@ async function enterPod(
   machines: ReadonlyMap<string, Machine>,
   existing?: string,
 ): Promise<Omit<Place, 'clients' | 'start'>> {
-  const { metadata, spec, status } = pod;
-  const machine = machines.get(spec?.nodeName ?? '');
-  if (machine === undefined) throw new EnvironmentError(`there is no agent on ${spec?.nodeName}`);
-  const id = containerId(pod, existing ?? spec?.containers[0]?.name ?? '') ?? '';
-  try {
-    // The container of an existing pod outlives the run.
-    const container = await (existing ? findContainer : adoptContainer)(machine.agent, id);
-    await machine.agent.request('enter', name, `/proc/${container.pid}/ns/net`);
-    const addresses = (status?.podIPs ?? []).map(({ ip }) => ip ?? '');
-    return {
-      name,
-      machine,
-      container,
-      folders: inContainer,
-      addresses: addresses.toSorted((a, b) => Number(isIPv6(a)) - Number(isIPv6(b))),
-    };
-  } catch (cause) {
-    throw kubernetesError(
-      `the container of pod ${metadata?.name} is not accessible on ${spec?.nodeName}`,
-      cause,
-    );
-  }
+  const [podName, host = ''] = [pod.metadata?.name, pod.spec?.nodeName];
+  const machine = machines.get(host) as Machine; // Each machine with a pod has an agent.
+  const id = containerId(pod, existing ?? pod.spec?.containers[0]?.name ?? '') ?? '';
+  const container = await enterContainer(machine.agent, name, id, !existing).catch((cause: unknown) => {
+    throw kubernetesError(`the container of pod ${podName} is not accessible on ${host}`, cause);
+  });
+  const addresses = ipv4First((pod.status?.podIPs ?? []).map(({ ip }) => ip ?? ''));
+  return { name, machine, container, folders: inContainer, addresses };
 }

@@ -2,11 +2,11 @@ import type { V1Pod } from '@kubernetes/client-node';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubernetesConfig } from '../../config.ts';
 import { EnvironmentError } from '../../errors.ts';
-import { isInstalled } from '../../required-packages.ts';
+import { isInstalled, requirePackages } from '../../required-packages.ts';
 import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
 import { RUN } from '../docker/engine/labels.ts';
 import { registeredLeftovers, type RegisteredRun } from '../run-registry.ts';
-import { missing } from '../try-capabilities.ts';
+import { diagnosis } from '../try-capabilities.ts';
 import {
   ignoreMissing,
   kubernetesError,
@@ -71,99 +71,73 @@ export const isRunning = ({ status }: V1Pod): boolean =>
 export function kubernetesMaintenance(config: KubernetesConfig | undefined): Maintenance {
   return {
     async leftovers() {
-      const known = new Set<string>();
-      const registered = await registeredLeftovers<KubernetesRegistration>(
-        'kubernetes',
-        ({ namespace = '', context = '' }) => {
-          known.add(namespace);
-          return {
-            what: `namespace ${namespace} in the cluster ${context}`,
-            remove: async () => {
-              if (namespace !== '') await removeNamespace(await openCluster({ context }), namespace);
-            },
-          };
-        },
-      );
-      if (config === undefined || !isInstalled(PACKAGE)) return registered;
-      return [...registered, ...(await leftoversIn(config, known))];
+      const registered = await registeredLeftovers<KubernetesRegistration>('kubernetes', leftoverOf);
+      const found = config !== undefined && isInstalled(PACKAGE) ? await leftoversIn(config) : [];
+      return [...registered, ...found.filter(({ what }) => !registered.some((one) => one.what === what))];
     },
-    diagnose: () => diagnose(config),
+    diagnose: () => diagnosis('kubernetes cluster', () => diagnoseCluster(config)),
   };
 }
 
-/** Namespaces whose run is not registered here. A harness on another machine may be using them. */
-async function leftoversIn(
-  config: KubernetesConfig,
-  known: ReadonlySet<string>,
-): Promise<readonly Leftover[]> {
-  const cluster = await openCluster(config);
-  const { items } = await cluster.core.listNamespace({ labelSelector: RUN }).catch((cause: unknown) => {
+const leftoverOf = ({ namespace = '', context = '' }: Partial<KubernetesRegistration>) => ({
+  what: `namespace ${namespace} in the cluster ${context}`,
+  remove: async () => {
+    if (namespace !== '') await removeNamespace(await openCluster({ context }), namespace);
+  },
+});
+
+/** The namespaces of runs in a cluster. A harness on another machine may be using them. */
+async function leftoversIn(config: KubernetesConfig): Promise<readonly Leftover[]> {
+  const { core, context } = await openCluster(config);
+  const { items } = await core.listNamespace({ labelSelector: RUN }).catch((cause: unknown) => {
     // Without the right to list namespaces, only registered ones are found.
     if (statusOf(cause) === 403) return { items: [] };
-    throw kubernetesError(`the namespaces of ${cluster.context} cannot be listed`, cause);
+    throw kubernetesError(`the namespaces of ${context} cannot be listed`, cause);
   });
   return items
-    .filter(({ status, metadata }) => status?.phase !== 'Terminating' && !known.has(metadata?.name ?? ''))
-    .map((found) => {
-      const namespace = found.metadata?.name ?? '';
-      return {
-        what: `namespace ${namespace} in the cluster ${cluster.context}`,
-        run: runOf(found),
-        inUse: true,
-        remove: () => removeNamespace(cluster, namespace),
-      };
-    });
+    .filter(({ status }) => status?.phase !== 'Terminating')
+    .map((one) => ({
+      ...leftoverOf({ namespace: one.metadata?.name, context }),
+      run: runOf(one),
+      inUse: true,
+    }));
 }
 
 /** Sends requests that change nothing. */
-async function diagnose(config: KubernetesConfig | undefined): Promise<readonly Diagnosis[]> {
-  const what = 'kubernetes cluster';
-  const hint = `Install it: npm install --save-dev ${PACKAGE}`;
-  if (!isInstalled(PACKAGE))
-    return [{ what, works: false, detail: `the npm package ${PACKAGE} is not installed`, hint }];
+async function diagnoseCluster(config: KubernetesConfig = {}): Promise<readonly [string, ...Diagnosis[]]> {
+  requirePackages([PACKAGE], 'it');
   try {
     const cluster = await openCluster(config);
     const { items } = await cluster.core.listNode();
     const versions = new Set(items.map(({ status }) => status?.nodeInfo?.kubeletVersion));
-    const usable = items.filter((machine) => mayGetPods(machine, config ?? {})).length;
+    const usable = items.filter((machine) => mayGetPods(machine, config)).length;
     const detail = `${cluster.context}: ${usable} of ${items.length} machines can get pods, with ${[...versions].join(', ')}`;
-    const selected =
-      config?.selector === undefined
-        ? []
-        : [{ what: 'pods to test', works: true, detail: (await existingPodNames(config)).join(', ') }];
-    return [{ what, works: true, detail }, ...selected, await diagnoseRights(cluster)];
+    const pods = config.selector === undefined ? undefined : (await existingPodNames(config)).join(', ');
+    const selected = pods === undefined ? [] : [{ what: 'pods to test', works: true, detail: pods }];
+    return [detail, ...selected, await diagnoseRights(cluster)];
   } catch (cause) {
-    return [missing(what, kubernetesError('it does not answer', cause))];
+    throw kubernetesError('it does not answer', cause);
   }
 }
 
-/** What a run does, as verb, API group, resource and subresource. docs/how-to/kubernetes.md lists the same. */
-const rights: readonly (readonly [string, string, string, string?])[] = [
-  ['create', '', 'namespaces'],
-  ['delete', '', 'namespaces'],
-  ['create', '', 'pods'],
-  ['list', '', 'pods'],
-  ['create', '', 'pods', 'exec'],
-  ['get', '', 'pods', 'exec'],
-  ['create', '', 'pods', 'attach'],
-  ['get', '', 'pods', 'attach'],
-  ['create', 'apps', 'daemonsets'],
-];
+/** What a run does, by verb. docs/how-to/kubernetes.md lists the same. */
+const rights = {
+  create: ['namespaces', 'pods', 'pods/exec', 'pods/attach', 'daemonsets.apps'],
+  get: ['pods/exec', 'pods/attach'],
+  list: ['pods'],
+  delete: ['namespaces'],
+};
 
 async function diagnoseRights({ config }: KubernetesCluster): Promise<Diagnosis> {
-  const { AuthorizationV1Api } = await import('@kubernetes/client-node');
-  const api = config.makeApiClient(AuthorizationV1Api);
-  const reviews = await Promise.all(
-    rights.map(async ([verb, group, resource, subresource]) => {
-      const resourceAttributes = { verb, group, resource, ...(subresource && { subresource }) };
-      const { status } = await api.createSelfSubjectAccessReview({ body: { spec: { resourceAttributes } } });
-      return {
-        allowed: status?.allowed,
-        right: `${verb} ${[resource, subresource].filter(Boolean).join('/')}`,
-      };
-    }),
-  );
-  const lacking = reviews.filter(({ allowed }) => !allowed).map(({ right }) => right);
+  const api = config.makeApiClient((await import('@kubernetes/client-node')).AuthorizationV1Api);
+  const lacking: string[] = [];
+  for (const [verb, names] of Object.entries(rights))
+    for (const name of names) {
+      const [, resource, group, subresource] = /^(\w+)(?:\.(\w+))?(?:\/(\w+))?$/.exec(name) ?? [];
+      const spec = { resourceAttributes: { verb, group, resource, subresource } };
+      const { status } = await api.createSelfSubjectAccessReview({ body: { spec } });
+      if (!status?.allowed) lacking.push(`${verb} ${name}`);
+    }
   return {
     what: 'your rights in it',
     works: lacking.length === 0,

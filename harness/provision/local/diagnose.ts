@@ -1,3 +1,4 @@
 /** Prints which faults work on this machine. Runs inside of the namespaces that nodes need. */
-const { localMaintenance } = await import('./maintenance.ts');
-console.log(JSON.stringify((await localMaintenance.diagnose()).slice(1)));
+const { tryCapabilities } = await import('../try-capabilities.ts');
+const { localRuntime } = await import('./local.ts');
+console.log(JSON.stringify(await tryCapabilities(localRuntime())));

@@ -12,7 +12,7 @@ import { nodeFolder } from '../output.ts';
 import type { Place } from '../place.ts';
 import { encode } from '../processes.ts';
 import { registerRun } from '../run-registry.ts';
-import { tryCapabilities, whyUnavailable } from '../try-capabilities.ts';
+import { reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
 import { insideNamespace } from './enter-namespace.ts';
 import { createLocalNetwork, maxNodes } from './network.ts';
 import { thisMachine } from './this-machine.ts';
@@ -26,10 +26,7 @@ export function localRuntime(): Runtime {
   return {
     ...runtime,
     mechanisms: { ...runtime.mechanisms, cut: 'neighbour tables' },
-    whyUnavailable: async (only) =>
-      optional.includes(only)
-        ? await whyUnavailable(only, () => tryCapabilities(runtime, { only }))
-        : undefined,
+    whyUnavailable: reasonsFrom((only) => tryCapabilities(runtime, only), optional),
   };
 }
 
@@ -50,7 +47,6 @@ const findPlaces: FindPlaces = async ({ run, folder, nodes, log }, resources) =>
   resources.use(await registerRun({ run, folders: nodes.map(folderOf) }));
   const machine = resources.use(await thisMachine(log));
   const network = resources.use(await createLocalNetwork(machine, nodes));
-  const program = agentScript('programs/hold.pl');
   const { head, tail } = logLimit();
   const places = await eachOf(network.nodes, async (node): Promise<Place> => {
     const hold = folderOf(node.name);
@@ -58,12 +54,10 @@ const findPlaces: FindPlaces = async ({ run, folder, nodes, log }, resources) =>
     createFolder(node.name, data);
     symlinkSync(node.namespacePath, join(hold, 'network'));
     // Its output, and the node's, goes to files without a detour through this process.
-    const [pid = '', started] = await machine.agent.request(
-      'hold',
-      ...[program, hold, '0', '0', dirname(hold), `${head}`, `${tail}`].map(encode),
-    );
+    const words = [agentScript('programs/hold.pl'), hold, '0', '0', dirname(hold), `${head}`, `${tail}`];
+    const [pid = '', started] = await machine.agent.request('hold', ...words.map(encode));
     const container = { id: pid, pid: Number(pid), started: Number(started) };
-    const start: Start = (command) => machine.start(['perl', program, hold, '--', ...command]);
+    const start: Start = (command) => machine.startProgram(['programs/hold.pl', hold, '--', ...command]);
     const prepare = async (recipe: Recipe): Promise<Recipe> => ({ ...recipe, command: resolved(recipe) });
     return { ...node, machine, container, folders: { hold, data }, start, prepare };
   });

@@ -1,7 +1,7 @@
-import { agentScripts } from '../../agent/agent.ts';
+import { agentFiles } from '../../agent/agent.ts';
 import { EnvironmentError } from '../../errors.ts';
 import { CLIENTS, type Blueprint } from '../../runtime.ts';
-import { readTarFile } from '../archive/tar.ts';
+import { readCopiedFiles } from '../archive/copied-files.ts';
 import { ClientRelay } from '../client-relay.ts';
 import { thisMachine } from '../local/this-machine.ts';
 import { machineOf, type Machine } from '../machine.ts';
@@ -25,8 +25,10 @@ export function clientSides(
     const machine = resources.use(await (jump === undefined ? thisMachine(log) : agentOn(jump, log)));
     await machine.agent.request('enter', CLIENTS, '/proc/self/ns/net');
     if (jump === undefined) return { machine };
-    const program = await machine.pathOf('programs/relay.pl');
-    return { machine, relay: resources.use(new ClientRelay(await machine.start(['perl', program]))) };
+    return {
+      machine,
+      relay: resources.use(new ClientRelay(await machine.startProgram(['programs/relay.pl']))),
+    };
   };
   return ({ jump }) => {
     const key = JSON.stringify(jump?.host ?? '');
@@ -39,14 +41,13 @@ export function clientSides(
 /** Start an agent on a jump host, as the ssh user, in a temporary folder that is removed when it exits. */
 async function agentOn(jump: SshMachine, log: Blueprint['log']): Promise<Machine> {
   const folder = (await jump.read(['mktemp', '-d', '/tmp/labrys-XXXXXXXX'])).trim();
-  const files = Object.entries(agentScripts()).map(([path, from]) => readTarFile(path, from));
-  await jump.writeFile(`${folder}/agent.tar.gz`, await packGzip(files));
+  await jump.writeFile(`${folder}/agent.tar.gz`, await packGzip(readCopiedFiles(agentFiles())));
   return machineOf({
     name: `the agent on ${jump.host.name}`,
     agent: await jump.start(['sh', '-c', agentScript, folder]),
     start: (command) => jump.start(command),
-    pathOf: async (program) => {
-      if (program.endsWith('.pl')) return `${folder}/${program}`;
+    folder: `${folder}/agent`,
+    compile: async () => {
       throw new EnvironmentError(
         `traffic from clients cannot be shaped: it passes through ${jump.host.name}, which Labrys must not change`,
       );
@@ -56,4 +57,4 @@ async function agentOn(jump: SshMachine, log: Blueprint['log']): Promise<Machine
 }
 
 const agentScript =
-  'trap "" HUP; tar --no-same-owner -C "$0" -xzf "$0/agent.tar.gz" && perl "$0/agent.pl"; rm -rf "$0"';
+  'trap "" HUP; tar --no-same-owner -C "$0" -xzf "$0/agent.tar.gz" && perl "$0/agent/agent.pl"; rm -rf "$0"';

@@ -10,6 +10,7 @@ import { EnvironmentError } from '../../errors.ts';
 import type { Cluster, Member, Node } from '../../runtime.ts';
 import type { Engine } from '../docker/engine/engine.ts';
 import { findTestEnvironment } from '../docker/testing/test-environment.ts';
+import { encode } from '../processes.ts';
 import { sshRuntime } from './ssh.ts';
 import { sshMaintenance } from './maintenance.ts';
 import { hasIpv6, startMachines, type Machines } from './testing/machines.ts';
@@ -167,7 +168,7 @@ describe.skipIf(!engine)(`ssh${unless}`, () => {
     const connection = new SshMachine(only(withSettings({})));
     const { agent, start } = await openSession(connection, 'left', () => {}, 1_000);
     await start(['sleep', '1000']);
-    await agent.request('filter', 'own', Buffer.from('add table inet labrys').toString('hex'));
+    await agent.request('filter', 'own', encode('add table inet labrys'));
     expect(await machineState()).toMatch(/labrys[^]*table inet labrys[^]*sleep/);
     await connection[Symbol.asyncDispose]();
     await expect.poll(machineState, { timeout: 20_000 }).toBe(before);

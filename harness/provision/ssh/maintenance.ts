@@ -9,20 +9,12 @@ import { SshMachine } from './connection/machine.ts';
 import { tryMachines, type SshRegistration } from './ssh.ts';
 import { surveyOf } from './survey.ts';
 
-const script = readFileSync(agentScript('programs/restore.pl'));
-
 /** Finds leftovers on the machines of registered runs, and on those that the configuration lists. */
 export function sshMaintenance(config: SshConfig | undefined): Maintenance {
   const listed = (): readonly Host[] => (config === undefined ? [] : hostsOf(config));
   return {
     async leftovers() {
-      const registered = await registeredLeftovers<SshRegistration>(
-        'ssh',
-        ({ run = 'unknown', hosts = [] }) => ({
-          what: `run ${run} on ${hosts.map(({ name }) => name).join(', ')}`,
-          remove: () => restoreAll(hosts, run),
-        }),
-      );
+      const registered = await registeredLeftovers<SshRegistration>('ssh', leftoverOf);
       const found = await Promise.all(listed().map((host) => leftoverOn(host).catch(() => undefined)));
       const known = new Set(registered.map(({ run }) => run));
       return [...registered, ...found.flatMap((one) => (one && !known.has(one.run) ? one : []))];
@@ -36,34 +28,33 @@ export function sshMaintenance(config: SshConfig | undefined): Maintenance {
   };
 }
 
+const leftoverOf = ({ run = 'unknown', hosts = [] }: Partial<SshRegistration>) => ({
+  what: `run ${run} on ${hosts.map(({ name }) => name).join(', ')}`,
+  remove: () => restoreAll(hosts, run),
+});
+
 /** What an unregistered run has left on a machine. */
 async function leftoverOn(host: Host): Promise<Leftover | undefined> {
   await using machine = new SshMachine(host);
   const { stdout } = await machine.run(['sh', '-c', runScript, host.folder]);
   const run = stdout.trim();
   if (run === '') return undefined;
-  return {
-    what: `run ${run} on ${host.name}`,
-    run,
-    // A harness on another machine may be using it, so it is removed only with --force.
-    inUse: true,
-    remove: () => restoreAll([host], run),
-  };
+  // A harness on another machine may be using it, so it is removed only with --force.
+  return { ...leftoverOf({ run, hosts: [host] }), run, inUse: true };
 }
 
 /** Prints the run to which the folder `$0` belongs, if it is the ssh user's own. */
 const runScript = '[ ! -L "$0" ] && [ -O "$0" ] && cat "$0/run" 2> /dev/null';
 
 async function restoreAll(hosts: readonly Host[], run: string): Promise<void> {
-  const outcomes = await Promise.allSettled(hosts.map((host) => restore(host, run)));
-  const failed = outcomes
-    .filter((one) => one.status === 'rejected')
-    .map(({ reason }) => (reason as Error).message);
+  const failed: string[] = [];
+  await Promise.all(hosts.map((host) => restore(host, run).catch((e: Error) => failed.push(e.message))));
   if (failed.length > 0) throw new EnvironmentError(failed.join('; '));
 }
 
 async function restore(host: Host, run: string): Promise<void> {
   await using machine = new SshMachine(host);
   const { asRoot, uid } = await surveyOf(machine);
+  const script = readFileSync(agentScript('programs/restore.pl'));
   await machine.read([...asRoot, 'perl', '-', host.folder, run, String(uid)], script);
 }

@@ -1,8 +1,8 @@
-import { agentScripts } from '../../agent/agent.ts';
-import { labfs, shaper } from '../../agent/native/build.ts';
+import { agentFiles } from '../../agent/agent.ts';
+import type { NativeProgram } from '../../agent/native/build.ts';
 import { EnvironmentError } from '../../errors.ts';
 import type { Blueprint } from '../../runtime.ts';
-import { readTarFile } from '../archive/tar.ts';
+import { readCopiedFiles } from '../archive/copied-files.ts';
 import { machineOf, type Machine, type Start } from '../machine.ts';
 import { startDetached } from './connection/detached-process.ts';
 import { LEASE_MS, type SshMachine } from './connection/machine.ts';
@@ -18,7 +18,7 @@ export class MachineInUse extends EnvironmentError {}
  * restores the machine.
  *
  *     /var/tmp/labrys/   run  pid: of the process that ends with the run  0 1 2 …: sockets of detach.pl
- *       agent/           the agent's scripts and programs
+ *       agent/           the agent's files, and its compiled programs
  *       uploads/         the recipe's uploads
  *       data/            the node's data
  *       disk/            labfs over it, if the disk can fail
@@ -62,19 +62,23 @@ export async function openSession(
     );
   };
   const programs = new Map<string, Promise<string>>();
-  const pathOf = async (program: string): Promise<string> => {
-    const native = [shaper, labfs].find((one) => one.name === program);
-    if (native === undefined) return `${folder}/agent/${program}`;
-    const uploading = programs.get(program) ?? uploadProgram(connection, survey, upload, native);
-    programs.set(program, uploading);
-    return await uploading;
+  const compile = (program: NativeProgram): Promise<string> => {
+    const uploading = programs.get(program.name) ?? uploadProgram(connection, survey, upload, program);
+    programs.set(program.name, uploading);
+    return uploading;
   };
   try {
-    const scripts = Object.entries(agentScripts()).map(([to, from]) => readTarFile(`agent/${to}`, from));
-    await upload('agent', await packGzip(scripts));
+    await upload('agent', await packGzip(readCopiedFiles(agentFiles())));
     const settings = [folder, run, survey.uid, leaseMs / 1000].map(String);
     const agent = await start(['sh', '-c', sessionScript, ...settings]);
-    const machine = machineOf({ name: `the agent on ${name}`, agent, start, pathOf, log });
+    const machine = machineOf({
+      name: `the agent on ${name}`,
+      agent,
+      start,
+      folder: `${folder}/agent`,
+      compile,
+      log,
+    });
     await machine.agent.request('enter', 'own', '/proc/self/ns/net');
     const isRestored = agent.ended.then((code) => code === 0);
     return Object.assign(machine, { connection, run, survey, folder, upload, isRestored });

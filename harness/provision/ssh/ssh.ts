@@ -3,17 +3,16 @@ import { isIPv4, isIPv6 } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { SshConfig } from '../../config.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
-import { CLIENTS, type Blueprint, type Diagnosis, type Runtime } from '../../runtime.ts';
+import { CLIENTS, type Blueprint, type Diagnosis, type Recipe, type Runtime } from '../../runtime.ts';
 import { readCopiedFiles } from '../archive/copied-files.ts';
 import { eachOf, placedRuntime, type FindPlaces } from '../cluster.ts';
-import type { Machine } from '../machine.ts';
-import type { Endpoint } from '../network.ts';
+import { ipv4First, type Endpoint } from '../network.ts';
 import { nodeFolder, recordOutput } from '../output.ts';
 import type { Place } from '../place.ts';
-import { adoptContainer } from '../processes.ts';
+import { enterContainer } from '../processes.ts';
 import { registerRun, type RegisteredRun } from '../run-registry.ts';
-import { missing, tryCapabilities, whyUnavailable } from '../try-capabilities.ts';
-import { clientSides } from './clients.ts';
+import { diagnosis, reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
+import { clientSides, type ClientSide } from './clients.ts';
 import { SshMachine } from './connection/machine.ts';
 import { hostsOf, type Host } from './host/host.ts';
 import { packGzip } from './pack.ts';
@@ -36,8 +35,7 @@ export function sshRuntime(config: SshConfig): Runtime {
   let tried: Promise<readonly Diagnosis[]> | undefined;
   return {
     ...placedRuntime('ssh', (...given) => findPlaces(hostsOf(config), ...given)),
-    whyUnavailable: (capability) =>
-      whyUnavailable(capability, () => (tried ??= tryMachines(hostsOf(config)))),
+    whyUnavailable: reasonsFrom(() => (tried ??= tryMachines(hostsOf(config)))),
   };
 }
 
@@ -45,22 +43,20 @@ export function sshRuntime(config: SshConfig): Runtime {
 export const tryMachines = async (hosts: readonly Host[]): Promise<readonly Diagnosis[]> =>
   (await Promise.all(hosts.map(tryMachine))).flat();
 
-async function tryMachine(host: Host): Promise<readonly Diagnosis[]> {
-  const what = host.name;
-  try {
+const tryMachine = (host: Host): Promise<readonly Diagnosis[]> =>
+  diagnosis(host.name, async () => {
     await using connection = new SshMachine(host);
     const { hardware, asRoot } = await surveyOf(connection);
     const who = asRoot.length > 0 ? `${host.user}, root by sudo` : host.user;
-    const tried = await tryCapabilities(placedRuntime('ssh', (...given) => findPlaces([host], ...given)));
-    return [
-      { what, works: true, detail: `${who} at ${host.host}:${host.port}, Linux ${hardware}` },
-      ...tried.map((one) => ({ ...one, what: `${what}: ${one.what}` })),
-    ];
-  } catch (error) {
-    if (!(error instanceof MachineInUse)) return [missing(what, error)];
-    return [{ what, works: true, detail: `${error.message}; nothing was tested` }];
-  }
-}
+    try {
+      const tried = await tryCapabilities(placedRuntime('ssh', (...given) => findPlaces([host], ...given)));
+      const named = tried.map((one) => ({ ...one, what: `${host.name}: ${one.what}` }));
+      return [`${who} at ${host.host}:${host.port}, Linux ${hardware}`, ...named];
+    } catch (error) {
+      if (error instanceof MachineInUse) return [`${error.message}; nothing was tested`];
+      throw error;
+    }
+  });
 
 /** Registered before a run connects to any machine. */
 export interface SshRegistration extends RegisteredRun {
@@ -72,7 +68,7 @@ async function findPlaces(
   hosts: readonly Host[],
   ...[blueprint, resources]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
-  const { run, log, nodes } = blueprint;
+  const { log, nodes } = blueprint;
   if (hosts.length < nodes.length)
     throw new UsageError(
       `${nodes.length} nodes need ${nodes.length} machines, but only ${hosts.length} are listed`,
@@ -80,47 +76,36 @@ async function findPlaces(
         hint: `Use fewer nodes with --nodes ${hosts.length}, or list more under ssh.hosts in labrys.config.ts.`,
       },
     );
-  const registration = await registerRun<Pick<SshRegistration, 'hosts'>>({ run, folders: [], hosts }, 'ssh');
-  // If a machine could not be restored, the run stays registered, so that `labrys clean` finds it.
-  const notRestored = new Set<Host>();
-  resources.defer(async () =>
-    notRestored.size === 0 ? await registration[Symbol.asyncDispose]() : undefined,
-  );
-  const sessions = await acquireMachines(blueprint, hosts, notRestored, resources);
+  const sessions = await acquireMachines(blueprint, hosts, resources);
   const clientSide = clientSides(log, resources);
   /** The files of recipes. They are usually the same for all nodes, and are packed only once. */
   const archives = new Map<string, Promise<Buffer>>();
   const places = await eachOf(sessions, async (session, i): Promise<Place> => {
     const name = nodes[i] as string;
-    const held = await placeOn(session, name, nodeFolder(blueprint.folder, name));
-    const { machine, relay } = await clientSide(session.connection);
-    return {
-      ...held,
-      clients: await clientsOf(held, session, machine),
-      relay,
-      prepare: async (recipe) => {
-        const { upload = {} } = recipe;
-        const key = JSON.stringify(upload);
-        if (key === '{}') return recipe;
-        const archive = archives.get(key) ?? packGzip(readCopiedFiles(upload, 'uploads/'));
-        archives.set(key, archive);
-        await session.upload('uploads', await archive);
-        return recipe;
-      },
+    const side = await clientSide(session.connection);
+    const prepare = async (recipe: Recipe): Promise<Recipe> => {
+      const key = JSON.stringify(recipe.upload ?? {});
+      if (key === '{}') return recipe;
+      const archive = archives.get(key) ?? packGzip(readCopiedFiles(recipe.upload ?? {}, 'uploads/'));
+      archives.set(key, archive);
+      await session.upload('uploads', await archive);
+      return recipe;
     };
+    return { ...(await placeOn(session, name, nodeFolder(blueprint.folder, name), side)), prepare };
   });
   return { places };
 }
 
-/**
- * Open a session for each node, on the first listed machines. One that is in use is replaced by the next spare machine.
- */
+/** Open a session for each node, on the first listed machines. One that is in use is replaced by the next spare machine. */
 async function acquireMachines(
   { nodes, run, log }: Blueprint,
   hosts: readonly Host[],
-  notRestored: Set<Host>,
   resources: AsyncDisposableStack,
 ): Promise<readonly Session[]> {
+  const registration = await registerRun({ run, folders: [], hosts }, 'ssh');
+  // If a machine could not be restored, the run stays registered, so that `labrys clean` finds it.
+  const notRestored = new Set<Host>();
+  resources.defer(() => (notRestored.size === 0 ? registration[Symbol.asyncDispose]() : undefined));
   const spare = hosts.slice(nodes.length);
   const acquire = async (node: string, host: Host): Promise<Session> => {
     const connection = resources.use(new SshMachine(host));
@@ -144,25 +129,23 @@ async function acquireMachines(
 }
 
 /** Start hold on a machine. The node's processes belong to the ssh user. */
-async function placeOn(
-  session: Session,
-  name: string,
-  recordFolder: string,
-): Promise<Omit<Place, 'clients'>> {
+async function placeOn(session: Session, name: string, record: string, side: ClientSide): Promise<Place> {
   const { connection, survey, folder, agent } = session;
   const program = await session.pathOf('programs/hold.pl');
   const hold = await session.start(['perl', program, folder, `${survey.uid}`, `${survey.gid}`]);
   // The node's output follows only after it has been started.
   const [pid] = await Promise.race([once(hold.stdout, 'data'), hold.ended.then(() => [])]);
   if (pid === undefined) throw new EnvironmentError(`hold.pl has ended: ${(await text(hold.stderr)).trim()}`);
-  void recordOutput(recordFolder, hold);
-  await agent.request('enter', name, '/proc/self/ns/net');
+  void recordOutput(record, hold);
+  const addresses = await addressesOf(session);
   return {
     name,
     machine: session,
-    container: await adoptContainer(agent, String(pid).trim()),
+    container: await enterContainer(agent, name, String(pid).trim()),
     folders: { data: `${folder}/data`, hold: folder },
-    addresses: await addressesOf(session),
+    addresses,
+    clients: await clientsOf(addresses, survey.client, side),
+    relay: side.relay,
     start: (command) => connection.start(['perl', program, folder, '--', ...command]),
     uploadDir: `${folder}/uploads`,
     exempt: { from: survey.client, port: survey.sshPort },
@@ -182,12 +165,14 @@ async function addressesOf({ connection, survey, agent }: Session): Promise<read
   return [host, ...addresses.filter(isIPv6)];
 }
 
-/** The clients' end of the links to a node. */
-async function clientsOf({ addresses }: Endpoint, { survey }: Session, machine: Machine): Promise<Endpoint> {
+/** The clients' end of the links to a node with these addresses, which sees the ssh connection come from `client`. */
+async function clientsOf(
+  node: readonly string[],
+  client: string,
+  { machine }: ClientSide,
+): Promise<Endpoint> {
   // The ssh connection uses one IP version. For the other one, clients have another source address.
-  const other = addresses.find((one) => isIPv6(one) !== isIPv6(survey.client));
-  const source =
-    other === undefined ? [] : await machine.agent.request('source-address', other).catch(() => []);
-  const sources = [survey.client, ...source].toSorted((a, b) => Number(isIPv6(a)) - Number(isIPv6(b)));
-  return { name: CLIENTS, machine, addresses: sources };
+  const other = node.find((one) => isIPv6(one) !== isIPv6(client));
+  const source = other ? await machine.agent.request('source-address', other).catch(() => []) : [];
+  return { name: CLIENTS, machine, addresses: ipv4First([client, ...source]) };
 }

@@ -1,13 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { matchesGlob } from 'node:path';
+import { agentFiles } from '../../agent/agent.ts';
 import { EnvironmentError } from '../../errors.ts';
-import {
-  compilerArguments,
-  buildNativeProgram,
-  type NativeProgram,
-  sourcesOf,
-} from '../../agent/native/build.ts';
-import { readTarFile } from '../archive/tar.ts';
+import { buildNativeProgram, compilerArguments, type NativeProgram } from '../../agent/native/build.ts';
 import { packGzip } from './pack.ts';
 import type { SshMachine } from './connection/machine.ts';
 import type { Survey } from './survey.ts';
@@ -37,15 +32,9 @@ export async function uploadProgram(
     await upload(name, await packGzip([{ path, content, mode: 0o755 }]));
   } catch (cause) {
     if (!survey.has.has('cc')) throw cause;
-    const { folder: from, files } = sourcesOf(program);
-    const sources = `agent/source/${name}`;
-    await upload(
-      name,
-      await packGzip(files.map((file) => readTarFile(`${sources}/${file}`, join(from, file)))),
-    );
-    const units = files.filter((file) => file.endsWith('.c'));
-    const compilerArgs = compilerArguments(program, units, `${folder}/${path}`);
-    await connection.read(['sh', '-c', 'cd "$0" && exec cc "$@"', `${folder}/${sources}`, ...compilerArgs]);
+    const sources = Object.keys(agentFiles()).filter((file) => matchesGlob(file, `agent/native/${name}/*.c`));
+    const units = sources.map((file) => `${folder}/${file}`);
+    await connection.read(['cc', ...compilerArguments(program, units, `${folder}/${path}`)]);
   }
   return `${folder}/${path}`;
 }

@@ -1,6 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { agentScripts } from '../../../agent/agent.ts';
-import { hold, labfs, shaper } from '../../../agent/native/build.ts';
+import { agentFiles } from '../../../agent/agent.ts';
 import { machineOf, type Machine } from '../../machine.ts';
 import type { Engine } from '../engine/engine.ts';
 import { dockerError } from '../engine/error.ts';
@@ -8,32 +7,22 @@ import { labelsOf, NODE, resourceName } from '../engine/labels.ts';
 import { processOver, startProcess } from '../engine/process.ts';
 import type { Log } from '../engine/progress.ts';
 import type { ImageRequest } from '../image/image.ts';
-import { BASE, programFor } from './programs.ts';
 
 /** The name of the agent's image. */
 export const AGENT_IMAGE = 'labrys-agent';
+/** The base of the agent's image, and of most built-in systems. */
+export const BASE = 'debian:bookworm-slim';
 
-/** The agent's image: Debian with nftables, the agent's scripts, and its programs in C. */
-export async function agentImage(
-  { docker }: Pick<Engine, 'docker'>,
-  log: Log,
-  failingDisks = false,
-): Promise<ImageRequest> {
-  const files: Record<string, string> = { ...agentScripts() };
-  for (const program of [hold, shaper, labfs]) {
-    const path = await programFor(docker, program, log, program !== labfs || failingDisks);
-    if (path !== undefined) files[program.name] = path;
-  }
-  return {
-    image: AGENT_IMAGE,
-    build: {
-      context: fileURLToPath(new URL('image', import.meta.url)),
-      args: { BASE },
-      bases: [BASE],
-      extra: Object.fromEntries(Object.entries(files).map(([path, from]) => [`agent/${path}`, from])),
-    },
-  };
-}
+/** The agent's image: Debian with nftables, the agent's scripts, and its programs in C, which are compiled while it is built. */
+export const agentImage = (): ImageRequest => ({
+  image: AGENT_IMAGE,
+  build: {
+    context: fileURLToPath(new URL('image', import.meta.url)),
+    args: { BASE },
+    bases: [BASE],
+    extra: agentFiles(),
+  },
+});
 
 /** The agent's capabilities. It never runs `--privileged`, which some machines cannot grant. */
 export const AGENT_CAPABILITIES: readonly string[] = [

@@ -58,6 +58,8 @@ test.skipIf(!isLinux)('its exit code and its errors arrive, also if it cannot be
   expect((await buffer(failing.stderr)).toString()).toBe('no good\n');
   expect(await failing.ended).toBe(7);
   const missing = await start('missing', ['/no/such/program'], []);
-  expect((await buffer(missing.stderr)).toString()).toBe('/no/such/program: No such file or directory\n');
+  expect((await buffer(missing.stderr)).toString()).toMatch(
+    /\/no\/such\/program: (not found|No such file or directory)\n$/,
+  );
   expect(await missing.ended).toBe(127);
 });
