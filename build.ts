@@ -33,7 +33,7 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   judge:
     /\/(harness\/judge\/(examine|read-history|watch-history)|harness\/time-real|workloads\/register)\.ts$/,
   // 20 ms.
-  run: /\/harness\/(index|cli\/commands\/test)\.ts$/,
+  run: /\/harness\/(index|cli\/commands\/test|provision\/local\/local)\.ts$/,
 };
 
 /** Node 22 lacks the classes that belong to `using`. */

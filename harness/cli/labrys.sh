@@ -24,6 +24,8 @@ if is_local_run "$@"; then
     case $name in '('*sh')') LABRYS_DIES_WITH="$PPID $parent" ;; esac
     export LABRYS_DIES_WITH
   fi
-  exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node "$folder/bin.js" "$@"
+  # By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
+  heap=--initial-old-space-size=64
+  exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap "$folder/bin.js" "$@"
 fi
 exec node "$folder/bin.js" "$@"
