@@ -14,6 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { kubernetesMaintenance } from './kubernetes/maintenance.ts';
 import { localLeftovers, registerRun } from './run-registry.ts';
 
 /** A temporary folder as the system's: every user may write to it. */
@@ -54,6 +55,16 @@ test('a killed run’s folders are removed', async () => {
   expect(found).toMatchObject({ run: 'killed', inUse: false });
   await found!.remove();
   expect([existsSync(victim), await runs()]).toEqual([false, []]);
+});
+
+test('a run that was killed while it registered has left only that folder', async () => {
+  const folder = join(shared, 'labrys-kubernetes-killed');
+  mkdirSync(folder, { mode: 0o700 });
+  utimesSync(folder, 0, 0);
+  const [found] = await kubernetesMaintenance(undefined).leftovers();
+  expect(found).toMatchObject({ what: `folder ${folder}`, run: 'unknown', inUse: false });
+  await found!.remove();
+  expect(existsSync(folder)).toBe(false);
 });
 
 test('registrations that another user may have written are ignored', async () => {

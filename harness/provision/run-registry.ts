@@ -100,23 +100,24 @@ async function remove(folder: string): Promise<void> {
 
 /**
  * This user's registered runs of one runtime, as leftovers. Removing one removes its registration last.
- *
- * @param describe gets an empty object if a registration cannot be read
+ * A registration that cannot be read is all that is left of its run: it is written before anything else is created.
  */
 export async function registeredLeftovers<Data extends RegisteredRun>(
   kind: RegistryKind,
-  describe: (registration: Partial<Data>, folder: string) => Omit<Leftover, 'run' | 'inUse'>,
+  describe: (registration: Data, folder: string) => Omit<Leftover, 'run' | 'inUse'>,
 ): Promise<readonly Leftover[]> {
   return (await registeredRuns<Data>(kind)).map(({ folder, inUse, registration }) => {
-    const leftover = describe(registration ?? {}, folder);
-    const run = registration?.run ?? 'unknown';
+    if (registration === undefined)
+      return { what: `folder ${folder}`, run: 'unknown', inUse, remove: () => remove(folder) };
+    const { run } = registration;
+    const leftover = describe(registration, folder);
     return { ...leftover, run, inUse, remove: () => leftover.remove().then(() => remove(folder)) };
   });
 }
 
 /** The folders of this user's runs on the local runtime. */
 export const localLeftovers = (): Promise<readonly Leftover[]> =>
-  registeredLeftovers('local', ({ folders = [] }, own) => ({
+  registeredLeftovers('local', ({ folders }, own) => ({
     what: `${folders.length > 0 ? 'folders' : 'folder'} ${[...folders, own].join(', ')}`,
     // The runs of `labrys shrink` are recorded in a temporary folder, and belong to no results folder.
     recorded: folders.filter((each) => !each.startsWith(join(registryDir(), prefixOf('local')))),
