@@ -122,6 +122,7 @@ test('on a busy machine, nodes have longer, and the user learns what they wait f
 test.each([
   ['nowhere', '', []],
   ['at its other port', '00000000:1F41', []],
+  ['at an unknown port', '00000000:84F9', [expect.stringContaining('*:34041. It may still be starting.')]],
   [
     'on localhost only',
     '0100007F:1F40',

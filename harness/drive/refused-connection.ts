@@ -33,7 +33,10 @@ export async function whyRefused(
   const others = listens
     ? `${node.name} listens at ${listens.join(', ')}.`
     : 'A server that listens on 127.0.0.1 only is not reachable there.';
-  return `${refused} ${others} Correct \`ports\`, or the address that the recipe passes to it.`;
+  // A server may open ports for its own use, with any numbers, long before the one for clients.
+  const mayOpenIt = whileStarting && !listens?.some((one) => one.endsWith(`:${port}`));
+  const correct = mayOpenIt ? 'It may still be starting. If not, correct' : 'Correct';
+  return `${refused} ${others} ${correct} \`ports\`, or the address that the recipe passes to it.`;
 }
 
 /** In containers, Docker answers DNS queries there. */
