@@ -28,7 +28,7 @@ export const oneOf = <const Word extends string>(...words: readonly Word[]): Sch
 export const command = v.message(
   v.pipe(
     v.string(),
-    v.regex(/^($|npx (labrys (test|check)|vitest)( |$))/),
+    v.regex(/^($|npx (labrys (test|errors|check)|vitest)( |$))/),
     v.check((line) => argumentsOf(line).map(quoted).join(' ') === line),
   ),
   'a command of labrys, without special characters of the shell',

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import type { ErrorsResult } from '../../harness/cli/errors-result.ts';
@@ -16,8 +18,9 @@ async function errorsOf(system: URL) {
     '--results',
     results.path,
   );
-  const { errors, acknowledged, lost } = JSON.parse(stdout) as ErrorsResult;
+  const { run, errors, acknowledged, lost } = JSON.parse(stdout) as ErrorsResult;
   expect([acknowledged > 100, lost]).toEqual([true, 0]);
+  expect(existsSync(join(results.path, run, 'index.html'))).toBe(true);
   return { code, errors };
 }
 
