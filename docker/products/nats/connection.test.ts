@@ -1,6 +1,7 @@
+import { JetStreamApiError } from '@nats-io/jetstream';
 import { NoRespondersError, TimeoutError } from '@nats-io/transport-node';
 import { expect, test } from 'vitest';
-import { hadNoReceiver } from './connection.ts';
+import { hadNoReceiver, wasNotLast } from './connection.ts';
 
 test('a request was not applied if the server says that nobody received it', () => {
   expect(hadNoReceiver(new NoRespondersError('$JS.API.CONSUMER.MSG.NEXT.s.c'))).toBe(true);
@@ -9,4 +10,11 @@ test('a request was not applied if the server says that nobody received it', () 
   expect(hadNoReceiver(new Error('it was not confirmed', { cause: new NoRespondersError('ack') }))).toBe(
     false,
   );
+});
+
+test('newer servers refuse a compare-and-set with either of two codes', () => {
+  const refusals = [10071, 10164, 10059].map((err_code) =>
+    wasNotLast(new JetStreamApiError({ code: 400, err_code, description: '' })),
+  );
+  expect(refusals).toEqual([true, true, false]);
 });

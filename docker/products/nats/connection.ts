@@ -10,8 +10,8 @@ const REQUEST_MS = 60_000;
 const DEFAULT_ACK_WAIT_MS = 30_000;
 /** Status of the answer to a request for a message of an empty queue. */
 const NO_MESSAGES = 404;
-/** Error code of a message that was not stored because the last one is not the expected one. */
-const WRONG_LAST_SEQUENCE = 10071;
+/** Error codes of a message that was not stored: the last one is not the expected one, or another one is being replicated. */
+const WRONG_LAST_SEQUENCE: ReadonlySet<unknown> = new Set([10071, 10164]);
 /** Error code of requests to a stream that does not exist, or not any more. */
 const STREAM_NOT_FOUND = 10059;
 
@@ -92,7 +92,7 @@ export class Stream {
       try {
         return (await stream.publish(subject, `${value}`, { timeout: REQUEST_MS, ...expect })).seq;
       } catch (error) {
-        if (codeOf(error) === WRONG_LAST_SEQUENCE) return undefined;
+        if (wasNotLast(error)) return undefined;
         throw error;
       }
     });
@@ -207,6 +207,9 @@ export class Stream {
  */
 export const hadNoReceiver = (error: unknown): boolean =>
   error instanceof Error && ['JetStreamNotEnabled', 'NoResponders'].includes(error.name);
+
+/** Whether a message was refused because of the condition on the last one. */
+export const wasNotLast = (error: unknown): boolean => WRONG_LAST_SEQUENCE.has(codeOf(error));
 
 const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown }).code;
 
