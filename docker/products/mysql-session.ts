@@ -89,7 +89,10 @@ export async function connectTo(
   });
 }
 
-const codeOf = (error: Error): string => (error as { code?: string }).code ?? '';
+/** What `ER_ERROR_DURING_COMMIT` means depends on the error of the storage engine, so its number is added. */
+function codeOf({ code = '', message }: Error & { readonly code?: string }): string {
+  return code === 'ER_ERROR_DURING_COMMIT' ? `${code} ${/\d+/.exec(message)?.[0]}` : code;
+}
 
 /** The server on the client's own node. */
 export function ownServer(product: MysqlProduct, { node, settings }: Connection): SqlDatabase {

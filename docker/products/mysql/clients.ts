@@ -3,8 +3,8 @@ import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
 
 const CLIENT: MysqlProduct = {
   account: { user: 'client', database: 'test' },
-  // 1213; 3101: the group has rejected the transaction, because it conflicts with another.
-  conflicts: ['ER_LOCK_DEADLOCK', 'ER_TRANSACTION_ROLLBACK_DURING_COMMIT'],
+  // 1213; 3101: the group has rejected the transaction, because it conflicts with another; 1180 with InnoDB's 149: a deadlock.
+  conflicts: ['ER_LOCK_DEADLOCK', 'ER_TRANSACTION_ROLLBACK_DURING_COMMIT', 'ER_ERROR_DURING_COMMIT 149'],
   // 1205; 1290: the server is read-only.
   rejections: ['ER_LOCK_WAIT_TIMEOUT', 'ER_OPTION_PREVENTS_STATEMENT'],
 };
