@@ -1,5 +1,8 @@
 import type { ProductCatalog } from '../../seeded-bugs.ts';
 
+/** A holder stalls for 25 s, and its lease ends after 20 s. */
+const STALLING = { workload: 'lock', time: '40s', clients: 12, with: { promise: 'fencing', stalls: '0.3' } };
+
 const catalog: ProductCatalog = {
   flaws: {
     'stale reads': {
@@ -10,10 +13,17 @@ const catalog: ProductCatalog = {
       about: 'any server answers from its own data; documented by Nomad',
       shows: ['stale read'],
     },
+    'a late write by the holder': {
+      ...STALLING,
+      options: { 'holder-writes': 'plain' },
+      about: 'a write with the id of a lock that has ended locks the variable again, without a timer; a bug',
+      shows: ['stale token accepted', 'lost lock'],
+    },
   },
   clean: [
     { workload: 'register', nemesis: 'partition,kill,pause', time: '25s' },
     { workload: 'lock', nemesis: 'partition,kill,pause', time: '30s', clients: 6 },
+    STALLING,
   ],
 };
 
