@@ -1,4 +1,4 @@
-import type { CheckContext, Operations, ReadHistory } from 'knossos-js';
+import type { CheckContext, Mark, Operations, ReadHistory } from 'knossos-js';
 import type { Workload } from '../workload.ts';
 import { checkedOf, type Checked } from './checked.ts';
 import { countMessages } from './count-messages.ts';
@@ -40,8 +40,14 @@ export async function checkHistory(
 ): Promise<Checked> {
   const selected = workload.checkers(options)[checker];
   if (selected === undefined) throw new RangeError(`${workload.name} has no checker ${checker}`);
-  const verdict = await selected.check(history, { ...checkContext(budget), nodes });
-  return checkedOf(verdict, history, marks);
+  const context = { ...checkContext(budget), nodes, healedAt: healedAt(marks) };
+  return checkedOf(await selected.check(history, context), history, marks);
+}
+
+/** The final phase begins when all faults are healed. A history without phases says nothing about it. */
+function healedAt(marks: readonly Mark[]): number {
+  const phases = marks.filter(({ name }) => name === 'phase');
+  return phases.length === 0 ? -Infinity : (phases.find(({ what }) => what === 'final')?.time ?? Infinity);
 }
 
 export function checkContext({ deadline, memoryBytes }: Budget): CheckContext {

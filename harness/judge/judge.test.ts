@@ -14,6 +14,7 @@ import { simulate } from '../../workloads/testing/simulate.ts';
 import counter from '../../workloads/counter.ts';
 import lock from '../../workloads/lock.ts';
 import register, { type RegisterOps } from '../../workloads/register.ts';
+import set from '../../workloads/set.ts';
 import { seeded } from '../random.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Limits } from '../system.ts';
@@ -343,6 +344,45 @@ test('a key that no operation could use in the end leaves the verdict undecided'
   const cache = { requires: { ...plan.requires, mayForget: true } };
   expect((await judged(final('fail'), cache)).verdict).toBe('pass');
 });
+
+test.each([
+  { workload: any(set), add: 7, lacking: [6] },
+  { workload: any(counter), add: 7, lacking: 6 },
+])(
+  'an eventually consistent $workload.name is accused only by reads after the faults',
+  async ({ workload, add, lacking }) => {
+    const phase = (what: string, time: number) => ({ type: 'mark', name: 'phase', what, time }) as const;
+    const done = (
+      time: number,
+      node: string,
+      f: string,
+      input: unknown,
+      output: unknown,
+    ): UnnumberedEvent[] => [
+      { time, process: time, node, type: 'invoke', f, key: 'k', value: input },
+      { time: time + 1, process: time, type: 'ok', f, key: 'k', value: output },
+    ];
+    const main = [
+      phase('main', 0),
+      ...done(10, 'n1', 'add', 6, 6),
+      ...done(20, 'n1', 'add', add, add),
+      ...done(30, 'n2', 'read', null, lacking),
+    ];
+    const verdictOf = async (events: UnnumberedEvent[]) => {
+      const { checks } = await judged(events, {
+        workload: { name: workload.name, options: { mayBeStale: true, within: 0 } },
+        how: { workload, file: join(root, `workloads/${workload.name}.ts`) },
+      });
+      return checks[0]?.valid;
+    };
+    const final = [...main, phase('final', 40)];
+    expect(await verdictOf(main)).toBe('unknown');
+    expect(await verdictOf([...final, phase('end', 60)])).toBe('unknown');
+    expect(await verdictOf([...final, ...done(50, 'n2', 'read', null, lacking), phase('end', 60)])).toBe(
+      false,
+    );
+  },
+);
 
 test('a required event that never occurred is reported', async () => {
   const writes = load().filter((event) => 'f' in event && event.f === 'write');

@@ -67,7 +67,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
   const unseen: Extent[] = [];
   const delivery: number[] = [];
   for (const { key, rows } of rowsByKey(history)) {
-    const replicas = replicasOf(history, rows, withinMs);
+    const replicas = replicasOf(history, rows, withinMs, context.healedAt ?? -Infinity);
     if (!replicas) continue;
     counts.keys++;
     counts['reads after the last update'] += replicas.reads.length;

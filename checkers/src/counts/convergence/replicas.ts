@@ -39,6 +39,7 @@ export function replicasOf(
   history: History,
   rows: ArrayLike<number>,
   withinMs: number,
+  healedAt: number,
 ): Replicas | undefined {
   const updates: number[] = [];
   const reads: number[] = [];
@@ -65,6 +66,7 @@ export function replicasOf(
   const readsAfter = reads.filter((row) => history.call[row] > endOf(lastUpdate));
   const finalReads = new Map<string, number>();
   for (const row of readsAfter)
-    if (!(history.callTime[row] < quietSince + withinMs * 1e6)) finalReads.set(replicaOf(history, row), row);
+    if (!(history.callTime[row] < quietSince + withinMs * 1e6 || history.callTime[row] < healedAt))
+      finalReads.set(replicaOf(history, row), row);
   return { kind, updates, lastUpdate, quietSince, reads: readsAfter, finalReads };
 }

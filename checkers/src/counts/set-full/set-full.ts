@@ -39,12 +39,12 @@ export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
     name: 'set-full',
     operations: 'set-full',
     bytesPerOperation: 100,
-    check: (history) => check(history, mayBeStale),
+    check: (history, { healedAt = -Infinity }) => check(history, mayBeStale, healedAt),
   });
 }
 
-function check(history: History, mayBeStale: boolean): Verdict {
-  const tally = new Tally(history, mayBeStale);
+function check(history: History, mayBeStale: boolean, healedAt: number): Verdict {
+  const tally = new Tally(history, mayBeStale, healedAt);
   for (const { rows } of rowsByKey(history)) tally.add(trackElements(history, rows));
   return tally.verdict();
 }
@@ -60,7 +60,10 @@ interface ReportedElement {
 class Tally {
   readonly #history: History;
   readonly #mayBeStale: boolean;
+  readonly #healedAt: number;
   readonly #removes: boolean;
+  /** Elements that the last read missed while it was still allowed to. */
+  #unsettled = 0;
   readonly #counts = {
     elements: 0,
     found: 0,
@@ -78,8 +81,9 @@ class Tally {
   readonly #untilLost: number[] = [];
   readonly #reported = new Map<Kind, ReportedElement[]>();
 
-  constructor(history: History, mayBeStale: boolean) {
+  constructor(history: History, mayBeStale: boolean, healedAt: number) {
     this.#history = history;
+    this.#healedAt = healedAt;
     this.#mayBeStale = mayBeStale;
     const remove = history.names.indexOf('remove');
     this.#removes = remove >= 0 && history.f.some((f, row) => f === remove && history.outcome[row] !== 1);
@@ -88,7 +92,7 @@ class Tally {
   /** Adds the elements of one set.  */
   add(records: ElementRecords): void {
     const { add, known, lastFound, lastMissed, duplicatedIn } = records;
-    const { outcome, call, return: returned } = this.#history;
+    const { outcome, call, callTime, return: returned } = this.#history;
     const counts = this.#counts;
     counts.reads += records.reads;
     counts.elements += records.count;
@@ -105,8 +109,9 @@ class Tally {
         this.#judged.known++;
         if (isAcknowledged) this.#judged.acknowledged++;
       }
-      if (isKnown && isMissed && !this.#removes) {
-        const isLost = lastMissed[element] > lastFound[element];
+      const isLost = isKnown && lastMissed[element] > lastFound[element];
+      if (isLost && this.#mayBeStale && callTime[lastMissed[element]] < this.#healedAt) this.#unsettled++;
+      else if (isKnown && isMissed && !this.#removes) {
         const delay = this.#delay(records, element, isLost);
         (isLost ? this.#untilLost : this.#untilStable).push(delay);
         if (isLost && isAcknowledged) this.#judged.lostAcknowledged++;
@@ -179,6 +184,8 @@ class Tally {
 
     if (this.#removes)
       return 'elements were also removed, so missing ones need not be lost; use the model set instead';
+    if (this.#unsettled > 0)
+      return 'elements were missing during the faults, and their set was not read afterwards; let the run finish';
     if (found === 0 || elements === neverRead)
       return 'no read returned an element, so no violation could be observed; read after adding';
     return undefined;
