@@ -417,6 +417,28 @@ test('if the runtime reports roles, they are marked when they are taken', async 
   ]);
 });
 
+test.each([
+  { answerMs: 5, asked: 50 },
+  { answerMs: 100, asked: 10 },
+  { answerMs: 400, asked: 7 },
+])(
+  'a node that names the leader in $answerMs ms is asked $asked times in 10 s',
+  async ({ answerMs, asked }) => {
+    const times: number[] = [];
+    const system: System = {
+      ...registerCluster(virtualTime(), ['n1'], 1).system,
+      ready: async () => {},
+      async leaders(_, { time, signal }) {
+        times.push(time.now());
+        await time.sleep(answerMs, signal);
+        return [{ node: 'n1' }];
+      },
+    };
+    await driven({ nodes: ['n1'] }, { system });
+    expect(times.filter((at) => ms(at - (times[0] as number)) < 10_000)).toHaveLength(asked);
+  },
+);
+
 test('at the end of the phase, active faults are healed, the latest first, before the final reads', async () => {
   const { marks, history, did, summary } = await driven({
     quorum: 'always',

@@ -8,6 +8,8 @@ const intervalMs = 200;
 /** Checking processes is more expensive than asking for the leader. */
 const stateIntervalMs = 1000;
 const timeoutMs = 500;
+/** A node that answers slowly is asked less often, but at least this often. */
+const maxIntervalMs = 1500;
 
 /** A node's process ended without a fault. */
 export interface Crash {
@@ -37,6 +39,8 @@ export class NodeMonitor {
   readonly #dead = new Set<string>();
   /** Nodes with an unanswered request for their leader. */
   readonly #pending = new Set<Node>();
+  /** When each node may be asked again, in nanoseconds since the run began. */
+  readonly #dueAt = new Map<Node, number>();
   /** The last answer of each node. Absent if its last request failed. */
   readonly #answers = new Map<Node, readonly Leader[]>();
   #leaders: ReadonlyMap<string, Leader> = new Map();
@@ -99,16 +103,22 @@ export class NodeMonitor {
     return among.filter((_, i) => reported[i] === role);
   }
 
-  /** Each node gets one request at a time, so that a silent node does not delay the others. */
+  /**
+   * Each node gets one request at a time, so that a silent node does not delay the others. Answers take at most a tenth of
+   * the time: on a busy machine, these requests would otherwise take more of the processors than the operations.
+   */
   #pollLeaders(signal: AbortSignal): void {
-    for (const node of this.#request.cluster.nodes) {
-      if (this.#pending.has(node)) continue;
+    const { cluster, time } = this.#request;
+    for (const node of cluster.nodes) {
+      const askedAt = time.now();
+      if (this.#pending.has(node) || askedAt < (this.#dueAt.get(node) ?? 0)) continue;
       this.#pending.add(node);
       void this.leaders(signal, [node])
         .then(
           (found) => {
             this.#loggedSilence = false;
             this.#answers.set(node, found);
+            this.#dueAt.set(node, askedAt + Math.min(10 * (time.now() - askedAt), maxIntervalMs * 1e6));
           },
           (error: unknown) => {
             this.#answers.delete(node);
