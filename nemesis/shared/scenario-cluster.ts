@@ -29,7 +29,7 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random'> 
    * feature `failpoints`.
    */
   killAtNextWrite(nodes: readonly Node[], withinMs: number, skip?: number): Promise<void>;
-  /** Start killed nodes and wait until they are ready. */
+  /** Start killed nodes and wait until they are ready. If that takes 10 s, the scenario's cuts and holds end: a node may need them. */
   restart(...nodes: readonly Node[]): Promise<void>;
   /** Drop everything sent over these links. */
   cut(links: readonly Link[]): Promise<Undo>;
@@ -94,6 +94,7 @@ const electionTimeoutMs = ({ maxElectionMs, electionsMs }: FaultContext): number
     ? maxElectionMs
     : Math.min(maxElectionMs, Math.max(1500, 4 * Math.max(...electionsMs)));
 const WRITES_MS = 3000;
+const BLOCKED_RESTART_MS = 10_000;
 const POLL_MS = 15;
 
 /**
@@ -103,6 +104,7 @@ const POLL_MS = 15;
 export async function openScenarioCluster(context: FaultContext, needs: readonly Capability[]) {
   const { nodes, time, signal, random, network } = context;
   const pending = new Map<object, Undo>();
+  const unblocks: Undo[] = [];
   const down = new Set<Node>();
   const affected = new Set<string>();
   const effects: string[] = [];
@@ -159,6 +161,16 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     if (some.length > 0) note(verb, some);
   };
 
+  const restart = async (node: Node): Promise<void> => {
+    const restarted = new AbortController();
+    time
+      .sleep(BLOCKED_RESTART_MS, restarted.signal)
+      .then(() => Promise.all(unblocks.map((unblock) => unblock())))
+      // A link that cannot be unblocked stays pending, and `undoAll` reports it.
+      .catch(() => {});
+    await context.restart(node).finally(() => restarted.abort());
+  };
+
   /** Block links until undone. Meanwhile a probe checks that nothing arrives. */
   const block = async (verb: string, links: readonly Link[], does: () => Promise<Undo>): Promise<Undo> => {
     if (links.length === 0) return async () => {};
@@ -175,6 +187,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       context.note(`let ${names} pass`, ends);
     };
     pending.set(key, unblock);
+    unblocks.push(unblock);
     context.note(`${verb} ${names}`, ends);
     probes.push(
       network.probe(links).then(
@@ -241,14 +254,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         (node) => node.resume(),
       ),
     resume: (...on) => bringBack('resume', on),
-    kill: (...on) =>
-      takeDown(
-        'kill',
-        on,
-        'dead',
-        (node) => node.kill(),
-        (node) => context.restart(node),
-      ),
+    kill: (...on) => takeDown('kill', on, 'dead', (node) => node.kill(), restart),
     killAtNextWrite: (on, withinMs, skip) =>
       takeDown(
         'kill',
@@ -266,7 +272,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
             await node.kill();
           });
         },
-        (node) => context.restart(node),
+        restart,
       ),
     restart: (...on) => bringBack('restart', on),
     cut: (links) => {

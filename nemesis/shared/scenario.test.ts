@@ -291,3 +291,32 @@ test('an exception in a scenario makes its result indeterminate, not skipped', a
   expect(evidence).toEqual({ outcome: 'indeterminate', reason: 'test: oops' });
   expect(remaining).toEqual([]);
 });
+
+test('a restarted node that needs a link which the scenario has cut gets it back', async () => {
+  const testbed = memoryTestbed(3);
+  const base = faultContexts(testbed).context(1);
+  const links = allLinks(testbed.nodes.map(({ name }) => name));
+  const context: FaultContext = {
+    ...base,
+    async restart(node) {
+      await base.restart(node);
+      while ((await base.network.probe(links)).includes(false)) await base.time.sleep(500);
+    },
+  };
+  const fault = scenario({
+    name: 'test',
+    about: 'for a test',
+    needs: ['cut', 'kill'],
+    durationMs: 1000,
+    async run(cluster) {
+      const [first, second] = cluster.nodes as [Node, Node];
+      await cluster.cut(linksBetween([first], [second]));
+      await cluster.kill(first);
+      await cluster.restart(first);
+    },
+  });
+  expect(await fault.inject(context, 'default')).toMatchObject({
+    finished: true,
+    evidence: { outcome: 'confirmed' },
+  });
+});
