@@ -80,9 +80,10 @@ export default defineSystem({
   version: async (node, context) => (await ask<{ version: string }>(node, context, '/')).version,
   async setup(nodes, context) {
     const [first, ...others] = nodes as readonly [Node, ...Node[]];
-    const put = { method: 'PUT', json: {}, timeoutMs: 30_000 } as const;
+    const slow = { timeoutMs: 30_000 };
+    const put = { method: 'PUT', json: {}, ...slow } as const;
     for (const other of others) {
-      const { name } = await ask<{ name: string }>(other, context, '/_node/_local');
+      const { name } = await ask<{ name: string }>(other, context, '/_node/_local', slow);
       await ask(first, context, `/_node/_local/_nodes/${name}`, put);
     }
     for (const node of nodes)

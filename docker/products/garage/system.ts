@@ -14,6 +14,9 @@ const CONFIG = 'garage.toml';
 const ADMIN_TOKEN = 'labrys';
 const GARAGE = { name: 'Garage', port: 's3', reason: /(?<=<Message>).*?(?=, others returned|<)/ };
 
+/** For requests of the setup that are not repeated. */
+const SLOW = { timeoutMs: 30_000 };
+
 const versions = condaVersions('garage', '2.2.0');
 const ask = askerOf({ name: 'Garage', port: 'admin', headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
 
@@ -59,8 +62,10 @@ export default defineSystem({
   },
   async setup(nodes, context) {
     const admin = <Answer>(call: string, json: object): Promise<Answer> =>
-      ask(nodes[0] as Node, context, `/v2/${call}`, { json, timeoutMs: 30_000 });
-    const ids = await Promise.all(nodes.map(async (node) => (await statusOf(node, context)).nodes[0]?.id));
+      ask(nodes[0] as Node, context, `/v2/${call}`, { json, ...SLOW });
+    const ids = await Promise.all(
+      nodes.map(async (node) => (await statusOf(node, context, SLOW)).nodes[0]?.id),
+    );
     const peers = nodes.map(({ member }, i) => `${ids[i]}@${member?.address('rpc')}`);
     await admin('ConnectClusterNodes', peers.slice(1));
     // A node saves the addresses of the others only once a minute. If all are killed before, they do not find each other again.
@@ -96,8 +101,8 @@ interface Status {
   readonly nodes: readonly { readonly id: string }[];
 }
 
-const statusOf = (node: Node, context: SystemContext): Promise<Status> =>
-  ask(node, context, '/v2/GetClusterStatus');
+const statusOf = (node: Node, context: SystemContext, limit = {}): Promise<Status> =>
+  ask(node, context, '/v2/GetClusterStatus', limit);
 
 const configOf = (self: Member, { options }: Settings, peers: readonly string[]): string => `
 metadata_dir = "${self.data}/metadata"

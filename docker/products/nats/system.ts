@@ -1,5 +1,6 @@
 import { type SystemContext, deadline, defineSystem, type Node } from '../../../harness/index.ts';
 import { debianVersions } from '../debian-image.ts';
+import { eventually } from '../http-api.ts';
 import { clients } from './clients.ts';
 import { connectTo, STREAM } from './connection.ts';
 import { PEERS_FILE, peersOf } from './peers.ts';
@@ -79,27 +80,19 @@ export default defineSystem({
   async version(node, context) {
     return (await ask<{ version: string }>(node, 'varz', context)).version;
   },
-  async setup(nodes, { signal, time }) {
-    const { nats, manager } = await connectTo((nodes[0] as Node).address('client'), REQUEST_TIMEOUT_MS);
-    try {
-      for (;;) {
-        try {
-          await manager.streams.add({
-            name: STREAM,
-            subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'ids'],
-            num_replicas: Math.min(nodes.length, MAX_REPLICAS),
-            allow_direct: true,
-          });
-          return;
-        } catch {
-          // The leader does not answer, or does not know yet how much space the others have.
-          await time.sleep(100, signal);
-        }
-      }
-    } finally {
-      await nats.close();
-    }
-  },
+  /** At first, the leader does not answer, or does not know yet how much space the others have. */
+  setup: (nodes, context) =>
+    eventually(context, 'the stream exists', async () => {
+      const { nats, manager } = await connectTo((nodes[0] as Node).address('client'), REQUEST_TIMEOUT_MS);
+      await manager.streams
+        .add({
+          name: STREAM,
+          subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'ids'],
+          num_replicas: Math.min(nodes.length, MAX_REPLICAS),
+          allow_direct: true,
+        })
+        .finally(() => nats.close());
+    }),
   /** The nodes that consider themselves the leader of the stream. */
   async leaders(nodes, context) {
     const seen = await Promise.all(
