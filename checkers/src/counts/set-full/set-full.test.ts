@@ -205,3 +205,9 @@ test.each([
     expect(judge(text).anomalies[0]?.explanation).toMatch(explanation);
   },
 );
+
+test('the example of lost acknowledged writes is one of them, although a write of unknown outcome was lost too', () => {
+  const { extents = [] } = judge('+1? {1} +2 {}');
+  expect(extents[0]).toMatchObject({ affected: 1, of: 'acknowledged writes' });
+  expect(extents[0]?.example?.operations).toContain(2);
+});

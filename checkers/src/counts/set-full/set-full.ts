@@ -64,6 +64,8 @@ class Tally {
   readonly #removes: boolean;
   /** Elements that the last read missed while it was still allowed to. */
   #unsettled = 0;
+  /** Of an acknowledged element. */
+  #firstLoss: Anomaly | undefined;
   readonly #counts = {
     elements: 0,
     found: 0,
@@ -114,7 +116,8 @@ class Tally {
       else if (isKnown && isMissed && !this.#removes) {
         const delay = this.#delay(records, element, isLost);
         (isLost ? this.#untilLost : this.#untilStable).push(delay);
-        if (isLost && isAcknowledged) this.#judged.lostAcknowledged++;
+        if (isLost && isAcknowledged && this.#judged.lostAcknowledged++ === 0)
+          this.#firstLoss = explain(this.#history, records, element, 'lost');
         this.#report(isLost ? 'lost' : 'stale', element, records, delay);
       } else if (isKnown && isFound) this.#untilStable.push(0);
       if (duplicatedIn[element] !== NONE) this.#report('duplicated', element, records, 0);
@@ -148,9 +151,14 @@ class Tally {
   get #extents(): Extent[] {
     const { lost, stale, duplicated, unexpected, found } = this.#counts;
     const { known, acknowledged, lostAcknowledged } = this.#judged;
+    // If other elements were lost as well, not every anomaly is an example.
+    const example = lost > lostAcknowledged && this.#firstLoss && { example: this.#firstLoss };
     return [
       lostAcknowledged > 0
-        ? extent(lostAcknowledged, acknowledged, 'acknowledged writes', 'were lost', 'lost')
+        ? extent(lostAcknowledged, acknowledged, 'acknowledged writes', 'were lost', 'lost').map((one) => ({
+            ...one,
+            ...example,
+          }))
         : extent(lost, known, 'elements that clients had read', 'were lost', 'lost'),
       extent(unexpected, found, 'elements in reads', 'had never been written successfully', 'unexpected'),
       extent(duplicated, found, 'elements in reads', 'were duplicated', 'duplicated'),
