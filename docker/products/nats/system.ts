@@ -84,14 +84,16 @@ export default defineSystem({
   setup: (nodes, context) =>
     eventually(context, 'the stream exists', async () => {
       const { nats, manager } = await connectTo((nodes[0] as Node).address('client'), REQUEST_TIMEOUT_MS);
-      await manager.streams
-        .add({
+      try {
+        await manager.streams.add({
           name: STREAM,
           subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'ids'],
           num_replicas: Math.min(nodes.length, MAX_REPLICAS),
           allow_direct: true,
-        })
-        .finally(() => nats.close());
+        });
+      } finally {
+        await nats.close();
+      }
     }),
   /** The nodes that consider themselves the leader of the stream. */
   async leaders(nodes, context) {

@@ -56,6 +56,20 @@ export function natsConformance(
       await expect(isolated.write(invocation('b', 3, 500))).rejects.toThrow(Error);
     });
 
+    test('a replica that has lost its leader answers no read', async () => {
+      const { node: leader } = await nats.leader();
+      const [replica = '', ...others] = nats.nodes.map(({ name }) => name).filter((name) => name !== leader);
+      const isolated = await nats.openClient(log, replica);
+      await nats.partition([replica], [leader, ...others]);
+      // Until it notices the loss, nobody answers.
+      const answer = await until(() =>
+        isolated
+          .read(invocation('r', undefined, 2000))
+          .catch((error: Error) => error.message === 'only a replica answered' && 'refused'),
+      );
+      expect(answer).toBe('refused');
+    });
+
     test('if there is no connection, the operation was not applied', async () => {
       await nats.node('n3').kill();
       const client = await nats.openClient(register, 'n3');
