@@ -42,20 +42,24 @@ const mayImport: Record<string, readonly string[]> = {
  */
 const maxLines: Readonly<Record<string, number>> = {
   // 1,750 are for minimal counterexamples of any model, several next states, five more models, and traces.
-  checkers: 31_750,
+  // 200 keep an operation in 31 bytes instead of 70.
+  checkers: 31_950,
   // 3,250 are for the morning after a night: lost writes, the nodes' state at each moment, the commits since the last pass,
   // notifications, and limits of folders and logs. 5,300 are the simulation, which runs any Node program; 750 of them were in
   // docker/kit. 950 are for specifications, the states of any model in reports, repairs, and the settings of pods.
-  harness: 50_950,
+  // 1,000 search seeds in warm processes, aim faults, and check printed reports; provisioning lost 520.
+  harness: 51_450,
   // Five orders of faults, which were in harness/plan, are scenarios.
   nemesis: 4_150,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
   workloads: 5_150,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
   // state and the causes of messages for the report.
-  'docker/kit': 3_700,
+  // Calls may be late.
+  'docker/kit': 3_720,
   // Nomad, Vault, Garage, MySQL, Kubernetes, CouchDB, SeaweedFS and Temporal have 1,900 lines.
-  'docker/{maelstrom,products,protocols}': 21_550,
+  // Three setups repeat requests that were answered too slowly.
+  'docker/{maelstrom,products,protocols}': 21_600,
 };
 
 /** Each third-party package may be imported in one place only. */
