@@ -108,7 +108,13 @@ function night(project: string): { readonly tests: number; readonly seconds: num
 
 /** The median of Raft's first seeded bugs. Each is looked for with one seed after another. */
 function timeToBug(project: string): number {
-  const bugs = ['stale-read', 'ack-before-commit', 'vote-before-sync', 'compares-lengths', 'counts-old-terms'];
+  const bugs = [
+    'stale-read',
+    'ack-before-commit',
+    'vote-before-sync',
+    'compares-lengths',
+    'counts-old-terms',
+  ];
   const search = (bug: string): string =>
     `for seed in {1..20}; do ${LABRYS} test raft --bug ${bug} --runtime sim --nemesis swarm --seed $seed; [ $? = 1 ] && break; done`;
   return bugs.map((bug) => run(project, search(bug), /✗/).ms).toSorted((a, b) => a - b)[2] as number;

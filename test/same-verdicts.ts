@@ -19,7 +19,7 @@ import { registerHistory } from '../checkers/src/testing/register-history.ts';
 import { seededRandom } from '../checkers/src/testing/seeded-random.ts';
 import { setHistory } from '../checkers/src/testing/set-history.ts';
 import { simulatedTransactions } from '../checkers/src/testing/transaction-history.ts';
-import { checkOut } from '../bench/earlier.ts';
+import { checkOut } from './earlier.ts';
 
 const [commit = 'HEAD', histories = '100000', filter = ''] = process.argv.slice(2);
 

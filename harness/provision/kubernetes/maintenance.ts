@@ -79,11 +79,9 @@ export function kubernetesMaintenance(config: KubernetesConfig | undefined): Mai
   };
 }
 
-const leftoverOf = ({ namespace = '', context = '' }: Partial<KubernetesRegistration>) => ({
+const leftoverOf = ({ namespace, context }: Pick<KubernetesRegistration, 'namespace' | 'context'>) => ({
   what: `namespace ${namespace} in the cluster ${context}`,
-  remove: async () => {
-    if (namespace !== '') await removeNamespace(await openCluster({ context }), namespace);
-  },
+  remove: async () => removeNamespace(await openCluster({ context }), namespace),
 });
 
 /** The namespaces of runs in a cluster. A harness on another machine may be using them. */
@@ -97,7 +95,7 @@ async function leftoversIn(config: KubernetesConfig): Promise<readonly Leftover[
   return items
     .filter(({ status }) => status?.phase !== 'Terminating')
     .map((one) => ({
-      ...leftoverOf({ namespace: one.metadata?.name, context }),
+      ...leftoverOf({ namespace: one.metadata?.name ?? '', context }),
       run: runOf(one),
       inUse: true,
     }));

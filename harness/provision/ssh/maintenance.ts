@@ -28,7 +28,7 @@ export function sshMaintenance(config: SshConfig | undefined): Maintenance {
   };
 }
 
-const leftoverOf = ({ run = 'unknown', hosts = [] }: Partial<SshRegistration>) => ({
+const leftoverOf = ({ run, hosts }: Pick<SshRegistration, 'run' | 'hosts'>) => ({
   what: `run ${run} on ${hosts.map(({ name }) => name).join(', ')}`,
   remove: () => restoreAll(hosts, run),
 });

@@ -1,0 +1,28 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const root = join(import.meta.dirname, '..');
+
+/** The sources at an earlier commit, with the dependencies of this checkout. */
+export function checkOut(commit: string): { readonly folder: string; remove(): void } {
+  const scratch = mkdtempSync(join(tmpdir(), 'labrys-earlier-'));
+  const folder = join(scratch, 'labrys');
+  execFileSync('git', ['worktree', 'add', '--detach', folder, commit], { cwd: root, stdio: 'ignore' });
+  const modules = join(root, 'node_modules');
+  mkdirSync(join(folder, 'node_modules'));
+  // The compile cache of each is its own.
+  for (const name of readdirSync(modules).filter((file) => file !== '.cache'))
+    symlinkSync(
+      name === 'knossos-js' ? '../checkers' : join(modules, name),
+      join(folder, 'node_modules', name),
+    );
+  return {
+    folder,
+    remove: () => {
+      spawnSync('git', ['worktree', 'remove', '--force', folder], { cwd: root });
+      rmSync(scratch, { recursive: true, force: true });
+    },
+  };
+}
