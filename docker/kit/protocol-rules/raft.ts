@@ -158,7 +158,8 @@ export const raftRules =
       },
       asks: {
         requestVote({ term }, to) {
-          if (term > votes.term) {
+          // The term falls if the server is removed and added again.
+          if (term !== votes.term) {
             votes.term = term;
             votes.from.clear();
           }

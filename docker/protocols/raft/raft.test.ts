@@ -73,6 +73,20 @@ test('vote-before-sync is found by the usual faults', { timeout: 120_000 }, asyn
   expect.unreachable('not found with 12 seeds');
 });
 
+test('a server that was added again, and so forgot its term, is not accused when it wins an earlier one', async () => {
+  const trial = {
+    workload: 'register',
+    nemesis: 'membership,kill,partition,pause',
+    time: '15s',
+    nodes: 3,
+    clients: 30,
+    rate: 100,
+    options: { pipeline: '1', batch: '4', transfer: '0' },
+    with: { keys: '2', perKey: '60', read: '5', cas: '0' },
+  };
+  expect((await simulatedTrial('raft', trial, 593_008)).violations).toEqual([]);
+}, 120_000);
+
 test('unknown bugs and invalid options are rejected with an error message', () => {
   expect(() => protocol({ options: {}, bug: 'off-by-one' })).toThrow('raft has no bug off-by-one');
   expect(() => protocol({ options: { pipeline: '0' }, bug: undefined })).toThrow(
