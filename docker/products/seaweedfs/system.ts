@@ -85,7 +85,6 @@ function commandsOf(self: Member, members: readonly Member[]): readonly (readonl
       localSocket: 'filer.sock',
       s3: true,
       's3.port': portOf('s3'),
-      's3.port.iceberg': 0,
       's3.config': 's3.json',
       's3.localSocket': 's3.sock',
     },

@@ -62,7 +62,7 @@ function failureOf({ metadata, status }: V1Pod): EnvironmentError | undefined {
   const { reason = '', message = '' } = failed.state?.waiting ?? {};
   return new EnvironmentError(`pod ${metadata?.name} does not start: ${reason}: ${message}`, {
     hint: /Image/.test(reason)
-      ? `The cluster’s machines cannot get the image ${failed.image}. Set kubernetes.load or kubernetes.registry in labrys.config.ts (docs/how-to/kubernetes.md).`
+      ? `The cluster’s machines cannot get the image ${failed.image}. Set kubernetes.load or kubernetes.registry in labrys.config.ts, and kubernetes.pullSecrets if the registry needs a password (docs/how-to/kubernetes.md).`
       : `See kubectl describe pod ${metadata?.name} -n ${metadata?.namespace}`,
   });
 }
