@@ -1,3 +1,4 @@
+import { logUniform } from '../harness/random.ts';
 import { type ClockName, type NodeClock, correctClock, type Skew, keepOffset } from '../harness/clock.ts';
 import type { Fault, FaultContext, Injection } from '../harness/fault.ts';
 import type { Node } from '../harness/runtime.ts';
@@ -99,9 +100,8 @@ interface RandomSkew {
 
 /** From 50 ms, as with a bad time server, to 5 minutes. Small skews are more likely. */
 function randomSkew(variant: Variant, random: FaultContext['random']): RandomSkew {
-  const between = (least: number, most: number): number => least * (most / least) ** random.fraction();
-  const jump = Math.round(between(50, 300_000));
-  const pace = between(1.05, 10);
+  const jump = Math.round(logUniform(50, 300_000, random));
+  const pace = logUniform(1.05, 10, random);
   const clock = variant.startsWith('monotonic') ? 'monotonic' : 'wall';
   switch (variant) {
     case 'ahead':
@@ -116,7 +116,7 @@ function randomSkew(variant: Variant, random: FaultContext['random']): RandomSke
     case 'monotonic-slow':
       return { clock, skew: { rate: 1 / pace }, says: `runs at ${(1 / pace).toFixed(2)} × normal speed` };
     case 'strobe': {
-      const intervalMs = Math.round(between(2, 500));
+      const intervalMs = Math.round(logUniform(2, 500, random));
       return {
         clock,
         skew: { offsetMs: 0, strobe: { everyMs: intervalMs, byMs: jump } },

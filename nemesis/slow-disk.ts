@@ -1,10 +1,11 @@
+import { logUniform } from '../harness/random.ts';
 import { diskFault } from './shared/disk-fault.ts';
 
 /** Syncs take long, as on a disk that is shared with other programs. */
 export default diskFault(
   { name: 'slow-disk', needs: ['disk'], about: 'makes each sync slow on the disks of nodes' },
   (random) => {
-    const delayMs = Math.round(20 * 75 ** random.fraction());
+    const delayMs = Math.round(logUniform(20, 1500, random));
     return { operation: 'sync', trouble: { delayMs }, says: `each sync takes ${delayMs} ms` };
   },
 );
