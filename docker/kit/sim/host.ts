@@ -154,7 +154,6 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
       const previous = machine.status;
       machine.status = status;
       if (previous?.role !== status.role || previous.term !== status.term) context.roleChanged(id, status);
-
       logLine({ ...status });
       reports.status(status);
       state?.report(status);

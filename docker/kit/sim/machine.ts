@@ -56,7 +56,6 @@ export class Machine {
     this.#enter = nodeContext((error) => this.#crash(error, incarnation));
     const node = this.#make(this);
     this.node = node;
-
     this.#deferredByStart = [];
     this.run(() => node.start()).then(
       () => {

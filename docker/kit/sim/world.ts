@@ -55,7 +55,6 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
 
   constructor({ timeline, seed, nodes, make, conditions }: WorldOptions) {
     super(timeline, seed, conditions);
-
     this.#clientRandom = this.random.fork('clients');
     this.nodeLogs = new Map(nodes.map((id) => [id, []]));
     this.#reports = new Map(nodes.map((id) => [id, new ReportLog(id, () => timeline.now)]));
@@ -113,7 +112,6 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
       };
       this.#deliverOnClientLink({ from: CLIENTS, to: node }, signal, () => {
         asked?.arrived();
-
         request(
           machine,
           (target) => {

@@ -9,7 +9,7 @@ import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { formatDuration, systemName } from '../../report/format.ts';
-import { describeSearch } from '../../report/nights/sentences.ts';
+import { describeSearch, shortName } from '../../report/nights/sentences.ts';
 import { PASSES } from '../../report/nights/signature-states.ts';
 import { isKnown } from '../../report/nights/known.ts';
 import type { Campaign } from '../../report/nights/nights.ts';
@@ -482,8 +482,6 @@ class NightRun {
     return `  (${ended.length} of ${this.#tests.length}${secondsLeft > 0 ? `, about ${formatDuration(Math.ceil(secondsLeft))} left` : ''})`;
   }
 }
-
-const shortName = (test: string): string => test.replace(/^npx labrys test /, '');
 
 const dependsOnEarlierTests = (seed: number): string =>
   `Seed ${seed} failed after other seeds in the same process, but not in the same way alone. Nodes must keep no state in the variables of a module.`;

@@ -18,7 +18,7 @@ import {
   type Test,
 } from '../../report/nights/nights.ts';
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/nights/regression.ts';
-import { describeSearch, noteOf, sentenceOf } from '../../report/nights/sentences.ts';
+import { describeSearch, noteOf, sentenceOf, shortName } from '../../report/nights/sentences.ts';
 import { EXPECTED, headlineOf } from '../../report/nights/summary.ts';
 import { writeFromTrend } from '../../report/nights/write-from-trend.ts';
 import { renderResults } from '../../report/results-page.ts';
@@ -167,7 +167,7 @@ function coverage({ test, nights }: Test): string[] {
   const { elections, states, faults } = searched;
   const kinds = Object.entries(faults).map(([name, count]) => `${formatCount(count)} ${name}`);
   return [
-    `  ${test.replace(/^npx labrys test /, '')}`,
+    `  ${shortName(test)}`,
     `    ${describeSearch(searched)}`,
     ...(states > 0
       ? [`    ${plural(elections, 'election')}, ${plural(states, 'combination')} of the nodes’ roles`]
@@ -213,7 +213,7 @@ function annotations(tests: readonly Test[], campaign: Campaign): string {
     /^(new|returned|missed|still|could-not-run)$/.test(change?.kind ?? ''),
   );
   const lines = failed.slice(0, MAX_ANNOTATIONS).map((test) => {
-    const title = `${test.change?.kind}: ${test.test.replace(/^npx labrys test /, '')}`;
+    const title = `${test.change?.kind}: ${shortName(test.test)}`;
     return `::error title=${escapeData(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escapeData(sentenceOf(test, campaign))}\n`;
   });
   const rest = failed.length - MAX_ANNOTATIONS;

@@ -9,6 +9,9 @@ import { covers } from './signature.ts';
 import type { Searched } from './trend.ts';
 import { formatCount, formatDuration, plural } from '../format.ts';
 
+/** A test's command line without `npx labrys test`. */
+export const shortName = (test: string): string => test.replace(/^npx labrys test /, '');
+
 /** `1,204 simulated tests, 6 h 4 min in all: 3 with a violation, 14 undecided.` */
 export function describeSearch({ tests, seconds, violations, undecided, failed }: Searched): string {
   const outcomes = [
