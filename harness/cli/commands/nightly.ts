@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { availableParallelism, freemem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
@@ -20,7 +20,7 @@ import { readVerdict } from '../../report/run-files.ts';
 import { readConfig } from '../config.ts';
 import { interrupts, type Interrupts } from '../interrupt.ts';
 import { investigate } from '../nights/investigate.ts';
-import { KeptRuns, parseKeep } from '../nights/keep.ts';
+import { KeptRuns, parseKeep, removeRun } from '../nights/keep.ts';
 import { NightRecord } from '../nights/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
 import { readTests, type NightTest } from '../nights/read-tests.ts';
@@ -354,7 +354,11 @@ class NightRun {
   #keepOnly(pass: TrendLine): void {
     const previous = this.#lastPass.get(pass.test);
     this.#lastPass.set(pass.test, pass);
-    if (previous) rmSync(join(this.#request.record.results, previous.run), { recursive: true, force: true });
+    const { record, print } = this.#request;
+    // `--keep` may have removed it.
+    if (previous === undefined || !existsSync(join(record.results, previous.run))) return;
+    const problem = removeRun(record.results, previous.run);
+    if (problem !== undefined) print(escapeControls(problem));
   }
 
   /** Run a test, and return its line in the trend. `undefined` if it was interrupted before it began. */

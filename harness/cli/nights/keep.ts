@@ -98,25 +98,31 @@ export class KeptRuns {
   }
 
   #remove(run: string): boolean {
-    const folder = join(this.#record.results, run);
-    try {
-      // The name is from a file. `labrys merge` may have appended a number.
-      const named = readPlan(folder).run;
-      if (run !== named && run.replace(/-\d+$/, '') !== named)
-        throw new Error('its plan is that of another run');
-      // If this process is killed, the rest is no evidence any more, and the next night recognises and removes it.
-      const names = ['result.json', ...readdirSync(folder).filter((name) => name !== 'plan.json'), '.'];
-      for (const name of names) rmSync(join(folder, name), { recursive: true, force: true });
-      return true;
-    } catch (error) {
-      this.#printOnce(run, `--keep: ${folder} is not removed: ${(error as Error).message}`);
-      return false;
-    }
+    const problem = removeRun(this.#record.results, run);
+    if (problem !== undefined) this.#printOnce(run, `--keep: ${problem}`);
+    return problem === undefined;
   }
 
   #printOnce(key: string, line: string): void {
     if (!this.#printed.has(key)) this.#print(line);
     this.#printed.add(key);
+  }
+}
+
+/** Remove the folder of a run. Returns a sentence with the reason if that fails. */
+export function removeRun(results: string, run: string): string | undefined {
+  const folder = join(results, run);
+  try {
+    // The name is from a file. `labrys merge` may have appended a number.
+    const named = readPlan(folder).run;
+    if (run !== named && run.replace(/-\d+$/, '') !== named)
+      throw new Error('its plan is that of another run');
+    // If this process is killed, the rest is no evidence any more, and the next night recognises and removes it.
+    const names = ['result.json', ...readdirSync(folder).filter((name) => name !== 'plan.json'), '.'];
+    for (const name of names) rmSync(join(folder, name), { recursive: true, force: true });
+    return undefined;
+  } catch (error) {
+    return `${folder} is not removed: ${(error as Error).message}`;
   }
 }
 
