@@ -1,11 +1,9 @@
 import { parseDuration, printDuration } from '../plan/parse.ts';
 import { parseInteger } from './options.ts';
-import type { TestOptions } from './test-command.ts';
+import { TIME, type TestOptions } from './test-command.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
-/** The default of `--time`, and that of a simulated swarm: twelve tests, one of each size and rate. */
-export const TIME = { test: '30s', swarm: '3m' } as const;
 
 /**
  * In the simulation, `--nemesis swarm` divides its time among several tests, and the seed draws each of them anew: what a

@@ -1,6 +1,5 @@
 import { quoted } from '../shell-words.ts';
-import { TIME } from './divide-swarm.ts';
-import { addCommonOptions, testCommand, type TestOptions } from './test-command.ts';
+import { addCommonOptions, testCommand, TIME, type TestOptions } from './test-command.ts';
 
 /** These do not change what is tested. */
 const omitted: ReadonlySet<string> = new Set<keyof TestOptions>([

@@ -2,6 +2,11 @@ import { Command, Option } from 'commander';
 import type { Quorum } from '../fault.ts';
 import type { RuntimeName } from '../runtime.ts';
 
+/** The default of `--time`, and that of a simulated swarm: twelve tests, one of each size and rate. */
+export const TIME = { test: '30s', swarm: '3m' } as const;
+/** The defaults of `labrys errors`. */
+export const ERRORS = { time: '90s', deadline: '10s', wait: '30s' } as const;
+
 /** The options of `labrys test`, as given on the command line. {@link testCommand} below declares them. */
 export interface TestOptions {
   readonly workload?: string;
@@ -46,7 +51,7 @@ export function testCommand(): Command {
     workload:
       'operations to invoke and consistency models to check (default: register, or the system’s first)',
     nemesis: 'none',
-    time: '30s; a simulated swarm: 3m',
+    time: `${TIME.test}; a simulated swarm: ${TIME.swarm}`,
     deadline: '3s',
   })
     .option(
@@ -78,10 +83,13 @@ export function errorsCommand(): Command {
     workload:
       'the client to use: set, log, broadcast, register or queue (default: the first that the system has)',
     nemesis: 'partition,kill,pause, and deaf-leader if the system has leaders',
-    time: '90s',
-    deadline: '10s',
+    ...ERRORS,
   })
-    .option('--wait <duration>', 'after the faults, wait for delayed writes before everything is read', '30s')
+    .option(
+      '--wait <duration>',
+      'after the faults, wait for delayed writes before everything is read',
+      ERRORS.wait,
+    )
     .addHelpText('after', errorExamples);
 }
 

@@ -13,7 +13,7 @@ import { loadFault, loadSystem, type AnyWorkload } from '../plugins.ts';
 import { prepare } from '../prepare.ts';
 import { printResult } from '../print.ts';
 import { supportedFaults } from '../supported-faults.ts';
-import type { TestOptions } from '../test-command.ts';
+import { ERRORS, type TestOptions } from '../test-command.ts';
 import { runWithProgress } from './test.ts';
 
 export interface ErrorsOptions extends TestOptions {
@@ -31,7 +31,6 @@ const WORKLOADS: Readonly<Partial<Record<string, readonly string[]>>> = {
   register: ['keys=1000', 'zipf=0', 'perKey=1', 'read=0', 'write=1', 'cas=0'],
   queue: ['enqueue=0.9999', 'promise=total'],
 };
-const DEFAULT_WAIT = '30s';
 /** A leader that does not hear the others for long causes errors that short faults do not. */
 const DEFAULT_FAULTS = ['partition', 'kill', 'pause', 'deaf-leader'];
 
@@ -52,8 +51,8 @@ export async function errors(specifier: string, options: ErrorsOptions): Promise
       hint: `Available: ${Object.keys(WORKLOADS).join(', ')}.`,
     });
   const prepared = await prepare(specifier, {
-    time: '90s',
-    deadline: '10s',
+    time: ERRORS.time,
+    deadline: ERRORS.deadline,
     ...options,
     workload: requested,
     nemesis: options.nemesis ?? (await defaultFaults(system, options)),
@@ -153,5 +152,5 @@ function reproduceCommand({ reproduce }: Plan, added: readonly string[], waitMs:
     reproduce.replace(/^npx labrys test/, 'npx labrys errors'),
   );
   const wait = printDuration(waitMs);
-  return wait === DEFAULT_WAIT ? command : `${command} --wait ${wait}`;
+  return wait === ERRORS.wait ? command : `${command} --wait ${wait}`;
 }
