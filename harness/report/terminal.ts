@@ -221,7 +221,7 @@ function metricsLine({ metrics }: Result): string[] {
   const injected =
     faults === 0
       ? 'No fault was injected.'
-      : `${formatCount(overlappedFaults)} overlapped a fault. ${faultsConfirmed} of ${plural(faults, 'fault')} confirmed.`;
+      : `${formatCount(overlappedFaults)} overlapped a fault. ${formatCount(faultsConfirmed)} of ${plural(faults, 'fault')} confirmed.`;
   const skipped = faultsSkipped === undefined ? '' : ` ${formatCount(faultsSkipped)} skipped.`;
   return [
     `  ${formatCount(operations)} operations: ${formatCount(ok)} ok, ${formatCount(failed)} failed, ${formatCount(unknown)} unknown. ${injected}${skipped}`,
