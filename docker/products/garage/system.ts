@@ -20,6 +20,9 @@ const SLOW = { timeoutMs: 30_000 };
 const versions = condaVersions('garage', '2.2.0');
 const ask = askerOf({ name: 'Garage', port: 'admin', headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
 
+/** The nodes that have got the layout. */
+const assigned = new WeakSet<Node>();
+
 export default defineSystem({
   name: 'garage',
   about: 'Garage: an object store with the interface of S3, with three copies and quorums',
@@ -49,6 +52,7 @@ export default defineSystem({
   /** A node has no part of the data until `setup` has assigned it. Later it is ready if it reaches a quorum for all data. */
   async ready(node, context) {
     if ((await statusOf(node, context)).layoutVersion > 0) await ask(node, context, '/health');
+    else if (assigned.has(node)) throw new Error('it has lost the layout of the cluster');
   },
   /** The build of conda-forge knows only its commit. */
   async version(node, context) {
@@ -77,6 +81,7 @@ export default defineSystem({
     await admin('ApplyClusterLayout', { version: 1 });
     for (const node of nodes)
       await eventually(context, `${node.name} has a quorum`, () => ask(node, context, '/health'));
+    for (const node of nodes) assigned.add(node);
     await admin('ImportKey', { accessKeyId: S3.keyId, secretAccessKey: S3.secret });
     const { id } = await admin<{ id: string }>('CreateBucket', { globalAlias: S3.bucket });
     await admin('AllowBucketKey', {
