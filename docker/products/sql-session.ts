@@ -8,7 +8,7 @@ export type Query = (sql: string, values?: readonly unknown[]) => Promise<readon
 
 /**
  * A session on one server, by a client library that does not retry by itself. Rejects with {@link NotApplied} if the error
- * occurred before the commit, or if the server rejected the transaction.
+ * occurred before the commit, or if the server rejected the transaction. Concurrent calls run one after another.
  */
 export interface Session {
   readonly closed: boolean;
@@ -69,13 +69,19 @@ export function sessionOf(driver: Driver): Session {
       }
     }
   };
+  let previous: Promise<unknown> = Promise.resolve();
+  const inTurn = <T>(act: () => Promise<T>, limit: AbortSignal): Promise<T> =>
+    untilAborted(limit, close, () => {
+      const result = previous.then(() => retryConflicts(act));
+      previous = result.catch(() => undefined);
+      return result;
+    });
   return {
     get closed() {
       return driver.closed;
     },
-    query: (sql, values, limit) =>
-      untilAborted(limit, close, () => retryConflicts(() => commitOutcome(driver.query(sql, values)))),
-    transaction: (act, limit) => untilAborted(limit, close, () => retryConflicts(() => run(act))),
+    query: (sql, values, limit) => inTurn(() => commitOutcome(driver.query(sql, values)), limit),
+    transaction: (act, limit) => inTurn(() => run(act), limit),
     close,
   };
 }

@@ -38,6 +38,18 @@ export function postgresqlConformance(
       expect(await selectFrom('t2')).toEqual([['rp', even, {}]]);
     });
 
+    test('a statement does not become part of a concurrent transaction of its session', async () => {
+      const { signal } = invocation('');
+      const session = await connectTo(postgresql.node('n1').address('sql'), 'serializable', signal);
+      const rolledBack = session.transaction(() => Promise.reject(new Error('given up')), signal);
+      const written = session.query("INSERT INTO counters VALUES ('concurrent', 1)", [], signal);
+      await expect(rolledBack).rejects.toThrow('given up');
+      await written;
+      const rows = await session.query("SELECT sum FROM counters WHERE name = 'concurrent'", [], signal);
+      session.close();
+      expect(rows).toEqual([{ sum: 1 }]);
+    });
+
     test('write skew is prevented by serializable, but not by repeatable read', async () => {
       const address = postgresql.node('n1').address('sql');
       const { signal } = invocation('');
