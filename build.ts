@@ -32,6 +32,10 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   // 20 ms in each thread of the judge.
   judge:
     /\/(harness\/judge\/(examine|read-history|watch-history)|harness\/time-real|workloads\/register)\.ts$/,
+  // Of knossos-js: what every check of a file needs, the usual checker, and the others.
+  files: /\/checkers\/src\/(authoring|results|cli\/cli)\.ts$/,
+  linearizable: /\/checkers\/src\/linearizable\/linearizable\.ts$/,
+  checkers: /\/checkers\/src\/index\.ts$/,
   // 20 ms.
   run: /\/harness\/(index|cli\/commands\/test|provision\/local\/local)\.ts$/,
 };
@@ -75,7 +79,9 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       /^knossos-js/,
       'cpu-features',
       /\.node$/,
-      ...Object.keys({ ...manifestOf(folder).peerDependencies, ...products.dependencies }).map(startingWith),
+      ...Object.keys({ ...manifestOf(folder).peerDependenciesMeta, ...products.dependencies }).map(
+        startingWith,
+      ),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
     plugins: [
@@ -86,6 +92,8 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
   const { output } = await bundle.write({
     dir: dist,
     comments: false,
+    // Node reads and compiles ASCII faster than other text.
+    minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
     codeSplitting: {
       groups: Object.entries(GROUPS).map(([name, test], i, all) => ({
         name,
@@ -110,7 +118,7 @@ const filesOf = (folder: string, patterns: readonly string[]): readonly string[]
 
 interface Manifest {
   readonly exports: Readonly<Record<string, string | null | Readonly<Record<string, string>>>>;
-  readonly peerDependencies?: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta?: Readonly<Record<string, unknown>>;
 }
 const manifestOf = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
@@ -152,7 +160,10 @@ async function declare(folder: string, sources: string, exported: readonly strin
   const names = exported.map((file) => relative(sources, file).replace(/ts$/, 'd'));
   const bundle = await rolldown({
     input: Object.fromEntries(names.map((name) => [name, join(unbundled, `${name}.ts`)])),
-    external: [/^node:/, ...Object.keys(manifestOf(folder).peerDependencies ?? {}).map(startingWith)],
+    external: [
+      /^node:|^knossos-js/,
+      ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
+    ],
     plugins: [dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
   });
   await bundle.write({ dir: join(folder, 'dist'), chunkFileNames: 'chunks/[name]-[hash].js' });

@@ -89,6 +89,12 @@ test('it is small, and has few files, because npm takes milliseconds for each', 
   expect(sizes.length).toBeLessThan(850);
 });
 
+test('it names no optional peer for which npm would download metadata', () => {
+  expect(json('node_modules/labrys/package.json')).toHaveProperty('peerDependencies', {
+    'knossos-js': '9.8.7-rc.1',
+  });
+});
+
 test('a type that several exports use is declared once, with its doc comment', () => {
   const types = globSync('node_modules/labrys/dist/**/*.d.ts', { cwd: project })
     .map((file) => readFileSync(join(project, file), 'utf8'))
