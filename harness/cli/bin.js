@@ -3,8 +3,11 @@
  * Starts the command line: the compiled one of the installed package, or the sources of a clone. A clone starts the Node that
  * `setup.mjs` has installed if the current one is too old. Plain JavaScript, so that an old Node can report what is missing.
  */
-import { existsSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+
+// An `import` of these modules takes 15 ms longer, but Node 20.15 and older have nothing else.
+const load = (name) => process.getBuiltinModule?.(name) ?? import(name);
+const { existsSync } = await load('node:fs');
+const { fileURLToPath } = await load('node:url');
 
 const main = fileURLToPath(new URL('main.ts', import.meta.url));
 const root = fileURLToPath(new URL('../../', import.meta.url));

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isPath, root } from './plugins.ts';
+import { sha256 } from '../sha256.ts';
 
 /** The output of a git command in a folder. `undefined` if it fails, or if there is no git. */
 export function git(folder: string, ...words: readonly string[]): string | undefined {
@@ -38,11 +38,15 @@ const commits = new Map<string, string | undefined>();
 function commitIn(folder: string): string | undefined {
   const path = resolve(folder);
   if (!commits.has(path)) {
-    const head = git(path, 'rev-parse', 'HEAD')?.slice(0, 12);
+    const head = isInRepository(path) ? git(path, 'rev-parse', 'HEAD')?.slice(0, 12) : undefined;
     // A project may keep the trend in git, and each run changes it.
     const changes = head && git(path, 'diff', '--no-ext-diff', 'HEAD', '--', ':/', ':/!*trend*.jsonl');
-    const hash = changes && createHash('sha256').update(changes).digest('hex').slice(0, 4);
+    const hash = changes && sha256(changes).slice(0, 4);
     commits.set(path, hash ? `${head}-dirty-${hash}` : head);
   }
   return commits.get(path);
 }
+
+/** To ask git takes 10 ms. */
+const isInRepository = (path: string): boolean =>
+  existsSync(join(path, '.git')) || (path !== dirname(path) && isInRepository(dirname(path)));

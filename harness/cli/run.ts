@@ -8,7 +8,6 @@ import { watchRun } from '../judge/watch-run.ts';
 import type { CutShort } from '../judge/survey.ts';
 import { recordVersion } from '../plan/files.ts';
 import { SOCKETS } from '../in-tests/protocol.ts';
-import { serveCluster } from '../in-tests/serve-cluster.ts';
 import type { Plan } from '../plan/plan.ts';
 import { shortenLogs } from '../provision/log-limit.ts';
 import { noJournal, openHealJournal } from '../record/heal-journal.ts';
@@ -189,8 +188,9 @@ async function runCluster(
           signal,
           ...(sockets !== undefined && {
             beforeLoad: () =>
-              environment.outside(() => {
+              environment.outside(async () => {
                 environment.trace?.end();
+                const { serveCluster } = await import('../in-tests/serve-cluster.ts');
                 return serveCluster(sockets, cluster, simulated ? [] : Object.keys(system.ports), signal);
               }),
           }),

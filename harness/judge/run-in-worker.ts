@@ -1,4 +1,3 @@
-import { Worker } from 'node:worker_threads';
 import { cacheCompiledCode } from '../compile-cache.ts';
 import type { Answer, SharedHistory, Task } from './worker.ts';
 
@@ -35,6 +34,8 @@ export async function runInWorker(
   if (signal?.aborted) throw new WorkerStopped(INTERRUPTED);
   const heapMb = Math.ceil(memoryBytes / 2 ** 20);
   const outOfMemory = `it needed more than ${heapMb} MiB`;
+  // Small histories need no worker, and no time to load this module.
+  const { Worker } = process.getBuiltinModule('node:worker_threads');
   const worker = new Worker(new URL('./worker.ts', import.meta.url), {
     workerData: task,
     resourceLimits: { maxOldGenerationSizeMb: heapMb },

@@ -1,5 +1,3 @@
-import { randomInt } from 'node:crypto';
-import { isIPv6 } from 'node:net';
 import type { Agent } from '../agent/agent.ts';
 import { ShapedLinks } from '../agent/links/shaped-links.ts';
 import {
@@ -35,6 +33,9 @@ export interface Endpoint {
   readonly exempt?: { readonly from: string; readonly port: number };
 }
 
+/** For valid addresses and host names. Node's own function takes 8 ms to compile its pattern. */
+export const isIPv6 = (address: string): boolean => address.includes(':');
+
 /** The order of {@link Endpoint.addresses}. */
 export const ipv4First = (addresses: readonly string[]): readonly string[] =>
   addresses.toSorted((a, b) => Number(isIPv6(a)) - Number(isIPv6(b)));
@@ -59,7 +60,7 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   readonly setCuts: Network['setCuts'];
   readonly #nodes: readonly NodeEnd[];
   readonly #shapers: ReadonlyMap<Endpoint['machine'], ShapedLinks>;
-  readonly #id = randomInt(1e9);
+  readonly #id = Math.floor(Math.random() * 1e9);
   #trains = 0;
   #shaped: readonly ShapedLink[] = [];
 

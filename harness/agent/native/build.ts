@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import {
   accessSync,
   constants,
@@ -15,6 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../../errors.ts';
 import { commandPath } from '../../command-path.ts';
 import { isOwnFolder } from '../../own-folder.ts';
+import { sha256 } from '../../sha256.ts';
 
 /** The folder with the sources of the C programs, one folder each. */
 const sources = fileURLToPath(new URL('.', import.meta.url));
@@ -50,9 +50,9 @@ export async function buildNativeProgram(
   const { name, libraries = [] } = program;
   const flags = [...(program.flags ?? []), ...extraFlags];
   const { folder, files } = sourcesOf(program);
-  const hash = createHash('sha256').update(`${process.arch} ${[...commonFlags, ...flags].join(' ')}`);
-  for (const file of files) hash.update(`\0${file}\0`).update(readFileSync(join(folder, file)));
-  const path = join(cacheFolder(), `${name}-${hash.digest('hex').slice(0, 16)}`);
+  const inputs = files.flatMap((file) => [file, readFileSync(join(folder, file), 'utf8')]);
+  const hash = sha256([process.arch, ...commonFlags, ...flags, ...inputs].join('\0'));
+  const path = join(cacheFolder(), `${name}-${hash.slice(0, 16)}`);
   if (existsSync(path)) return path;
   await compile(
     files.filter((file) => file.endsWith('.c')).map((file) => join(folder, file)),

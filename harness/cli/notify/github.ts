@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { aligned, codeBlock, reportInMarkdown, TITLES } from './messages.ts';
 import type { Notice } from './notices.ts';
 import { request, variable, type Environment, type Send } from './services.ts';
+import { sha256 } from '../../sha256.ts';
 
 /** The fields that are used. See https://docs.github.com/rest/issues/issues. */
 interface Issue {
@@ -17,7 +17,7 @@ const PER_PAGE = 100;
 
 /** An issue begins with the hashes of its signature, and of the last notice that it has received. */
 const MARKER = /^<!-- labrys (\w+) (\w+) -->/;
-const hash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
+const hash = (text: string): string => sha256(text).slice(0, 16);
 
 /**
  * Keeps one issue for each signature: opens it, comments on it, closes it and reopens it. The issues hold all state, so sending

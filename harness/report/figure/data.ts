@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { asciiJson } from '../html.ts';
+import { sha256 } from '../../sha256.ts';
 
 /** Longer strings and fields, in characters, are replaced by their digests to limit the page's size. */
 const [LONGEST_TEXT, LONGEST_FIELD] = [1000, 100_000];
@@ -28,5 +28,5 @@ function shortened(content: unknown): unknown {
 }
 
 function digest(text: string): string {
-  return `sha256:${createHash('sha256').update(text).digest('hex')}`;
+  return `sha256:${sha256(text)}`;
 }

@@ -1,11 +1,11 @@
 import type Docker from 'dockerode';
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { EnvironmentError } from '../../../errors.ts';
 import { reasonOf } from './error.ts';
 import { EngineTimeout, withRequestTimeout } from './request-timeout.ts';
+import { sha256 } from '../../../sha256.ts';
 
 /** How long an engine may take to respond to a ping. */
 const PING_TIMEOUT_MS = 5_000;
@@ -64,7 +64,7 @@ function contextHost(): string | undefined {
     const config = JSON.parse(readFileSync(join(home, 'config.json'), 'utf8')) as { currentContext?: string };
     const name = process.env['DOCKER_CONTEXT'] ?? config.currentContext;
     if (!name || name === 'default') return undefined;
-    const folder = createHash('sha256').update(name).digest('hex');
+    const folder = sha256(name);
     const meta = JSON.parse(readFileSync(join(home, 'contexts/meta', folder, 'meta.json'), 'utf8')) as {
       Endpoints?: { docker?: { Host?: string } };
     };
