@@ -1,10 +1,16 @@
 import { powerFault } from './shared/power-fault.ts';
 
 /**
- * Loses acknowledged writes that were never synced. File names are durable at once, as on most current file
- * systems.
+ * Loses acknowledged writes that were never synced. On real nodes, file names are durable at once. A simulated disk also has
+ * two other outcomes that ext4 allows: a file keeps its first unsynced pages, and the changes to names since the last sync
+ * of any file are lost. The last unsynced page of a file never survives, so a missing sync shows in every failure.
  */
 export default powerFault(
-  { name: 'power-failure', about: 'kills nodes, and discards their unsynced writes' },
+  {
+    name: 'power-failure',
+    about:
+      'kills nodes, and discards their unsynced writes; if simulated, also tears writes and undoes renames',
+  },
   () => ({ pages: 0, names: 1 }),
+  (random) => ({ pages: 0, names: random.pick([0, 1]) }),
 );

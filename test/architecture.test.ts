@@ -50,7 +50,8 @@ const maxLines: Readonly<Record<string, number>> = {
   // 1,000 search seeds in warm processes, aim faults, and check printed reports; provisioning lost 520.
   harness: 51_450,
   // Five orders of faults, which were in harness/plan, are scenarios.
-  nemesis: 4_150,
+  // A power failure of a simulated disk has further outcomes.
+  nemesis: 4_160,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
   workloads: 5_150,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their

@@ -98,6 +98,10 @@ export class Disk implements NodeDisk {
     return this.fileSystem.crash(keep);
   }
 
+  async writeBack(): Promise<number> {
+    return this.fileSystem.writeBack();
+  }
+
   async markDurable(): Promise<void> {
     this.fileSystem.syncAll();
   }

@@ -100,6 +100,8 @@ export class FileSystem {
   readonly #unsyncedFiles = new Map<Inode, Durable>();
   /** The changes to names that are not durable, oldest first. Each has the entries as they were before. */
   readonly #unsyncedNames: (readonly Entry[])[] = [];
+  /** The last change to names before the last sync. */
+  #namesBeforeSync: readonly Entry[] = [];
   readonly #faults = new Map<DiskOperation, DiskFault>();
   /** The number of operations that the current faults have affected. */
   readonly hits: Record<DiskOperation, number> = { read: 0, write: 0, allocate: 0, sync: 0 };
@@ -211,6 +213,21 @@ export class FileSystem {
     this.#unsyncedNames.length = 0;
   }
 
+  /** See {@link NodeDisk.writeBack}. */
+  writeBack(): number {
+    this.#unsyncedNames.splice(0, this.#unsyncedNames.indexOf(this.#namesBeforeSync) + 1);
+    let written = 0;
+    for (const durable of this.#unsyncedFiles.values()) {
+      const indexes = [...durable.pages.keys()].sort((a, b) => a - b);
+      for (const index of indexes.slice(0, this.#random.pick([0, this.#random.below(indexes.length)]))) {
+        durable.pages.delete(index);
+        durable.size = Math.max(durable.size, (index + 1) * PAGE_BYTES);
+        written++;
+      }
+    }
+    return written;
+  }
+
   /** See {@link NodeDisk.crash}. */
   crash(keep: UnsyncedData): { lost: number; kept: number; undoneNames: number } {
     let [lost, kept] = [0, 0];
@@ -304,6 +321,7 @@ export class FileSystem {
   #sync(inode: Inode): void {
     this.#mayFail('sync');
     this.#unsyncedFiles.delete(inode);
+    this.#namesBeforeSync = this.#unsyncedNames.at(-1) ?? [];
     if (inode.kind !== 'folder') return;
     const last = this.#unsyncedNames.findLastIndex((entries) =>
       entries.some(({ folder }) => folder === inode),

@@ -12,10 +12,12 @@ import { randomTargets, targetVariants } from './targets.ts';
  * With `kill -9`, data that was handed to the operating system survives.
  *
  * @param draw chooses the shares of unsynced pages and of unsynced name changes that survive, from 0 to 1.
+ * @param drawAfterWriteBack replaces `draw` on disks that have {@link NodeDisk.writeBack}, which is then called first.
  */
 export function powerFault(
   about: Pick<Fault, 'name' | 'about'>,
   draw: (random: FaultContext['random']) => UnsyncedData,
+  drawAfterWriteBack?: typeof draw,
 ): Fault {
   return {
     ...about,
@@ -28,11 +30,14 @@ export function powerFault(
       if ('none' in targets) return nothing(targets.none);
       const { nodes } = targets;
       const names = nodes.map((node) => node.name);
-      const keep = draw(context.random.fork('keep'));
+      const afterWriteBack = nodes.every(({ disk }) => disk?.writeBack) ? drawAfterWriteBack : undefined;
+      const keep = (afterWriteBack ?? draw)(context.random.fork('keep'));
       const written = new Map<Node, UnsyncedData>();
       const gone = { pages: 0, names: 0 };
+      let isTorn = false;
       const refused = await forEachNode(nodes, async (node) => {
         await node.kill();
+        if (afterWriteBack && (await diskOf(node).writeBack?.())) isTorn = true;
         // On a full disk the probe's file cannot be written, and the effect remains unconfirmed.
         await diskOf(node)
           .writeUnsynced()
@@ -45,7 +50,7 @@ export function powerFault(
         gone.names += unnamed;
       });
       return {
-        what: `${names.join(' ')}${said(keep)}`,
+        what: `${names.join(' ')}${said(keep)}${isTorn ? ', with torn writes' : ''}`,
         nodes: names,
         evidence:
           refused.length > 0

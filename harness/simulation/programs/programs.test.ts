@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import powerFailure from '../../../nemesis/power-failure.ts';
 import { nodeCommand } from './command.ts';
-import { runProgram, withPrograms } from './testing/cluster.ts';
+import { runProgram, withPrograms, type TestCluster } from './testing/cluster.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -239,6 +240,38 @@ describe('faults', () => {
       'renamed=b,synced=a,unsynced=c',
       'old=b,synced=a,unsynced=',
       '',
+    ]);
+  });
+
+  test('`power-failure` loses and tears unsynced pages, and reverts only renames that no sync has followed', async () => {
+    const n1 = `const fs = require('fs');
+      if (fs.existsSync('unsynced')) {
+        const { size } = fs.statSync('unsynced');
+        console.log(size === 0 ? 'lost' : size < 32 * 4096 ? 'torn' : 'kept', fs.readdirSync('.').join());
+      } else {
+        fs.writeFileSync('unsynced', Buffer.alloc(32 * 4096, 1));
+        fs.writeFileSync('old', 'a', { flush: true });
+        fs.renameSync('old', 'new');
+        setInterval(() => {}, 1000);
+      }`;
+    const outcomes = new Set<string>();
+    for (let seed = 1; seed <= 30 && outcomes.size < 4; seed++) {
+      const script = async (cluster: TestCluster<'n1'>): Promise<string> => {
+        await cluster.sleep(1000);
+        const { what, evidence, heal } = await cluster.inject(powerFailure, seed);
+        await heal();
+        await cluster.nodes.n1.ended();
+        const printed = cluster.nodes.n1.printed().trim();
+        expect([evidence.outcome, what.includes('torn')]).toEqual(['confirmed', printed.includes('torn')]);
+        return printed;
+      };
+      outcomes.add(await withPrograms({ n1 }, script, { seed }));
+    }
+    expect([...outcomes].toSorted()).toEqual([
+      'lost new,unsynced',
+      'lost old,unsynced',
+      'torn new,unsynced',
+      'torn old,unsynced',
     ]);
   });
 

@@ -1,3 +1,5 @@
+import type { Fault, FaultContext, Injection } from '../../../fault.ts';
+import { seeded } from '../../../random.ts';
 import type { Member, Network, Node } from '../../../runtime.ts';
 import type { NetworkConditions } from '../../conditions.ts';
 import { runSimulation } from '../../loop.ts';
@@ -19,6 +21,8 @@ export interface TestCluster<Name extends string> extends Readonly<Pick<NetworkC
   readonly network: Network;
   readonly trace: Trace;
   sleep(ms: number): Promise<void>;
+  /** Inject a fault of disks at all nodes. */
+  inject(fault: Fault, seed: number): Promise<Injection>;
 }
 
 /** Start programs, and run `script` beside them. Each is its source, or the arguments of `node`. */
@@ -62,6 +66,16 @@ export async function withPrograms<Name extends string, T>(
     trace,
     syncMs: world.conditions.syncMs,
     sleep: timeOf(timeline).sleep,
+    inject(fault: Fault, faultSeed: number) {
+      const context: Partial<FaultContext> = {
+        nodes: nodes.map(([, node]) => node),
+        impaired: new Set(),
+        random: seeded(faultSeed),
+        time: timeOf(timeline),
+        restart: (node) => node.start(),
+      };
+      return fault.inject(context as FaultContext, 'all');
+    },
   };
   return await runSimulation(timeline, () => script(cluster));
 }
