@@ -105,7 +105,7 @@ export class FileSystem {
   readonly #faults = new Map<DiskOperation, DiskFault>();
   /** The number of operations that the current faults have affected. */
   readonly hits: Record<DiskOperation, number> = { read: 0, write: 0, allocate: 0, sync: 0 };
-  /** Pages that were freed since the disk became full. */
+  /** Pages that a full disk has left, or that were freed since. */
   #freePages = 0;
   #lastNumber = 1;
 
@@ -188,7 +188,7 @@ export class FileSystem {
   setFault(operation: DiskOperation, fault: DiskFault): void {
     this.#faults.set(operation, fault);
     this.hits[operation] = 0;
-    if (operation === 'allocate') this.#freePages = 0;
+    if (operation === 'allocate') this.#freePages = fault.freePages ?? 0;
   }
 
   /** Run `work` of the harness, which the current faults do not affect, and which frees no space. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import diskFull from '../../../nemesis/disk-full.ts';
 import powerFailure from '../../../nemesis/power-failure.ts';
 import { nodeCommand } from './command.ts';
 import { runProgram, withPrograms, type TestCluster } from './testing/cluster.ts';
@@ -286,6 +287,23 @@ describe('faults', () => {
       await nodes.n1.ended();
       return [nodes.n1.printed(), `${500 + syncMs}\nENOSPC: no space left on device, write\n`];
     }).then(([printed, expected]) => expect(printed).toBe(expected));
+  });
+
+  test('`disk-full` fails a write to a new file, or takes a part of it', async () => {
+    const n1 = `const fs = require('fs');
+      setInterval(() => {
+        try { console.log(fs.writeSync(fs.openSync(String(Date.now()), 'w'), Buffer.alloc(1e5))) } catch (error) { console.log(error.code) }
+      }, 1000)`;
+    const printed = await withPrograms({ n1 }, async (cluster) => {
+      for (let seed = 1; seed <= 10; seed++) {
+        const { evidence, heal } = await cluster.inject(diskFull, seed);
+        expect(evidence.outcome).toBe('confirmed');
+        await cluster.sleep(1010);
+        await heal();
+      }
+      return cluster.nodes.n1.printed();
+    });
+    expect(printed.split('\n')).toEqual(expect.arrayContaining(['ENOSPC', '4096']));
   });
 
   test('appendFileSync fails if only a part fits on a full disk', async () => {
