@@ -33,7 +33,7 @@ async function simulate(results: string, system: string, ...options: readonly st
   return { code, stdout, folder, read, result: JSON.parse(read('result.json')) as Result };
 }
 
-test('a seed gives the same history in another folder, and on a machine without Linux and without programs', async () => {
+test('a seed gives the same history in another folder, time zone and locale, and on a machine without Linux and without programs', async () => {
   using folder = scratch();
   const options = ['--nemesis', 'partition,kill', '--time', '4s'];
   const here = await simulate(join(folder.path, 'here'), join(root, 'examples/toykv/system.ts'), ...options);
@@ -57,7 +57,12 @@ test('a seed gives the same history in another folder, and on a machine without 
     '--json',
     ...options,
   ];
-  const { stdout } = await start(argv, { PATH: '', NODE_OPTIONS: `--require ${preload}` }).finished;
+  const { stdout } = await start(argv, {
+    PATH: '',
+    TZ: 'Pacific/Chatham',
+    LC_ALL: 'tr_TR.UTF-8',
+    NODE_OPTIONS: `--require ${preload}`,
+  }).finished;
   expect(readFileSync(join(results, (JSON.parse(stdout) as Result).run, 'history.jsonl'), 'utf8')).toBe(
     here.read('history.jsonl'),
   );
@@ -124,6 +129,23 @@ test('test files start such a cluster, and fast-check runs its scenarios', async
   expect((await run({ seed: 1, operations: [...some, late], faults: [failure] })).verdict).toBe('violation');
 });
 
+const vitest = [
+  join(root, 'node_modules/vitest/vitest.mjs'),
+  'run',
+  '--project',
+  'unit',
+  join(import.meta.dirname, 'programs.test.ts'),
+];
+
+test('programs do not see the time zone and the locale of the machine', async () => {
+  const env = { ...process.env, TZ: 'Pacific/Chatham', LC_ALL: 'tr_TR.UTF-8' };
+  const { stdout } = await promisify(execFile)(process.execPath, [...vitest, '-t', 'time zone'], {
+    cwd: root,
+    env,
+  });
+  expect(stdout).toMatch(/1 passed/);
+});
+
 const otherNodes = process.env['LABRYS_TEST_NODES']?.split(':') ?? [];
 const noOtherNodes = otherNodes.length === 0 ? 'LABRYS_TEST_NODES names none' : undefined;
 
@@ -131,13 +153,6 @@ test.skipIf(noOtherNodes)(
   unless(noOtherNodes, 'the tests of programs pass with other versions of Node'),
   { timeout: 900_000 },
   async () => {
-    const vitest = [
-      join(root, 'node_modules/vitest/vitest.mjs'),
-      'run',
-      '--project',
-      'unit',
-      join(import.meta.dirname, 'programs.test.ts'),
-    ];
     for (const node of otherNodes)
       expect((await promisify(execFile)(node, vitest, { cwd: root })).stdout).toMatch(/passed/);
   },

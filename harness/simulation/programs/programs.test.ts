@@ -43,6 +43,15 @@ test('clocks, random numbers and the machine depend on the seed only', async () 
   expect(machine).toEqual(['n1', '/simulated/tmp', '/simulated/data']);
 });
 
+// programs.e2e.test.ts repeats it in another time zone and locale.
+test('the time zone is UTC and the locale is en-US', async () => {
+  const program = [fixture('locale.mjs')];
+  const env = { TZ: 'UTC', LC_ALL: 'en_US.UTF-8' };
+  const real = await promisify(execFile)(process.execPath, program, { env });
+  const { stdout, stderr } = await runProgram(program);
+  expect((stdout + stderr).split('\n')).toEqual(real.stdout.split('\n'));
+});
+
 describe('the end of a program', () => {
   test.each([
     ['process.exit(3); console.log("later")', { code: 3, stdout: '' }],

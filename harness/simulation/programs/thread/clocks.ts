@@ -2,6 +2,7 @@
 import type { Replacements } from './bindings.ts';
 import { builtin, define, internalBinding, type Internal } from './internals.ts';
 import { clock, readClock, sleep } from './kernel.ts';
+import { replaceLocale } from './locale.ts';
 import { fraction } from './random.ts';
 
 /** When the process started, on the monotonic clock. */
@@ -26,7 +27,15 @@ function replaceInLanguage(global: Internal, now: () => number, random: () => nu
   const RealDate = global.Date;
   function Date(...args: unknown[]): unknown {
     if (new.target === undefined) return new RealDate(now()).toString();
-    return Reflect.construct(RealDate, args.length === 0 ? [now()] : args, new.target);
+    let value = args.length === 0 ? now() : args.length === 1 ? args[0] : RealDate.UTC(...args);
+    // V8 would read a text in the time zone of the real machine.
+    if (Object(value) === value && Object.prototype.toString.call(value) !== '[object Date]')
+      value = [(value as object).valueOf(), String(value)].find((one) => Object(one) !== one);
+    return Reflect.construct(
+      RealDate,
+      [typeof value === 'string' ? global.Date.parse(value) : value],
+      new.target,
+    );
   }
   RealDate.now = now;
   Object.defineProperties(Date, Object.getOwnPropertyDescriptors(RealDate));
@@ -71,12 +80,15 @@ export const clocks: Replacements = {
       return histogram[kHandle];
     },
   }),
+  config: () => ({ getDefaultLocale: () => 'en-US' }),
   util: () => ({ sleep }),
   contextify: (native) => ({
     makeContext(...args: unknown[]) {
       const context = native.makeContext(...args) ?? args[0];
       // A context without `eval` cannot compile a function from a string, but a script can run in it.
-      const script = new (builtin('vm').Script)(`(...args) => (${String(replaceInLanguage)})(this, ...args)`);
+      const script = new (builtin('vm').Script)(
+        `(...args) => ((${String(replaceInLanguage)})(this, ...args), (${String(replaceLocale)})(this))`,
+      );
       script.runInContext(context)(dateNow, fraction);
       return context;
     },
@@ -86,6 +98,7 @@ export const clocks: Replacements = {
 export function replaceClocks(): void {
   startedAt = clock.monotonic;
   replaceInLanguage(globalThis, dateNow, fraction);
+  replaceLocale(globalThis);
 
   const { milestones, constants } = internalBinding('performance');
   milestones.fill(-1);

@@ -25,7 +25,6 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
   cares_wrap: `canonicalizeIP convertIpv6StringToBuffer strerror GetAddrInfoReqWrap GetNameInfoReqWrap QueryReqWrap
     ChannelWrap(setServers setLocalAddress cancel)`,
   cjs_lexer: 'parse',
-  config: 'getDefaultLocale',
   contextify: `ContextifyScript(createCachedData runInContext) compileFunction compileFunctionForCJSLoader containsModuleSyntax
     shouldRetryAsESM`,
   credentials: 'safeGetenv',
