@@ -81,7 +81,7 @@ function neverSuccessful(history: History): Pick<Coverage, 'neverOk'> {
   return { neverOk: { name: names[most] as string, calls: calls[most] as number, ...errors.commonest() } };
 }
 
-/** Workloads repeat an operation of the final phase at least this often until it succeeds. */
+/** Most workloads repeat an operation of the final phase this often until it succeeds. `register` asks each node once. */
 const FINAL_TRIES = 5;
 
 function answersInTheEnd(history: History, since: number): Coverage['inTheEnd'] {
@@ -94,8 +94,10 @@ function answersInTheEnd(history: History, since: number): Coverage['inTheEnd'] 
     if (history.outcome[id] === 0) answered.add(key);
     else late.push(id);
   }
+  // If nothing succeeded, the tries of all keys count together.
+  const enough = answered.size === 0 && late.length >= FINAL_TRIES ? 1 : FINAL_TRIES;
   const silent = new Set(
-    [...tries].filter(([key, n]) => n >= FINAL_TRIES && !answered.has(key)).map(([key]) => key),
+    [...tries].filter(([key, n]) => n >= enough && !answered.has(key)).map(([key]) => key),
   );
   const errors = new ErrorCounts(history);
   for (const id of late) if (silent.has(history.key[id] as number)) errors.add(id);

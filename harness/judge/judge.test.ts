@@ -343,6 +343,15 @@ test('a key that no operation could use in the end leaves the verdict undecided'
   });
   const cache = { requires: { ...plan.requires, mayForget: true } };
   expect((await judged(final('fail'), cache)).verdict).toBe('pass');
+  // As `register` does on three nodes.
+  const thrice = ['new1', 'new2'].flatMap((key) => tries(key, 'fail').slice(0, 6));
+  const silence = thrice.map((event, i) => ({ ...event, time: end + i }));
+  expect(
+    await judged([phase('main', 0), ...load(), phase('final', end), ...silence, phase('end', 2 * end)]),
+  ).toMatchObject({
+    verdict: 'undecided',
+    reason: 'no operation on 2 keys, such as new2 succeeded after all faults were healed',
+  });
 });
 
 test.each([
