@@ -1,8 +1,11 @@
 // A package from npm behind HTTP. A set has `POST /KEY` and `GET /`. Registers have `PUT /KEY/VALUE` and `GET /KEY`.
+// Queues have `PUT /KEY/VALUE` and `DELETE /KEY`.
 // Usage: node server.mjs PACKAGE HOST PORT PEER..., in the data folder.
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { connect, createServer as createTcpServer } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 
 const [name, host, port, ...peers] = process.argv.slice(2);
@@ -11,7 +14,8 @@ const readKeys = () => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')
 
 /**
  * Each function gets a package's exports, and opens a store with default settings. `add` resolves when the package reports the
- * write as done. An embedded store returns it with the keys that it has `loaded`. A replicated one returns `put` and `get`.
+ * write as done. An embedded store returns it with the keys that it has `loaded`. A replicated one returns `put` and `get`,
+ * and a queue `put` and `take`.
  */
 const stores = {
   async '@seald-io/nedb'({ default: Datastore }) {
@@ -30,6 +34,21 @@ const stores = {
     db.forEach((key) => loaded.push(key));
     return { loaded, add: (key) => promisify(db.set).call(db, key, 1) };
   },
+  // Without `persistent`, it needs no `fs.watch`, and a `pop` that finds nothing never returns.
+  async 'file-queue'({ Queue }) {
+    const queues = {};
+    const open = (path) =>
+      (queues[path] ??= new Promise((resolve) => {
+        mkdirSync(path, { recursive: true });
+        const queue = new Queue({ path, persistent: false }, () => resolve(queue));
+      }));
+    const call = async (key, method, ...args) =>
+      promisify(Queue.prototype[method]).call(await open(key), ...args);
+    return {
+      put: (key, value) => call(key, 'push', value),
+      take: async (key) => ((await call(key, 'length')) === 0 ? null : call(key, 'pop')),
+    };
+  },
   async jsondown({ default: JsonDown }) {
     const db = new JsonDown(file);
     await promisify(db.open).call(db);
@@ -45,6 +64,48 @@ const stores = {
   async level({ Level }) {
     const db = new Level('level');
     return { loaded: await db.keys().all(), add: (key) => db.put(key, '1') };
+  },
+  // Raft, with its log in memory. Reads are commands, too. As in its example, each message has a connection.
+  async liferaft({ default: Raft }) {
+    const [{ default: Log }, { default: adapter }] = [
+      await import('liferaft/log.js'),
+      await import('memdown'),
+    ];
+    class TcpRaft extends Raft {
+      write(packet, done) {
+        const socket = connect(9490, this.address).setTimeout(1000, () => socket.destroy());
+        json(socket.end(JSON.stringify(packet))).then((reply) => done(undefined, reply), done);
+      }
+    }
+    const raft = new TcpRaft(host, { Log, adapter, path: 'log' });
+    createTcpServer({ allowHalfOpen: true }, (socket) => {
+      let text = '';
+      socket.on('error', () => {}).setTimeout(500, () => socket.destroy());
+      socket.on('data', (part) => (text += part));
+      socket.on(
+        'end',
+        () => text && raft.emit('data', JSON.parse(text), (reply) => socket.end(JSON.stringify(reply))),
+      );
+    }).listen(9490, host);
+    for (const peer of peers) raft.join(peer);
+    // It was written when a rejection did not end the process. A restart would lose the log.
+    process.on('unhandledRejection', console.error);
+    raft.on('leader', async () =>
+      console.log('leads in term', raft.term, 'with', await raft.log.getLastInfo()),
+    );
+    const [values, waiting] = [{}, new Map()];
+    raft.on('commit', ({ id, key, value = values[key] ?? null }) => {
+      values[key] = value;
+      waiting.get(id)?.(value);
+    });
+    const command = (key, value) =>
+      new Promise((resolve, reject) => {
+        if (raft.state !== Raft.LEADER) throw new Error('not applied: no leader');
+        const id = crypto.randomUUID();
+        waiting.set(id, resolve);
+        raft.command({ id, key, value }).catch(reject);
+      });
+    return { put: command, get: command };
   },
   async lokijs({ default: Loki }) {
     const db = new Loki(file);
@@ -80,7 +141,8 @@ const stores = {
       async add(key) {
         const release = await lock(file, { realpath: false, stale: 2000, retries });
         try {
-          await write(file, JSON.stringify([...readKeys(), key]));
+          // The file has five pages from the beginning, so that a nearly full disk takes only a part.
+          await write(file, JSON.stringify([...readKeys(), key]).padStart(20_000));
         } finally {
           await release();
         }
@@ -97,7 +159,8 @@ const stores = {
     const get = promisify(db.get).bind(db);
     return {
       put: promisify(db.put).bind(db),
-      get: (key) => get(key).catch((error) => (error.notFound ? null : Promise.reject(error))),
+      get: (key) =>
+        get(key).catch((error) => (/Key not found/.test(error.message) ? null : Promise.reject(error))),
     };
   },
   'write-file-atomic'({ default: write }) {
@@ -119,6 +182,7 @@ const actions = {
   HEAD() {},
   GET: (key) => (key ? store.get(key) : [...acknowledged]),
   PUT: (key, value) => store.put(key, value),
+  DELETE: (key) => store.take(key),
   async POST(key) {
     await store.add(key);
     acknowledged.add(key);

@@ -1,19 +1,23 @@
 // Packages from npm behind one server. docs/bugs-found.md has the commands to install and test them, and the results.
 import { join } from 'node:path';
-import { clientFor, defineSystem, type Node } from 'labrys';
+import { clientFor, defineSystem, NotApplied, type Node } from 'labrys';
+import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
 
 async function request(node: Node, method: string, path: string, signal: AbortSignal): Promise<string> {
   const reply = await fetch(`http://${node.address('http')}/${path}`, { method, signal });
   const text = await reply.text();
-  if (!reply.ok) throw new Error(text);
+  if (!reply.ok) throw new (text.includes('not applied') ? NotApplied : Error)(text);
   return text;
 }
 
+const numberIn = (json: string): number | null => (json === 'null' ? null : Number(JSON.parse(json)));
+
 export default defineSystem({
   name: 'npm-packages',
-  about: 'stores from npm: -w register for skiff, -w set for the others',
+  about:
+    'stores from npm: -w register for skiff and liferaft, -w queue for file-queue, -w set for the others',
   size: 1,
   rate: 20,
   ports: { http: 8080, raft: 9490 },
@@ -33,12 +37,13 @@ export default defineSystem({
           .filter((entry) => entry.startsWith(`${key}-`))
           .map((entry) => Number(entry.split('-')[1])),
     })),
+    clientFor(queue, ({ node }) => ({
+      enqueue: async ({ key, value, signal }) => void (await request(node, 'PUT', `${key}/${value}`, signal)),
+      dequeue: async ({ key, signal }) => numberIn(await request(node, 'DELETE', `${key}`, signal)),
+    })),
     clientFor(register, ({ node }) => ({
       write: async ({ key, value, signal }) => void (await request(node, 'PUT', `${key}/${value}`, signal)),
-      async read({ key, signal }) {
-        const value = JSON.parse(await request(node, 'GET', `${key}`, signal)) as string | null;
-        return value === null ? null : Number(value);
-      },
+      read: async ({ key, signal }) => numberIn(await request(node, 'GET', `${key}`, signal)),
     })),
   ],
 });
