@@ -94,8 +94,9 @@ function answersInTheEnd(history: History, since: number): Coverage['inTheEnd'] 
     if (history.outcome[id] === 0) answered.add(key);
     else late.push(id);
   }
+  const perKey = history.nodes.length >= 3 ? Math.min(FINAL_TRIES, history.nodes.length) : FINAL_TRIES;
   // If nothing succeeded, the tries of all keys count together.
-  const enough = answered.size === 0 && late.length >= FINAL_TRIES ? 1 : FINAL_TRIES;
+  const enough = answered.size === 0 && late.length >= FINAL_TRIES ? 1 : perKey;
   const silent = new Set(
     [...tries].filter(([key, n]) => n >= enough && !answered.has(key)).map(([key]) => key),
   );

@@ -352,6 +352,11 @@ test('a key that no operation could use in the end leaves the verdict undecided'
     verdict: 'undecided',
     reason: 'no operation on 2 keys, such as new2 succeeded after all faults were healed',
   });
+  const atEachNode = tries('new2', 'fail')
+    .slice(0, 6)
+    .map((event, i) => ({ ...event, time: end + 1e7 + i, node: `n${(i >> 1) + 1}` }));
+  const partly = [phase('main', 0), ...load(), phase('final', end), ...tries('new1', 'ok'), ...atEachNode];
+  expect((await judged([...partly, phase('end', 2 * end)])).reason).toMatch(/no operation on 1 key \(new2\)/);
 });
 
 test.each([
