@@ -48,8 +48,8 @@ const maxLines: Readonly<Record<string, number>> = {
   // notifications, and limits of folders and logs. 5,300 are the simulation, which runs any Node program; 750 of them were in
   // docker/kit. 950 are for specifications, the states of any model in reports, repairs, and the settings of pods.
   // 1,000 search seeds in warm processes, aim faults, and check printed reports; provisioning lost 520.
-  // 100 give simulated programs a fixed time zone and locale.
-  harness: 51_550,
+  // 100 give simulated programs a fixed time zone and locale. 30 let short commands load less.
+  harness: 51_580,
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   nemesis: 4_160,
