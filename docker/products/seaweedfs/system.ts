@@ -78,6 +78,8 @@ function commandsOf(self: Member, members: readonly Member[]): readonly (readonl
       volumeSizeLimitMB: 64,
       // The default is 10 s.
       electionTimeout: '2s',
+      // With its own Raft, which is the default, a master may deadlock when it steps down.
+      raftHashicorp: true,
     },
     volume: { dir: '.', master: masters, max: 30 },
     filer: {
