@@ -32,7 +32,7 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   // 20 ms in each thread of the judge.
   judge:
     /\/(harness\/judge\/(examine|read-history|watch-history)|harness\/time-real|workloads\/register)\.ts$/,
-  // Of knossos-js: what every check of a file needs, the usual checker, and the others.
+  // 10 ms together. Of knossos-js: what every check of a file needs, the usual checker, and the others.
   files: /\/checkers\/src\/(authoring|results|cli\/cli)\.ts$/,
   linearizable: /\/checkers\/src\/linearizable\/linearizable\.ts$/,
   checkers: /\/checkers\/src\/index\.ts$/,
@@ -92,8 +92,6 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
   const { output } = await bundle.write({
     dir: dist,
     comments: false,
-    // Node reads and compiles ASCII faster than other text.
-    minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
     codeSplitting: {
       groups: Object.entries(GROUPS).map(([name, test], i, all) => ({
         name,

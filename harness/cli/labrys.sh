@@ -26,6 +26,8 @@ if is_local_run "$@"; then
   fi
   # By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
   heap=--initial-old-space-size=64
-  exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap "$folder/bin.js" "$@"
+  # By default it optimises a function after 400 calls, which a short run does not earn back. That takes 30 ms.
+  calls=--invocation-count-for-maglev=5000
+  exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi
 exec node "$folder/bin.js" "$@"
