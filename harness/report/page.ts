@@ -22,8 +22,8 @@ import { recordedFaults } from '../record/recorded-faults.ts';
 
 const script = `${readFileSync(new URL('./copy.js', import.meta.url), 'utf8')}\n${explorerScript}`;
 
-/** The content security policy of all reports that this version creates. */
-export const reportPolicy = policyFor(script);
+/** The content security policy of all reports that this version creates. Simulated clients load this module, and must not hash. */
+export const reportPolicy = (): string => policyFor(script);
 
 /** The report of a run as an HTML document. */
 export function reportPage(run: RunFiles): string {

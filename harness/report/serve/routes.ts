@@ -73,8 +73,8 @@ async function file(results: string, path: string, urlPath: string): Promise<Htt
   const folder = dirname(real);
   if (basename(real) !== 'index.html' || !(await exists(join(folder, 'result.json'))))
     return { policy: STYLE_ONLY, body: createReadStream(real) };
-  if (policyIn(await beginningOf(real)) === reportPolicy)
-    return { policy: reportPolicy, body: createReadStream(real) };
+  if (policyIn(await beginningOf(real)) === reportPolicy())
+    return { policy: reportPolicy(), body: createReadStream(real) };
   return { body: reportPage(await readRun(folder)) };
 }
 
