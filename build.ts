@@ -32,8 +32,8 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   // 20 ms in each thread of the judge.
   judge:
     /\/(harness\/judge\/(examine|read-history|watch-history)|harness\/time-real|workloads\/register)\.ts$/,
-  // 10 ms together. Of knossos-js: what every check of a file needs, the usual checker, and the others.
-  files: /\/checkers\/src\/(authoring|results|cli\/cli)\.ts$/,
+  // 10 ms together. Of knossos-js: what every check needs, the usual checker, and the others. They must work in browsers.
+  files: /\/checkers\/src\/(authoring|results)\.ts$/,
   linearizable: /\/checkers\/src\/linearizable\/linearizable\.ts$/,
   checkers: /\/checkers\/src\/index\.ts$/,
   // 20 ms.
