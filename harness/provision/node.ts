@@ -128,9 +128,6 @@ export class ExistingNode extends AnyNode implements Node {
   }
 }
 
-/** Most runs fetch no files, and need no time to load tar-stream. */
-const archives = () => import('./archive/collect.ts');
-
 /** What a run must know about a node that it starts. */
 export interface PlacedNodeRequest extends NodeRequest {
   readonly run: string;
@@ -213,7 +210,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
 
   /** Fetch its data folder into the run's record. Returns a description of what is missing. */
   async keepData(): Promise<readonly string[]> {
-    const { collectData } = await archives();
+    const { collectData } = await import('./archive/collect.ts');
     const missing = await collectData(this.#fetchArchive, this.member.data, this.request.folder);
     return missing.map((line) => `${this.name}: ${line}`);
   }
@@ -222,8 +219,9 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   async collectLogs(): Promise<void> {
     const { recipe, folder, log } = this.request;
     const paths = (recipe.logs ?? []).map((path) => posix.resolve(this.member.data, path));
-    if (paths.length > 0)
-      await (await archives()).collectLogs(this.#fetchArchive, this.name, paths, folder, log);
+    // Most runs fetch no files, and need not load tar-stream.
+    const archives = paths.length > 0 ? await import('./archive/collect.ts') : undefined;
+    await archives?.collectLogs(this.#fetchArchive, this.name, paths, folder, log);
   }
 
   readonly #fetchArchive: FetchArchive = async (path) => {
