@@ -1,5 +1,6 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../errors.ts';
@@ -50,15 +51,9 @@ export class Agent {
   constructor(input: Writable, output: Readable, name = 'the agent') {
     this.#input = input;
     this.#name = name;
-    let rest = '';
-    output.setEncoding('utf8').on('data', (text: string) => {
-      const lines = text.split('\n');
-      lines[0] = rest + lines[0];
-      rest = lines.pop() as string;
-      for (const line of lines) this.#onLine(line);
-    });
-    output.on('end', () => this.fail('its output ended'));
-    output.on('error', (error) => this.fail(error.message));
+    const lines = createInterface({ input: output });
+    lines.on('line', (line) => this.#onLine(line));
+    lines.on('close', () => this.fail('its output ended'));
     input.on('error', (error) => this.fail(error.message));
   }
 
