@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isPath, root } from './plugins.ts';
 import { sha256 } from '../sha256.ts';
@@ -36,7 +36,8 @@ const commits = new Map<string, string | undefined>();
 
 /** `8c41e07a93bd`, or `8c41e07a93bd-dirty-5f02` if tracked files have changed. The last part is a hash of the changes. */
 function commitIn(folder: string): string | undefined {
-  const path = resolve(folder);
+  // A link may lead into a repository.
+  const path = existsSync(folder) ? realpathSync(folder) : resolve(folder);
   if (!commits.has(path)) {
     const head = isInRepository(path) ? git(path, 'rev-parse', 'HEAD')?.slice(0, 12) : undefined;
     // A project may keep the trend in git, and each run changes it.
@@ -47,6 +48,6 @@ function commitIn(folder: string): string | undefined {
   return commits.get(path);
 }
 
-/** To ask git takes 10 ms. */
+/** Saves the 10 ms that starting git takes. */
 const isInRepository = (path: string): boolean =>
   existsSync(join(path, '.git')) || (path !== dirname(path) && isInRepository(dirname(path)));
