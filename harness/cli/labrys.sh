@@ -26,7 +26,7 @@ if is_local_run "$@"; then
   fi
   # By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
   heap=--initial-old-space-size=64
-  # By default it optimises a function after 400 calls, which a short run does not earn back. That takes 30 ms.
+  # By default it optimises a function after 400 calls, which costs a short run 30 ms more than it saves.
   calls=--invocation-count-for-maglev=5000
   exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi

@@ -20,7 +20,7 @@ const SLOW = { timeoutMs: 30_000 };
 const versions = condaVersions('garage', '2.2.0');
 const ask = askerOf({ name: 'Garage', port: 'admin', headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
 
-/** The nodes that have got the layout. */
+/** The nodes to which `setup` has assigned the layout. */
 const assigned = new WeakSet<Node>();
 
 export default defineSystem({
