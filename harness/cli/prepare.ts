@@ -1,7 +1,8 @@
 import { release } from 'node:os';
+import { matchesGlob } from 'node:path';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import type { Config } from '../config.ts';
-import type { Fault } from '../fault.ts';
+import { needFailingDisks, type Fault } from '../fault.ts';
 import { createPlan, defaultNodes } from '../plan/create-plan.ts';
 import { minOneByOneMs } from '../plan/schedule-one-by-one.ts';
 import { parseDuration, parseNumbers, parseRate, printDuration } from '../plan/parse.ts';
@@ -105,6 +106,8 @@ export async function prepare(
     text === undefined ? undefined : parseDuration(text, flag);
   const numbers = (flag: string, text: string | undefined) =>
     text === undefined ? undefined : parseNumbers(flag, text);
+  // Faults of files call it. The first call loads a module that uses `Math.random`, which a running simulation forbids.
+  if (runtime === 'sim' && needFailingDisks(faults.values())) matchesGlob('', '');
   const all = await withComposedScenarios({ faults, possible }, system);
   const plan = createPlan({
     now: new Date(),

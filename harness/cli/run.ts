@@ -1,6 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { ReadHistory } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
+import { needFailingDisks } from '../fault.ts';
 import { drive } from '../drive/drive.ts';
 import { ClientError, firstError, LabrysError, writeFailure } from '../errors.ts';
 import { judge } from '../judge/judge.ts';
@@ -157,7 +158,7 @@ async function runCluster(
           folder,
           nodes: plan.nodes,
           ports: system.ports,
-          failingDisks: [...faults.values()].some(({ needs }) => needs.includes('disk')),
+          failingDisks: needFailingDisks(faults.values()),
           recipe: (self, members) => system.recipe(self, members, settings),
           log: logAndPrint,
         },
