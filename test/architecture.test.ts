@@ -48,8 +48,8 @@ const maxLines: Readonly<Record<string, number>> = {
   // notifications, and limits of folders and logs. 5,300 are the simulation, which runs any Node program; 750 of them were in
   // docker/kit. 950 are for specifications, the states of any model in reports, repairs, and the settings of pods.
   // 1,000 search seeds in warm processes, aim faults, and check printed reports; provisioning lost 520.
-  // 100 give simulated programs a fixed time zone and locale. 30 let short commands load less.
-  harness: 51_580,
+  // 100 give simulated programs a fixed time zone and locale. 30 let short commands load less. 400 let a search reuse their threads.
+  harness: 52_000,
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   nemesis: 4_160,
@@ -57,8 +57,8 @@ const maxLines: Readonly<Record<string, number>> = {
   workloads: 5_150,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
   // state and the causes of messages for the report.
-  // Calls may be late.
-  'docker/kit': 3_720,
+  // Calls may be late. A simulated journal may be a file.
+  'docker/kit': 3_780,
   // Nomad, Vault, Garage, MySQL, Kubernetes, CouchDB, SeaweedFS and Temporal have 1,900 lines.
   // Three setups repeat requests that were answered too slowly.
   'docker/{maelstrom,products,protocols}': 21_600,

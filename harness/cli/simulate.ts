@@ -1,10 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { readJsonl, type History, type Mark, type Verdict } from 'knossos-js';
 import { ClientError, LabrysError } from '../errors.ts';
+import { needFailingDisks } from '../fault.ts';
 import { drive } from '../drive/drive.ts';
 import type { DriveSummary } from '../drive/request.ts';
 import { memoryRecorder, type Recorder } from '../record/recorder.ts';
-import type { Result } from '../record/result.ts';
+import type { Result, RunVerdict } from '../record/result.ts';
 import { checkedOf } from '../judge/checked.ts';
 import { resultOf } from '../judge/result-of.ts';
 import { survey } from '../judge/survey.ts';
@@ -47,9 +48,33 @@ export function resultOfSimulated(
  * needs them: then the folder is removed at the end, or by `labrys clean`.
  */
 export async function simulateTest(prepared: PreparedTest, folder = ''): Promise<SimulatedRun> {
+  const { plan, system, settings, environment } = prepared;
+  const key = JSON.stringify([plan.system, settings]);
+  const compared = comparedVerdicts.get(key) ?? ['pass'];
+  if (environment.reuseThreads === undefined || compared === 'differed')
+    return simulateOnce(prepared, folder);
+  const reuse = environment.reuseThreads();
+  const run = await simulateOnce(prepared, folder).catch((error: unknown) => {
+    if (reuse.threads === 0) throw error;
+  });
+  const verdict = run && resultOfSimulated(prepared, run).verdict;
+  if (run && (reuse.threads === 0 || compared.includes(verdict as RunVerdict))) return run;
+  const fresh = await selectRuntime(system, plan.system, plan.seed, settings);
+  const again = await simulateOnce({ ...prepared, environment: fresh }, folder);
+  comparedVerdicts.set(key, verdict && run?.text === again.text ? [...compared, verdict] : 'differed');
+  return again;
+}
+
+/**
+ * A Node program could leave something behind in its thread. So the first run with each verdict other than a pass is repeated in
+ * new threads. If the histories differ, threads are not reused any more. The keys are a system and its settings.
+ */
+const comparedVerdicts = new Map<string, readonly RunVerdict[] | 'differed'>();
+
+async function simulateOnce(prepared: PreparedTest, folder: string): Promise<SimulatedRun> {
   if (folder === '' && needsLogs(prepared)) {
     await using registration = await registerRun({ run: prepared.plan.run, folders: [] });
-    return await simulateTest(prepared, registration.folder);
+    return await simulateOnce(prepared, registration.folder);
   }
   const { plan, workload, environment } = prepared;
   if (folder !== '') mkdirSync(folder, { recursive: true });
@@ -102,7 +127,7 @@ export async function differenceOnRepeating(prepared: PreparedTest): Promise<str
 const log = (): void => {};
 
 function provision(
-  { plan: { run, nodes }, system, settings, environment }: PreparedTest,
+  { plan: { run, nodes }, system, settings, faults, environment }: PreparedTest,
   folder: string,
 ): Promise<Cluster> {
   return environment.runtime.provision(
@@ -111,6 +136,7 @@ function provision(
       folder,
       nodes,
       ports: system.ports,
+      failingDisks: needFailingDisks(faults.values()),
       recipe: (self, members) => system.recipe(self, members, settings),
       log,
     },

@@ -146,6 +146,8 @@ class SimulatedSystem {
     const clients = this.#clients;
     await this.#drive({ seed: 1, faults: [] }, RATE, (options, random) => {
       const generator = generatorOf(workload.main(options, random));
+      // The run may be repeated.
+      recorded.length = 0;
       return {
         next(turn) {
           if (recorded.length === count) return 'done';

@@ -5,11 +5,13 @@ import type { Disk } from '../disk.ts';
 import type { Printed } from '../output.ts';
 import type { Tcp } from '../tcp.ts';
 import type { Launch } from './protocol.ts';
+import type { Reuse } from './threads.ts';
 
 /** What a machine uses of the world that it is part of. */
 export interface MachineContext extends LinkContext {
   readonly tcp: Tcp;
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
+  readonly reuse: Reuse | undefined;
   nextPid(): number;
   trace(text: string, data?: Uint8Array | string): void;
   withoutFolders(text: string): string;

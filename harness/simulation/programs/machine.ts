@@ -65,6 +65,7 @@ export class ProgramMachine implements ProcessContext {
       cwd,
       pid: world.nextPid(),
       hostname: name,
+      reusesThread: world.reuse !== undefined,
       // The counter of the generator differs for each process, even if two streams of the seed overlap.
       seed: [random.below(2 ** 32), random.below(2 ** 32), random.below(2 ** 32), world.nextPid()],
     };

@@ -31,7 +31,7 @@ export class SimulatedProcess implements SocketOwner {
   constructor(machine: ProcessContext, launch: Launch, options: readonly string[]) {
     this.name = machine.name;
     this.#machine = machine;
-    this.#thread = new Thread(machine.name, options);
+    this.#thread = Thread.for(launch, options, machine.world.reuse);
     this.#unblocking = ['start', launch];
     this.#schedule();
   }

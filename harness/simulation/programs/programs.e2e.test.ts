@@ -5,6 +5,8 @@ import { promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { labrysInProcess, scratch, start, unless } from '../../../test/integration/labrys.ts';
+import { prepare } from '../../cli/prepare.ts';
+import { simulateTest, type SimulatedRun } from '../../cli/simulate.ts';
 import { startCluster } from '../../in-tests/cluster.ts';
 import { simulation } from '../../in-tests/fast-check.ts';
 import type { Result } from '../../record/result.ts';
@@ -86,6 +88,51 @@ test('a correct program is not accused, and every fault of disks is confirmed', 
   expect(result.checks.map(({ valid }) => valid)).not.toContain(false);
   expect(result.metrics.faults).toBeGreaterThan(4);
   expect(result.metrics.faultsConfirmed).toBe(result.metrics.faults);
+});
+
+test('damaged files are confirmed', async () => {
+  using folder = scratch();
+  const argv = [
+    'test',
+    log,
+    '--runtime',
+    'sim',
+    '--seed',
+    '1',
+    '--results',
+    folder.path,
+    '--json',
+    '--time',
+    '6s',
+  ];
+  // In a new process, which has not loaded what the faults need.
+  const { stdout } = await start([...argv, '--rate', '10', '--nemesis', 'bit-flips,truncated-files'])
+    .finished;
+  const { metrics } = JSON.parse(stdout) as Result;
+  expect([metrics.faults > 0, metrics.faultsConfirmed]).toEqual([true, metrics.faults]);
+});
+
+test('a search reuses threads, but not for a program that is changed by that', async () => {
+  const search = async (bug: string): Promise<readonly SimulatedRun[]> => {
+    const runs = [];
+    for (const seed of ['1', '2', '1']) {
+      const options = {
+        runtime: 'sim',
+        bug,
+        seed,
+        time: '2s',
+        rate: '20',
+        nemesis: 'power-failure',
+      } as const;
+      runs.push(await simulateTest(await prepare(log, options)));
+    }
+    return runs;
+  };
+  const [first, , again] = await search('no-sync');
+  expect(first?.verdicts.map(({ valid }) => valid)).toContain(false);
+  expect(again?.text).toBe(first?.text);
+  for (const { verdicts } of await search('knows-its-thread'))
+    expect(verdicts.map(({ valid }) => valid)).toEqual([true]);
 });
 
 test('if the beginning differs when it is repeated, the first lines say so', async () => {

@@ -8,6 +8,7 @@ import diskFull from '../../../nemesis/disk-full.ts';
 import powerFailure from '../../../nemesis/power-failure.ts';
 import { nodeCommand } from './command.ts';
 import { runProgram, withPrograms, type TestCluster } from './testing/cluster.ts';
+import type { Reuse } from './threads.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -41,6 +42,41 @@ test('clocks, random numbers and the machine depend on the seed only', async () 
   for (const [i, value] of random.entries())
     if (value !== null) expect(printed(other).random[i]).not.toEqual(value);
   expect(machine).toEqual(['n1', '/simulated/tmp', '/simulated/data']);
+});
+
+describe('a thread is used for another life', () => {
+  /** Returns what the program prints in two lives of each of two worlds. */
+  async function lives(program: string | readonly string[], reuse?: Reuse): Promise<string[]> {
+    const script = async ({ nodes: { n1 }, sleep }: TestCluster<'n1'>): Promise<string> => {
+      await sleep(3_700_000);
+      await n1.kill();
+      await n1.start();
+      await sleep(3_700_000);
+      return n1.printed() + n1.printed('stderr');
+    };
+    const inWorld = (seed: number) => withPrograms({ n1: program }, script, { seed, reuse });
+    return [await inWorld(1), await inWorld(2)];
+  }
+
+  test('in which the program finds nothing of the last one', async () => {
+    const program = ['--no-warnings', fixture('untidy.mjs')];
+    const reuse = { threads: 0 };
+    const fresh = await lives(program);
+    expect(fresh[0]?.match(/all is left behind/g)).toHaveLength(2);
+    expect(await lives(program, reuse)).toEqual(fresh);
+    expect(reuse.threads).toBe(3);
+  });
+
+  test.each([
+    ['is in the middle of a function', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1e7)'],
+    ['has changed a global for good', 'Object.defineProperty(globalThis, "a", { value: 1 })'],
+    ['has an observer', 'new PerformanceObserver(() => {}).observe({ type: "http" })'],
+    ['uses domains', 'require("domain")'],
+  ])('but not if the program %s', async (_, source) => {
+    const reuse = { threads: 0 };
+    const printed = await lives(`console.log('up'); setTimeout(() => {}, 1e7); ${source}`, reuse);
+    expect([printed, reuse.threads]).toEqual([['up\nup\n', 'up\nup\n'], 0]);
+  });
 });
 
 // programs.e2e.test.ts repeats it in another time zone and locale.

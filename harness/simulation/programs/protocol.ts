@@ -21,6 +21,8 @@ export interface Launch {
   readonly hosts: Readonly<Record<string, string>>;
   /** Four integers of 32 bits. */
   readonly seed: readonly number[];
+  /** Whether its thread may be kept for another life of the program. */
+  readonly reusesThread: boolean;
 }
 
 export interface Address {
@@ -32,6 +34,8 @@ export interface Address {
 export type Event =
   | readonly ['time', wallMs: number, monotonicMs: number]
   | readonly ['start', Launch]
+  /** The program has ended, and the thread is to prepare for another `start`. It then waits. */
+  | readonly ['forget']
   | readonly ['signal', name: string]
   | readonly ['done', request: number, errorCode: string | null, result?: unknown]
   | SocketEvent

@@ -13,6 +13,7 @@ import { nodeCommand } from './command.ts';
 import type { ProgramMachine } from './machine.ts';
 import { DATA_FOLDER } from './paths.ts';
 import { RemoteSystem, type ClientsSetup } from './remote-system.ts';
+import type { Reuse } from './threads.ts';
 import { Trace } from './trace.ts';
 import { ProgramWorld } from './world.ts';
 
@@ -28,7 +29,7 @@ export const programRuntime: Omit<Runtime, 'provision'> = {
     shape: 'the simulated link',
     clock: 'the clock that the node reads',
     stop: 'SIGTERM; for Node programs, not for nodes of the kit',
-    disk: 'a file system in memory; for Node programs, not for nodes of the kit',
+    disk: 'a file system in memory',
     write: 'the simulated disk; for Node programs, not for nodes of the kit',
   },
 };
@@ -37,6 +38,8 @@ export interface ProgramSimulation extends Simulation {
   /** The system for the driver. Its functions that talk to nodes run in the simulation. */
   readonly system: System;
   readonly trace: Trace;
+  /** Run the programs in threads of earlier simulations, where V8 has optimised Node's library. Call it before `provision`. */
+  reuseThreads(): Readonly<Reuse>;
   /** Write the nodes' data folders to `nodes/<name>/data` in this folder, as they were at the end. */
   saveData(folder: string): void;
 }
@@ -52,6 +55,7 @@ export function simulatePrograms(
   const trace = new Trace();
   const remote = new RemoteSystem(system);
   let world: ProgramWorld | undefined;
+  let reuse: Reuse | undefined;
   const provision = async (blueprint: Blueprint): Promise<Cluster> => {
     const { replacedPackages } = system;
     world = new ProgramWorld({
@@ -61,6 +65,7 @@ export function simulatePrograms(
       systemFile,
       replacedPackages,
       trace,
+      reuse,
     });
     return startCluster(world, blueprint, remote, settings);
   };
@@ -68,6 +73,7 @@ export function simulatePrograms(
     runtime: { ...programRuntime, provision },
     system: remote.system,
     trace,
+    reuseThreads: () => (reuse = { threads: 0 }),
     time: timeOf(timeline),
     outside: (work) => timeline.waitOutside(work),
     // After a refusal, `main` never continues, and cannot end the threads.

@@ -2,7 +2,7 @@
 import { Worker } from 'node:worker_threads';
 import { cacheCompiledCode } from '../../compile-cache.ts';
 import { Mailbox } from './mailbox.ts';
-import type { Call, Event } from './protocol.ts';
+import type { Call, Event, Launch } from './protocol.ts';
 
 /** A turn that takes this much processor time is an endless loop. Real time would depend on the machine's load. */
 export const MAX_TURN_SECONDS = 30;
@@ -12,17 +12,53 @@ const MAX_SILENCE_SECONDS = 300;
 const isDebugged = (): boolean =>
   process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined;
 
+export interface Reuse {
+  /** How many lives have begun in the thread of an earlier one. */
+  threads: number;
+}
+
+/** The threads that wait for another life, by their programs and machines. The oldest is first. */
+const idle = new Map<string, Thread>();
+const MAX_IDLE = 16;
+const MAX_FORGETTING_MS = 10_000;
+
 export class Thread {
   readonly #mailbox = new Mailbox<Event, Call>('simulation');
   readonly #worker: Worker;
+  /** Its key in {@link idle}, if it may be reused. */
+  readonly #key: string | undefined;
+  /** Whether its program is in the event loop, and not in the middle of a function. */
+  #isWaiting = false;
 
-  /** It starts in the background. `options` are those of `node`. */
-  constructor(name: string, options: readonly string[]) {
+  /** A thread that is ready for this launch, or starts in the background. `options` are those of `node`. */
+  static for(
+    { hostname, file, source, systemUrl }: Launch,
+    options: readonly string[],
+    reuse: Reuse | undefined,
+  ): Thread {
+    if (reuse === undefined) return new Thread(hostname, options, undefined);
+    const key = JSON.stringify([hostname, file, source, systemUrl, options]);
+    const thread = idle.get(key);
+    if (thread === undefined) return new Thread(hostname, options, key);
+    idle.delete(key);
+    const last = thread.#mailbox.receive(MAX_FORGETTING_MS)?.at(-1);
+    if (last?.[0] === 'wait') {
+      reuse.threads++;
+      return thread;
+    }
+    void thread.#worker.terminate();
+    return new Thread(hostname, options, key);
+  }
+
+  private constructor(name: string, options: readonly string[], key: string | undefined) {
+    this.#key = key;
     this.#worker = new Worker(new URL('./thread/main.ts', import.meta.url), {
       name,
       workerData: this.#mailbox.memory,
       execArgv: ['--expose-internals', ...options],
       env: cacheCompiledCode(),
+      // V8's default grows to 192 MB in each thread.
+      resourceLimits: { maxYoungGenerationSizeMb: 24 },
       stdout: true,
       stderr: true,
     });
@@ -36,6 +72,7 @@ export class Thread {
     let since: NodeJS.CpuUsage | undefined;
     for (let seconds = 0; seconds < MAX_SILENCE_SECONDS || isDebugged(); seconds++) {
       const calls = this.#mailbox.receive(1000);
+      this.#isWaiting = calls?.at(-1)?.[0] === 'wait';
       if (calls) return calls;
       since ??= process.cpuUsage();
       if (process.cpuUsage(since).user > MAX_TURN_SECONDS * 1e6 && !isDebugged()) break;
@@ -43,7 +80,14 @@ export class Thread {
     return undefined;
   }
 
+  /** Its program has ended. */
   end(): void {
-    void this.#worker.terminate();
+    if (this.#key === undefined || !this.#isWaiting || idle.has(this.#key))
+      return void this.#worker.terminate();
+    this.#isWaiting = false;
+    this.#mailbox.send([['time', 0, 0], ['forget']]);
+    idle.set(this.#key, this);
+    for (const [key, thread] of idle)
+      if (idle.size > MAX_IDLE && idle.delete(key)) void thread.#worker.terminate();
   }
 }

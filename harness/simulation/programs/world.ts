@@ -6,6 +6,7 @@ import { Tcp } from '../tcp.ts';
 import type { Timeline } from '../timeline.ts';
 import { ProgramMachine, type Program } from './machine.ts';
 import type { Launch } from './protocol.ts';
+import type { Reuse } from './threads.ts';
 import type { Trace } from './trace.ts';
 
 const INSTALLATION = join(import.meta.dirname, '../../..');
@@ -19,6 +20,8 @@ export interface WorldOptions {
   readonly systemFile: string;
   readonly replacedPackages?: Readonly<Record<string, string>> | undefined;
   readonly trace: Trace;
+  /** With it, programs run in the threads of their earlier lives, also those of other worlds. */
+  readonly reuse?: Reuse | undefined;
 }
 
 export class ProgramWorld extends SimulatedNetwork implements Disposable {
@@ -26,15 +29,17 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
   readonly machines: ProgramMachine[] = [];
   /** What is the same for all programs. */
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
+  readonly reuse: Reuse | undefined;
   readonly #trace: Trace;
   readonly #systemFile: string;
   #lastPid = 100;
 
-  constructor({ timeline, seed, names, systemFile, replacedPackages = {}, trace }: WorldOptions) {
+  constructor({ timeline, seed, names, systemFile, replacedPackages = {}, trace, reuse }: WorldOptions) {
     super(timeline, seed);
     const hosts = Object.fromEntries(names.map((name, i) => [name, `10.0.0.${i + 1}`]));
     this.launchSettings = { hosts, replacedPackages, systemUrl: pathToFileURL(systemFile).href };
     this.tcp = new Tcp(this, hosts, (text, bytes) => this.trace(text, bytes));
+    this.reuse = reuse;
     this.#trace = trace;
     this.#systemFile = systemFile;
   }

@@ -7,7 +7,7 @@ import { timeOf } from '../../time.ts';
 import { Timeline } from '../../timeline.ts';
 import { nodeCommand } from '../command.ts';
 import { Trace } from '../trace.ts';
-import { ProgramWorld } from '../world.ts';
+import { ProgramWorld, type WorldOptions } from '../world.ts';
 
 interface TestNode extends Node {
   /** All that it has printed to this stream. */
@@ -29,7 +29,7 @@ export interface TestCluster<Name extends string> extends Readonly<Pick<NetworkC
 export async function withPrograms<Name extends string, T>(
   programs: Readonly<Record<Name, string | readonly string[]>>,
   script: (cluster: TestCluster<Name>) => Promise<T>,
-  { seed = 1, replacedPackages = {} } = {},
+  { seed = 1, ...options }: { seed?: number } & Pick<WorldOptions, 'replacedPackages' | 'reuse'> = {},
 ): Promise<T> {
   const timeline = new Timeline();
   const trace = new Trace();
@@ -39,7 +39,7 @@ export async function withPrograms<Name extends string, T>(
     seed,
     names,
     systemFile: import.meta.filename,
-    replacedPackages,
+    ...options,
     trace,
   });
   const nodes = names.map((name): [Name, TestNode] => {

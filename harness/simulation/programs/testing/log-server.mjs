@@ -2,9 +2,13 @@
 import { spawnSync } from 'node:child_process';
 import { open, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
+import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream';
 
 const { BUG } = process.env;
-const log = await open('log', 'a');
+// Nothing resets this default.
+const isLost = BUG === 'knows-its-thread' && getDefaultHighWaterMark() === 1234;
+if (BUG === 'knows-its-thread') setDefaultHighWaterMark(false, 1234);
+const log = await open('log', isLost ? 'w' : 'a');
 await (await open('.')).sync();
 if (BUG === 'unrepeatable') console.log(`start ${process.env.START}`);
 

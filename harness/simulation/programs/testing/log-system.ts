@@ -13,6 +13,7 @@ export default defineSystem({
     'no-sync': 'additions are acknowledged before they are durable',
     'child-process': 'the server starts a program',
     unrepeatable: 'the recipe is not a pure function',
+    'knows-its-thread': 'the server loses its file if Node’s library has state from an earlier life',
     'no-await': 'the client does not wait for the answer',
     'uncaught-error': 'a timer of the client throws an error',
   },

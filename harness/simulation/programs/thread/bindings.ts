@@ -115,37 +115,44 @@ export function refusedFunctions(): Record<string, string | null> {
   return Object.fromEntries(refused.toSorted().map((path) => [path, purposeOf(path) ?? null]));
 }
 
-/**
- * Give the modules of Node's library that are not loaded yet other copies of the language's functions, such as `DateNow`.
- *
- * @param onLoad functions that change the exports of such modules, by the modules' names
- */
-export function replacePrimordials(
-  replaced: Functions,
-  onLoad: Readonly<Record<string, (exports: Internal) => void>>,
-): void {
-  const own = Object.freeze(Object.create(primordials, descriptorsOf(Object.entries(replaced))) as object);
-  const { BuiltinModule } = realm;
-  const { compileFunction } = internalBinding('builtins');
-  // The packages that Node includes name modules as programs do, and each other without their folder.
-  const load = (name: string): unknown =>
-    realm.require(
-      BuiltinModule.map.has(name)
-        ? name
-        : name.startsWith('node:')
-          ? name.slice('node:'.length)
-          : `internal/deps/${name}`,
-    );
-  BuiltinModule.prototype.compileForInternalLoader = function (this: Internal): unknown {
+/** Called when a module of Node's library has been evaluated. `isFirst` tells that it was not imported by another one. */
+export const onLoad: ((module: Internal, isFirst: boolean) => void)[] = [];
+
+let ownPrimordials = primordials;
+
+/** The packages that Node includes name modules as programs do, and each other without their folder. */
+const load = (name: string): unknown =>
+  realm.require(
+    realm.BuiltinModule.map.has(name)
+      ? name
+      : name.startsWith('node:')
+        ? name.slice('node:'.length)
+        : `internal/deps/${name}`,
+  );
+
+/** Evaluate a module of Node's library. Returns its exports. */
+export function evaluate(module: Internal): Internal {
+  const compiled = internalBinding('builtins').compileFunction(module.id);
+  compiled(module.exports, load, module, process, internalBinding, ownPrimordials);
+  return module.exports;
+}
+
+/** Give the modules of Node's library that are not loaded yet other copies of the language's functions, such as `DateNow`. */
+export function replacePrimordials(replaced: Functions): void {
+  ownPrimordials = Object.freeze(Object.create(primordials, descriptorsOf(Object.entries(replaced))));
+  let depth = 0;
+  realm.BuiltinModule.prototype.compileForInternalLoader = function (this: Internal): unknown {
     if (this.loaded || this.loading) return this.exports;
     this.loading = true;
+    depth++;
     try {
-      compileFunction(this.id)(this.exports, load, this, process, internalBinding, own);
+      evaluate(this);
       this.loaded = true;
     } finally {
       this.loading = false;
+      depth--;
     }
-    onLoad[this.id]?.(this.exports);
+    for (const listener of onLoad) listener(this, depth === 0);
     return this.exports;
   };
 }

@@ -95,15 +95,17 @@ export const clocks: Replacements = {
   }),
 };
 
-export function replaceClocks(): void {
+export function startClocks(): void {
   startedAt = clock.monotonic;
-  replaceInLanguage(globalThis, dateNow, fraction);
-  replaceLocale(globalThis);
-
   const { milestones, constants } = internalBinding('performance');
   milestones.fill(-1);
   milestones[constants.NODE_PERFORMANCE_MILESTONE_TIME_ORIGIN] = startedAt * 1e6;
   milestones[constants.NODE_PERFORMANCE_MILESTONE_TIME_ORIGIN_TIMESTAMP] = clock.wall * 1e3;
+}
+
+export function replaceClocks(): void {
+  replaceInLanguage(globalThis, dateNow, fraction);
+  replaceLocale(globalThis);
   builtin('internal/perf/utils').now = sinceStart;
 
   // Events have the real clock already. This is the time at which the stamp is first read.

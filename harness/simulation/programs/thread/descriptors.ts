@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { FileOperation, OpenMode } from '../../file-system.ts';
 import { isOnDisk } from '../paths.ts';
 import { builtin, internalBinding } from './internals.ts';
-import { block, call, request, soon, type Outcome } from './kernel.ts';
+import { block, call, request, resets, soon, type Outcome } from './kernel.ts';
 import { performOnRealFiles } from './real-files.ts';
 
 /** A system call, and whether it is for the simulated disk. */
@@ -21,6 +21,12 @@ type OpenFile =
 const FIRST_DESCRIPTOR = 17;
 const STREAMS = ['stdin', 'stdout', 'stderr'] as const;
 const descriptors = new Map<number, OpenFile>(STREAMS.map((stream, fd) => [fd, { stream }]));
+resets.push(() => {
+  for (const file of descriptors.values())
+    if ('handle' in file && !file.isOnDisk) performOnRealFiles(['close', file.handle]);
+  descriptors.clear();
+  for (const [fd, stream] of STREAMS.entries()) descriptors.set(fd, { stream });
+});
 
 export type Path = string | Uint8Array;
 export const textOf = (path: Path): string =>

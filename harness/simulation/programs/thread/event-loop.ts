@@ -11,9 +11,9 @@ const BUSY_MS = 1;
 const ROUNDING_MS = 1e-6;
 
 const { immediateInfo, timeoutInfo, timerInfo } = internalBinding('timers');
-const { processImmediate, processTimers } = builtin('internal/timers').getTimerCallbacks(
-  (process as Internal)._tickCallback,
-);
+const { getTimerCallbacks, immediateQueue, timerListMap, TIMEOUT_MAX } = builtin('internal/timers');
+const { clearImmediate, clearTimeout } = builtin('timers');
+const { processImmediate, processTimers } = getTimerCallbacks((process as Internal)._tickCallback);
 /** The fields of `immediateInfo`. */
 const [COUNT, REFERENCED, OUTSTANDING] = [0, 1, 2];
 
@@ -31,11 +31,11 @@ export const timers: Replacements = {
 };
 
 /**
- * Run the program until it has nothing left to wait for. The thread never returns to its real event loop.
+ * Run the program until it has nothing left to wait for, or has been killed. The thread never returns to its real event loop.
  *
  * @param hasHandles whether an open handle keeps the program running
  */
-export function runEventLoop(onEvent: (event: Event) => void, hasHandles: () => boolean): void {
+export function runEventLoop(onEvent: (event: Event) => void, hasHandles: () => boolean): 'ended' | 'killed' {
   const hasCallbacks = (): boolean => queued.completed.length + queued.closed.length > 0;
   const isAlive = (): boolean =>
     (timeoutInfo ?? timerInfo)[0] > 0 ||
@@ -54,12 +54,30 @@ export function runEventLoop(onEvent: (event: Event) => void, hasHandles: () => 
       while (immediateInfo[OUTSTANDING]);
     for (const callback of queued.closed.splice(0)) callback();
     if (!isAlive()) run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
-    if (!isAlive()) return;
+    if (!isAlive()) return 'ended';
     const isBusy = immediateInfo[COUNT] > 0 || hasCallbacks();
     if (isBusy && iterations < MAX_ITERATIONS) continue;
     events = waitUntil(isBusy ? Math.min(timerDue, clock.monotonic + BUSY_MS) : timerDue);
+    if (events[0]?.[0] === 'forget') return 'killed';
     iterations = 0;
   }
+}
+
+/** The timers of `fetch` count calls of one real timer, two in a second, and wait for 300 s at most. */
+const MAX_TICKS = 1000;
+
+/** Cancel all timers and immediates of a program that was killed. Those of `fetch` run to their end. Returns false if some remain. */
+export function dropTimers(): boolean {
+  const all: Internal[] = [];
+  for (const list of Object.values<Internal>(timerListMap))
+    for (let timer = list._idleNext; timer !== list; timer = timer._idleNext) all.push(timer);
+  for (const timer of all) if (timer.hasRef() || timer._onTimeout?.name !== 'onTick') clearTimeout(timer);
+  for (let ticks = 0; ticks < MAX_TICKS && timerDue < Infinity; ticks++) {
+    clock.monotonic += TIMEOUT_MAX;
+    runTimers();
+  }
+  while (immediateQueue.head !== null) clearImmediate(immediateQueue.head);
+  return timerDue === Infinity;
 }
 
 function runTimers(): void {

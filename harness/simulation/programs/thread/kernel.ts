@@ -2,7 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { workerData } from 'node:worker_threads';
 import { Mailbox } from '../mailbox.ts';
-import type { Call, Event, LastCall } from '../protocol.ts';
+import type { Call, Event, LastCall, Launch } from '../protocol.ts';
 import type { Internal } from './internals.ts';
 
 /** The machine has been up for this long when the simulation begins. */
@@ -10,6 +10,13 @@ const UPTIME_MS = 60_000;
 
 /** The machine's clocks, in ms. They stand still while the program runs. */
 export const clock = { wall: 0, monotonic: 0 };
+
+/** Each of them forgets a part of the life that has ended, before the thread is used for another. */
+export const resets: (() => void)[] = [];
+
+/** Of the current life. */
+export let launch: Launch;
+export const ownAddress = (): string => launch.hosts[launch.hostname] as string;
 
 const mailbox = new Mailbox<Call, Event>('program', workerData as SharedArrayBuffer);
 let calls: Call[] = [];
@@ -21,8 +28,16 @@ export function call(...message: Call): void {
   calls.push(message);
 }
 
+/** Wait for the start of a life. What the last one has asked for is dropped. */
+export function awaitLaunch(isFirst: boolean): void {
+  calls = [];
+  requests.clear();
+  queued.completed.length = queued.closed.length = clock.monotonic = 0;
+  [[, launch]] = (isFirst ? receive() : waitUntil(Infinity)) as [Extract<Event, { 0: 'start' }>];
+}
+
 /** Wait for the next turn. Returns its events. */
-export function receive(): readonly Event[] {
+function receive(): readonly Event[] {
   const [time, ...events] = mailbox.receive() as [Extract<Event, { 0: 'time' }>, ...Event[]];
   clock.wall = time[1];
   clock.monotonic = Math.max(clock.monotonic, UPTIME_MS + time[2]);

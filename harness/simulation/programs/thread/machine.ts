@@ -1,9 +1,8 @@
 /** Plays the hardware and the JavaScript engine: all that would differ between machines, or depend on the garbage collector. */
 import { DATA_FOLDER, TEMPORARY_FOLDER } from '../paths.ts';
-import type { Launch } from '../protocol.ts';
 import { refusing, type Replacements } from './bindings.ts';
 import { builtin, define, type Internal } from './internals.ts';
-import { clock, refuse, sleep, soon } from './kernel.ts';
+import { clock, launch, ownAddress, refuse, sleep, soon } from './kernel.ts';
 
 const MEMORY = { total: 2 ** 32, free: 2 ** 31 };
 const USAGE = { rss: 5e7, heapTotal: 2e7, heapUsed: 1e7, external: 1e6, arrayBuffers: 1e4 };
@@ -19,68 +18,58 @@ const userIds = {
   getgroups: () => [USER_ID],
 };
 
-export function machine({ hostname, hosts }: Launch): Replacements {
-  return {
-    os: () => ({
-      getHostname: () => hostname,
-      getOSInformation: () => ['Linux', 'simulated', '6.1.0', 'x86_64'],
-      getUptime: () => clock.monotonic / 1000,
-      getLoadAvg: (loads: Float64Array) => void loads.fill(0),
-      getTotalMem: () => MEMORY.total,
-      getFreeMem: () => MEMORY.free,
-      getCPUs: () => ['simulated', 1000, 0, 0, 0, 0, 0],
-      getAvailableParallelism: () => 1,
-      getPriority: () => 0,
-      getHomeDirectory: () => DATA_FOLDER,
-      getUserInfo: () => ({
-        uid: USER_ID,
-        gid: USER_ID,
-        username: 'node',
-        homedir: DATA_FOLDER,
-        shell: null,
-      }),
-      getInterfaceAddresses: () =>
-        [
-          ['lo', '127.0.0.1', '255.0.0.0', 'IPv4', '00:00:00:00:00:00', true, -1],
-          [
-            'eth0',
-            hosts[hostname],
-            '255.255.0.0',
-            'IPv4',
-            `02:00:${macOf(hosts[hostname] as string)}`,
-            false,
-            -1,
-          ],
-        ].flat(),
+export const machine: Replacements = {
+  os: () => ({
+    getHostname: () => launch.hostname,
+    getOSInformation: () => ['Linux', 'simulated', '6.1.0', 'x86_64'],
+    getUptime: () => clock.monotonic / 1000,
+    getLoadAvg: (loads: Float64Array) => void loads.fill(0),
+    getTotalMem: () => MEMORY.total,
+    getFreeMem: () => MEMORY.free,
+    getCPUs: () => ['simulated', 1000, 0, 0, 0, 0, 0],
+    getAvailableParallelism: () => 1,
+    getPriority: () => 0,
+    getHomeDirectory: () => DATA_FOLDER,
+    getUserInfo: () => ({
+      uid: USER_ID,
+      gid: USER_ID,
+      username: 'node',
+      homedir: DATA_FOLDER,
+      shell: null,
     }),
-    credentials: () => ({ ...userIds, getTempDir: () => process.env['TMPDIR'] ?? TEMPORARY_FOLDER }),
-    tty_wrap: () => ({ isTTY: () => false }),
-    // Loaders of optional add-ons look for the C library in it.
-    report: () => ({ getReport: () => JSON.stringify({ header: {}, sharedObjects: [] }) }),
-    v8: (native) => ({
-      updateHeapStatisticsBuffer() {
-        native.heapStatisticsBuffer.fill(0);
-        native.heapStatisticsBuffer[native.kTotalHeapSizeIndex] = USAGE.heapTotal;
-        native.heapStatisticsBuffer[native.kUsedHeapSizeIndex] = USAGE.heapUsed;
-        native.heapStatisticsBuffer[native.kHeapSizeLimitIndex] = MEMORY.free;
-      },
-      updateHeapCodeStatisticsBuffer: () => void native.heapCodeStatisticsBuffer.fill(0),
-      updateHeapSpaceStatisticsBuffer: () => void native.heapSpaceStatisticsBuffer.fill(0),
-    }),
-    process: () => ({
-      ...userIds,
-      memoryUsage: Object.assign(() => ({ ...USAGE }), { rss: () => USAGE.rss }),
-      constrainedMemory: () => 0,
-      availableMemory: () => MEMORY.free,
-      cpuUsage: () => ({ user: 0, system: 0 }),
-      threadCpuUsage: () => ({ user: 0, system: 0 }),
-      resourceUsage: () => Object.fromEntries(RESOURCES.map((name) => [name, 0])),
-      getActiveResourcesInfo: () => [],
-      _getActiveHandles: () => [],
-      _getActiveRequests: () => [],
-    }),
-  };
-}
+    getInterfaceAddresses: () =>
+      [
+        ['lo', '127.0.0.1', '255.0.0.0', 'IPv4', '00:00:00:00:00:00', true, -1],
+        ['eth0', ownAddress(), '255.255.0.0', 'IPv4', `02:00:${macOf(ownAddress())}`, false, -1],
+      ].flat(),
+  }),
+  credentials: () => ({ ...userIds, getTempDir: () => process.env['TMPDIR'] ?? TEMPORARY_FOLDER }),
+  tty_wrap: () => ({ isTTY: () => false }),
+  // Loaders of optional add-ons look for the C library in it.
+  report: () => ({ getReport: () => JSON.stringify({ header: {}, sharedObjects: [] }) }),
+  v8: (native) => ({
+    updateHeapStatisticsBuffer() {
+      native.heapStatisticsBuffer.fill(0);
+      native.heapStatisticsBuffer[native.kTotalHeapSizeIndex] = USAGE.heapTotal;
+      native.heapStatisticsBuffer[native.kUsedHeapSizeIndex] = USAGE.heapUsed;
+      native.heapStatisticsBuffer[native.kHeapSizeLimitIndex] = MEMORY.free;
+    },
+    updateHeapCodeStatisticsBuffer: () => void native.heapCodeStatisticsBuffer.fill(0),
+    updateHeapSpaceStatisticsBuffer: () => void native.heapSpaceStatisticsBuffer.fill(0),
+  }),
+  process: () => ({
+    ...userIds,
+    memoryUsage: Object.assign(() => ({ ...USAGE }), { rss: () => USAGE.rss }),
+    constrainedMemory: () => 0,
+    availableMemory: () => MEMORY.free,
+    cpuUsage: () => ({ user: 0, system: 0 }),
+    threadCpuUsage: () => ({ user: 0, system: 0 }),
+    resourceUsage: () => Object.fromEntries(RESOURCES.map((name) => [name, 0])),
+    getActiveResourcesInfo: () => [],
+    _getActiveHandles: () => [],
+    _getActiveRequests: () => [],
+  }),
+};
 
 const macOf = (address: string): string =>
   address
@@ -101,9 +90,18 @@ export class StrongRef {
   }
 }
 
-/** The callbacks of a `FinalizationRegistry` never run, because they need the real event loop. */
+/** Its callbacks never run, for the same reason. */
+export class IdleRegistry {
+  register(): void {}
+
+  unregister(): boolean {
+    return false;
+  }
+}
+
 export function replaceEngine(): void {
   define(globalThis, 'WeakRef', StrongRef);
+  define(globalThis, 'FinalizationRegistry', IdleRegistry);
   for (const name of ['allocUnsafe', 'allocUnsafeSlow'] as const) {
     const allocate = Buffer[name];
     Buffer[name] = (size) => {

@@ -6,22 +6,24 @@
  */
 import { flushCompileCache } from 'node:module';
 import { MessageChannel } from 'node:worker_threads';
-import type { Channel, Event, Launch } from '../protocol.ts';
+import type { Channel, Event } from '../protocol.ts';
 import {
+  onLoad,
   refusedFunctions,
   refusing,
   replacePrimordials,
   reviewBindings,
   type Replacements,
 } from './bindings.ts';
-import { clocks, dateNow, replaceClocks } from './clocks.ts';
+import { clocks, dateNow, replaceClocks, startClocks } from './clocks.ts';
 import { runEventLoop, timers } from './event-loop.ts';
 import { files, reloadFs } from './files.ts';
 import { builtin, define, type Internal } from './internals.ts';
-import { call, halt, receive, refuse, requests, run } from './kernel.ts';
-import { machine, replaceEngine, StrongRef } from './machine.ts';
-import { loadProgram, onSignal, processFunctions, replaceProcess } from './process.ts';
+import { awaitLaunch, call, halt, launch, refuse, requests, run } from './kernel.ts';
+import { IdleRegistry, machine, replaceEngine, StrongRef } from './machine.ts';
+import { loadProgram, onSignal, processFunctions, replaceOutput, startProcess } from './process.ts';
 import { fraction, seedRandom } from './random.ts';
+import { reset, watchForReuse } from './reuse.ts';
 import { hasActiveSockets, network, onSocketEvent } from './sockets.ts';
 import { threadPool } from './thread-pool.ts';
 
@@ -45,24 +47,43 @@ function combined(parts: readonly Replacements[]): Replacements {
   return Object.fromEntries(parts.flatMap((part) => Object.keys(part)).map((name) => [name, replace(name)]));
 }
 
-function replaceOperatingSystem(launch: Launch): void {
-  seedRandom(launch.seed);
-  reviewBindings(
-    combined([timers, clocks, threadPool, files, network(launch), machine(launch), processFunctions(launch)]),
-  );
+function replaceOperatingSystem(): void {
+  reviewBindings(combined([timers, clocks, threadPool, files, network, machine, processFunctions()]));
   replaceClocks();
-  replacePrimordials(
-    { Date, DateNow: dateNow, MathRandom: fraction, WeakRef: StrongRef, SafeWeakRef: StrongRef },
-    {
-      'internal/histogram': ({ RecordableHistogram }) =>
-        define(RecordableHistogram.prototype, 'recordDelta', refusing('performance.Histogram.recordDelta')),
-    },
-  );
+  replacePrimordials({
+    Date,
+    DateNow: dateNow,
+    MathRandom: fraction,
+    WeakRef: StrongRef,
+    SafeWeakRef: StrongRef,
+    SafeFinalizationRegistry: IdleRegistry,
+  });
+  onLoad.push(({ id, exports }) => {
+    if (id === 'internal/histogram')
+      define(
+        exports.RecordableHistogram.prototype,
+        'recordDelta',
+        refusing('performance.Histogram.recordDelta'),
+      );
+  });
   replaceEngine();
   reloadFs();
-  replaceProcess(launch);
+  replaceOutput();
   define(process, Symbol.for('labrys.simulation'), channel);
   builtin('module').syncBuiltinESMExports();
+}
+
+/** Run the program. Returns only if it has been killed. */
+function live(): void {
+  onMessage = undefined;
+  earlyMessages.length = 0;
+  seedRandom(launch.seed);
+  startClocks();
+  startProcess();
+  run(loadProgram);
+  if (runEventLoop(onEvent, () => onMessage !== undefined || hasActiveSockets()) === 'killed') return;
+  run(() => process.exit());
+  (process as Internal).reallyExit(0);
 }
 
 let events = 0;
@@ -84,6 +105,7 @@ function onEvent(event: Event): void {
     }
     case 'time':
     case 'start':
+    case 'forget':
       throw new Error(`${event[0]} is not the first event`);
     default:
       return onSocketEvent(event);
@@ -93,12 +115,13 @@ function onEvent(event: Event): void {
 function main(): void {
   try {
     builtin('internal/async_hooks').clearAsyncIdStack();
-    const [[, launch]] = receive() as [Extract<Event, { 0: 'start' }>];
-    replaceOperatingSystem(launch);
-    run(() => loadProgram(launch));
-    runEventLoop(onEvent, () => onMessage !== undefined || hasActiveSockets());
-    run(() => process.exit());
-    (process as Internal).reallyExit(0);
+    awaitLaunch(true);
+    replaceOperatingSystem();
+    if (launch.reusesThread) watchForReuse();
+    for (; ; awaitLaunch(false)) {
+      live();
+      if (!reset()) halt('exit', null, null);
+    }
   } catch (error) {
     halt('failed', (error as Error).stack ?? String(error));
   }

@@ -3,17 +3,18 @@ import { registerHooks } from 'node:module';
 import { basename, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { inspect, parseEnv } from 'node:util';
-import type { Launch } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { fileError } from './descriptors.ts';
 import { builtin, define, internalBinding, type Internal } from './internals.ts';
-import { call, halt, refuse, soon } from './kernel.ts';
+import { call, halt, launch, refuse, soon } from './kernel.ts';
 
 /** Signals that do not end a process without a listener. */
 const IGNORED_SIGNALS = /^SIG(CHLD|CONT|PIPE|URG|USR1|WINCH)$/;
 
 /** The last add-on that the program has tried to load. */
 let missingAddOn: string | undefined;
+let cwd = '';
+let umask = 0;
 
 /**
  * Packages such as `ws` try an add-on, and continue in JavaScript without it. So this refusal is an error that the program can
@@ -50,9 +51,7 @@ function kill(pid: number | string, signal: string | number = 'SIGTERM'): true {
   return true;
 }
 
-export function processFunctions(launch: Launch): Replacements {
-  let { cwd } = launch;
-  let umask = 0o022;
+export function processFunctions(): Replacements {
   const reported = new Set<unknown>();
   const isHandled = builtin('internal/process/execution').onGlobalUncaughtException;
   return {
@@ -96,12 +95,17 @@ export function processFunctions(launch: Launch): Replacements {
   };
 }
 
-export function replaceProcess({ env, pid, file, args }: Launch): void {
+export function startProcess(): void {
+  const { env, pid, file, args } = launch;
+  [missingAddOn, cwd, umask] = [undefined, launch.cwd, 0o022];
   for (const name of Object.keys(process.env)) delete process.env[name];
   Object.assign(process.env, env);
   const argv = [process.execPath, ...(file === undefined ? [] : [resolve(file)]), ...args];
   for (const [name, value] of Object.entries({ pid, ppid: 1, title: 'node', argv, execArgv: [] }))
     Object.defineProperty(process, name, { value, enumerable: true, configurable: true, writable: true });
+}
+
+export function replaceOutput(): void {
   const { Writable } = builtin('stream');
   for (const [stream, fd] of [
     ['stdout', 1],
@@ -119,7 +123,8 @@ export function replaceProcess({ env, pid, file, args }: Launch): void {
   }
 }
 
-export function loadProgram({ file, source, preloads, replacedPackages, systemUrl }: Launch): void {
+export function loadProgram(): void {
+  const { file, source, preloads, replacedPackages, systemUrl } = launch;
   if (Object.keys(replacedPackages).length > 0) {
     const fromSystem = builtin('module').createRequire(systemUrl);
     const urls = new Map(

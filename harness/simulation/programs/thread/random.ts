@@ -1,14 +1,29 @@
-/** Plays the machine's source of entropy. Its state has 128 bits, so that two processes never draw the same ids. */
+/**
+ * Plays the machine's source of entropy. Each size of a request has a generator of its own. So a pool of random bytes that Node's
+ * library has filled in an earlier life of the thread, as for the masks of WebSockets, changes no other random numbers.
+ */
 
-const state = new Int32Array(4);
+/** Their states have 128 bits, so that two processes never draw the same ids. */
+const generators = new Map<number, Int32Array>();
+let seed: readonly number[] = [];
+let ofFractions: Int32Array;
 
-export function seedRandom(seed: readonly number[]): void {
-  state.set(seed);
-  for (let i = 0; i < 12; i++) uint32();
+export function seedRandom(given: readonly number[]): void {
+  seed = given;
+  generators.clear();
+  ofFractions = generatorOf(0);
+}
+
+function generatorOf(size: number): Int32Array {
+  let state = generators.get(size);
+  if (state !== undefined) return state;
+  generators.set(size, (state = Int32Array.from(seed, (word, i) => (i === 0 ? word ^ size : word))));
+  for (let i = 0; i < 12; i++) uint32(state);
+  return state;
 }
 
 /** sfc32, from Doty-Humphrey's PractRand. */
-function uint32(): number {
+function uint32(state: Int32Array): number {
   const [a, b, c, counter] = [state[0], state[1], state[2], state[3]] as [number, number, number, number];
   const result = (a + b + counter) | 0;
   state[0] = b ^ (b >>> 9);
@@ -19,8 +34,10 @@ function uint32(): number {
 }
 
 /** A number from 0 to 1, 1 excluded, with 53 random bits. */
-export const fraction = (): number => ((uint32() >>> 5) * 2 ** 26 + (uint32() >>> 6)) / 2 ** 53;
+export const fraction = (): number =>
+  ((uint32(ofFractions) >>> 5) * 2 ** 26 + (uint32(ofFractions) >>> 6)) / 2 ** 53;
 
 export function fillRandomly(bytes: Uint8Array): void {
-  for (let i = 0; i < bytes.length; i++) bytes[i] = uint32();
+  const state = generatorOf(bytes.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = uint32(state);
 }

@@ -2,7 +2,7 @@
 import type { FileOperation, FileStatus, OpenMode } from '../../file-system.ts';
 import { DATA_FOLDER } from '../paths.ts';
 import { internalBinding, type Internal } from './internals.ts';
-import { refuse, type Outcome } from './kernel.ts';
+import { refuse, resets, type Outcome } from './kernel.ts';
 
 /** Before any function is replaced. Each ends the whole process if it gets other arguments than Node's library gives it. */
 export const nativeFiles: Internal = { ...internalBinding('fs') };
@@ -11,6 +11,7 @@ export const nativeFiles: Internal = { ...internalBinding('fs') };
 const TIME_MS = 1_672_531_200_000;
 const [TYPE_BITS, FOLDER] = [0o170_000, 0o040_000];
 const inodes = new Map<number, number>();
+resets.push(() => inodes.clear());
 
 /** These describe the real machine. Programs do without them, as on macOS. */
 export const isHidden = (path: string): boolean =>

@@ -1,9 +1,9 @@
 /** Plays libuv's TCP handles and the resolver, below Node's own `net`, `http` and `fetch`. The connections are in `../../tcp.ts`. */
 import { AsyncResource } from 'node:async_hooks';
-import type { Address, Launch, SocketEvent } from '../protocol.ts';
+import type { Address, SocketEvent } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { internalBinding, type Internal } from './internals.ts';
-import { call, clock, refuse, run, soon } from './kernel.ts';
+import { call, clock, launch, ownAddress, refuse, resets, run, soon } from './kernel.ts';
 
 /** After this many bytes, a write completes only when the peer has read them. Linux's buffers grow to about this size. */
 const BUFFER_BYTES = 4 * 2 ** 20;
@@ -18,7 +18,11 @@ const sockets = new Map<number, TCP>();
 const listeners = new Set<TCP>();
 let lastSocket = 0;
 let lastPort = FIRST_PORT;
-let host = '';
+resets.push(() => {
+  sockets.clear();
+  listeners.clear();
+  [lastSocket, lastPort] = [0, FIRST_PORT];
+});
 /** The binding through which handles tell Node's streams the results of reads and writes. */
 let streams: Internal;
 
@@ -88,7 +92,8 @@ class TCP {
   }
 
   bind(address: string, port: number): number {
-    if (!isAny(address) && !isLoopback(address) && address !== host) return errorNumber('EADDRNOTAVAIL');
+    if (!isAny(address) && !isLoopback(address) && address !== ownAddress())
+      return errorNumber('EADDRNOTAVAIL');
     this.local = { address, port: port || freePort() };
     return 0;
   }
@@ -106,7 +111,7 @@ class TCP {
 
   connect(request: Internal, given: string, port: number): number {
     const address = isAny(given) ? '127.0.0.1' : given.replace(/^::ffff:(?=\d+\.)/, '');
-    const own = address === '::1' ? address : isLoopback(address) ? '127.0.0.1' : host;
+    const own = address === '::1' ? address : isLoopback(address) ? '127.0.0.1' : ownAddress();
     this.local = { address: own, port: this.local?.port ?? freePort() };
     this.#remote = { address, port };
     this.#connecting = request;
@@ -323,24 +328,21 @@ function replaceConnectionLists({ ConnectionsList: { prototype } }: Internal): R
   };
 }
 
-export function network({ hostname, hosts }: Launch): Replacements {
-  host = hosts[hostname] as string;
-  const addresses = new Map(Object.entries({ ...hosts, localhost: '127.0.0.1' }));
-  return {
-    tcp_wrap() {
-      streams = internalBinding('stream_wrap');
-      return { TCP };
+export const network: Replacements = {
+  tcp_wrap() {
+    streams = internalBinding('stream_wrap');
+    return { TCP };
+  },
+  http_parser: replaceConnectionLists,
+  cares_wrap: () => ({
+    'ChannelWrap.getServers': () => [],
+    getaddrinfo(request: Internal, name: string) {
+      const addresses = new Map(Object.entries({ ...launch.hosts, localhost: '127.0.0.1' }));
+      const address = addresses.get(name.toLowerCase());
+      soon(() =>
+        address ? request.oncomplete(0, [address]) : request.oncomplete(errorNumber('EAI_NONAME'), null),
+      );
+      return 0;
     },
-    http_parser: replaceConnectionLists,
-    cares_wrap: () => ({
-      'ChannelWrap.getServers': () => [],
-      getaddrinfo(request: Internal, name: string) {
-        const address = addresses.get(name.toLowerCase());
-        soon(() =>
-          address ? request.oncomplete(0, [address]) : request.oncomplete(errorNumber('EAI_NONAME'), null),
-        );
-        return 0;
-      },
-    }),
-  };
-}
+  }),
+};

@@ -1,0 +1,59 @@
+/** Undoes what a program has changed in objects that outlast it, such as a global variable or a patched function of `fs`. */
+import { types } from 'node:util';
+
+interface Saved {
+  readonly prototype: object | null;
+  readonly properties: ReadonlyMap<string | symbol, PropertyDescriptor>;
+  /** If it is a map. */
+  readonly entries: readonly (readonly [unknown, unknown])[] | undefined;
+}
+
+/** Saved before a program can replace them. */
+const { defineProperty, deleteProperty, getOwnPropertyDescriptor, getPrototypeOf, ownKeys, setPrototypeOf } =
+  Reflect;
+
+export class Snapshot {
+  readonly #saved = new Map<object, Saved>();
+  readonly #isIgnored: (object: object, key: string | symbol) => boolean;
+
+  /** @param isIgnored whether a property is neither read nor restored */
+  constructor(isIgnored: (object: object, key: string | symbol) => boolean) {
+    this.#isIgnored = isIgnored;
+  }
+
+  /** Save an object and all that its properties and prototypes lead to, except what is saved already. It calls no getter. */
+  add(value: unknown): void {
+    if (Object(value) !== value || this.#saved.has(value as object) || ArrayBuffer.isView(value)) return;
+    const object = value as object;
+    const keys = ownKeys(object);
+    // A method has only a name and a length. There are thousands of them.
+    if (typeof object === 'function' && keys.length <= 2) return;
+    const properties = new Map<string | symbol, PropertyDescriptor>();
+    const entries = types.isMap(object) ? [...object] : undefined;
+    this.#saved.set(object, { prototype: getPrototypeOf(object), properties, entries });
+    for (const key of keys)
+      if (!this.#isIgnored(object, key))
+        properties.set(key, getOwnPropertyDescriptor(object, key) as PropertyDescriptor);
+    for (const descriptor of properties.values()) this.add(descriptor.value);
+    this.add(getPrototypeOf(object));
+  }
+
+  /** Returns false if a change cannot be undone. Unchanged properties are not written, so that V8 keeps its optimised code. */
+  restore(): boolean {
+    for (const [object, { prototype, properties, entries }] of this.#saved) {
+      if (!setPrototypeOf(object, prototype)) return false;
+      if (entries) (object as Map<unknown, unknown>).clear();
+      for (const entry of entries ?? []) (object as Map<unknown, unknown>).set(...entry);
+      for (const key of ownKeys(object))
+        if (!properties.has(key) && !this.#isIgnored(object, key))
+          if (!deleteProperty(object, key) && !defineProperty(object, key, { value: undefined }))
+            return false;
+      for (const [key, saved] of properties) {
+        const now = getOwnPropertyDescriptor(object, key);
+        const isSame = now && Object.is(now.value, saved.value) && now.get === saved.get;
+        if (!isSame && !defineProperty(object, key, saved)) return false;
+      }
+    }
+    return true;
+  }
+}
