@@ -36,7 +36,11 @@ export async function selectFaults(
           (fault) => fault.name === 'clock' && !supported.includes(fault),
         )
       : [];
-    const applicable = supported.filter(({ minNodes = 1 }) => minNodes <= nodes);
+    // To a simulated node of the kit, a fault of its disk is a kill or a slow sync, and the swarm has those already.
+    const isOnKit = runtime.name === 'sim' && system.simulation !== undefined;
+    const applicable = supported.filter(
+      ({ minNodes = 1, needs }) => minNodes <= nodes && !(isOnKit && needs.includes('disk')),
+    );
     const named = randomSwarm([...applicable, ...wallClock], seed, runtime.name === 'sim' ? 'sim' : 'real');
     return {
       named: named.flatMap((fault): readonly NamedFault[] =>

@@ -6,6 +6,8 @@ import {
   FileError,
   FileSystem,
   PAGE_BYTES,
+  READ,
+  WRITE,
   type FileOperation,
   type FileStatus,
   type FolderEntry,
@@ -19,18 +21,6 @@ const PROBES = '/probes';
 /** If a tenth of the pages survives a crash, none of these does in one case of 700,000. */
 const PROBE_PAGES = 128;
 const [FILE, FOLDER] = [1, 2];
-
-const READ: OpenMode = {
-  read: true,
-  write: false,
-  create: false,
-  exclusive: false,
-  truncate: false,
-  append: false,
-  sync: false,
-  permissions: 0o644,
-};
-const WRITE: OpenMode = { ...READ, write: true, create: true };
 
 export class Disk implements NodeDisk {
   readonly fileSystem: FileSystem;

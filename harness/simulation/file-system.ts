@@ -22,6 +22,18 @@ export interface OpenMode extends Readonly<
   readonly permissions: number;
 }
 
+export const READ: OpenMode = {
+  read: true,
+  write: false,
+  create: false,
+  exclusive: false,
+  truncate: false,
+  append: false,
+  sync: false,
+  permissions: 0o644,
+};
+export const WRITE: OpenMode = { ...READ, write: true, create: true };
+
 /** Times are in ms since 1970. */
 export interface FileStatus extends Readonly<
   Record<'accessedMs' | 'modifiedMs' | 'changedMs' | 'createdMs', number>

@@ -206,12 +206,14 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
         if (upTo === disk.durable) return done();
         waiting.push(done);
         const write = (): void =>
-          void machine.schedule(context.delays.ofSync(machine.id, context.now), () => {
-            disk.durable = Math.max(disk.durable, upTo);
-            if (machine.crashesAt('after-sync')) return;
-            // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.
-            while (waiting.includes(done)) waiting.shift()?.();
-          });
+          void machine.schedule(
+            machine.file?.syncMs() ?? context.delays.ofSync(machine.id, context.now),
+            () => {
+              if (!machine.sync(upTo) || machine.crashesAt('after-sync')) return;
+              // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.
+              while (waiting.includes(done)) waiting.shift()?.();
+            },
+          );
         // Messages that are sent before the next event still leave the node, as in a real process, which
         // reaches its failpoint slightly later.
         if (!machine.failpoint.point.startsWith('before')) return write();

@@ -4,6 +4,7 @@ import { AT_MESSAGE, MAX_OTHER_MESSAGES, parseFailpoint, type Failpoint } from '
 import type { JournalRecord } from '../journal.ts';
 import type { Messages, Node, Status, Timer } from '../kit.ts';
 import type { SimContext } from './context.ts';
+import type { SimulatedJournalFile } from './journal-file.ts';
 import { nodeContext } from '../../../harness/simulation/uncaught-errors.ts';
 
 /** A simulated machine. It has a disk and clocks and, while it is up, runs a node. */
@@ -17,7 +18,10 @@ export class Machine {
   up = false;
   status: Status | undefined;
   node: Node<Messages, Messages> | undefined;
-  readonly disk: { records: JournalRecord[]; durable: number } = { records: [], durable: 0 };
+  /** The records of its journal, and how many of them are synced. */
+  readonly disk: { records: (string | JournalRecord)[]; durable: number } = { records: [], durable: 0 };
+  /** Only in a run with faults of disks. Nothing else can change a synced record, so the others save its encoding. */
+  file: SimulatedJournalFile | undefined;
   /** The armed failpoint. It is disarmed by a restart. */
   failpoint: Readonly<ReturnType<typeof parseFailpoint>> = parseFailpoint('');
   /** The kinds of messages that have arrived, and the one at which the node crashes. */
@@ -48,6 +52,9 @@ export class Machine {
 
   start(): void {
     if (this.up) return;
+    const records = this.file ? this.file.open() : this.disk.records;
+    if (records === undefined) return;
+    Object.assign(this.disk, { records, durable: records.length });
     this.up = true;
     this.incarnation++;
     this.status = undefined;
@@ -70,7 +77,7 @@ export class Machine {
     if (!this.up) return;
     const { disk } = this;
     disk.records.length = disk.durable + this.random.below(disk.records.length - disk.durable + 1);
-    disk.durable = disk.records.length;
+    this.file?.append(disk.records.slice(disk.durable), { sync: false });
     this.up = false;
     this.incarnation++;
     this.node = undefined;
@@ -81,6 +88,16 @@ export class Machine {
     const listeners = this.#crashListeners;
     this.#crashListeners = new Set();
     for (const listener of listeners) listener();
+  }
+
+  /** Make so many records durable. Returns false if the disk fails, which ends the node. */
+  sync(records: number): boolean {
+    const { disk } = this;
+    const hasFailed =
+      this.file && !this.file.append(disk.records.slice(disk.durable, records), { sync: true });
+    disk.durable = hasFailed ? disk.records.length : Math.max(disk.durable, records);
+    if (hasFailed) this.kill();
+    return !hasFailed;
   }
 
   /**

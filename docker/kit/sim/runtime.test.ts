@@ -8,6 +8,7 @@ import type {
   Cluster,
   Network,
   Node,
+  NodeDisk,
   LinkMeasurement,
   Shaping,
 } from '../../../harness/runtime.ts';
@@ -22,12 +23,13 @@ const make = (testProtocol as unknown as Protocol)({ options: {}, bug: undefined
 /** Run `run` on three nodes whose links lose nothing and have equal delays. */
 async function withCluster<T>(
   run: (cluster: Cluster, nodes: readonly [Node, Node, Node], time: Time) => Promise<T>,
-  { seed = 1, folder = '', protocol = make } = {},
+  { seed = 1, folder = '', protocol = make, failingDisks = false } = {},
 ): Promise<T> {
   const sim = simulate(seed, protocol, { jitterMs: 0, lossFraction: 0, syncMs: 5 });
   const blueprint: Blueprint = {
     run: 'test',
     folder,
+    failingDisks,
     nodes: ['n1', 'n2', 'n3'],
     ports: { client: 1, peer: 2 },
     recipe: () => expect.unreachable('simulated nodes need no recipe'),
@@ -59,6 +61,37 @@ test('a killed node refuses connections, and restarts with the records that it h
     expect(await n1.state()).toBe('running');
     expect(await ask(n1, 'records')).toEqual(['synced']);
   });
+});
+
+test('with failing disks, a node keeps its journal in a file, stops when the disk fails, and drops a damaged end', async () => {
+  await withCluster(
+    async (_, [n1], time) => {
+      const disk = n1.disk as NodeDisk;
+      await disk.setFault('sync', { delayMs: 700 });
+      const before = time.now();
+      await ask(n1, 'append', 'first');
+      expect(time.now() - before).toBeGreaterThan(700e6);
+
+      await disk.setFault('sync', { error: 'EIO' });
+      expect(await outcome(ask(n1, 'append', 'in the page cache'))).toContain('Unreachable');
+      await disk.crash({ pages: 0, names: 0 });
+      await n1.start();
+      expect(await n1.state()).toBe('dead');
+      await disk.setFault('sync', {});
+      await n1.start();
+      expect(await ask(n1, 'records')).toEqual(['first']);
+
+      await ask(n1, 'append', 'last');
+      await n1.kill();
+      await n1.start();
+      expect(await ask(n1, 'records')).toEqual(['first', 'last']);
+      await n1.kill();
+      await disk.damage('journal', { cut: 3 });
+      await n1.start();
+      expect(await ask(n1, 'records')).toEqual(['first']);
+    },
+    { failingDisks: true },
+  );
 });
 
 test('a node crashes if a timer throws or a promise is rejected, and its report has the error', async () => {
