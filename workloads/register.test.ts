@@ -113,6 +113,21 @@ test('keys are numbered from 0 without gaps, so the final phase finds them all',
   expect(written.size).toBeGreaterThan(10);
 });
 
+test.each([1, 2])('the final phase tries a key five times if none of %i nodes answers for it', (nodes) => {
+  const final = generatorOf(register.final!(register.defaults, seeded(1)));
+  let tries = 0;
+  for (let process = 0; process < nodes; process++)
+    for (
+      let next;
+      (next = final.next({ process, node: `n${process}`, time: 0, random: seeded(1) })) !== 'done';
+    ) {
+      const fails = (next as { key: string }).key === 'x1';
+      tries += Number(fails);
+      final.observe?.({ process, f: 'read', type: fails ? 'fail' : 'ok', value: null });
+    }
+  expect(tries).toBeGreaterThanOrEqual(5);
+});
+
 test('key frequencies follow the Zipf distribution', () => {
   const counts = new Map<unknown, number>();
   for (const { key } of invocations(1, { keys: 10, zipf: 1, perKey: 1e9 }, 20_000))

@@ -20,6 +20,7 @@ import type {
 } from '../harness/workload.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions, type LiveKey } from './shared/rotating-keys.ts';
 import { numberFrom, oneOf, wholeNumber } from './shared/options.ts';
+import { MAX_TRIES } from './shared/final-reads.ts';
 
 export type RegisterOps = {
   /** Returns `null` if the key was never written. */
@@ -189,22 +190,33 @@ function remember(values: KnownValues, value: number): void {
 /**
  * The final phase: reads every key of the main phase once through each node. The number of keys is not known,
  * but they are numbered from 0 without gaps, so each node is read until a long row of keys was never written.
+ * A key for which no node has answered is then tried again, so that the verdict can tell it from a lost request.
  */
 function finalReadsPerNode(keys: number): Source<RegisterOps> {
   const maxEmpty = Math.max(2 * keys, 10);
   const nodes = new Map<string, { next: number; empty: number; failed: number }>();
-  const pending = new Map<number, string>();
+  const pending = new Map<number, { readonly node: string; readonly key: string }>();
+  const answered = new Set<string>();
+  const failures = new Map<string, number>();
   return {
     next({ process, node }) {
       const progress = nodes.get(node) ?? { next: 0, empty: 0, failed: 0 };
       nodes.set(node, progress);
-      if (progress.empty >= maxEmpty || progress.failed >= maxEmpty) return 'done';
-      pending.set(process, node);
-      return { f: 'read', key: keyName(progress.next++) };
+      if (progress.failed >= maxEmpty) return 'done';
+      const key =
+        progress.empty < maxEmpty
+          ? keyName(progress.next++)
+          : [...failures].find(([one, count]) => count < MAX_TRIES && !answered.has(one))?.[0];
+      if (key === undefined) return 'done';
+      pending.set(process, { node, key });
+      return { f: 'read', key };
     },
     observe({ process, type, value }) {
-      const progress = nodes.get(pending.get(process) ?? '');
+      const { node = '', key = '' } = pending.get(process) ?? {};
+      const progress = nodes.get(node);
       if (progress === undefined || type === 'invoke') return;
+      if (type === 'ok') answered.add(key);
+      else failures.set(key, (failures.get(key) ?? 0) + 1);
       if (type !== 'ok') progress.failed++;
       else if (value === null) progress.empty++;
       else progress.empty = 0;

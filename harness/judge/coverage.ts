@@ -81,7 +81,7 @@ function neverSuccessful(history: History): Pick<Coverage, 'neverOk'> {
   return { neverOk: { name: names[most] as string, calls: calls[most] as number, ...errors.commonest() } };
 }
 
-/** Most workloads repeat an operation of the final phase this often until it succeeds. `register` asks each node once. */
+/** Workloads repeat an operation of the final phase this often until it succeeds. `register` stops sooner if many keys fail. */
 const FINAL_TRIES = 5;
 
 function answersInTheEnd(history: History, since: number): Coverage['inTheEnd'] {

@@ -1,7 +1,7 @@
 import type { Turn } from '../../harness/workload.ts';
 
 /** Maximum number of attempts per process and key. */
-const MAX_TRIES = 5;
+export const MAX_TRIES = 5;
 
 /** A generator for any workload with a `read` operation on keys. */
 interface FinalReads {
