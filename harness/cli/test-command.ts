@@ -5,7 +5,7 @@ import type { RuntimeName } from '../runtime.ts';
 /** The default of `--time`, and that of a simulated swarm: twelve tests, one of each size and rate. */
 export const TIME = { test: '30s', swarm: '3m' } as const;
 /** The defaults of `labrys errors`. */
-export const ERRORS = { time: '90s', deadline: '10s', wait: '30s' } as const;
+export const ERRORS_DEFAULTS = { time: '90s', deadline: '10s', wait: '30s' } as const;
 
 /** The options of `labrys test`, as given on the command line. {@link testCommand} below declares them. */
 export interface TestOptions {
@@ -83,12 +83,12 @@ export function errorsCommand(): Command {
     workload:
       'the client to use: set, log, broadcast, register or queue (default: the first that the system has)',
     nemesis: 'partition,kill,pause, and deaf-leader if the system has leaders',
-    ...ERRORS,
+    ...ERRORS_DEFAULTS,
   })
     .option(
       '--wait <duration>',
       'after the faults, wait for delayed writes before everything is read',
-      ERRORS.wait,
+      ERRORS_DEFAULTS.wait,
     )
     .addHelpText('after', errorExamples);
 }

@@ -13,7 +13,7 @@ import { loadFault, loadSystem, type AnyWorkload } from '../plugins.ts';
 import { prepare } from '../prepare.ts';
 import { printResult } from '../print.ts';
 import { supportedFaults } from '../supported-faults.ts';
-import { ERRORS, type TestOptions } from '../test-command.ts';
+import { ERRORS_DEFAULTS, type TestOptions } from '../test-command.ts';
 import { runWithProgress } from './test.ts';
 
 export interface ErrorsOptions extends TestOptions {
@@ -51,8 +51,8 @@ export async function errors(specifier: string, options: ErrorsOptions): Promise
       hint: `Available: ${Object.keys(WORKLOADS).join(', ')}.`,
     });
   const prepared = await prepare(specifier, {
-    time: ERRORS.time,
-    deadline: ERRORS.deadline,
+    time: ERRORS_DEFAULTS.time,
+    deadline: ERRORS_DEFAULTS.deadline,
     ...options,
     workload: requested,
     nemesis: options.nemesis ?? (await defaultFaults(system, options)),
@@ -152,5 +152,5 @@ function reproduceCommand({ reproduce }: Plan, added: readonly string[], waitMs:
     reproduce.replace(/^npx labrys test/, 'npx labrys errors'),
   );
   const wait = printDuration(waitMs);
-  return wait === ERRORS.wait ? command : `${command} --wait ${wait}`;
+  return wait === ERRORS_DEFAULTS.wait ? command : `${command} --wait ${wait}`;
 }
