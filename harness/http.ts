@@ -1,5 +1,8 @@
-import type { Client } from 'undici';
+import { channel } from 'node:diagnostics_channel';
 import { NotApplied } from './client.ts';
+import { HttpConnection, type HttpReply } from './http-connection.ts';
+
+export type { HttpReply };
 
 export interface HttpRequest {
   /** `host:port`, as a node's `address` returns it. */
@@ -14,20 +17,18 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-export interface HttpReply {
-  readonly status: number;
-  readonly text: string;
-}
+/** See `HttpRequests` in drive/http-requests.ts. */
+const [made, unconnected] = [channel('labrys:request:create'), channel('labrys:request:unconnected')];
 
 /**
  * An HTTP client for the operations of one process. It keeps one connection to each node, over which requests are sent one
- * after another, and takes a third of the processor time of `node:http` or `fetch`, so that two cores generate more load.
+ * after another, and takes a fraction of the processor time of `node:http` or `fetch`, so that two cores generate more load.
  *
  * A request is never repeated. It rejects with {@link NotApplied} if no connection was established, because nothing was sent
  * then. After any other error, the outcome is unknown.
  */
 export class HttpClient implements AsyncDisposable {
-  readonly #connections = new Map<string, Client>();
+  readonly #connections = new Map<string, HttpConnection>();
   readonly #connectMs: number;
   readonly #selfSigned: boolean;
 
@@ -43,64 +44,51 @@ export class HttpClient implements AsyncDisposable {
     this.#selfSigned = selfSigned;
   }
 
-  async request({ address, path, body, headers, signal, ...request }: HttpRequest): Promise<HttpReply> {
-    const connection = this.#connections.get(address) ?? (await this.#connectTo(address));
-    signal.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<HttpReply>();
-    const method = request.method ?? (body === undefined ? 'GET' : 'POST');
-    const chunks: Buffer[] = [];
-    let status = 0;
-    let abort = (): void => {};
-    const onAbort = (): void => {
-      reject(signal.reason as Error);
-      abort();
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
-    connection.dispatch(
-      { path, method, ...(headers && { headers }), ...(body !== undefined && { body }) },
-      {
-        onRequestStart: (controller) => {
-          abort = () => controller.abort(signal.reason as Error);
-          if (signal.aborted) abort();
-        },
-        onResponseStart: (_, code) => {
-          status = code;
-        },
-        onResponseData: (_, chunk) => {
-          chunks.push(chunk);
-        },
-        onResponseEnd: () => {
-          signal.removeEventListener('abort', onAbort);
-          resolve({
-            status,
-            text: (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)).toString('utf8'),
-          });
-        },
-        onResponseError: (_, error) => {
-          signal.removeEventListener('abort', onAbort);
-          reject(wasConnecting(error) ? new NotApplied(error.message, { cause: error }) : error);
-        },
-      },
-    );
-    return promise;
+  async request(request: HttpRequest): Promise<HttpReply> {
+    const { address, signal } = request;
+    const message = messageOf(request);
+    let connection = this.#connections.get(address);
+    if (!connection)
+      this.#connections.set(
+        address,
+        (connection = new HttpConnection(address, this.#connectMs, this.#selfSigned)),
+      );
+    made.publish(request);
+    try {
+      return await connection.send(message, signal);
+    } catch (error) {
+      if (error instanceof NotApplied) unconnected.publish(request);
+      throw error;
+    }
   }
 
   /** Closes all connections, and ends their requests. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#connections.values()].map((connection) => connection.destroy()));
+    for (const connection of this.#connections.values()) connection.close();
   }
+}
 
-  async #connectTo(address: string): Promise<Client> {
-    // Most commands need no HTTP client, and it takes 60 ms to load.
-    const { Client } = await import('undici');
-    const connection =
-      this.#connections.get(address) ??
-      new Client(`${this.#selfSigned ? 'https' : 'http'}://${address}`, {
-        connect: { timeout: this.#connectMs, rejectUnauthorized: false },
-      });
-    this.#connections.set(address, connection);
-    return connection;
+function messageOf({
+  address,
+  path,
+  body,
+  method = body === undefined ? 'GET' : 'POST',
+  headers = {},
+}: HttpRequest): string {
+  if (!/^\/[!-~]*$/.test(path))
+    throw new TypeError(`the path ${JSON.stringify(path)} must begin with /, and be percent-encoded`);
+  let fields = '';
+  let host = address;
+  for (const name in headers) {
+    const value = headers[name] as string;
+    if (!/^[\w-]+$/.test(name) || /[\r\n]/.test(value))
+      throw new TypeError(`the header ${JSON.stringify(name)} is invalid`);
+    if (/^host$/i.test(name)) host = value;
+    else if (!/^content-length$/i.test(name)) fields += `${name}: ${value}\r\n`;
   }
+  if (body !== undefined || method.startsWith('P'))
+    fields += `content-length: ${Buffer.byteLength(body ?? '')}\r\n`;
+  return `${method} ${path} HTTP/1.1\r\nhost: ${host}\r\n${fields}\r\n${body ?? ''}`;
 }
 
 /** Whether an error occurred before there was a connection, to any of the addresses that were tried. */

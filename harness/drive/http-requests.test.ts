@@ -59,6 +59,9 @@ test('a request that may have arrived counts, also if a repetition is refused', 
   const refusing = await refusingAddress();
   expect(await areAllUnsent(() => put(address))).toBe(false);
   expect(await areAllUnsent(() => put(address).catch(() => put(refusing)))).toBe(false);
+  await using http = new HttpClient();
+  const own = () => http.request({ address, path: '/', signal: new AbortController().signal });
+  expect(await areAllUnsent(() => own().catch(() => put(refusing)))).toBe(false);
   server.close();
 });
 

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
 import { wasConnecting } from '../http.ts';
 
-/** The HTTP requests that a call of a client has made, by `fetch`, undici or `node:http`. */
+/** The HTTP requests that a call of a client has made, by `HttpClient`, `fetch`, undici or `node:http`. */
 export class HttpRequests {
   #made = 0;
   #unconnected = 0;
@@ -22,12 +22,17 @@ export class HttpRequests {
       const requests = current.getStore();
       if (requests) requests.#made++;
     };
-    const onError = (message: unknown): void => {
+    const onUnconnected = (): void => {
       const requests = current.getStore();
-      if (requests && wasConnecting((message as { readonly error: unknown }).error)) requests.#unconnected++;
+      if (requests) requests.#unconnected++;
     };
-    for (const made of ['undici:request:create', 'http.client.request.created']) subscribe(made, onMade);
+    const onError = (message: unknown): void => {
+      if (wasConnecting((message as { readonly error: unknown }).error)) onUnconnected();
+    };
+    for (const made of ['labrys:request:create', 'undici:request:create', 'http.client.request.created'])
+      subscribe(made, onMade);
     for (const failed of ['undici:request:error', 'http.client.request.error']) subscribe(failed, onError);
+    subscribe('labrys:request:unconnected', onUnconnected);
   }
 }
 

@@ -16,7 +16,7 @@ const services = kitSystem({
   name: 'shop',
   module: new URL('./services.ts', import.meta.url),
   protocol,
-  nodePackages: ['pg', '@redis/client', 'undici'],
+  nodePackages: ['pg', '@redis/client'],
   clients: [kitClient(orders)],
 });
 

@@ -4,7 +4,7 @@ import set from 'labrys/workloads/set';
 
 let starts = 0;
 
-/** One node with a file. Its clients use undici. */
+/** One node with a file. */
 export default defineSystem({
   name: 'log',
   size: 1,
