@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { dataOf, historyWith, type Operations, type ReadHistory } from 'knossos-js';
+import { dataOf, historyWith, registerMap, type Operations, type ReadHistory } from 'knossos-js';
 import { inferredMap } from 'knossos-js/results';
 import { UsageError } from '../errors.ts';
 import { readPlan } from '../plan/files.ts';
@@ -16,7 +16,7 @@ import { runInWorker, WorkerStopped, type HistoryExchange, type Limits } from '.
 import { resultOf } from './result-of.ts';
 import { emptySurvey, type CutShort, type Survey } from './survey.ts';
 import type { Checked } from './checked.ts';
-import type { Answer, Task } from './worker.ts';
+import type { Answer, MapPart, Task } from './worker.ts';
 import { writeResult } from './write-result.ts';
 
 export interface JudgeOptions {
@@ -98,11 +98,10 @@ export async function judge(folder: string, options: JudgeOptions): Promise<Resu
   writeResult(folder, result);
   if (!inferredMap(result.checks)?.some(({ proof }) => proof === 'unknown')) return result;
   const until = Math.min(deadline, Date.now() + MAP_MS);
-  const mapped = await performTask(
-    { ...task, part: { deadline: until, memoryBytes, known: result.checks } },
-    { ...limits, until: until + GRACE_MS },
-    exchange,
-  );
+  const part = { deadline: until, memoryBytes, known: result.checks };
+  const mapped =
+    (readHere && !signal?.aborted ? await mapHere(readHere, part) : undefined) ??
+    (await performTask({ ...task, part }, { ...limits, until: until + GRACE_MS }, exchange));
   if (!('map' in mapped)) return result;
   const withMap = { ...result, map: mapped.map };
   writeResult(folder, withMap);
@@ -130,7 +129,7 @@ function readSmallHistory({ folder, workload }: Pick<Task, 'folder' | 'workload'
   }
 }
 
-/** Examine a run in this thread. If anything but a pass results, the answer is `undefined`, and threads take their time. */
+/** Examine a run in this thread. If more time might change the result, the answer is `undefined`, and threads take their time. */
 async function examineHere(
   workload: JudgeOptions['workload'],
   {
@@ -144,12 +143,14 @@ async function examineHere(
   read: ReadHistory,
 ): Promise<Examined | undefined> {
   try {
-    const deadline = Math.min(budget.deadline, Date.now() + LIMITS_HERE.ms);
-    const memoryBytes = Math.min(budget.memoryBytes, LIMITS_HERE.memoryBytes);
+    const { deadline, memoryBytes } = budgetHere(budget);
     const answers: Checked[] = [];
     for (const checker of workload.checkers(options).keys()) {
+      // Some checkers give a part of their work half of the time. After that, a violation may lack a part of its explanation.
+      const halfTime = (Date.now() + deadline) / 2;
       const checked = await checkHistory(workload, options, read, { checker, deadline, memoryBytes, nodes });
-      if (checked.verdict.valid !== true) return undefined;
+      const { valid } = checked.verdict;
+      if (valid === 'unknown' || (!valid && Date.now() > halfTime)) return undefined;
       answers.push(checked);
     }
     const surveyed = surveyRun(folder, read, workload, options, { nodes, clients, requires });
@@ -158,6 +159,19 @@ async function examineHere(
     return undefined;
   }
 }
+
+/** The consistency map, if this thread can decide all its lines. */
+async function mapHere({ history }: ReadHistory, part: MapPart): Promise<Answer | undefined> {
+  const { deadline, memoryBytes } = budgetHere(part);
+  const limits = { seconds: (deadline - Date.now()) / 1000, memoryBytes };
+  const map = await registerMap(history, limits, part.known).catch(() => undefined);
+  return map?.every(({ proof }) => proof !== 'unknown') ? { map } : undefined;
+}
+
+const budgetHere = ({ deadline, memoryBytes }: Budget): Budget => ({
+  deadline: Math.min(deadline, Date.now() + LIMITS_HERE.ms),
+  memoryBytes: Math.min(memoryBytes, LIMITS_HERE.memoryBytes),
+});
 
 /** Examine a run in a thread for each checker, and one for the survey. */
 async function examineInThreads(
