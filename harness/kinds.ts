@@ -6,16 +6,20 @@ const MAX_KINDS = 100;
  * chosen uniformly, nearly all are heartbeats and replicated writes, and a vote or a snapshot is one in a thousand.
  */
 export class Kinds {
-  readonly #counts = new Map<string, number>();
+  readonly #counts = new Map<string, { count: number }>();
 
   /**
    * Count an event, `seconds` after the counting began. Returns its weight: if each event is chosen with `rate` times its weight as
    * probability, then about `rate` events are chosen per second.
    */
   weigh(kind: string, seconds: number): number {
-    const name = this.#counts.size < MAX_KINDS || this.#counts.has(kind) ? kind : '';
-    const count = (this.#counts.get(name) ?? 0) + 1;
-    this.#counts.set(name, count);
-    return seconds / count / this.#counts.size;
+    const counted = this.#counts.get(kind) ?? this.#add(this.#counts.size < MAX_KINDS ? kind : '');
+    return seconds / ++counted.count / this.#counts.size;
+  }
+
+  #add(kind: string): { count: number } {
+    const counted = this.#counts.get(kind) ?? { count: 0 };
+    this.#counts.set(kind, counted);
+    return counted;
   }
 }

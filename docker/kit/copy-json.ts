@@ -11,24 +11,27 @@ export function copyJson(value: unknown, seal?: (copy: object) => void): unknown
     return value;
   let copy: unknown[] | Record<string, unknown>;
   if (Array.isArray(value)) {
-    copy = [];
-    for (let i = 0; i < value.length; i++) copy.push(copyJson(value[i], seal) ?? null);
-  } else if (
-    Object.getPrototypeOf(value) === Object.prototype &&
-    !Object.hasOwn(value, 'toJSON') &&
-    !Object.hasOwn(value, '__proto__')
-  ) {
+    // oxlint-disable-next-line unicorn/no-new-array -- an array that grows takes room for 17 elements
+    copy = new Array<unknown>(value.length);
+    for (let i = 0; i < value.length; i++) copy[i] = copyJson(value[i], seal) ?? null;
+  } else {
+    const fields = value as Record<string, unknown>;
+    if (fields['toJSON'] !== undefined || Object.getPrototypeOf(value) !== Object.prototype)
+      return throughText(value, seal);
     copy = {};
-    for (const name in value) {
-      const field = copyJson((value as Record<string, unknown>)[name], seal);
+    for (const name in fields) {
+      if (name === '__proto__') return throughText(value, seal);
+      const field = copyJson(fields[name], seal);
       if (field !== undefined) copy[name] = field;
     }
-  } else {
-    const text = JSON.stringify(value) as string | undefined;
-    return (
-      text && JSON.parse(text, (_, part: unknown) => (typeof part === 'object' && part && seal?.(part), part))
-    );
   }
   seal?.(copy);
   return copy;
+}
+
+function throughText(value: unknown, seal?: (copy: object) => void): unknown {
+  const text = JSON.stringify(value) as string | undefined;
+  return (
+    text && JSON.parse(text, (_, part: unknown) => (typeof part === 'object' && part && seal?.(part), part))
+  );
 }

@@ -42,9 +42,7 @@ export function openJournal(storage: JournalStorage): Disk {
       for (const [name, list] of Object.entries(change[2])) lists.set(name, [...list]);
     }
   };
-  /** Stores a frozen copy, which the node cannot change any more. */
-  const write = (change: JournalRecord): void => {
-    const record = frozen(change);
+  const write = (record: JournalRecord): void => {
     storage.write(record);
     apply(record);
   };
@@ -56,15 +54,15 @@ export function openJournal(storage: JournalStorage): Disk {
     ] satisfies JournalRecord);
 
   for (const record of storage.records)
-    apply(typeof record === 'string' ? frozen(JSON.parse(record)) : record);
+    apply(typeof record === 'string' ? (frozen(JSON.parse(record)) as JournalRecord) : record);
   return {
     // Only the node knows the type of the value that it stored.
     get: <T>(name: string) => values.get(name) as T | undefined,
-    set: (name, value) => write(['set', name, value]),
+    set: (name, value) => write(['set', name, frozen(value)]),
     list: <T>(name: string): DurableList<T> => ({
       items: items(name) as T[],
       push: (...newItems) => {
-        if (newItems.length > 0) write(['push', name, newItems]);
+        if (newItems.length > 0) write(['push', name, newItems.map(frozen)]);
       },
       truncate: (length) => {
         if (length < items(name).length) write(['truncate', name, length]);
@@ -74,4 +72,5 @@ export function openJournal(storage: JournalStorage): Disk {
   };
 }
 
-const frozen = (record: unknown): JournalRecord => copyJson(record, Object.freeze) as JournalRecord;
+/** A copy that the node cannot change any more. */
+const frozen = (value: unknown): unknown => copyJson(value, Object.freeze) ?? null;

@@ -86,8 +86,8 @@ async function simulateOnce(prepared: PreparedTest, folder: string): Promise<Sim
     if (failure !== undefined) recorder.mark('failed', failure.message);
   });
   await checkLogs(prepared, folder, recorder);
-  const text = recorder.text();
-  const { history, marks } = readJsonl(text);
+  const bytes = recorder.bytes();
+  const { history, marks } = readJsonl(bytes);
   const now = (): number => performance.now();
   const verdicts: Verdict[] = [];
   for (const checker of workload.checkers(plan.workload.options))
@@ -99,7 +99,14 @@ async function simulateOnce(prepared: PreparedTest, folder: string): Promise<Sim
         nodes: plan.nodes,
       }),
     );
-  return { history, marks, verdicts, text };
+  return {
+    history,
+    marks,
+    verdicts,
+    get text() {
+      return String(bytes);
+    },
+  };
 }
 
 /**

@@ -11,7 +11,7 @@ import { ClientMistakes, type ClientMistakesOptions } from './client-mistakes.ts
 import { ClientNodes } from './client-nodes.ts';
 import { ClientRequests } from './client-control.ts';
 import { ClientWorker, type ClientOptions } from './client-worker.ts';
-import { callOf, isNotApplied, Operation } from './operation.ts';
+import { ClientCall, isNotApplied, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
 import { BlockedWrites } from './blocked-writes.ts';
@@ -374,7 +374,7 @@ export class Load {
     };
     const onError = (error: unknown): void => this.#onError(operation, error);
     try {
-      operation.requests.during(() => method.call(client, callOf(operation))).then(onReply, onError);
+      operation.requests.during(() => method.call(client, new ClientCall(operation))).then(onReply, onError);
     } catch (error) {
       // The method threw synchronously. Handle it asynchronously like any other error.
       Promise.reject(error as Error).then(onReply, onError);

@@ -39,14 +39,29 @@ export class Operation {
 }
 
 /** What the client gets. It has all properties itself, so that a copy such as `{ ...call, value }` has them, too. */
-export const callOf = (operation: Operation): Call => ({
-  key: operation.key,
-  value: operation.value,
-  process: operation.process,
-  get signal() {
-    return operation.signal;
-  },
-});
+export class ClientCall implements Call {
+  readonly key: Key;
+  readonly value: unknown;
+  readonly process: number;
+  declare readonly signal: AbortSignal;
+  readonly #operation: Operation;
+
+  /** One getter for all calls. With one of its own, V8 keeps each call in a hash table. */
+  static readonly #signal = {
+    enumerable: true,
+    get(this: ClientCall): AbortSignal {
+      return this.#operation.signal;
+    },
+  };
+
+  constructor(operation: Operation) {
+    this.key = operation.key;
+    this.value = operation.value;
+    this.process = operation.process;
+    this.#operation = operation;
+    Object.defineProperty(this, 'signal', ClientCall.#signal);
+  }
+}
 
 /** Compared by name, because a user's file may import another copy of this package. */
 export function isNotApplied(error: unknown): boolean {

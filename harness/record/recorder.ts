@@ -117,6 +117,7 @@ export function openRecorder(folder: string, time: Time): Recorder {
 export function memoryRecorder(time: Time): Recorder & {
   /** The contents of `history.jsonl` so far. */
   text(): string;
+  bytes(): Buffer;
   /** Write `history.jsonl` to a run's folder. */
   save(folder: string): void;
 } {
@@ -129,10 +130,12 @@ export function memoryRecorder(time: Time): Recorder & {
     parts.push(Buffer.from(text));
     text = '';
   };
+  const bytes = (): Buffer => Buffer.concat([...parts, Buffer.from(text)]);
   return {
     ...eventWriter(time, append),
     close: () => {},
-    text: () => parts.map(String).join('') + text,
+    text: () => String(bytes()),
+    bytes,
     save: (folder) => {
       const path = join(folder, 'history.jsonl');
       try {
@@ -149,8 +152,8 @@ export function memoryRecorder(time: Time): Recorder & {
   };
 }
 
-/** The number of characters that {@link memoryRecorder} keeps in a string. */
-const PART_LENGTH = 2 ** 22;
+/** The number of characters that {@link memoryRecorder} keeps in a string. Each line is twenty objects there, which garbage collections copy. */
+const PART_LENGTH = 2 ** 13;
 
 /** Assigns indexes and timestamps. */
 function eventWriter(time: Time, append: (line: string, now: number) => void): Omit<Recorder, 'close'> {

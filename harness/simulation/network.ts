@@ -19,7 +19,9 @@ export abstract class SimulatedNetwork implements LinkContext {
   readonly delays: Delays;
   /** Called when a message from one node has arrived at another. */
   onMessage: ((kind: string, from: string, to: string) => void) | undefined;
-  readonly #links = new Map<string, Link>();
+  readonly #allLinks: Link[] = [];
+  /** By sender and receiver. */
+  readonly #links = new Map<string, Map<string, Link>>();
 
   /** @param conditions overrides of the conditions that the seed chooses */
   constructor(timeline: Timeline, seed: number, conditions: Partial<NetworkConditions> = {}) {
@@ -41,15 +43,19 @@ export abstract class SimulatedNetwork implements LinkContext {
   }
 
   link(from: string, to: string): Link {
-    const name = `${from}>${to}`;
-    let link = this.#links.get(name);
-    if (!link) this.#links.set(name, (link = new Link(this, name)));
+    let links = this.#links.get(from);
+    if (!links) this.#links.set(from, (links = new Map<string, Link>()));
+    let link = links.get(to);
+    if (!link) {
+      links.set(to, (link = new Link(this, `${from}>${to}`)));
+      this.#allLinks.push(link);
+    }
     return link;
   }
 
   /** Cut exactly these links, and no others. */
   setCuts(cuts: readonly LinkEnds[]): void {
-    for (const link of this.#links.values()) link.cut = false;
+    for (const link of this.#allLinks) link.cut = false;
     for (const { from, to } of cuts) this.link(from, to).cut = true;
     this.trace(`cuts ${cuts.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
   }
@@ -57,7 +63,7 @@ export abstract class SimulatedNetwork implements LinkContext {
   /** Shape these links, and remove the shaping from all others. */
   setShaping(shaped: readonly ShapedLink[]): void {
     const shapings = new Map(shaped.map(({ from, to, ...shaping }) => [this.link(from, to), shaping]));
-    for (const link of this.#links.values()) link.shape(shapings.get(link) ?? {});
+    for (const link of this.#allLinks) link.shape(shapings.get(link) ?? {});
     this.trace(`shaped ${shaped.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
   }
 

@@ -16,7 +16,7 @@ export class Timeline {
 
   /** Run `callback` after `ms` of virtual time. */
   after(ms: number, callback: () => void): Timer {
-    const event = new Event(this.now + Math.max(0, ms), this.#events++, callback, this.cause);
+    const event = new Event(this.now + Math.max(0, ms), this.#events++, callback, this.cause, this.#queue);
     this.#queue.push(event);
     return event;
   }
@@ -34,9 +34,9 @@ export class Timeline {
 
   /** Run the next event. Returns false if there is none. */
   step(): boolean {
-    let event = this.#queue.pop();
-    while (event && !event.run) event = this.#queue.pop();
-    if (!event?.run) return false;
+    const event = this.#queue.first;
+    if (!event) return false;
+    this.#queue.remove(event);
     this.now = event.at;
     this.cause = event.cause;
     event.run();
@@ -49,57 +49,57 @@ class Event implements Timer {
   readonly at: number;
   /** The number of events that were scheduled before it. */
   readonly order: number;
-  /** Absent if it was cancelled. */
-  run: (() => void) | undefined;
+  readonly run: () => void;
   readonly cause: number | undefined;
+  /** Its position in the queue, or −1 if it has left it. */
+  index = -1;
+  readonly #queue: Queue;
 
-  constructor(at: number, order: number, run: () => void, cause: number | undefined) {
+  constructor(at: number, order: number, run: () => void, cause: number | undefined, queue: Queue) {
     this.at = at;
     this.order = order;
     this.run = run;
     this.cause = cause;
+    this.#queue = queue;
   }
 
   cancel(): void {
-    this.run = undefined;
+    if (this.index >= 0) this.#queue.remove(this);
   }
 }
 
-/** A binary heap of events, ordered by time and then by insertion. */
+/** A binary heap of events, ordered by time and then by insertion. Most timeouts are cancelled, and leave it then, so it stays small. */
 class Queue {
   readonly #heap: Event[] = [];
 
-  push(event: Event): void {
-    const heap = this.#heap;
-
-    let i = heap.push(event) - 1;
-    while (i > 0) {
-      const parent = (i - 1) >> 1;
-      const above = heap[parent] as typeof event;
-      if (!before(event, above)) break;
-      heap[i] = above;
-      i = parent;
-    }
-    heap[i] = event;
+  get first(): Event | undefined {
+    return this.#heap[0];
   }
 
-  pop(): Event | undefined {
+  push(event: Event): void {
+    this.#settle(event, this.#heap.push(event) - 1);
+  }
+
+  remove(event: Event): void {
+    const last = this.#heap.pop() as Event;
+    if (last !== event) this.#settle(last, event.index);
+    event.index = -1;
+  }
+
+  /** Move an event from position `i` up or down to its place. */
+  #settle(event: Event, i: number): void {
     const heap = this.#heap;
-    const top = heap[0];
-    const last = heap.pop();
-    if (!last || heap.length === 0) return top;
-    let i = 0;
     for (;;) {
-      let child = 2 * i + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1] as Event, heap[child] as Event)) child++;
-      const smaller = heap[child] as typeof last;
-      if (!before(smaller, last)) break;
-      heap[i] = smaller;
-      i = child;
+      let next = (i - 1) >> 1;
+      if (i === 0 || !before(event, heap[next] as Event)) {
+        next = 2 * i + 1;
+        if (next + 1 < heap.length && before(heap[next + 1] as Event, heap[next] as Event)) next++;
+        if (next >= heap.length || !before(heap[next] as Event, event)) break;
+      }
+      (heap[i] = heap[next] as Event).index = i;
+      i = next;
     }
-    heap[i] = last;
-    return top;
+    (heap[i] = event).index = i;
   }
 }
 

@@ -76,7 +76,11 @@ export const raftRules =
     const votes = { term: 0, from: new Set<string>() };
     let leading: Leading | undefined;
     /** Entries that are not durable yet, with the number of changes on the disk when they were written. */
-    let unsynced: { readonly index: number; readonly written: number }[] = [];
+    const unsynced: { readonly index: number; readonly written: number }[] = [];
+
+    const forgetDurable = (): void => {
+      while (unsynced[0] && unsynced[0].written <= progress.durable) unsynced.shift();
+    };
 
     /** Election safety: a leader has the votes of a majority. */
     const startLeading = ({ term, commit }: RaftRuleMessages['appendEntries']['in']): Leading => {
@@ -98,7 +102,7 @@ export const raftRules =
       const entryTerm = log.termAt(commit);
       if (entryTerm !== undefined && entryTerm !== current.term)
         broken(`has committed entry ${commit} of term ${entryTerm} as the leader of term ${current.term}`);
-      unsynced = unsynced.filter(({ written }) => written > progress.durable);
+      forgetDurable();
       const has = (node: string): boolean =>
         node === id
           ? unsynced.every(({ index }) => index > commit)
@@ -125,7 +129,7 @@ export const raftRules =
       stored(name) {
         // A new list takes over entries that are durable already.
         if (name !== logOn(disk).list) return;
-        unsynced = unsynced.filter(({ written }) => written > progress.durable);
+        forgetDurable();
         unsynced.push({ index: storedLog().lastIndex, written: progress.written });
       },
       answers: {

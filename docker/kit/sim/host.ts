@@ -108,11 +108,11 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
         const onBroken = context.withCause(() => fail(new Unreachable(`the connection to ${to} broke`)));
         const reply = (output: unknown, callback: () => void): void => {
           const back = cluster.link(to, id);
-          const answer = messageLog?.sent(to, id, `${name} reply`, output, { replyTo: sent?.id });
+          const answer = messageLog?.sent(to, id, replyTo(name), output, { replyTo: sent?.id });
           back.stream(
             () => {
               answer?.arrived();
-              cluster.onMessage?.(`${name} reply`, to, id);
+              cluster.onMessage?.(replyTo(name), to, id);
               settle(callback);
             },
             onBroken,
@@ -185,6 +185,12 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
     },
     log: (text) => logLine({ log: text }),
   };
+}
+
+const replies = new Map<string, string>();
+/** The name of an answer. It is the key of a map, where a new string takes longer to find. */
+function replyTo(name: string): string {
+  return replies.get(name) ?? (replies.set(name, `${name} reply`).get(name) as string);
 }
 
 /** The size of a message, if it matters on this link. */

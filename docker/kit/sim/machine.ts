@@ -33,7 +33,7 @@ export class Machine {
   #deferredByPause: (() => void)[] | undefined;
   /** Messages that arrived before the node's `start` has finished. */
   #deferredByStart: (() => void)[] | undefined;
-  #crashListeners = new Set<() => void>();
+  #crashListeners: (() => void)[] = [];
   /** Runs code of the current incarnation, see {@link nodeContext}. */
   #enter: <T>(run: () => T) => T = (run) => run();
   readonly #make: (machine: Machine) => Node<Messages, Messages>;
@@ -86,7 +86,7 @@ export class Machine {
     this.#deferredByPause = undefined;
     this.#deferredByStart = undefined;
     const listeners = this.#crashListeners;
-    this.#crashListeners = new Set();
+    this.#crashListeners = [];
     for (const listener of listeners) listener();
   }
 
@@ -190,8 +190,11 @@ export class Machine {
 
   /** Call `callback` if the node crashes. Returns the function that removes the listener. */
   onCrash(callback: () => void): () => void {
-    this.#crashListeners.add(callback);
-    return () => this.#crashListeners.delete(callback);
+    this.#crashListeners.push(callback);
+    return () => {
+      const at = this.#crashListeners.indexOf(callback);
+      if (at >= 0) this.#crashListeners.splice(at, 1);
+    };
   }
 
   /** Run code of the node, and record unexpected errors. */

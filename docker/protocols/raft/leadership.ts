@@ -1,5 +1,5 @@
 import { NotApplied } from '../../kit/index.ts';
-import { isVoter, majorityOf, nextConfiguration, serverOf, votersOf } from './configuration.ts';
+import { isVoter, nextConfiguration, serverOf, votersOf } from './configuration.ts';
 import { Follower } from './follower.ts';
 import type { LeadershipContext } from './leadership-context.ts';
 import type { Entry, MembershipChange } from './messages.ts';
@@ -27,6 +27,9 @@ export class Leadership {
   readonly #context: LeadershipContext;
   /** The other servers of the latest configuration in the log, committed or not. */
   #followers: readonly Follower[] = [];
+  #voters: readonly Follower[] = [];
+  /** False if the latest configuration removes the leader. */
+  #isVoter = true;
   /** When the term began, or when the last attempt to transfer the leadership failed. */
   #startedAt: number;
   /** The last entry that is durable on the leader itself. */
@@ -140,7 +143,7 @@ export class Leadership {
   }
 
   #mostAdvancedVoter(): Follower | undefined {
-    return this.#voters().toSorted((a, b) => b.matchIndex - a.matchIndex)[0];
+    return this.#voters.toSorted((a, b) => b.matchIndex - a.matchIndex)[0];
   }
 
   #sendTimeoutNow(target: Follower | undefined): void {
@@ -165,8 +168,8 @@ export class Leadership {
   /** Use the latest configuration in the log. Servers that were in the last one keep their state. */
   #updateFollowers(): void {
     const { host, log } = this.#context;
-    const { servers } = log.latestConfiguration.configuration;
-    this.#followers = servers
+    const { configuration } = log.latestConfiguration;
+    this.#followers = configuration.servers
       .filter(({ node }) => node !== host.id)
       .map((server) => {
         const known = this.#followers.find(
@@ -176,6 +179,8 @@ export class Leadership {
         known.server = server;
         return known;
       });
+    this.#voters = this.#followers.filter(({ server }) => server.role === 'voter');
+    this.#isVoter = isVoter(configuration, host.id);
   }
 
   onReply(follower: Follower, term: number): boolean {
@@ -203,22 +208,18 @@ export class Leadership {
    * still be replaced by a leader that does not have it (Raft §5.4.2, figure 8).
    */
   #advanceCommitIndex(): void {
-    const { log, host } = this.#context;
+    const { log } = this.#context;
     const stored = this.#reachedByMajority(this.#ownMatchIndex, ({ matchIndex }) => matchIndex);
     if (log.termAt(stored) !== this.term && this.#context.bug !== 'counts-old-terms') return;
     this.#context.advanceCommitIndex(stored);
-    const { index, configuration } = log.latestConfiguration;
-    if (index > stored || isVoter(configuration, host.id)) return;
+    if (this.#isVoter || log.latestConfiguration.index > stored) return;
     // The leader has been removed.
     this.#sendTimeoutNow(this.#mostAdvancedVoter());
     this.#context.stepDown();
   }
 
-  #voters(): readonly Follower[] {
-    return this.#followers.filter(({ server }) => server.role === 'voter');
-  }
-
   #resolveConfirmations(): void {
+    if (this.#confirmations.length === 0) return;
     const answered = this.#reachedByMajority(this.round, ({ lastReply }) => lastReply.round);
     while (this.#confirmations[0] && this.#confirmations[0].round <= answered)
       this.#confirmations.shift()?.resolve();
@@ -229,9 +230,14 @@ export class Leadership {
    * count if the latest configuration removes the leader.
    */
   #reachedByMajority(own: number, valueOf: (follower: Follower) => number): number {
-    const { configuration } = this.#context.log.latestConfiguration;
-    const values = this.#voters().map(valueOf);
-    if (isVoter(configuration, this.#context.host.id)) values.push(own);
-    return values.toSorted((a, b) => b - a)[majorityOf(configuration) - 1] ?? 0;
+    const values = this.#voters.map(valueOf);
+    if (this.#isVoter) values.push(own);
+    let reached = -Infinity;
+    for (const value of values) {
+      let count = 0;
+      for (const other of values) if (other >= value) count++;
+      if (2 * count > values.length) reached = Math.max(reached, value);
+    }
+    return reached;
   }
 }

@@ -93,9 +93,9 @@ export function startNode(
   program: URL,
   argv: readonly string[],
   stdio: StdioOptions,
-  night?: Plan['night'],
+  { night, flags = [] }: { readonly night?: Plan['night']; readonly flags?: readonly string[] },
 ): ChildProcess {
-  const child = spawn(process.execPath, [...process.execArgv, fileURLToPath(program), ...argv], {
+  const child = spawn(process.execPath, [...flags, ...process.execArgv, fileURLToPath(program), ...argv], {
     stdio,
     // The terminal's signals reach only this process, which sends each one on once.
     detached: true,
@@ -119,7 +119,7 @@ export async function labrys(
   { interrupts, night }: Pick<TestRequest, 'interrupts' | 'night'>,
   argv: readonly string[],
 ): Promise<Process> {
-  const child = startNode(MAIN, argv, ['ignore', 'pipe', 'pipe'], night);
+  const child = startNode(MAIN, argv, ['ignore', 'pipe', 'pipe'], { night });
   let [stdout, stderr] = ['', ''];
   child.stdout?.setEncoding('utf8').on('data', (data: string) => (stdout += data));
   child.stderr?.setEncoding('utf8').on('data', (data: string) => (stderr = (stderr + data).slice(-10_000)));
