@@ -30,7 +30,7 @@ const BYTES_PER_OPERATION = 100;
  * nothing, because V8 frees their arrays only after some 80 MB.
  */
 const WHOLE_ROWS_MAX = 2 ** 21;
-const PARTS = 64;
+const PARTS = 128;
 const WITNESS = 'the order reported by the system';
 
 type RegisterActions = NonNullable<KnownModel<Operations, unknown>['register']>;
@@ -103,6 +103,7 @@ function* byZones(
   let last: Solved | undefined;
   const solved = (part: Part): Solved => {
     if (last?.part === part) return last;
+    last = undefined;
     const isWhole = part.from === -1 && part.length === history.length;
     const own = isWhole ? history : historyOf(part, history);
     const found = zones(registerSteps(own, actions, initial));
