@@ -107,7 +107,7 @@ const replies = fc
   });
 
 test('a reply is the same in every framing, and in whatever pieces it arrives', async () => {
-  let answer = async (_: Socket): Promise<void> => {};
+  let answer: (socket: Socket) => Promise<void>;
   const request = await rawServer((socket) => answer(socket));
   await fc.assert(
     fc.asyncProperty(replies, fc.integer({ min: 1, max: 200 }), async ({ bytes, ends, expected }, step) => {
