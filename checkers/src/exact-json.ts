@@ -55,11 +55,21 @@ function parseLongNumbers(text: string, textOf: (decimal: string) => string | un
       return decimal === undefined ? token : `"${decimal}"`;
     },
   );
-  return JSON.parse(marked, (_, part: unknown) => {
-    if (typeof part !== 'string' || !part.startsWith('\0')) return part;
-    if (part.startsWith('\0d')) return rawJSON?.(part.slice(2));
-    return part.startsWith('\0n') ? BigInt(part.slice(2)) : part.slice(1);
-  });
+  return unmarked(JSON.parse(marked));
+}
+
+/** A reviver of `JSON.parse` takes several times as long. */
+function unmarked(value: unknown): unknown {
+  if (typeof value === 'object' && value !== null) {
+    const parts = value as Record<string, unknown>;
+    for (const name of Object.keys(parts)) {
+      const part = unmarked(parts[name]);
+      if (part !== parts[name]) parts[name] = part;
+    }
+  }
+  if (typeof value !== 'string' || !value.startsWith('\0')) return value;
+  if (value.startsWith('\0d')) return rawJSON?.(value.slice(2));
+  return value.startsWith('\0n') ? BigInt(value.slice(2)) : value.slice(1);
 }
 
 /**

@@ -23,7 +23,8 @@ export function asRegisters(history: History): History | undefined {
   if (!history.names.some((name) => ACTIONS.has(name))) return undefined;
   const actions = history.names.map((name) => ACTIONS.get(name) ?? name);
   const names = [...new Set(actions)];
-  const isEmpty = (code: number): boolean => code === NOTHING || code === NULL || values[code - NULL] === '';
+  const isEmpty = (code: number): boolean =>
+    code === NOTHING || code === NULL || (code > NULL && values[code - NULL] === '');
   for (const [id, name] of history.f.entries()) {
     // A failed operation had no effect, whatever it is.
     if (outcome[id] === 1) continue;

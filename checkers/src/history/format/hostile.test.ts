@@ -10,12 +10,17 @@ const formats = Object.keys(FORMAT_SEMANTICS) as Format[];
 
 test('a file longer than the longest string is rejected with a clear error, unless it is read line by line', () => {
   const large = new Uint8Array(2 ** 29).fill(32);
-  for (const format of [undefined, ...formats.filter((name) => name !== 'jsonl' && name !== 'neutral')])
+  for (const format of [
+    undefined,
+    ...formats.filter((name) => !['jsonl', 'neutral', 'porcupine-json'].includes(name)),
+  ])
     expect(read(large, format)).toMatch(
       /^history:1:1: expected less than 512 MiB; only files with one event a line/,
     );
   expect(read(large, 'neutral')).toMatch('expected lines of less than 128 MiB');
   expect(() => readTransactions(large)).toThrow('expected lines of less than 128 MiB');
+  large[0] = 0x7b;
+  expect(read(large, 'porcupine-json')).toMatch('expected a value of less than 256 MiB');
 });
 
 /** Returns `read` or the message of a `MalformedHistory`. Any other error fails the test. */

@@ -153,25 +153,38 @@ test.each([
   expect(inLines).toBeGreaterThan(runs(600) / 10);
 });
 
-test('the lines of history.txt are scanned as they are parsed', () => {
+test('the lines of history.txt and of logs are scanned as they are parsed', () => {
   const call = fc.record({
     process: mostly(fc.constantFrom('0', '1'), fc.constantFrom('-1', '01', '1234567890', ':nemesis', '"1"')),
     f: mostly(fc.constantFrom(':read', ':write', ':cas', ':txn'), fc.constantFrom(':a/b', '"read"', '3')),
     type: mostly(fc.constantFrom(':ok', ':fail', ':info'), fc.constantFrom(':okay', '"ok"')),
     value: fc.oneof(scalar, list, steps),
     end: mostly(fc.constant(''), fc.constantFrom('\t:timeout', ' 1', '\r')),
+    prefix: fc.constantFrom(
+      '',
+      'INFO  jepsen.util - ',
+      '2020-01-01 10:00:00,25{GMT}\tINFO\t[é 3] jepsen.util - ',
+      '2020-01-01T10:00:07 ',
+      'x',
+      'a\t:b ',
+      'jepsen.util - 3 :ok :read jepsen.util - ',
+    ),
   });
   fc.assert(
-    fc.property(fc.array(call, { maxLength: 5 }), (calls) => {
-      const lines = calls.flatMap(({ process, f, type, value, end }) =>
-        [':invoke', type].map((shown) => `${process}\t${shown}\t${f}\t${value}${end}\n`),
-      );
-      // The scanner gives up at a prefix.
-      const [scanned, parsed] = ['', 'INFO '].map((prefix) =>
-        contentsOf(() => readHistory(lines.map((line) => prefix + line).join(''), { format: 'jepsen-text' })),
-      );
-      expect(scanned).toEqual(parsed);
-    }),
+    fc.property(
+      fc.array(call, { maxLength: 5 }),
+      fc.constantFrom('jepsen-text', 'jepsen-log'),
+      (calls, format) => {
+        const lines = calls.flatMap(({ prefix, process, f, type, value, end }) =>
+          [':invoke', type].map((shown) => `${prefix}${process}\t${shown}\t${f}\t${value}${end}\n`),
+        );
+        // A file whose first line is that long is always parsed as a whole.
+        const [scanned, parsed] = ['', ' '.repeat(2 ** 16)].map((first) =>
+          contentsOf(() => readHistory(`${first}\n${lines.join('')}`, { format })),
+        );
+        expect(scanned).toEqual(parsed);
+      },
+    ),
     { numRuns: runs(300) },
   );
 });

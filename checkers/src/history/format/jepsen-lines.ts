@@ -117,6 +117,27 @@ function isLogged(process: unknown, type: unknown, f: unknown): boolean {
   );
 }
 
+/** The old logger wrote its name before an event, and the reason of a failure in place of the value. */
+function isPlainInOldLog(prefix: string, value: unknown): boolean {
+  const name = 'jepsen.util - ';
+  return (
+    typeof value !== 'string' && prefix.endsWith(name) && prefix.indexOf(name) === prefix.length - name.length
+  );
+}
+
+const DATE = /\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:[.,]\d+)?/;
+/** Many lines in a row have the same date. */
+let lastDate = { text: '', ms: 0 };
+
+/** The first date in what a logger wrote before an event, in ms. */
+export function loggedAt(prefix: string): number | undefined {
+  const text = DATE.exec(prefix)?.[0];
+  if (text === undefined) return undefined;
+  if (text !== lastDate.text)
+    lastDate = { text, ms: Date.parse(`${text.replace(' ', 'T').replace(',', '.')}Z`) };
+  return lastDate.ms;
+}
+
 /** Passes on the event of each line while `visit` returns `true`. Returns whether that was the whole file. */
 function eachEvent(
   lines: LineScanner,
@@ -129,22 +150,27 @@ function eachEvent(
   let isInList = false;
   let isRead = true;
   const read = (): boolean => {
-    if (
-      isLog
-        ? format === 'jepsen-text' && lines.scanColumns(COLUMNS) && isLogged(v[2], v[3], v[4])
-        : lines.scan(true)
-    )
-      return visit({
-        index: v[0],
-        time: v[1],
-        process: v[2],
-        type: v[3],
-        f: v[4],
-        key: v[5],
-        value: v[6],
-        error: v[7],
-        refused: v[8],
-      });
+    const prefix = isLog ? lines.scanColumns(COLUMNS) : undefined;
+    const isScanned = isLog
+      ? prefix !== undefined &&
+        isLogged(v[2], v[3], v[4]) &&
+        (format === 'jepsen-text' || isPlainInOldLog(prefix, v[6]))
+      : lines.scan(true);
+    if (isScanned)
+      return visit(
+        {
+          index: v[0],
+          time: v[1],
+          process: v[2],
+          type: v[3],
+          f: v[4],
+          key: v[5],
+          value: v[6],
+          error: v[7],
+          refused: v[8],
+        },
+        prefix ? loggedAt(prefix) : undefined,
+      );
     let text = lines.text();
     if (!isLog && !isInList && /^\s*\[\s*(\{|$)/.test(text)) [text, isInList] = [text.replace('[', ''), true];
     if (isInList && /(^|\})\s*\]\s*$/.test(text)) [text, isInList] = [text.replace(/\]\s*$/, ''), false];

@@ -16,12 +16,12 @@ const number = fc.oneof(
   fc.integer().map(String),
   fc.bigInt(0n, 10n ** 31n).map(String),
   fc.bigInt(2n ** 53n - 3n, 2n ** 53n + 3n).map(String),
-  fc.stringMatching(/^-?[1-9]\d{0,11}\.\d{1,8}$/),
+  fc.stringMatching(/^-?[1-9]\d{0,11}\.\d{1,10}$/),
 );
 /** Many begin alike, and their lengths are around the twelve bytes that are compared. */
 const word = fc.oneof(fc.constantFrom('txn', 'r', 'append'), fc.stringMatching(/^tim[ef]{0,11}$/));
 const odd = fc.constantFrom(
-  ...'nil|null|nul|nullx|trux|fals|falsy|-0|-|007|1.|.5|1e3|12N|1/3|+5|"a\\"b"|"é"|"|:|:a:b|{}|[1,]|[,1]|[1 2]|[1,2]|['.split(
+  ...'nil|null|nul|nullx|trux|fals|falsy|-0|-|007|1.|.5|1e3|1.5E-7|1e|1e+|-.5|01.5|{1}|{"a"}|{:a}|{"a":1,}|[ ]|[ 1 ]|12N|1/3|+5|"a\\"b"|"é"|"|:|:a:b|{}|[1,]|[,1]|[1 2]|[1,2]|['.split(
     '|',
   ),
 );
@@ -54,15 +54,27 @@ function lines(notation: 'json' | 'edn'): fc.Arbitrary<string[]> {
     odd,
   );
   const list = joined(fc.oneof(atom, joined(atom, '[', ']')), '[', ']');
-  const field = fc
-    .tuple(fc.oneof(fc.constantFrom(...FIELDS), word), fc.constantFrom('', ' '), fc.oneof(atom, list))
-    .map(([key, space, value]) => `${name(key)}${isJson ? ':' : ' '}${space}${value}`);
+  const space = fc.constantFrom('', ' ');
+  const fieldOf = (names: fc.Arbitrary<string>, values: fc.Arbitrary<string>): fc.Arbitrary<string> =>
+    fc
+      .tuple(names, values, space, space, space)
+      .map(
+        ([key, value, a, b, c]) => `${a}${name(key)}${b}${isJson ? ':' : ' '}${c}${value}${isJson ? a : ''}`,
+      );
+  const map = joined(fieldOf(word, fc.oneof(atom, list, odd)), '{', '}');
+  const field = fc.oneof(
+    fieldOf(fc.oneof(fc.constantFrom(...FIELDS), word), fc.oneof(atom, list)),
+    fieldOf(word, fc.oneof(atom, map)),
+  );
+  const opening = isJson
+    ? fc.constant('')
+    : mostly(fc.constantFrom('', '#jepsen.history.Op'), fc.constantFrom('#', '#_', '#inst', '#|'));
   const transaction = list.map((steps) =>
     isJson ? `{"f":"txn","value":${steps}}` : `{:f :txn, :value ${steps}}`,
   );
   const end = mostly(fc.constantFrom('', '\r'), fc.constantFrom(',', '}', ' 1'));
   return fc.array(
-    fc.tuple(fc.oneof(joined(field, '{', '}', 1), transaction), end).map((parts) => parts.join('')),
+    fc.tuple(opening, fc.oneof(joined(field, '{', '}', 1), transaction), end).map((parts) => parts.join('')),
   );
 }
 
@@ -117,6 +129,11 @@ test.each([
   ['json', '{"index":7,"time":8,"process":1,"type":"invoke","f":"read","key":3,"value":null}'],
   ['json', '{"time": 1790000000831179961, "process": "client-13", "f": "cas", "value": [null, 2]}'],
   ['json', '{"time": 1790000000.8311799, "f": "read", "value": "some longer text"}\r'],
+  [
+    'json',
+    '{ "f" : "cas", "value" : [ 1, 2 ], "latency" : 1.4E-7, "meta" : { "host" : "é", "tries" : [ {} ] } }',
+  ],
+  ['edn', '#jepsen.history.Op{:index 5, :f :read, :value nil, :debug {:node "n1", :tries [1 2]}}'],
   ['edn', '{:index 5, :time 83, :type :ok, :process 13, :f :cas, :value [25 [nil 4]], :error :timed-out}'],
 ] as const)('what other programs write is scanned: %s %s', (notation, line) => {
   const scanner = new LineScanner(`${line}\n`, 'history', notation, FIELDS);

@@ -1,4 +1,4 @@
-import { DIGITS_OF_A_NUMBER } from '../../exact-json.ts';
+import { DIGITS_OF_A_NUMBER, longDecimal } from '../../exact-json.ts';
 import { Encoded, type ValueEncoder } from '../values.ts';
 import { decodeText } from './decode-text.ts';
 import { parseJsonAt, type Torn } from './lines.ts';
@@ -13,7 +13,8 @@ import { blocksOf, lengthOf, type Source } from './source.ts';
  * {:time 97, :type :ok, :process 1, :f :txn, :value [[:append 3 1] [:r 4 nil]]}
  * ```
  *
- * Its values may be numbers, strings of ASCII without escapes, keywords, booleans, null, and lists of these. That is five to
+ * Its values may be numbers, strings of ASCII without escapes, keywords, booleans, null, and lists of these. Fields that nobody
+ * asked for may also hold maps, exponents and other characters. That is five to
  * twenty times faster than the general parsers, and gives the same values. {@link LineScanner.scan} gives up at anything
  * else, so it never has to explain malformed input: the caller then parses {@link LineScanner.text}.
  */
@@ -59,8 +60,7 @@ export class LineScanner {
     this.#fields = fields;
     this.#isJson = notation === 'json';
     this.#words = new Words(fields);
-    // The last place takes the values of other fields.
-    this.values = [...fields, ''].map(() => undefined);
+    this.values = fields.map(() => undefined);
   }
 
   /**
@@ -144,19 +144,22 @@ export class LineScanner {
     const isJson = this.#isJson;
     for (let i = 0; i < values.length; i++) values[i] = undefined;
     let at = afterSpaces(bytes, this.#start);
-    if (bytes[at++] !== OPEN_MAP) return false;
-    for (;;) {
+    // Jepsen may print the name of its record: `#jepsen.history.Op{…}`.
+    if (!isJson && bytes[at] === HASH && isLowerCase(bytes[at + 1])) while (IN_KEYWORD[bytes[++at]] === 1);
+    if (bytes[at] !== OPEN_MAP) return false;
+    for (at = afterSpaces(bytes, at + 1); ;) {
       if (bytes[at] !== (isJson ? QUOTE : COLON)) return false;
       const word = words.find(bytes, view, at);
       if (word < 0) return false;
       const field = words.fields[word];
-      at += words.lengths[word];
-      if (isJson && bytes[at++] !== COLON) return false;
-      at = afterSpaces(bytes, at);
-      const value = isDigit(bytes[at]) ? this.#number(at) : this.#value(at, field);
-      if (value === undefined || (values[field] !== undefined && field < values.length - 1)) return false;
-      values[field] = value;
-      if (bytes[this.#at] === CLOSE_MAP) break;
+      at = this.#afterName(at + words.lengths[word]);
+      if (at < 0) return false;
+      if (field < values.length) {
+        const value = isDigit(bytes[at]) ? this.#number(at) : this.#value(at, field);
+        if (value === undefined || values[field] !== undefined) return false;
+        values[field] = value;
+      } else if (!this.#skip(at, 1)) return false;
+      if (this.#closes(CLOSE_MAP)) break;
       at = this.#afterSeparator();
       if (at < 0) return false;
     }
@@ -164,11 +167,24 @@ export class LineScanner {
     return this.#endsAt(inList && bytes[at] === COMMA ? at + 1 : at);
   }
 
-  /** Like `scan` for a line of EDN values that tabs separate, one for each of these fields, by their numbers. */
-  scanColumns(fields: readonly number[]): boolean {
+  /**
+   * Like `scan` for a line of EDN values that tabs separate, one for each of these fields, by their numbers. The second is the
+   * first keyword after a tab. Returns what a logger wrote before them, or `undefined` if it gives up.
+   */
+  scanColumns(fields: readonly number[]): string | undefined {
+    const bytes = this.#bytes;
+    let first = this.#start;
+    for (let at = first; bytes[at] !== TAB || bytes[at + 1] !== COLON; at++) {
+      if (bytes[at] === NEWLINE || at >= this.#length) return undefined;
+      if (bytes[at] === SPACE || bytes[at] === TAB) first = at + 1;
+    }
+    return this.#columns(first, fields) ? ascii(bytes, this.#start, first) : undefined;
+  }
+
+  #columns(first: number, fields: readonly number[]): boolean {
     const { values } = this;
     for (let i = 0; i < values.length; i++) values[i] = undefined;
-    this.#at = this.#start;
+    this.#at = first;
     for (let i = 0; i < fields.length; i++) {
       if (i > 0 && this.#bytes[this.#at++] !== TAB) return false;
       // A string would have the same value as a keyword.
@@ -190,6 +206,43 @@ export class LineScanner {
     return field === this.#stepsField && this.values[this.#f] === 'txn' ? this.#steps(at) : this.#list(at, 1);
   }
 
+  /** Where the value begins whose name ends here, or −1. */
+  #afterName(end: number): number {
+    const at = afterSpaces(this.#bytes, end);
+    if (!this.#isJson) return at;
+    return this.#bytes[at] === COLON ? afterSpaces(this.#bytes, at + 1) : -1;
+  }
+
+  /** Whether this bracket follows the last value. */
+  #closes(bracket: number): boolean {
+    if (this.#isJson) this.#at = afterSpaces(this.#bytes, this.#at);
+    return this.#bytes[this.#at] === bracket;
+  }
+
+  /** Passes over a value without creating it. Returns `false` if it gives up. */
+  #skip(start: number, depth: number): boolean {
+    const bytes = this.#bytes;
+    const first = bytes[start];
+    let at = start;
+    if (first === QUOTE) {
+      while (IN_SKIPPED_STRING[bytes[++at]] === 1);
+      this.#at = at + 1;
+      return bytes[at] === QUOTE;
+    }
+    if (isDigit(first) || first === MINUS) return (this.#at = afterNumber(bytes, start)) >= 0;
+    if (first !== OPEN_MAP && first !== OPEN_LIST) return this.#atom(start) !== undefined;
+    const last = first === OPEN_MAP ? CLOSE_MAP : CLOSE_LIST;
+    for (at = this.#at = afterSpaces(bytes, start + 1); !this.#closes(last); at = this.#afterSeparator()) {
+      if (at < 0 || depth > DEPTH_MAX) return false;
+      if (first === OPEN_MAP)
+        at =
+          bytes[at] === (this.#isJson ? QUOTE : COLON) && this.#skip(at, 0) ? this.#afterName(this.#at) : -1;
+      if (at < 0 || !this.#skip(at, depth + 1)) return false;
+    }
+    this.#at++;
+    return true;
+  }
+
   /** Where the value after the last one begins, or −1 if nothing separates them. */
   #afterSeparator(): number {
     const byte = this.#bytes[this.#at];
@@ -209,7 +262,7 @@ export class LineScanner {
     const four = this.#view.getInt32(at, true);
     this.#at = at + 4;
     if (four === TRUE) return true;
-    if (four === FALS) return this.#bytes[this.#at++] === 0x65 ? false : undefined;
+    if (four === FALS) return this.#bytes[this.#at++] === LOWER_E ? false : undefined;
     if (this.#isJson) return four === NULL ? null : undefined;
     this.#at--;
     return (four & 0xffffff) === NIL ? null : undefined;
@@ -218,7 +271,11 @@ export class LineScanner {
   #list(start: number, depth: number): unknown[] | undefined {
     const bytes = this.#bytes;
     const list: unknown[] = [];
-    for (let at = (this.#at = start + 1); bytes[this.#at] !== CLOSE_LIST; at = this.#afterSeparator()) {
+    for (
+      let at = (this.#at = afterSpaces(bytes, start + 1));
+      !this.#closes(CLOSE_LIST);
+      at = this.#afterSeparator()
+    ) {
       if (at < 0 || depth > DEPTH_MAX) return undefined;
       const element = bytes[at] === OPEN_LIST ? this.#list(at, depth + 1) : this.#atom(at);
       if (element === undefined) return undefined;
@@ -264,7 +321,7 @@ export class LineScanner {
     return length;
   }
 
-  #number(start: number): number | bigint | undefined {
+  #number(start: number): unknown {
     const bytes = this.#bytes;
     const view = this.#view;
     const first = bytes[start] === MINUS ? start + 1 : start;
@@ -286,14 +343,15 @@ export class LineScanner {
   }
 
   /** A decimal, or a whole number that may exceed 2⁵³: times since 1970, in seconds or nanoseconds. */
-  #longNumber(start: number, first: number): number | bigint | undefined {
+  #longNumber(start: number, first: number): unknown {
     const bytes = this.#bytes;
     const point = this.#at;
     if (bytes[point] === POINT) {
       do this.#at++;
       while (isDigit(bytes[this.#at]));
-      if (this.#at === point + 1 || this.#at - first > DIGITS_OF_A_NUMBER + 1) return undefined;
-      return Number(ascii(bytes, start, this.#at));
+      if (this.#at === point + 1) return undefined;
+      const text = ascii(bytes, start, this.#at);
+      return (text.length > DIGITS_OF_A_NUMBER + 1 && longDecimal(text)) || Number(text);
     }
     if (point - first > 2 * EXACT_DIGITS || first > start) return undefined;
     let high = 0;
@@ -390,6 +448,23 @@ function afterSpaces(bytes: Uint8Array, start: number): number {
   return at;
 }
 
+/** Where the number ends that begins at a position, or −1 if it is not one of JSON. */
+function afterNumber(bytes: Uint8Array, start: number): number {
+  const first = bytes[start] === MINUS ? start + 1 : start;
+  let at = bytes[first] === ZERO ? first + 1 : afterDigits(bytes, first);
+  if (at >= 0 && bytes[at] === POINT) at = afterDigits(bytes, at + 1);
+  if (at < 0 || (bytes[at] | SPACE) !== LOWER_E) return at;
+  return afterDigits(bytes, bytes[at + 1] === MINUS || bytes[at + 1] === PLUS ? at + 2 : at + 1);
+}
+
+/** −1 if there is none. */
+function afterDigits(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while (isDigit(bytes[at])) at++;
+  return at > start ? at : -1;
+}
+
+const isLowerCase = (byte: number): boolean => byte >= LOWER_A && byte < LOWER_A + 26;
 const isDigit = (byte: number): boolean => byte >= ZERO && byte <= ZERO + 9;
 
 const DEPTH_MAX = 8;
@@ -401,6 +476,8 @@ const NEWLINE = 10;
 const RETURN = 13;
 const SPACE = 32;
 const QUOTE = 34;
+const HASH = 35;
+const PLUS = 43;
 const COMMA = 44;
 const MINUS = 45;
 const POINT = 46;
@@ -408,6 +485,8 @@ const ZERO = 48;
 const COLON = 58;
 const OPEN_LIST = 0x5b;
 const CLOSE_LIST = 0x5d;
+const LOWER_A = 0x61;
+const LOWER_E = 0x65;
 const OPEN_MAP = 0x7b;
 const CLOSE_MAP = 0x7d;
 /** Words as a `DataView` reads them. */
@@ -422,5 +501,6 @@ const DIGITS = 0x30303030;
 const bytesLike = (pattern: RegExp): Uint8Array =>
   Uint8Array.from({ length: 256 }, (_, byte) => Number(pattern.test(String.fromCharCode(byte))));
 const IN_STRING = bytesLike(/[ !#-[\]-~]/);
+const IN_SKIPPED_STRING = bytesLike(/[ !#-[\]-\xff]/);
 const IN_KEYWORD = bytesLike(/[\w./?!*+-]/);
 const AFTER_KEYWORD = bytesLike(/[ ,\]}\t\r\n]/);

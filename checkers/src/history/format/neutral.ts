@@ -175,10 +175,10 @@ function wrongField([p, f, k, , , t, i, e]: readonly unknown[]): readonly [strin
 
 /**
  * The events in the order of their positions, without those at NaN. Of events with the same position, calls come before
- * returns, so that operations that touch count as concurrent, except those of one process. A bucket sort: linear if the
+ * returns, so that operations that touch count as concurrent, except those of one process, if `processOf` tells it. A bucket sort: linear if the
  * positions are spread evenly.
  */
-function inOrder(positions: Float64Array, processOf: (event: number) => number): Int32Array {
+export function inOrder(positions: Float64Array, processOf?: (event: number) => number): Int32Array {
   let [least, most] = [Infinity, -Infinity];
   for (let i = 0; i < positions.length; i++) {
     if (positions[i] < least) least = positions[i];
@@ -195,9 +195,10 @@ function inOrder(positions: Float64Array, processOf: (event: number) => number):
     while (i < start[bucket + 1] && positions[members[i]] > positions[members[i - 1]]) i++;
     if (i >= start[bucket + 1]) continue;
     const events = membersOf(buckets, bucket);
-    const moment = (event: number): string => `${processOf(event)} ${positions[event]}`;
+    const moment = (event: number): string => `${processOf?.(event)} ${positions[event]}`;
     let calls: ReadonlySet<string> | undefined;
     const rank = (event: number): number => {
+      if (!processOf) return event % 2;
       calls ??= new Set(
         Array.from(
           events.filter((one) => one % 2 === 0),

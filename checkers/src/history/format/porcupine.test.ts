@@ -6,6 +6,7 @@ import { runs, unlimited } from '../../linearizable/testing/reference-comparison
 import { casRegister, type CasRegisterOps } from '../../linearizable/models/register.ts';
 import { MalformedHistory } from './malformed.ts';
 import { readHistory } from './read-history.ts';
+import { inPieces } from './testing/in-pieces.ts';
 
 const rowsOf = (...operations: readonly object[]): unknown =>
   [...readHistory(operations.map((one) => JSON.stringify(one, undefined, 2)).join('\n')).history].map(
@@ -43,6 +44,36 @@ test('operations with fields of usual names are read', () => {
   expect(() => rowsOf({ ...common, Input: 3, Output: 4 })).toThrow('an "Input" that names its operation');
   expect(() => rowsOf({ ClientId: 0, Input: 3 })).toThrow(
     'an operation with "Input", "Call", "Output" and "Return"',
+  );
+});
+
+test('a file is read in pieces as it is read at once, and nanoseconds since 1970 keep their order', () => {
+  const text = `[${[
+    [3, 4],
+    [1, 2],
+    [0, 3],
+  ]
+    .map(
+      ([call, end], i) =>
+        `{"ClientId":${i},"Input":{"Op":"put","Key":"é\\"}😀"},\n"Call":179000000000000000${call},"Return":179000000000000000${end}}`,
+    )
+    .join()}]`;
+  for (const source of [text, ...[1, 2, 3, 50].map((length) => inPieces(text, length))])
+    expect(
+      [...readHistory(source).history].map((one) => [
+        one.process,
+        one.key,
+        one.call,
+        one.return,
+        one.callTime,
+      ]),
+    ).toEqual([
+      [2, 'é"}😀', 0, 4, 0],
+      [1, 'é"}😀', 1, 2, 1],
+      [0, 'é"}😀', 3, 5, 3],
+    ]);
+  expect(() => rowsOf({ ClientId: 0, Input: { Op: 'get' }, Call: 2, Return: 1 })).toThrow(
+    'returns before its call',
   );
 });
 

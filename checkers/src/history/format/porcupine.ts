@@ -1,14 +1,16 @@
 import { printJson } from '../../exact-json.ts';
-import type { HistoryEvent, Operations } from '../../history.ts';
-import { TableBuilder } from '../builder.ts';
-import { add } from '../tabulate.ts';
+import type { Operations } from '../../history.ts';
+import { Dictionary, TableBuilder } from '../builder.ts';
+import { resized } from '../../tools/doubled.ts';
+import { OUTCOMES } from '../table.ts';
 import { keyOf } from '../values.ts';
 import { Clients } from './clients.ts';
 import { etcdSteps, isEtcdOperation, isEtcdRequest, type PorcupineOperation, type Step } from './etcd.ts';
-import { jsonValues, type JsonValue } from './json-values.ts';
+import { eachJsonValue, type JsonValue } from './json-values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
-import { RunClock } from './run-clock.ts';
+import { inOrder } from './neutral.ts';
+import type { Source } from './source.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -30,61 +32,118 @@ type Fields = Readonly<Record<string, unknown>>;
  * An operation on several keys becomes one for each, at the same time. Calls precede returns at the same time. Sorts the
  * events.
  */
-export function readPorcupine<Ops extends Operations>(text: string, file: string): ReadHistory<Ops> {
-  const { values: recorded, torn } = jsonValues(text, file);
-  const values = pairEvents(recorded);
+export function readPorcupine<Ops extends Operations>(source: Source, file: string): ReadHistory<Ops> {
+  const steps = new Steps<Ops>();
+  const add = ({ value, line }: JsonValue): void => {
+    const operation = operationOf(value, { file, line });
+    steps.add(operation, stepOf(operation, { file, line }));
+  };
+  /** Events, and etcd's requests, can only be understood together. */
+  const kept: JsonValue[] = [];
+  const torn = eachJsonValue(source, file, (one) => {
+    const first = (kept[0] ?? one).value as Fields;
+    if (steps.length === 0 && (isEvent(first) || isEtcdRequest(first['Input']))) kept.push(one);
+    else add(one);
+  });
+  const values = pairEvents(kept);
   const operations = values.map(({ value, line }) => operationOf(value, { file, line }));
-  const areRequests = operations.every(({ Input }) => isEtcdRequest(Input));
-  const malformed = areRequests ? operations.findIndex((operation) => !isEtcdOperation(operation)) : -1;
-  if (malformed >= 0)
-    throw new MalformedHistory(
-      { file, line: values[malformed]?.line ?? 1, column: 1 },
-      'a request and a response of etcd’s robustness tests',
-      printJson(operations[malformed]),
-    );
-  const steps = areRequests
-    ? etcdSteps(operations)
-    : operations.map((operation, i) => [stepOf(operation, { file, line: values[i]?.line ?? 1 })]);
-  const clients = new Clients();
-  const clock = new RunClock();
-  const lanes = new Map<unknown, (number | bigint)[]>();
-  const events = operations
-    .map((operation, i) => ({ ...operation, steps: steps[i] }))
-    .toSorted((a, b) => compare(a.Call, b.Call))
-    .flatMap(({ ClientId, Call, Return, steps: ofOperation }) =>
-      ofOperation.flatMap(({ f, key, input, output, outcome }) => {
-        // A client has one operation at a time. Others that it has at the same time count as those of further clients.
-        const ends = lanes.get(ClientId) ?? [];
-        lanes.set(ClientId, ends);
-        const free = ends.findIndex((end) => end < Call);
-        const lane = free < 0 ? ends.length : free;
-        ends[lane] = Return;
-        const process = clients.numberOf(lane === 0 ? ClientId : `${keyOf(ClientId)}/${lane + 1}`, 'invoke');
-        const common = { process, f, ...(key !== undefined && { key: keyOf(key) }) };
-        return [
-          { at: Call, event: { ...common, type: 'invoke', value: input } },
-          { at: Return, event: { ...common, type: outcome, ...(outcome === 'ok' && { value: output }) } },
-        ];
-      }),
-    )
-    .toSorted(
-      (a, b) => compare(a.at, b.at) || Number(b.event.type === 'invoke') - Number(a.event.type === 'invoke'),
-    );
-  const builder = new TableBuilder<Ops>();
-  for (const [index, { at, event }] of events.entries()) {
-    const problem = add(builder, { ...event, index, time: clock.read(at) } as HistoryEvent<Ops>);
-    if (problem !== undefined)
-      throw new MalformedHistory({ file, line: 1, column: 1 }, `operations (${clients.withNames(problem)})`);
-  }
-  return { ...clients.finish(builder.finish()), marks: [], ...(torn && { torn }) };
+  if (operations.every(({ Input }) => isEtcdRequest(Input))) {
+    const malformed = operations.findIndex((operation) => !isEtcdOperation(operation));
+    if (malformed >= 0)
+      throw new MalformedHistory(
+        { file, line: values[malformed]?.line ?? 1, column: 1 },
+        'a request and a response of etcd’s robustness tests',
+        printJson(operations[malformed]),
+      );
+    for (const [i, some] of etcdSteps(operations).entries())
+      for (const step of some) steps.add(operations[i], step);
+  } else values.forEach(add);
+  return { ...steps.finish(file), marks: [], ...(torn && { torn }) };
 }
 
-const compare = (a: number | bigint, b: number | bigint): number => (a < b ? -1 : a > b ? 1 : 0);
+/** The numbers that are kept of a step: the last one holds its name and its outcome. */
+const [CLIENT, KEY, INPUT, OUTPUT, KIND, WIDTH] = [0, 1, 2, 3, 4, 5];
+
+/** Keeps steps in 36 bytes each, until they can be sorted. */
+class Steps<Ops extends Operations> {
+  length = 0;
+  readonly #builder = new TableBuilder<Ops>();
+  readonly #clients = new Dictionary<string | number>();
+  #rows = new Int32Array(1024 * WIDTH);
+  /** `2r` is the call of row `r`, and `2r + 1` its return. */
+  #times = new Float64Array(1024 * 2);
+  /** Nanoseconds since 1970 exceed 2⁵³. They are counted from the first such call. */
+  #origin: bigint | undefined;
+
+  add({ ClientId, Call, Return }: PorcupineOperation, { f, key, input, output, outcome }: Step): void {
+    const { keys, encoder, names } = this.#builder;
+    const row = this.length++;
+    if (2 * row === this.#times.length)
+      [this.#rows, this.#times] = [resized(this.#rows, 2 * row * WIDTH), resized(this.#times, 4 * row)];
+    const [rows, times] = [this.#rows, this.#times];
+    rows[WIDTH * row + CLIENT] = this.#clients.indexOf(keyOf(ClientId));
+    rows[WIDTH * row + KEY] = key === undefined ? -1 : keys.indexOf(keyOf(key));
+    rows[WIDTH * row + INPUT] = encoder.encode(input);
+    rows[WIDTH * row + OUTPUT] = encoder.encode(outcome === 'ok' ? output : undefined);
+    rows[WIDTH * row + KIND] = 4 * names.indexOf(f) + OUTCOMES.indexOf(outcome);
+    if (typeof Call === 'bigint' && this.#origin === undefined) {
+      this.#origin = Call;
+      for (let event = 0; event < 2 * row; event++) times[event] -= Number(Call);
+    }
+    times[2 * row] = Number(this.#origin ? BigInt(Call) - this.#origin : Call);
+    times[2 * row + 1] = Number(this.#origin ? BigInt(Return) - this.#origin : Return);
+  }
+
+  finish(file: string): ReturnType<typeof Clients.prototype.finish<Ops>> {
+    const [builder, rows, times, clients] = [this.#builder, this.#rows, this.#times, new Clients()];
+    const events = inOrder(times.subarray(0, 2 * this.length));
+    const start = this.#origin ? times[events[0]] : 0;
+    /** A client has one operation at a time. Others that it has at the same time count as those of further clients. */
+    const lanes = this.#clients.entries.map((): number[] => []);
+    builder.expect(this.length);
+    for (let index = 0; index < events.length; index++) {
+      const event = events[index];
+      const [row, time] = [WIDTH * (event >> 1), times[event] - start];
+      const f = rows[row + KIND] >> 2;
+      let problem;
+      if (event % 2 === 0) {
+        const [ends, client] = [lanes[rows[row + CLIENT]], this.#clients.entries[rows[row + CLIENT]]];
+        const free = ends.findIndex((end) => end < times[event]);
+        const lane = free < 0 ? ends.length : free;
+        ends[lane] = times[event + 1];
+        // From here on, the row has its process instead.
+        rows[row + CLIENT] = clients.numberOf(
+          lane === 0 ? client : `${client}/${lane + 1}`,
+          'invoke',
+        ) as number;
+        problem = builder.callOf(index, time, rows[row + CLIENT], f, rows[row + KEY], rows[row + INPUT], -1);
+      } else if (times[event] < times[event - 1]) problem = 'one returns before its call';
+      else
+        problem = builder.endOf(
+          index,
+          time,
+          rows[row + CLIENT],
+          f,
+          rows[row + KIND] & 3,
+          rows[row + OUTPUT],
+          -1,
+        );
+      if (problem !== undefined)
+        throw new MalformedHistory(
+          { file, line: 1, column: 1 },
+          `operations (${clients.withNames(problem)})`,
+        );
+    }
+    return clients.finish(builder.finish());
+  }
+}
+
+const isEvent = (value: Fields): boolean => typeof value['Kind'] === 'boolean' && 'Id' in value;
 
 /** Makes operations of calls and returns, whose order is their time. Operations are returned unchanged. */
 function pairEvents(values: readonly JsonValue[]): readonly JsonValue[] {
   const events = values.map(({ value }) => (value ?? {}) as Fields);
-  if (!events.every((event) => typeof event['Kind'] === 'boolean' && 'Id' in event)) return values;
+  if (!events.every(isEvent)) return values;
   const returns = new Map(events.flatMap((event, i) => (event['Kind'] === true ? [[event['Id'], i]] : [])));
   return events.flatMap(({ ClientId, Kind, Value: Input, Id }, Call) => {
     if (Kind === true) return [];
@@ -98,15 +157,15 @@ function operationOf(
   value: unknown,
   where: { readonly file: string; readonly line: number },
 ): PorcupineOperation {
-  const { ClientId, ClientID, ...operation } = (value ?? {}) as Fields;
+  const { ClientId, ClientID, Input, Call, Output, Return } = (value ?? {}) as Fields;
   const isTime = (time: unknown): boolean => Number.isInteger(time) || typeof time === 'bigint';
-  if (!isTime(operation['Call']) || !isTime(operation['Return']) || !('Input' in operation))
+  if (!isTime(Call) || !isTime(Return) || Input === undefined)
     throw new MalformedHistory(
       { ...where, column: 1 },
       'an operation with "Input", "Call", "Output" and "Return"',
       printJson(value),
     );
-  return { ...operation, ClientId: ClientId ?? ClientID ?? 0 } as unknown as PorcupineOperation;
+  return { ClientId: ClientId ?? ClientID ?? 0, Input, Call, Output, Return } as PorcupineOperation;
 }
 
 /** The numbers of operations in Porcupine's own model of a key-value store. */
@@ -119,7 +178,8 @@ function stepOf(
 ): Step {
   const input = lowerCase(Input);
   const output = lowerCase(Output);
-  const name = input['op'] ?? input['type'] ?? input['kind'] ?? input['f'] ?? input['method'];
+  const name =
+    input.get('op') ?? input.get('type') ?? input.get('kind') ?? input.get('f') ?? input.get('method');
   const f = typeof name === 'number' ? NUMBERED[name] : name;
   if (typeof f !== 'string')
     throw new MalformedHistory(
@@ -128,24 +188,30 @@ function stepOf(
       printJson(Input),
     );
   const isRead = /^(get|read)$/i.test(f);
-  const failed = output['unknown'] === true || Boolean(output['err'] ?? output['error']);
-  const isMissing = output['exists'] === false || output['found'] === false;
+  const failed = output.get('unknown') === true || Boolean(output.get('err') ?? output.get('error'));
+  const isMissing = output.get('exists') === false || output.get('found') === false;
   return {
     f: f.toLowerCase(),
-    key: input['key'],
+    key: input.get('key'),
     // Go prints the unused value of a read as well.
-    ...(!isRead && { input: /^(put|write|set)$/i.test(f) ? (input['value'] ?? null) : input['value'] }),
+    input: isRead
+      ? undefined
+      : /^(put|write|set)$/i.test(f)
+        ? (input.get('value') ?? null)
+        : input.get('value'),
     output: isMissing
       ? null
       : typeof Output === 'object'
-        ? (output['value'] ?? output['ok'] ?? null)
+        ? (output.get('value') ?? output.get('ok') ?? null)
         : Output,
     // A read that failed shows nothing.
     outcome: failed ? (isRead ? 'fail' : 'info') : 'ok',
   };
 }
 
-function lowerCase(fields: unknown): Fields {
-  if (typeof fields !== 'object' || fields === null) return {};
-  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name.toLowerCase(), value]));
+function lowerCase(fields: unknown): ReadonlyMap<string, unknown> {
+  const lower = new Map<string, unknown>();
+  if (typeof fields === 'object')
+    for (const name in fields) lower.set(name.toLowerCase(), (fields as Fields)[name]);
+  return lower;
 }

@@ -6,10 +6,10 @@ import { decodeText } from './decode-text.ts';
 import { readEdn, type Position } from './edn.ts';
 import { Clients } from './clients.ts';
 import { type PlacedEvent, JepsenTranslator, KeyedValues, type JepsenMap } from './jepsen.ts';
-import { jsonValues } from './json-values.ts';
+import { eachJsonValue } from './json-values.ts';
 import { lineOfEvent, readJsonl, type ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
-import { readJepsenLines, type ParsedEvents } from './jepsen-lines.ts';
+import { loggedAt, readJepsenLines, type ParsedEvents } from './jepsen-lines.ts';
 import { beginningOf, blocksOf, lengthOf, TEXT_BYTES_MAX, wholeOf, type Source } from './source.ts';
 import { FORMAT_SEMANTICS, type Semantics } from './semantics.ts';
 import { readPorcupine } from './porcupine.ts';
@@ -57,8 +57,8 @@ export function readHistory<Ops extends Operations = Operations>(
   // Read in pieces, because the file may be longer than the longest possible string.
   if (format === 'jsonl') return { ...readJsonl<Ops>(source, file), format };
   if (format === 'neutral') return { ...readNeutral<Ops>(source, file), format };
+  if (format === 'porcupine-json') return { ...readPorcupine<Ops>(source, file), format };
   const whole = (): string => decodeText(wholeOf(source, file), file);
-  if (format === 'porcupine-json') return { ...readPorcupine<Ops>(whole(), file), format };
   const semantics = { ...FORMAT_SEMANTICS[format], ...dropUndefined(options) };
   const parse = (text: string): ParsedEvents => readEvents(text, file, format);
   const inLines = tryLines(source, () => readJepsenLines<Ops>(source, file, format, semantics, parse));
@@ -70,11 +70,10 @@ function readEvents(text: string, file: string, format: Format): ParsedEvents {
   if (format === 'jepsen-text' || format === 'jepsen-log')
     return { events: readLogEvents(text, file, format) };
   if (format !== 'jepsen-json') return readEdnEvents(text, file);
-  const { values, torn } = jsonValues(text, file);
-  const events = values.map(({ value, ...at }) => ({
-    map: asMap(value, () => ({ file, ...at })),
-    position: () => at,
-  }));
+  const events: PlacedEvent[] = [];
+  const torn = eachJsonValue(text, file, ({ value, ...at }) =>
+    events.push({ map: asMap(value, () => ({ file, ...at })), position: () => at }),
+  );
   return { events, ...(torn && { torn }) };
 }
 
@@ -258,7 +257,7 @@ function readLogEvents(
     if (!match) continue;
     const [, process, type, f, plain, reason] = match as unknown as readonly string[];
     const where = { line: i + 1, column: match.index + 1 };
-    const time = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d(?:[.,]\d+)?)/.exec(content.slice(0, match.index));
+    const logged = loggedAt(content.slice(0, match.index));
     const value = valueOf(plain, {
       file,
       line: i + 1,
@@ -277,7 +276,7 @@ function readLogEvents(
       },
       position: () => where,
       line: where.line,
-      ...(time && { logged: Date.parse(`${time[1]}T${time[2]?.replace(',', '.')}Z`) }),
+      ...(logged !== undefined && { logged }),
     });
   }
   return events;
