@@ -16,7 +16,14 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createPlan } from '../harness/plan/create-plan.ts';
 import register from '../workloads/register.ts';
-import { record, writeJepsen, writeJsonl, writeNeutral, writeShape } from './history-files.ts';
+import {
+  record,
+  writeJepsen,
+  writeJsonl,
+  writeNeutral,
+  writePorcupine,
+  writeShape,
+} from './history-files.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -55,8 +62,10 @@ const rows: readonly Row[] = [
       ['jsonl of a Go program', 'go'],
       ['jsonl of a Python program', 'python'],
       ['jsonl of a Java program', 'java'],
+      ['jsonl with other spaces and fields', 'extras'],
       ['Jepsen’s EDN', 'edn'],
       ['Jepsen’s history.txt', 'text'],
+      ['Jepsen’s log', 'log'],
     ] as const
   ).map(([name, shape]): Row => ({
     name: `registers, ${name}, without a report`,
@@ -68,6 +77,12 @@ const rows: readonly Row[] = [
     name: 'registers, neutral, in the order of returns, without a report',
     path: 'neutral.jsonl',
     write: (path) => writeNeutral(path, registers),
+    options: ['--json'],
+  },
+  {
+    name: 'registers, Porcupine’s JSON, without a report',
+    path: 'porcupine.json',
+    write: (path) => writePorcupine(path, registers),
     options: ['--json'],
   },
   {

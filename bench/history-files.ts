@@ -123,11 +123,17 @@ const shapes = {
       error: null,
       time: 86_400e9 + time,
     }),
+  /** Jackson's spaces, and fields of its own: an id, a small number, and a map. */
+  extras: ({ time, process, f, key, value = null }, type, index) =>
+    `{ "process" : ${process}, "type" : "${type}", "f" : "${f}", "key" : ${key}, "value" : ${JSON.stringify(value)}, "time" : ${time}, "id" : "request-${index}", "wait" : 1.5E-7, "meta" : { "try" : 1 } }`,
   /** Jepsen with `jepsen.independent`. */
   edn: (event, type, index) =>
     `{:index ${index}, :time ${event.time}, :type :${jepsenType(event, type)}, :process ${event.process}, :f :${event.f}, :value ${jepsenValue(event)}}`,
   /** The same in Jepsen's `history.txt`. */
   text: (event, type) => `${event.process}\t:${jepsenType(event, type)}\t:${event.f}\t${jepsenValue(event)}`,
+  /** The same in `jepsen.log`. */
+  log: (event, type): string =>
+    `${new Date(1.79e12 + event.time / 1e6).toISOString().slice(0, -1).replace('T', ' ')}{GMT}\tINFO\t[jepsen worker ${event.process}] jepsen.print: ${event.process}\t:${jepsenType(event, type)}\t:${event.f}\t${jepsenValue(event)}`,
 } satisfies Record<string, (event: RegisterEvent, type: string, index: number) => string>;
 
 /** In Jepsen, a compare-and-set that is refused fails. */
@@ -171,6 +177,22 @@ export async function writeNeutral(file: string, load: RegisterLoad): Promise<vo
           e: e === Infinity ? null : e,
         }),
       ),
+  );
+}
+
+/** Porcupine's operations, as Go prints them one after another. */
+export async function writePorcupine(file: string, load: RegisterLoad): Promise<void> {
+  await writeLines(
+    file,
+    [...registerHistory(load).history].map(({ process, f, key, input, output, callTime, returnTime }) =>
+      JSON.stringify({
+        ClientId: process,
+        Input: { Op: f === 'read' ? 'get' : 'put', Key: `k${key}`, Value: input ?? null },
+        Call: Math.floor(callTime),
+        Output: { Value: output ?? null },
+        Return: Math.ceil(returnTime),
+      }),
+    ),
   );
 }
 

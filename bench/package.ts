@@ -92,41 +92,38 @@ const load = (system: string) => (project: string) => {
   return Math.round(metrics.ok / Number(readFileSync(join(project, 'own-time'), 'utf8')));
 };
 
-/** The tests and the virtual seconds that a night of Raft simulates, for each second of processor time. */
-function night(project: string): { readonly tests: number; readonly seconds: number } {
+/** The tests in an hour of processor time, and the virtual seconds in a second of it, of a night of Raft. */
+function night(project: string): readonly number[] {
   // With a budget of less than a minute, eddfacfb runs a single test.
   const command = `${LABRYS} nightly 'raft --runtime sim --nemesis swarm --time 15s' --budget 2m --quiet || [ $? = 2 ]`;
   const { ms } = run(project, command, /report/);
   const lines = readFileSync(join(project, 'results/trend.jsonl'), 'utf8').trim().split('\n');
   const runs = lines.map((line) => JSON.parse(line) as TrendLine);
-  const { tests, seconds } = runs.at(-1)?.searched ?? {
+  const { tests, seconds } = runs.findLast(({ searched }) => searched)?.searched ?? {
     tests: runs.length,
     seconds: runs.reduce((sum, one) => sum + one.seconds, 0),
   };
-  return { tests: (1000 * tests) / ms, seconds: (1000 * seconds) / ms };
+  return [(3.6e6 * tests) / ms, (1000 * seconds) / ms].map(Math.round);
 }
 
-/** The median of Raft's first seeded bugs. Each is looked for with one seed after another. */
+const BUGS = ['stale-read', 'ack-before-commit', 'vote-before-sync', 'compares-lengths', 'counts-old-terms'];
+
+/** The median of Raft's first seeded bugs. Each is looked for with one seed after another, until it has a report. */
 function timeToBug(project: string): number {
-  const bugs = [
-    'stale-read',
-    'ack-before-commit',
-    'vote-before-sync',
-    'compares-lengths',
-    'counts-old-terms',
-  ];
   const search = (bug: string): string =>
-    `for seed in {1..20}; do ${LABRYS} test raft --bug ${bug} --runtime sim --nemesis swarm --seed $seed; [ $? = 1 ] && break; done`;
-  return bugs.map((bug) => run(project, search(bug), /✗/).ms).toSorted((a, b) => a - b)[2] as number;
+    `for seed in {1..20}; do ${LABRYS} test raft --bug ${bug} --runtime sim --nemesis swarm --seed $seed --json --quiet; [ $? = 1 ] && break; done`;
+  return median(BUGS.map((bug) => run(project, search(bug), /"verdict":"violation"/).ms));
 }
 
-const ROWS: Readonly<Record<string, (project: string) => number>> = {
+const median = (numbers: readonly number[]): number =>
+  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] as number;
+
+const ROWS: Readonly<Record<string, (project: string) => number | readonly number[]>> = {
   'empty folder to the first verdict, ms': firstVerdict,
   'check of 100 operations, --json, ms': time('check history.jsonl --json', /"verdict":"pass"/),
   'check with a report, ms': time('check history.jsonl', /history\.jsonl: valid/),
   'local run of one second, ms': time('test ./idle.mjs --time 1s --seed 1', /is linearizable/),
-  'simulated tests in an hour': (project) => Math.round(3600 * night(project).tests),
-  'simulated seconds in a second': (project) => Math.round(night(project).seconds),
+  'simulated tests in an hour / seconds in a second': night,
   'until a seeded bug is found, ms': timeToBug,
   'load on etcd, operations/s': load('etcd'),
   'load on Redis, operations/s': load('redis'),
@@ -138,19 +135,23 @@ try {
   const checkOut = 'git archive "$0" | tar -x -C "$1" && cd "$1" && npm ci --ignore-scripts';
   execFileSync('bash', ['-c', checkOut, before, earlier], { cwd: root });
   const projects = [install(earlier, 'old'), install(root, 'new')];
+  // The first commands fill the compile cache.
+  for (const project of projects)
+    run(project, `${LABRYS} check history.jsonl && ${LABRYS} test raft --runtime sim --time 5s`);
   for (const [name, measure] of Object.entries(ROWS).filter(([row]) => new RegExp(rows).test(row))) {
-    const round = (): readonly number[] =>
+    const round = (): readonly (readonly number[])[] =>
       projects.map((project) => {
         // A run also writes a page of all earlier ones.
         rmSync(join(project, 'results'), { recursive: true, force: true });
-        return measure(project);
+        return [measure(project)].flat();
       });
-    // The first one fills the compile cache.
-    const figures = Array.from({ length: Number(rounds) + 1 }, round).slice(1);
-    const [old, now] = projects.map((_, i) => {
-      const sorted = figures.map((pair) => pair[i] as number).toSorted((a, b) => a - b);
-      return `${sorted[sorted.length >> 1]} (${sorted[0]} to ${sorted.at(-1)})`;
-    });
+    const figures = Array.from({ length: Number(rounds) }, round);
+    const [old, now] = projects.map((_, i) =>
+      figures[0]?.[i]
+        ?.map((__, part) => figures.map((pair) => pair[i]?.[part] as number))
+        .map((all) => `${median(all)} (${Math.min(...all)} to ${Math.max(...all)})`)
+        .join(' / '),
+    );
     console.log(`${name}: median ${old} at ${before}, ${now} now`);
   }
 } finally {
