@@ -16,6 +16,9 @@ is_local_run() {
   [ -e /proc/self/ns/net ] && [ -f "$script" ] && command -v perl > /dev/null
 }
 
+# By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
+heap=--initial-old-space-size=64
+
 if is_local_run "$@"; then
   # The processes that started this one for the user, as in launchers.ts: npx and its shell.
   if [ -n "${npm_execpath-}" ]; then
@@ -24,10 +27,12 @@ if is_local_run "$@"; then
     case $name in '('*sh')') LABRYS_DIES_WITH="$PPID $parent" ;; esac
     export LABRYS_DIES_WITH
   fi
-  # By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
-  heap=--initial-old-space-size=64
   # By default it optimises a function after 400 calls, which costs a short run 30 ms more than it saves.
   calls=--invocation-count-for-maglev=5000
   exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi
+case "$* " in "test "*"--runtime"[\ =]"sim "*)
+  # Its best compiler pays only after some twenty simulated tests. Calling it later saves a swarm of twelve 13 %.
+  exec node $heap --invocation-count-for-turbofan=200000 "$folder/bin.js" "$@" ;;
+esac
 exec node "$folder/bin.js" "$@"
