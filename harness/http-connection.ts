@@ -11,7 +11,7 @@ export interface HttpReply {
 }
 
 /** Less than most servers keep an idle connection. A request that is sent while the server closes it has an unknown outcome. */
-const IDLE_MS = 1_500;
+const IDLE_MS = 4_000;
 const MAX_HEAD_LENGTH = 2 ** 16;
 /** All sockets read into it. */
 const buffer = Buffer.allocUnsafeSlow(2 ** 16);
