@@ -130,11 +130,14 @@ const probe = join(folder, 'probe.mjs');
 const usage = join(folder, 'usage.json');
 writeFileSync(
   probe,
-  `import { writeFileSync } from 'node:fs';
+  `import { existsSync, readFileSync, writeFileSync } from 'node:fs';
    import { isMainThread } from 'node:worker_threads';
    if (isMainThread) process.on('exit', () => {
      const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
-     writeFileSync(${JSON.stringify(usage)}, JSON.stringify({ ms: (userCPUTime + systemCPUTime) / 1e3, mb: maxRSS / 1e3 }));
+     // On Linux, maxRSS is at least what the parent had.
+     const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : '';
+     const kB = /VmHWM:\\s*(\\d+)/.exec(status)?.[1] ?? maxRSS;
+     writeFileSync(${JSON.stringify(usage)}, JSON.stringify({ ms: (userCPUTime + systemCPUTime) / 1e3, mb: kB / 1e3 }));
    });`,
 );
 

@@ -35,6 +35,7 @@ export class LineScanner {
   #bytes: Uint8Array = new Uint8Array(1);
   #view: DataView = new DataView(new ArrayBuffer(0));
   #length = 0;
+  #decoded = { from: 0, to: 0, text: '' };
   #bytesBefore = 0;
   /** Where the current line begins, and where it ends, or −1 while that is not known. */
   #start = 0;
@@ -74,6 +75,7 @@ export class LineScanner {
   ): Torn | undefined {
     for (const block of blocksOf(this.#source)) {
       this.#bytesBefore += this.#length;
+      this.#decoded.to = 0;
       ({ bytes: this.#bytes, view: this.#view, length: this.#length } = block);
       try {
         if (!this.#eachInBlock(visit)) break;
@@ -178,7 +180,20 @@ export class LineScanner {
       if (bytes[at] === NEWLINE || at >= this.#length) return undefined;
       if (bytes[at] === SPACE || bytes[at] === TAB) first = at + 1;
     }
-    return this.#columns(first, fields) ? ascii(bytes, this.#start, first) : undefined;
+    return this.#columns(first, fields) ? this.#textBefore(first) : undefined;
+  }
+
+  /** The beginning of the current line. To decode some lines at once takes less time than to decode a part of each. */
+  #textBefore(end: number): string {
+    if (end === this.#start) return '';
+    if (end > this.#decoded.to) {
+      const to = Math.min(end + 2 ** 13, this.#length);
+      this.#decoded = { from: this.#start, to, text: ascii(this.#bytes, this.#start, to) };
+    }
+    const { from, to, text } = this.#decoded;
+    return text.length === to - from
+      ? text.slice(this.#start - from, end - from)
+      : ascii(this.#bytes, this.#start, end);
   }
 
   #columns(first: number, fields: readonly number[]): boolean {
