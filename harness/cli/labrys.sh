@@ -29,6 +29,8 @@ if is_local_run "$@"; then
   fi
   # By default it optimises a function after 400 calls, which costs a short run 30 ms more than it saves.
   calls=--invocation-count-for-maglev=5000
+  # At full speed, that would cost 6 %.
+  case "$* " in *"--rate"[\ =]"max "*) calls= ;; esac
   exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi
 case "$* " in "test "*"--runtime"[\ =]"sim "*)
