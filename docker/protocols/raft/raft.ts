@@ -308,9 +308,14 @@ class Raft implements Node<RaftMessages, RaftOperations> {
    */
   #mayBeCandidate(): boolean {
     const { index, configuration } = this.#log.latestConfiguration;
+    // A server that was added again receives old configurations, in which its node has its former id.
+    if (configuration.servers.some(({ node, id }) => node === this.#host.id && id !== this.#log.serverId))
+      return false;
     if (isVoter(configuration, this.#host.id)) return true;
     if (index <= this.#replica.commitIndex) return false;
-    return isVoter(this.#log.configurationAt(index - 1).configuration, this.#host.id);
+    return votersOf(this.#log.configurationAt(index - 1).configuration).some(
+      ({ node, id }) => node === this.#host.id && id === this.#log.serverId,
+    );
   }
 
   async #startElection(transfer = false): Promise<void> {

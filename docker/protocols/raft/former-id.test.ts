@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { runSimulation } from '../../../harness/simulation/loop.ts';
+import { timeOf } from '../../../harness/simulation/time.ts';
+import { Timeline } from '../../../harness/simulation/timeline.ts';
+import type { Host, MakeNode, Messages } from '../../kit/index.ts';
+import { World } from '../../kit/sim/world.ts';
+import protocol from './raft.ts';
+
+/** n2 is added again with id 7, and gets a snapshot whose only voter is n2 with this id. Then its leader falls silent. */
+async function roleAfterSnapshotWith(id: number): Promise<string | undefined> {
+  const configuration = { number: 3, servers: [{ node: 'n2', id, role: 'voter' }] };
+  const snapshot = { index: 24, term: 1, state: null, configuration };
+  const leader = (host: Host) => ({
+    start: () => void host.call('n2', 'installSnapshot', { term: 2, toId: 7, snapshot }),
+    peer: {},
+    client: {},
+  });
+  const raft = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
+  const timeline = new Timeline();
+  const make = (host: Host) => (host.id === 'n1' ? leader(host) : raft(host));
+  const world = new World({ timeline, seed: 1, nodes: ['n1', 'n2'], make, conditions: { jitterMs: 2 } });
+  return runSimulation(timeline, async () => {
+    for (const machine of world.machines.values()) machine.start();
+    await timeOf(timeline).sleep(2000);
+    return world.machine('n2').status?.role;
+  });
+}
+
+test('a server that was added again does not take the vote of its former id for its own', async () => {
+  expect(await roleAfterSnapshotWith(0)).toBe('follower');
+  expect(await roleAfterSnapshotWith(7)).toBe('leader');
+});
