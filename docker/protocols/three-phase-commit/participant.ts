@@ -34,6 +34,8 @@ export class Participant {
    * over since.
    */
   readonly #coordinators = new Map<Key, string>();
+  /** The transactions whose decision this node has stopped waiting for. */
+  readonly #overdue = new Set<Key>();
 
   constructor(
     host: Host<CommitMessages>,
@@ -101,7 +103,8 @@ export class Participant {
     if (state === 'commit' || state === 'abort') return state;
     if (this.#coordinator.isRunning(id)) return 'taken';
     if (recovering) return 'recovering';
-    void this.#coordinator.terminate(id);
+    // A node that has restarted asks at once, and does not know whether the coordinator is dead.
+    if (this.#overdue.has(id)) void this.#coordinator.terminate(id);
     return 'taken';
   }
 
@@ -112,6 +115,7 @@ export class Participant {
   async #finish(id: Key): Promise<void> {
     const { clock, peers, id: self } = this.#host;
     const coordinator = this.#coordinators.get(id);
+    if (this.#log.decision(id) === undefined) this.#overdue.add(id);
     for (; this.#log.decision(id) === undefined; await clock.sleep(RETRY_MS)) {
       if (this.#bug === 'timeouts-alone') return this.#decideAlone(id);
       for (const node of [

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { runSimulation } from '../../../harness/simulation/loop.ts';
+import { timeOf } from '../../../harness/simulation/time.ts';
+import { Timeline } from '../../../harness/simulation/timeline.ts';
+import type { MakeNode, Messages } from '../../kit/index.ts';
+import { World } from '../../kit/sim/world.ts';
+import protocol from './three-phase-commit.ts';
+
+test('a participant that restarts after its vote does not make another one replace a live coordinator', async () => {
+  const make = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
+  const [timeline, nodes] = [new Timeline(), ['n1', 'n2', 'n3', 'n4']];
+  const world = new World({ timeline, seed: 1, nodes, make, conditions: { jitterMs: 2, syncMs: 1 } });
+  const { sleep } = timeOf(timeline);
+  const answers = await runSimulation(timeline, async () => {
+    for (const machine of world.machines.values()) machine.start();
+    // The coordinator still waits for this vote.
+    world.setShaping([{ from: 'n4', to: 'n3', delayMs: 200 }]);
+    const decision = world.ask('n3', 'transact', 'x', [7, null]);
+    await sleep(50);
+    world.machine('n2').kill();
+    world.machine('n2').start();
+    await sleep(3000);
+    return Promise.all([decision, ...nodes.map((node) => world.ask(node, 'outcome', 'x', null))]);
+  });
+  expect(answers).toEqual(['commit', ...nodes.map(() => ['commit', 7])]);
+});
