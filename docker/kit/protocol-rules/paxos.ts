@@ -98,13 +98,17 @@ export const paxosRules =
         },
         accept({ key, ballot, value }, to) {
           const { promises, accepted } = stateOf(key, ballot);
-          // The promise of its own acceptor counts if it was among the first ones.
+          if (promises.size < majority)
+            broken(`proposed ${value} for ${key} with the promises of ${promises.size} acceptors`);
+          // It may have used all promises, or the first majority. Nothing shows whether that of its own acceptor was among those.
           const others = [...promises].flatMap(([node, proposal]) => (node === id ? [] : [proposal]));
-          const used = others.length >= majority ? others : [...promises.values()];
-          if (used.length < majority)
-            broken(`proposed ${value} for ${key} with the promises of ${used.length} acceptors`);
-          const required = mustPropose(used);
-          if (required !== undefined && required !== value)
+          const own = promises.has(id) ? [promises.get(id) ?? null] : [];
+          const quorums = [others, [...own, ...others]]
+            .filter(({ length }) => length >= majority)
+            .flatMap((all) => [all, all.slice(0, majority)]);
+          const values = quorums.map(mustPropose);
+          const [required] = values;
+          if (values.length > 0 && values.every((one) => one !== undefined && one !== value))
             broken(`proposed ${value} for ${key}, although ${required} may have been chosen`);
           return ({ ok }) => {
             if (ok && accepted.add(to).size + 1 >= majority) onChosen(key, value);
