@@ -1,0 +1,85 @@
+/**
+ * Looks for false accusations: `npm run bench -- odd-settings [RUNS] [FIRST_SEED] [PROTOCOLS]`. Each run is a short simulated test of a
+ * correct protocol, with a random size, load, duration, settings and faults. It fails if one has a violation or cannot run, and prints
+ * the command that repeats it.
+ */
+import { globSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { TestOptions } from '../harness/cli/test-command.ts';
+import { logUniform, seeded } from '../harness/random.ts';
+
+const CONDITION = '--conditions=@labrys/source';
+
+// The checkers are imported by the name of their package, which must lead to their source.
+if (!process.execArgv.includes(CONDITION))
+  process.execve?.(process.execPath, [process.execPath, CONDITION, ...process.argv.slice(1)], process.env);
+
+const { prepare } = await import('../harness/cli/prepare.ts');
+const { resultOfSimulated, simulateTest } = await import('../harness/cli/simulate.ts');
+
+/** The options that are numbers, with their limits. A swarm draws the others. */
+const RANGES: Readonly<Record<string, Readonly<Record<string, readonly [number, number]>>>> = {
+  raft: { pipeline: [1, 16], batch: [1, 256], transfer: [200, 20_000] },
+  leases: { lease: [500, 10_000] },
+  gossip: { k: [1, 8] },
+};
+const MOST_OPERATIONS = 1500;
+
+const all = globSync('*/system.ts', { cwd: join(import.meta.dirname, '../docker/protocols') }).map(dirname);
+const [runs = '160', first = '1', selection] = process.argv.slice(2);
+const protocols = selection?.split(',') ?? all.toSorted();
+
+async function drawOptions(protocol: string, seed: number): Promise<TestOptions> {
+  const random = seeded(seed).fork('odd settings');
+  const between = (low: number, high: number): number => Math.round(logUniform(low, high, random));
+  const option = Object.entries(RANGES[protocol] ?? {}).map(
+    ([name, range]) => `${name}=${between(...range)}`,
+  );
+  const swarm = { runtime: 'sim', nemesis: 'swarm', seed: String(random.below(2 ** 31)), option } as const;
+  const { system, settings } = await prepare(protocol, swarm);
+  const seconds = between(3, 40);
+  return {
+    ...swarm,
+    nodes: String(Math.max(system.minNodes?.(settings) ?? 1, 1 + random.below(9))),
+    clients: String(between(1, 90)),
+    rate: String(between(5, Math.min(1000, MOST_OPERATIONS / seconds))),
+    time: `${seconds}s`,
+    outages: random.below(4) === 0,
+    quorum: random.pick(['mix', 'always', 'never'] as const),
+  };
+}
+
+/** A third of the runs have the faults of two swarms together. */
+async function prepareRun(protocol: string, seed: number): ReturnType<typeof prepare> {
+  const options = await drawOptions(protocol, seed);
+  const one = await prepare(protocol, options);
+  if (seeded(seed).below(3) > 0) return one;
+  const { name: workload, options: chosen } = one.plan.workload;
+  const same = {
+    ...options,
+    workload,
+    with: Object.entries(chosen).map(([name, value]) => `${name}=${String(value)}`),
+    option: Object.entries(one.settings.options).map(([name, value]) => `${name}=${value}`),
+  };
+  const other = await prepare(protocol, { ...same, seed: String(seed) });
+  const faults = [one, other].flatMap(
+    ({ plan }) => /--nemesis (\S+)/.exec(plan.reproduce)?.[1]?.split(',') ?? [],
+  );
+  return faults.length === 0 ? one : prepare(protocol, { ...same, nemesis: [...new Set(faults)].join(',') });
+}
+
+const counts = { pass: 0, undecided: 0, violation: 0, 'could-not-run': 0 };
+for (let seed = Number(first); seed < Number(first) + Number(runs); seed++) {
+  const prepared = await prepareRun(protocols[seed % protocols.length] as string, seed);
+  const { verdict, checks, evidence } = resultOfSimulated(prepared, await simulateTest(prepared));
+  counts[verdict]++;
+  if (verdict === 'pass' || verdict === 'undecided') continue;
+  const anomaly = checks.find(({ valid }) => valid === false)?.anomalies[0];
+  console.log(`${verdict}: ${anomaly?.explanation ?? evidence[0]?.seen}\n  ${prepared.plan.reproduce}`);
+  process.exitCode = 1;
+}
+console.log(
+  Object.entries(counts)
+    .map(([verdict, count]) => `${count} ${verdict}`)
+    .join(', '),
+);
