@@ -8,6 +8,11 @@ const MAX_KINDS = 100;
 export class Kinds {
   readonly #counts = new Map<string, { count: number }>();
 
+  /** The kinds that have occurred. */
+  get names(): readonly string[] {
+    return [...this.#counts.keys()];
+  }
+
   /**
    * Count an event, `seconds` after the counting began. Returns its weight: if each event is chosen with `rate` times its weight as
    * probability, then about `rate` events are chosen per second.

@@ -140,8 +140,9 @@ class Registers implements OperationGenerator<RegisterOps> {
     this.#keys = new RotatingKeys(options, random, () => ({}));
   }
 
-  next({ process, random, readOnly }: Turn): Invocation<RegisterOps> {
+  next({ process, random, readOnly, written }: Turn): Invocation<RegisterOps> {
     const { read, write, cas } = this.#options;
+    if (written !== undefined && read > 0) return { f: 'read', key: written };
     const choice = random.fraction() * (readOnly && read > 0 ? read : read + write + cas);
     if (choice < read && random.fraction() < REVISIT_SHARE)
       return { f: 'read', key: keyName(random.below(this.#keys.created)) };

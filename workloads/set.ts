@@ -1,6 +1,6 @@
 import { setFull, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Workload } from '../harness/workload.ts';
+import type { OperationGenerator, Workload } from '../harness/workload.ts';
 import { finalReads } from './shared/final-reads.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { readAfterAdd } from './shared/read-after-add.ts';
@@ -48,15 +48,15 @@ const set: Workload<SetOps, SetOptions> = {
 
 export default set;
 
-function* adds(
-  sets: number,
-  read: number,
-  random: Random,
-): Iterable<{ f: 'add'; key: string; value: number } | { f: 'read'; key: string }> {
-  for (let element = 1; ;) {
-    const key = setName(random.below(sets));
-    yield random.fraction() < read ? { f: 'read', key } : { f: 'add', key, value: element++ };
-  }
+function adds(sets: number, read: number, random: Random): OperationGenerator<SetOps> {
+  let element = 1;
+  return {
+    next({ written }) {
+      if (written !== undefined && read > 0) return { f: 'read', key: written };
+      const key = setName(random.below(sets));
+      return random.fraction() < read ? { f: 'read', key } : { f: 'add', key, value: element++ };
+    },
+  };
 }
 
 const setName = (number: number): string => `s${number}`;

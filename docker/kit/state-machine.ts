@@ -25,10 +25,11 @@ export type Step =
 
 /**
  * After how many further entries of the log a node takes its next snapshot, `position` being that of the last
- * one. The number is low, so that a short test covers many, and grows with the log, because the state that a
+ * one. The number is low, and at first very low, so that a short and quiet test covers many. It grows with the log, because the state that a
  * snapshot contains may grow as well.
  */
-export const entriesUntilSnapshot = (position: number): number => 128 + Math.floor(position / 64);
+export const entriesUntilSnapshot = (position: number): number =>
+  Math.floor(Math.min(24 + position / 3, 128 + position / 64));
 
 interface SavedState {
   readonly applied: readonly [count: number, hash: number];

@@ -4,6 +4,7 @@ import type { System } from '../system.ts';
 import { parsePairs, systemOptions } from './options.ts';
 import { workloadIn } from '../bound-workload.ts';
 import { loadWorkload, type AnyWorkload } from './plugins.ts';
+import { sortOfTest } from './swarm.ts';
 import type { TestOptions } from './test-command.ts';
 
 /**
@@ -15,15 +16,25 @@ const RARE_SIZES = { small: [1, 2, 3], large: [6, 8, 9] } as const;
 const CLIENTS = [8, 20, 30] as const;
 /** Simulated operations per second. Some orders of events need a busy cluster, and others a quiet one. */
 const RATES = [10, 30, 30, 30, 30, 100, 100, 100, 100, 100, 300, 1000] as const;
-/** With a rate that the seed has drawn, a simulated test is shortened to this many operations. */
-const MOST_OPERATIONS = 4000;
+/** See {@link sortOfTest}. Many clients, because those of nodes outside the majority are blocked. */
+const SHIFTING = {
+  sizes: [3, 3, 3, 3, 3, 5, 5, 4],
+  rates: [30, 30, 40, 60],
+  clients: 30,
+  workloads: [0, 0, 0, 0, 1, 1, 1, 2],
+} as const;
+/** With a rate that the seed has drawn, a simulated test is shortened to this many operations times nodes. */
+const MOST_WORK = 12_000;
+const MIN_SECONDS = 3;
 
 /**
  * Let the seed choose everything that the command line leaves open: the workload and its settings, the
  * system's settings, the number of nodes and of clients, and in the simulation the rate. Many bugs need one particular shape of test. The
  * result contains all choices as options, so that the command that repeats the run contains them as well.
  */
-export async function drawTest(system: System, given: TestOptions, seed: number): Promise<TestOptions> {
+export async function drawTest(system: System, given: TestOptions, ofRun: number): Promise<TestOptions> {
+  const { runtime = 'local', quorum = 'mix' } = given;
+  const { isShifting, turn: seed } = sortOfTest(ofRun, runtime);
   const drawn = (values: Readonly<Record<string, readonly unknown[] | undefined>>, name: string): string[] =>
     Object.entries(values).map(([option, choices = []]) => {
       return `${option}=${String(drawInTurn(choices, `${name} ${option}`, seed))}`;
@@ -38,12 +49,11 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
     const names = Object.keys(parsePairs('', explicit));
     return [...pairs.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`))), ...explicit];
   };
-  const { runtime = 'local' } = given;
   // The size of a real product may be part of its design, and over ssh the machines determine it.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
   const option = withDrawn(drawn(systemVariations, 'option'), given.option ?? []);
   const options = systemOptions(system, parsePairs('--option', option));
-  const chosen = given.workload ?? drawWorkload(system, options, seed);
+  const chosen = given.workload ?? drawWorkload(system, options, seed, isShifting);
   const alias = system.workloads?.[chosen ?? ''];
   const name = alias?.workload ?? chosen;
   const { variations = {} } =
@@ -52,7 +62,8 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
       : ((workloadIn(system, name) as AnyWorkload | undefined) ?? (await loadWorkload(name)));
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
   const size =
-    (runtime === 'sim' ? drawInTurn(SIZES.sim, 'nodes', seed) : undefined) ?? pickInTurn(SIZES.real, seed);
+    (runtime === 'sim' ? drawInTurn(isShifting ? SHIFTING.sizes : SIZES.sim, 'nodes', seed) : undefined) ??
+    pickInTurn(SIZES.real, seed);
   const nodes = hasFixedSize
     ? undefined
     : String(
@@ -64,10 +75,13 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
   return {
     outages: true,
     ...given,
+    ...(isShifting && quorum === 'mix' && { quorum: 'always' }),
     ...(chosen !== undefined && { workload: chosen }),
     ...(nodes !== undefined && given.nodes === undefined && { nodes }),
-    clients: given.clients ?? String(drawInTurn(CLIENTS, 'clients', seed)),
-    ...(runtime === 'sim' && given.rate === undefined && drawRate(given.time, seed)),
+    clients: given.clients ?? String(isShifting ? SHIFTING.clients : drawInTurn(CLIENTS, 'clients', seed)),
+    ...(runtime === 'sim' &&
+      given.rate === undefined &&
+      drawRate(isShifting ? SHIFTING.rates : RATES, given.time, Number(given.nodes ?? nodes) || 3, seed)),
     option,
     with: withDrawn(drawn(variations, 'with'), [
       ...Object.entries(alias?.with ?? {}).map(([name, value]) => `${name}=${value}`),
@@ -76,9 +90,14 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
   };
 }
 
-function drawRate(time: string | undefined, seed: number): Pick<TestOptions, 'rate' | 'time'> {
-  const rate = drawInTurn(RATES, 'rate', seed) as number;
-  const mostMs = Math.round(MOST_OPERATIONS / rate) * 1000;
+function drawRate(
+  rates: readonly number[],
+  time: string | undefined,
+  nodes: number,
+  seed: number,
+): Pick<TestOptions, 'rate' | 'time'> {
+  const rate = drawInTurn(rates, 'rate', seed) as number;
+  const mostMs = Math.max(MIN_SECONDS, Math.round(MOST_WORK / Math.max(3, nodes) / rate)) * 1000;
   const isLong = time !== undefined && parseDuration(time, '--time') > mostMs;
   return { rate: String(rate), ...(isLong && { time: printDuration(mostMs) }) };
 }
@@ -87,11 +106,14 @@ function drawWorkload(
   { clients, swarmWorkloads }: System,
   options: Readonly<Record<string, string>>,
   seed: number,
+  isShifting: boolean,
 ): string | undefined {
   const workloads = (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ?? [
     ...new Set(clients.map(({ workload }) => workload)),
   ];
   const [first, ...others] = workloads;
+  // Shifting tests lose single writes, which the second workload, usually `set`, never overwrites.
+  if (isShifting) return workloads[drawInTurn(SHIFTING.workloads, 'workload', seed) as number] ?? first;
   // The first one finds most, so it gets five of eight seeds. In the simulation, the others get each kind of faults once.
   const position = (seed % 8) - 2;
   return position < 0 || position > 2 || others.length === 0

@@ -38,7 +38,7 @@ function optionsIn(command: string): TestOptions {
 
 test('the seed of a swarm draws the whole test, and the command that repeats it contains all of it', async () => {
   const seen = new Map<string, Set<unknown>>();
-  for (let seed = 1; seed <= 5; seed++) {
+  for (let seed = 5; seed <= 17; seed++) {
     const options = { runtime: 'sim', time: '5s', nemesis: 'swarm', seed: String(seed) } as const;
     const { plan } = await prepare('raft', options);
     const { run: _, ...again } = (await prepare('raft', optionsIn(plan.reproduce))).plan;
@@ -47,10 +47,9 @@ test('the seed of a swarm draws the whole test, and the command that repeats it 
     for (const [what, value] of Object.entries({ workload: workload.name, nodes: nodes.length, clients }))
       seen.set(what, (seen.get(what) ?? new Set()).add(value));
   }
-  // Seeds 2 to 4 have others than the first one.
   expect(seen.get('workload')).toContain('register');
-  expect(seen.get('workload')?.size).toBe(4);
-  expect(seen.get('nodes')).toEqual(new Set([3, 4, 5]));
+  expect(seen.get('workload')?.size).toBe(5);
+  expect([...(seen.get('nodes') ?? [])]).toEqual(expect.arrayContaining([3, 4, 5]));
   expect(seen.get('clients')?.size).toBeGreaterThan(1);
 });
 

@@ -19,6 +19,8 @@ export interface SimulatedRun {
   readonly history: History;
   readonly marks: readonly Mark[];
   readonly verdicts: readonly Verdict[];
+  /** See {@link DriveSummary.events}. */
+  readonly events: number;
   /** The contents of `history.jsonl`. */
   readonly text: string;
 }
@@ -79,11 +81,12 @@ async function simulateOnce(prepared: PreparedTest, folder: string): Promise<Sim
   const { plan, workload, environment } = prepared;
   if (folder !== '') mkdirSync(folder, { recursive: true });
   const recorder = memoryRecorder(environment.time);
-  await environment.run(async () => {
+  const events = await environment.run(async () => {
     await using cluster = await provision(prepared, folder);
-    const { failure } = await driveQuietly(prepared, cluster, recorder);
+    const { failure, events: count } = await driveQuietly(prepared, cluster, recorder);
     if (failure instanceof ClientError) throw failure;
     if (failure !== undefined) recorder.mark('failed', failure.message);
+    return count;
   });
   await checkLogs(prepared, folder, recorder);
   const bytes = recorder.bytes();
@@ -102,6 +105,7 @@ async function simulateOnce(prepared: PreparedTest, folder: string): Promise<Sim
   return {
     history,
     marks,
+    events,
     verdicts,
     get text() {
       return String(bytes);

@@ -17,12 +17,16 @@ test('the seed determines a swarm, and three consecutive seeds get the three kin
     for (const name of names) seen.add(name);
     expect(names.some((name) => scenarios.includes(name))).toBe(seed % 3 === 2);
     if (seed % 3 === 0) expect(names).toEqual(expect.arrayContaining(['kill', 'partition', 'pause']));
-    if (seed % 3 === 1) expect(names.length).toBeLessThanOrEqual(names[0] === 'membership' ? 4 : 3);
+    if (seed % 3 === 0) expect(names).toContain('slow-disk');
+    if (seed % 3 === 2) expect(names).toContain('shifting-majorities');
+    if (seed % 3 !== 1) continue;
+    if (names[0] === 'membership') expect(names).toEqual(['membership', 'kill', 'partition', 'pause']);
+    else expect(names.length).toBeLessThanOrEqual(3);
   }
   expect(seen.size).toBe(faults.length);
 });
 
-test('fifteen consecutive seeds have every scenario, and in the simulation four', () => {
+test('fifteen consecutive seeds have every scenario, and in the simulation twelve', () => {
   const missing = (seeds: number, runtime: 'real' | 'sim'): string[] => {
     const seen = new Set(
       Array.from({ length: seeds }, (_, i) => randomSwarm(faults, 300 + i, runtime)).flatMap((some) =>
@@ -32,14 +36,24 @@ test('fifteen consecutive seeds have every scenario, and in the simulation four'
     return scenarios.filter((name) => !seen.has(name));
   };
   expect(missing(15, 'real')).toEqual([]);
-  expect(missing(4, 'sim')).toEqual([]);
+  expect(missing(12, 'sim')).toEqual([]);
+});
+
+test('two of three simulated tests are shifting, and members shift in a third of those if they can', () => {
+  const count = (supported: typeof faults, name: string): number =>
+    Array.from({ length: 18 }, (_, seed) => randomSwarm(supported, seed, 'sim')).filter((some) =>
+      some.some((fault) => fault.name === name),
+    ).length;
+  expect([count(faults, 'shifting-majorities'), count(faults, 'shifting-members')]).toEqual([8, 4]);
+  const withFixedMembers = faults.filter(({ name }) => name !== 'shifting-members');
+  expect(count(withFixedMembers, 'shifting-majorities')).toBe(12);
 });
 
 test('without scenarios, consecutive seeds have all main faults', () => {
   const others = faults.filter(({ name }) => !scenarios.includes(name));
   for (const [runtime, seeds] of [
     ['real', 9],
-    ['sim', 12],
+    ['sim', 36],
   ] as const) {
     const focused = Array.from({ length: seeds }, (_, seed) => randomSwarm(others, seed, runtime)).filter(
       (some) => some.length <= 3,

@@ -24,17 +24,48 @@ const KINDS: Readonly<Record<'sim' | 'real', readonly Kind[]>> = {
 };
 /**
  * Members and connections change at no other time. Broken connections lose messages whose sender and receiver continue, and most
- * protocols have code for that alone.
+ * protocols have code for that alone. A slow disk widens the time in which a crash can interrupt a write.
  */
-const ALWAYS_IN_BROAD: ReadonlySet<string> = new Set([MEMBERSHIP, 'reset', 'clock']);
+const ALWAYS_IN_BROAD: ReadonlySet<string> = new Set([MEMBERSHIP, 'reset', 'clock', 'slow-disk']);
 const OTHER_FAULTS = [1, 2, 4] as const;
 const SCENARIOS = 3;
 
-/** Select random faults for a run. Consecutive seeds get all {@link KINDS}. */
+/** The scenarios that fill two of three simulated tests. The second one, if it is supported, gets a third of those. */
+const SHIFTING = ['shifting-majorities', 'shifting-members'] as const;
+
+/**
+ * Of three consecutive seeds in the simulation, two draw a *shifting* test: a small cluster under one of {@link SHIFTING}. Such a test is
+ * cheap, and has most changes of leader. `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
+ */
+export function sortOfTest(seed: number, runtime: string): { isShifting: boolean; turn: number } {
+  if (runtime !== 'sim') return { isShifting: false, turn: seed };
+  const [round, place] = [Math.floor(seed / 3), seed % 3];
+  return place === 2 ? { isShifting: false, turn: round } : { isShifting: true, turn: 2 * round + place };
+}
+
+/** Select random faults for a run. */
 export function randomSwarm(
   supported: readonly Fault[],
   seed: number,
   runtime: keyof typeof KINDS = 'real',
+): readonly Fault[] {
+  const { isShifting, turn } = sortOfTest(seed, runtime);
+  const shifting = SHIFTING.flatMap((name) => supported.filter((fault) => fault.name === name));
+  if (isShifting && shifting.length > 0) return turn % 3 === 2 ? shifting.slice(-1) : shifting.slice(0, 1);
+  const mixed = mixedSwarm(
+    supported.filter((fault) => !shifting.includes(fault)),
+    turn,
+    runtime,
+  );
+  // On real nodes, no other fault makes packets late by seconds, or a majority change just after a write.
+  return runtime === 'real' && mixed.some(isScenario) ? [...shifting, ...mixed] : mixed;
+}
+
+/** Consecutive seeds get all {@link KINDS}. */
+function mixedSwarm(
+  supported: readonly Fault[],
+  seed: number,
+  runtime: keyof typeof KINDS,
 ): readonly Fault[] {
   const random = seeded(seed).fork('swarm');
   const scenarios = supported.filter(isScenario);

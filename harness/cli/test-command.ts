@@ -2,8 +2,8 @@ import { Command, Option } from 'commander';
 import type { Quorum } from '../fault.ts';
 import type { RuntimeName } from '../runtime.ts';
 
-/** The default of `--time`, and that of a simulated swarm: twelve tests, one of each size and rate. */
-export const TIME = { test: '30s', swarm: '3m' } as const;
+/** The default of `--time`, and that of a simulated swarm: 48 tests, or fewer if they are expensive. */
+export const TIME = { test: '30s', swarm: '12m' } as const;
 /** The defaults of `labrys errors`. */
 export const ERRORS_DEFAULTS = { time: '90s', deadline: '10s', wait: '30s' } as const;
 
@@ -51,7 +51,7 @@ export function testCommand(): Command {
     workload:
       'operations to invoke and consistency models to check (default: register, or the system’s first)',
     nemesis: 'none',
-    time: `${TIME.test}; a simulated swarm: ${TIME.swarm}`,
+    time: `${TIME.test}; a simulated swarm: up to ${TIME.swarm}`,
     deadline: '3s',
   })
     .option(

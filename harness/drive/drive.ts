@@ -78,6 +78,7 @@ function emptySummary({ plan }: DriveRequest): DriveSummary {
     faults: { planned, confirmed: 0, unconfirmed: 0, skipped: 0, missed: planned },
     crashes: [],
     loop: { p99Ms: 0, maxMs: 0, coarse: false },
+    events: 0,
     seconds: 0,
   };
 }

@@ -1,4 +1,4 @@
-import type { Operations, Outcome } from 'knossos-js';
+import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
 import type { Phase } from '../plan/plan.ts';
@@ -202,15 +202,20 @@ export class Load {
    * In the main phase, let an idle client of one of these nodes read, if the workload has reads. The last idle client is left for
    * later, because a node that is cut off may block it. Returns whether an operation was invoked.
    */
-  readAt(isWanted: (node: string) => boolean): boolean {
+  readAt(isWanted: (node: string) => boolean, written?: Key): boolean {
     if (this.#phase?.name !== 'main' || this.#request.reads.size === 0) return false;
     const wanted = this.#idle.filter(({ node, done }) => !done && isWanted(node.name));
     if (wanted.length < 2 || this.clients.isLimited(this.#time.now())) return false;
     const worker = this.#suspectRandom.pick(wanted);
     this.#idle.splice(this.#idle.indexOf(worker), 1);
-    if (this.#tryInvoke(worker, true)) return true;
+    if (this.#tryInvoke(worker, true, written)) return true;
     this.#idle.push(worker);
     return false;
+  }
+
+  /** A node that has been replaced without its knowledge shows it only to a read of what its successor has written. */
+  #readEverywhere(written: Key | undefined): void {
+    for (const { name } of this.#request.nodes) this.readAt((node) => node === name, written);
   }
 
   /** Open-loop load: operations arrive at the given rate, however slow the replies are. */
@@ -300,7 +305,7 @@ export class Load {
   /**
    * Invoke the worker's next operation. Returns false if the source has none now, or if the worker must wait.
    */
-  #tryInvoke(worker: ClientWorker, prefersRead = false): boolean {
+  #tryInvoke(worker: ClientWorker, prefersRead = false, written?: Key): boolean {
     const phase = this.#phase;
     const { client } = worker;
     if (phase === undefined || phase.stopped || worker.done || client === undefined) return false;
@@ -312,7 +317,8 @@ export class Load {
       const { process, node } = worker;
       const isBlocked = !this.clients.allowsBlockedWrites && this.#blockedWrites.isLimitReached(node, now);
       const readOnly = prefersRead || isBlocked || this.clients.isReadOnly(node);
-      const next = this.#nextFor(client, source, { process, node: node.name, time: now, random, readOnly });
+      const turn: Turn = { process, node: node.name, time: now, random, readOnly };
+      const next = this.#nextFor(client, source, written === undefined ? turn : { ...turn, written });
       if (next === 'wait') return false;
       if (next === 'done') {
         worker.done = true;
@@ -498,6 +504,7 @@ export class Load {
     if (type === 'ok' && !this.#request.reads.has(f)) {
       this.#acknowledgedWrites++;
       this.#request.moments.happened(`${f} was acknowledged`, operation.worker.node.name);
+      if (this.#request.suspects.takeChange()) this.#time.after(0, () => this.#readEverywhere(key));
       this.#request.onWrite?.(f, operation.deadline - this.#request.deadlineMs * 1e6);
     }
     this.#counts[type === 'ok' ? 'ok' : type === 'fail' ? 'failed' : 'unknown']++;

@@ -33,10 +33,15 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
   const request = <T>(work: (context: MembershipContext) => Promise<T>): Promise<T> =>
     withTimeout(time, changeTimeoutMs, undefined, (signal) => work({ settings, time, signal, nodes }));
 
-  const viaAnother = <T>(node: Node, what: string, work: (at: Node) => Promise<T>): Promise<T> =>
+  const viaAnother = <T>(
+    node: Node,
+    first: Node | undefined,
+    what: string,
+    work: (at: Node) => Promise<T>,
+  ): Promise<T> =>
     askAnyOf(
       time,
-      nodes.filter((one) => one !== node),
+      nodes.filter((one) => one !== node).toSorted((a, b) => Number(b === first) - Number(a === first)),
       what,
       work,
     );
@@ -45,11 +50,16 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
    * Repeated if the new node's process ends, because it could not reach a member, or because another node
    * joined in the meantime.
    */
-  const addAndStart = async (node: Node, as: MemberRole, note?: FaultContext['note']): Promise<void> => {
+  const addAndStart = async (
+    node: Node,
+    as: MemberRole,
+    note?: FaultContext['note'],
+    first?: Node,
+  ): Promise<void> => {
     for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
       note?.(`kill ${node.name}, ${AS_NEW} ${as}`, [node.name]);
       await node.kill();
-      await viaAnother(node, `add ${node.name}`, (at) =>
+      await viaAnother(node, first, `add ${node.name}`, (at) =>
         request((context) => membership.add(node, at, context, as)),
       );
       await node.start();
@@ -66,16 +76,17 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
     learners: membership.promote !== undefined,
     list: (at) => request((context) => membership.list(at, context)),
     remove: (node, at) => request((context) => membership.remove(node, at, context)),
-    async join(node, as, note) {
-      const current = await viaAnother(node, 'list the members', members.list);
+    async join(node, as, note, first) {
+      const current = await viaAnother(node, first, 'list the members', members.list);
       const member = current.find((one) => one.node === node.name);
       const { promote } = membership;
       if (member?.role === 'learner' && as === 'voter' && promote && (await node.state()) === 'running') {
-        await viaAnother(node, `promote ${node.name}`, (at) =>
+        await viaAnother(node, first, `promote ${node.name}`, (at) =>
           request((context) => promote.call(membership, node, at, context)),
         );
         await untilReady(readiness, node, never);
-      } else if (member?.role !== as || !(await isReady(readiness, node))) await addAndStart(node, as, note);
+      } else if (member?.role !== as || !(await isReady(readiness, node)))
+        await addAndStart(node, as, note, first);
     },
   };
   return members;
@@ -92,7 +103,13 @@ export async function restoreMembers(
   if (members === undefined || nodes.length < 2) return;
   for (const node of nodes) {
     const others = nodes.filter((one) => one !== node);
-    const current = await askAnyOf(readiness.time, others, 'list the members', members.list);
+    const current = await askAnyOf(readiness.time, [...others, node], 'list the members', async (at) => {
+      const listed = await members.list(at);
+      // A removed node may not know of its removal. But nobody else can answer for the only voter.
+      if (at === node && listed.some((one) => one.role === 'voter' && one.node !== node.name))
+        throw new Error(`only ${node.name} answers`);
+      return listed;
+    });
     const member = current.find((one) => one.node === node.name);
     if (member?.role === 'voter') continue;
     log({

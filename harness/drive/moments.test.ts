@@ -35,3 +35,20 @@ test('without events, the wait ends after 1.5 s', async () => {
   const ended = await time.run(async () => [await new Moments(time).next(seeded(1), signal), time.now()]);
   expect(ended).toEqual([undefined, 1.5e9]);
 });
+
+test('a wait for one kind ends at the next event of that kind, however rare it is', async () => {
+  const time = virtualTime();
+  const waitedMs = await time.run(async () => {
+    const moments = new Moments(time);
+    for (const kind of ['append', 'vote']) moments.happened(kind, 'n1');
+    const all = Array.from({ length: 200 }, async (_, seed) => {
+      await moments.nextOfOneKind(seeded(seed), 1000, signal);
+      return time.now() / 1e6;
+    });
+    for (let ms = 1; ms <= 500; ms++)
+      time.after(ms, () => moments.happened(ms < 500 ? 'append' : 'vote', 'n1'));
+    return Promise.all(all);
+  });
+  expect(waitedMs.filter((ms) => ms >= 500).length / 200).toBeCloseTo(0.5, 0.5);
+  expect(waitedMs.filter((ms) => (ms > 101 && ms < 500) || ms > 600)).toEqual([]);
+});

@@ -28,7 +28,10 @@ export class Moments {
   readonly #time: Time;
   readonly #began: number;
   readonly #kinds = new Kinds();
-  readonly #waiting = new Set<{ random: Random; end: (kind: string, node: string) => void }>();
+  readonly #waiting = new Set<(kind: string, weight: number, nodes: readonly string[]) => void>();
+
+  /** How many events there have been. */
+  count = 0;
 
   constructor(time: Time) {
     this.#time = time;
@@ -37,24 +40,43 @@ export class Moments {
 
   /** @param sender for a message that has arrived at `node`. */
   happened(kind: string, node: string, sender = node): void {
+    this.count++;
     const weight = this.#kinds.weigh(kind, (this.#time.now() - this.#began) / 1e9);
     if (this.#waiting.size === 0) return;
-    for (const { random, end } of this.#waiting)
-      if (random.fraction() < Math.min(MAX_CHANCE, PER_SECOND * weight))
-        end(kind, random.pick([node, sender]));
+    for (const offer of this.#waiting) offer(kind, weight, [node, sender]);
   }
 
   /**
    * Wait for an event, of each kind as likely as of any other, and in half of the cases up to 100 ms longer. Resolves with
    * `undefined` if none was chosen in time, or the signal is aborted.
    */
-  async next(random: Random, signal: AbortSignal): Promise<Moment | undefined> {
+  next(random: Random, signal: AbortSignal): Promise<Moment | undefined> {
+    const isChosen = (_: string, weight: number): boolean =>
+      random.fraction() < Math.min(MAX_CHANCE, PER_SECOND * weight);
+    return this.#wait(isChosen, random, MAX_WAIT_MS, signal);
+  }
+
+  /** As {@link next}, but the kind is chosen beforehand. That suits a caller who has just provoked rare events, such as an election. */
+  async nextOfOneKind(random: Random, withinMs: number, signal: AbortSignal): Promise<void> {
+    const { names } = this.#kinds;
+    const wanted = names[random.below(names.length)];
+    await this.#wait((kind) => kind === wanted, random, withinMs, signal);
+  }
+
+  async #wait(
+    isChosen: (kind: string, weight: number) => boolean,
+    random: Random,
+    withinMs: number,
+    signal: AbortSignal,
+  ): Promise<Moment | undefined> {
     const afterMs = random.fraction() < 0.5 ? 0 : Math.round(logUniform(...AFTER_MS, random));
     const { promise, resolve } = Promise.withResolvers<Moment>();
-    const waiter = { random, end: (kind: string, node: string) => resolve({ kind, node, afterMs }) };
-    this.#waiting.add(waiter);
-    const moment = await withTimeout(this.#time, MAX_WAIT_MS, signal, () => promise).catch(() => undefined);
-    this.#waiting.delete(waiter);
+    const offer = (kind: string, weight: number, nodes: readonly string[]): void => {
+      if (isChosen(kind, weight)) resolve({ kind, node: random.pick(nodes), afterMs });
+    };
+    this.#waiting.add(offer);
+    const moment = await withTimeout(this.#time, withinMs, signal, () => promise).catch(() => undefined);
+    this.#waiting.delete(offer);
     if (moment && afterMs > 0) await this.#time.sleep(afterMs, signal).catch(() => {});
     return moment;
   }

@@ -582,6 +582,8 @@ export class Nemesis {
       recordElection: (ms) => void this.#electionsMs.push(ms),
       inRole: (role, among) => monitor.inRole(role, signal, among),
       acknowledgedWrites: this.#request.acknowledgedWrites,
+      successorMs: this.#request.successorMs,
+      nextEvent: (withinMs) => this.#request.moments.nextOfOneKind(random, withinMs, signal),
       clients: this.#request.clients(),
       ...this.#request.features,
       note: (what, nodes) =>

@@ -66,6 +66,8 @@ export interface DriveSummary {
   readonly faults: FaultCounts;
   /** Nodes that crashed without a fault. */
   readonly crashes: readonly Crash[];
+  /** The number of writes and changes of role, and in the simulation of messages between nodes. */
+  readonly events: number;
   readonly loop: LoopDelay;
   /** From the start of the main phase to the end of the run. */
   readonly seconds: number;

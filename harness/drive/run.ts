@@ -43,6 +43,7 @@ export class Run {
   readonly #request: DriveRequest;
   readonly #random: Random;
   readonly #began: number;
+  readonly #moments: Moments;
   readonly #monitor: NodeMonitor;
   readonly #nemesis: Nemesis;
   readonly #load: Load;
@@ -70,6 +71,7 @@ export class Run {
     const { plan, cluster, workload, journal = noJournal } = request;
     const isSimulated = request.settings.runtime === 'sim';
     this.#request = request;
+    this.#moments = moments;
     this.#random = seeded(plan.seed);
     this.#began = request.time.now();
     this.#readiness = {
@@ -158,6 +160,7 @@ export class Run {
       faults: this.#nemesis.counts,
       crashes: this.#monitor.crashes,
       loop,
+      events: this.#moments.count,
       seconds: (time.now() - this.#began) / 1e9,
     };
   }

@@ -3,6 +3,7 @@ import type { Time } from '../time.ts';
 
 /** How long a node is suspect after a change. */
 const SUSPECT_MS = 500;
+const CHANGES: ReadonlySet<string> = new Set(['fault', 'heal', 'step', 'role']);
 
 /**
  * The nodes that are most likely to answer with outdated values: those that are cut off, or have just been restarted, resumed or
@@ -13,18 +14,28 @@ export class SuspectNodes {
   /** Until when, in ns. */
   readonly #until = new Map<string, number>();
 
+  #hasChanged = false;
+
   constructor(time: Time) {
     this.#time = time;
   }
 
   /** Returns the nodes that have become suspect. */
   marked(name: string, { nodes = [], details }: MarkExtra = {}): readonly string[] {
+    this.#hasChanged ||= CHANGES.has(name);
     const isCut = name === 'fault' && details?.['cuts'] !== undefined;
     if (!isCut && name !== 'heal' && name !== 'role') return [];
     for (const node of nodes)
       if (name !== 'role' || this.#until.get(node) !== Infinity)
         this.#until.set(node, isCut ? Infinity : this.#time.now() + SUSPECT_MS * 1e6);
     return nodes;
+  }
+
+  /** Whether a fault has begun or ended, or a role has changed, since the last call. Any node may then miss the next write. */
+  takeChange(): boolean {
+    const hasChanged = this.#hasChanged;
+    this.#hasChanged = false;
+    return hasChanged;
   }
 
   has(node: string): boolean {

@@ -12,6 +12,8 @@ const MAX_CHANCE = 0.2;
 const WORST_DISK = 4;
 /** At this many syncs per second, slow ones are twice as frequent as on an idle disk. */
 const BUSY_SYNCS = 100;
+/** With uneven disks, each one is slow in this share of all periods, so that its peers finish a write before it does. */
+const UNEVEN = { periodMs: 700, share: 0.35, leastMs: 20 } as const;
 
 /** Draws the delays. All times are in ms of virtual time. */
 export class Delays {
@@ -20,8 +22,8 @@ export class Delays {
   readonly #conditions: NetworkConditions;
   readonly #random: Random;
   readonly #kinds = new Kinds();
-  /** For each disk: when its last sync began, and when its last slow one ends. */
-  readonly #disks = new Map<string, { last: number; slowUntil: number }>();
+  /** For each disk: when its last sync began, when its last slow one ends, and how long syncs take in the current period. */
+  readonly #disks = new Map<string, { last: number; slowUntil: number; period: number; ms: number }>();
   #worstDisk: string | undefined;
 
   constructor(conditions: NetworkConditions, random: Random) {
@@ -39,9 +41,10 @@ export class Delays {
 
   /** How long a sync takes. Syncs that begin during a slow one wait for it. */
   ofSync(node: string, now: number): number {
-    const { syncMs, slowSyncsPerSecond } = this.#conditions;
+    const { syncMs, slowSyncsPerSecond, unevenSyncMs } = this.#conditions;
     let disk = this.#disks.get(node);
-    if (disk === undefined) this.#disks.set(node, (disk = { last: now, slowUntil: 0 }));
+    if (disk === undefined)
+      this.#disks.set(node, (disk = { last: now, slowUntil: 0, period: -1, ms: syncMs }));
     if (this.allowed.syncs && now >= disk.slowUntil) {
       this.#worstDisk ??= this.#random.pick([...this.#disks.keys()]);
       const seconds = Math.min(1, (now - disk.last) / 1000) + 1 / BUSY_SYNCS;
@@ -50,6 +53,12 @@ export class Delays {
         disk.slowUntil = now + logUniform(...SLOW_SYNC_MS, this.#random);
     }
     disk.last = now;
-    return Math.max(syncMs, disk.slowUntil - now);
+    const period = Math.floor(now / UNEVEN.periodMs);
+    if (this.allowed.syncs && unevenSyncMs > 0 && period !== disk.period) {
+      const isSlow = this.#random.fraction() < UNEVEN.share;
+      disk.period = period;
+      disk.ms = isSlow ? logUniform(UNEVEN.leastMs, unevenSyncMs, this.#random) : syncMs;
+    }
+    return Math.max(this.allowed.syncs ? disk.ms : syncMs, disk.slowUntil - now);
   }
 }

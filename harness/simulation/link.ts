@@ -72,8 +72,10 @@ export class Link {
       this.#context.after(this.randomDelay() + outcome.delayMs + lateMs, arrive);
   }
 
-  stream(deliver: () => void, onBroken: () => void, bytes: number = DEFAULT_BYTES): void {
-    const outcome = this.path.transmit(this.#context.now, bytes);
+  /** @param lateMs for how long the connection stalls before this message. */
+  stream(deliver: () => void, onBroken: () => void, bytes: number = DEFAULT_BYTES, lateMs = 0): void {
+    let outcome = this.path.transmit(this.#context.now, bytes);
+    if (lateMs > 0) outcome = { ...outcome, delayMs: outcome.delayMs + lateMs };
     this.#unacknowledged.push({ deliver, onBroken, sentAt: this.#context.now, outcome });
     if (this.#unacknowledged.length === 1)
       this.#send(this.randomDelay() + outcome.delayMs, RETRANSMISSION_MS, outcome);

@@ -1,7 +1,7 @@
 import type { ClientControl, Evidence, FaultContext } from '../../harness/fault.ts';
 import { correctClock } from '../../harness/clock.ts';
 import { CLIENTS, type Capability, type Link, type Node, type NodeState } from '../../harness/runtime.ts';
-import type { Leader } from '../../harness/system.ts';
+import type { Leader, MemberRole } from '../../harness/system.ts';
 import { evidenceOfSkew, readClocks } from './clock-evidence.ts';
 import { confirmed, evidenceOfState, indeterminate, messageOf } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
@@ -12,9 +12,11 @@ import { leaderAmong } from './targets.ts';
  * The cluster as a scenario sees it. Every effect lasts until the scenario undoes it, or ends. See
  * {@link scenario}.
  */
-export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random'> {
+export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' | 'time'> {
   /** Whether a majority must stay up and connected. */
   readonly keepsMajority: boolean;
+  /** See {@link FaultContext.successorMs}. */
+  readonly successorMs: number;
   /** Steers client traffic. Undone when the scenario ends. */
   readonly clients: ClientControl;
   /**
@@ -42,6 +44,11 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random'> 
    * when the scenario ends. Needs the system feature `membership`.
    */
   removeMember(node: Node, at: Node): void;
+  /**
+   * Let a node rejoin that {@link removeMember} has removed, or give a learner its vote. The node may be killed and started meanwhile.
+   * Never rejects: what fails is tried again when the scenario ends.
+   */
+  returnMember(node: Node, as: MemberRole): Promise<void>;
   /** Make the monotonic clocks of these nodes run at `rate` times their normal speed. */
   setClockRate(rate: number, ...nodes: readonly Node[]): Promise<Undo>;
   /**
@@ -53,6 +60,8 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random'> 
   /** For each link, whether a message sent now arrives. Takes about 100 ms if one does not. */
   probe(links: readonly Link[]): Promise<readonly boolean[]>;
   sleep(ms: number): Promise<void>;
+  /** See {@link FaultContext.nextEvent}. */
+  event(withinMs: number): Promise<void>;
   /** Call `look` until it returns a value. Aborts the scenario after `withinMs` milliseconds. */
   until<T>(what: string, look: () => T | undefined | Promise<T | undefined>, withinMs: number): Promise<T>;
   /** Wait until one of these nodes leads (default: any node). Paused and dead nodes are not asked. */
@@ -236,6 +245,8 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
   const cluster: ScenarioCluster = {
     nodes: nodes.filter(({ name }) => !context.impaired.has(name)),
     random,
+    time,
+    successorMs: context.successorMs ?? context.maxElectionMs,
     keepsMajority: context.quorum === 'never',
     clients: {
       pause: (on) => registered(clients.pause(on)),
@@ -306,6 +317,23 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       mark([node]);
       context.note(`ask ${at.name} to remove ${node.name}`, [at.name, node.name]);
     },
+    returnMember: (node, as) => {
+      const { members } = context;
+      if (members === undefined) throw new Error('this system does not support membership changes');
+      const rejoin = async (asked?: Promise<void>): Promise<void> => {
+        await asked;
+        const others = nodes.filter((other) => other !== node);
+        const [at, listed] = await Promise.any(
+          others.map(async (one) => [one, await members.list(one)] as const),
+        );
+        // A member has a vote, or may get one at any moment. To join as a learner, it would be killed while the others need it.
+        if (as === 'learner' && listed.some((member) => member.node === node.name)) return;
+        await members.join(node, members.learners ? as : 'voter', context.note, at);
+      };
+      const joined = rejoin(removed.get(node)).catch(() => {});
+      removed.set(node, joined);
+      return joined;
+    },
     setClockRate: async (rate, ...on) => {
       const undo = async (): Promise<void> => {
         await act('correct the clock of', on, async (node) => node.clock?.set('monotonic', correctClock));
@@ -333,6 +361,10 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     },
     probe: (links) => network.probe(links),
     sleep,
+    event: async (withinMs) => {
+      await context.nextEvent?.(withinMs);
+      if (signal.aborted || !context.nextEvent) await sleep(withinMs);
+    },
     until,
     leader: async (among = cluster.nodes, withinMs = electionTimeoutMs(context)) => {
       const since = time.now();
@@ -379,7 +411,9 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       if (effects.length === 0 && wasTooShort)
         return { outcome: 'skipped', reason: 'it was over before a probe could see an effect' };
       if (effects.length === 0) return indeterminate('no probe saw an effect');
-      return confirmed(`probed: ${[...new Set(effects)].slice(0, 8).join(', ')}`);
+      const some = [...new Set(effects)].slice(0, 8);
+      while (some.length > 1 && some.join(', ').length > 280) some.pop();
+      return confirmed(`probed: ${some.join(', ')}`);
     },
     undoAll: async (): Promise<readonly string[]> => {
       const failures: string[] = [];

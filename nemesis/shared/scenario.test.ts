@@ -15,6 +15,8 @@ import laggingSuccessor from '../scenarios/lagging-successor.ts';
 import returningLeader from '../scenarios/returning-leader.ts';
 import revolvingLeaders from '../scenarios/revolving-leaders.ts';
 import rivalChanges from '../scenarios/rival-changes.ts';
+import shiftingMajorities from '../scenarios/shifting-majorities.ts';
+import shiftingMembers from '../scenarios/shifting-members.ts';
 import slowLeader from '../scenarios/slow-leader.ts';
 import unaskedLeader from '../scenarios/unasked-leader.ts';
 import zombieLeader from '../scenarios/zombie-leader.ts';
@@ -35,10 +37,11 @@ const threeNodeScenarios = [
   unaskedLeader,
   restartedSuccessor,
   contestedElection,
+  shiftingMajorities,
 ];
 for (const fault of threeNodeScenarios)
   faultConformance(fault, async () => memoryTestbed(3), { capabilities });
-for (const fault of [zombieLeader, rivalChanges, contestedElection])
+for (const fault of [zombieLeader, rivalChanges, contestedElection, shiftingMajorities, shiftingMembers])
   faultConformance(fault, async () => memoryTestbed(5), { capabilities });
 
 /**

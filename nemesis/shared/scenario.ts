@@ -39,6 +39,7 @@ export interface Scenario {
   readonly needsFeatures?: NonNullable<Fault['needsFeatures']>;
   /** If it uses `cluster.fail` and has no other effects, so that `needs` is empty. See {@link Fault.madeOf}. */
   readonly madeOf?: NonNullable<Fault['madeOf']>;
+  readonly forSimulation?: true;
   /** Default: one variant, `default`. */
   readonly variants?: readonly string[];
   /** How long it usually takes, in ms; at most 25,000. The schedule leaves room for it. */

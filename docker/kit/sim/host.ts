@@ -117,6 +117,8 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
             },
             onBroken,
             bytesOn(back, output),
+            // Nobody would read a reply that comes after the timeout.
+            context.delays.ofMessage(`${name} reply`, context.now) % timeoutMs,
           );
         };
         const sent = messageLog?.sent(id, to, name, body);
@@ -125,7 +127,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
           () => {
             if (!isCurrent() && !outlivesCrash(to)) return;
             sent?.arrived();
-            cluster.onMessage?.(name, id, to);
+            cluster.onMessage?.(lateMs > 0 ? `late ${name}` : name, id, to);
             request(
               target,
               (node) => {

@@ -17,7 +17,8 @@ async function withCalls(
   const [hosts, received] = [[] as Host[], [] as number[]];
   const make = (host: Host) => {
     hosts.push(host);
-    return { start() {}, peer: { take: (number: unknown) => received.push(number as number) }, client: {} };
+    const take = (number: unknown): number => received.push(number as number);
+    return { start() {}, peer: { take }, client: { take } };
   };
   const world = new World({
     timeline,
@@ -69,4 +70,19 @@ test('some calls arrive after newer ones, and only those whose connection has br
     inOrder.filter((number) => !failed.has(number)),
   );
   expect(failed.size).toBeLessThan(50);
+});
+
+test('a resumed node sometimes handles the request of a client before an older message', async () => {
+  const received = await withCalls(async (world, send, sleep) => {
+    for (let round = 0; round < 30; round++) {
+      world.machine('n2').pause();
+      void send(0);
+      await sleep(10);
+      void world.ask('n2', 'take', '', 1, undefined, 0);
+      await sleep(10);
+      world.machine('n2').resume();
+      await sleep(10);
+    }
+  });
+  expect(new Set(received.join('').match(/../g))).toEqual(new Set(['01', '10']));
 });

@@ -31,6 +31,8 @@ export class Machine {
   #otherMessages = 0;
   /** Messages and timers that became due while the node is paused. */
   #deferredByPause: (() => void)[] | undefined;
+  /** Those of them that are requests of clients. */
+  readonly #ofClients = new WeakSet<() => void>();
   /** Messages that arrived before the node's `start` has finished. */
   #deferredByStart: (() => void)[] | undefined;
   #crashListeners: (() => void)[] = [];
@@ -72,11 +74,12 @@ export class Machine {
     );
   }
 
-  /** Crash as in a power failure: of the unsynced records, a random prefix survives. */
+  /** Crash as in a power failure: of the unsynced records, a random prefix survives, and often none. */
   kill(): void {
     if (!this.up) return;
     const { disk } = this;
-    disk.records.length = disk.durable + this.random.below(disk.records.length - disk.durable + 1);
+    const mayKeep = this.random.below(3) === 0 ? 0 : disk.records.length - disk.durable;
+    disk.records.length = disk.durable + this.random.below(mayKeep + 1);
     this.file?.append(disk.records.slice(disk.durable), { sync: false });
     this.up = false;
     this.incarnation++;
@@ -136,22 +139,27 @@ export class Machine {
     if (this.up) this.#deferredByPause ??= [];
   }
 
+  /** A process reads its sockets in no particular order, so a client's request may come before older messages and timers. */
   resume(): void {
     const missed = this.#deferredByPause ?? [];
+    const rank = (run: () => void): number => (this.#ofClients.has(run) ? 0 : 1);
+    if (this.random.below(3) > 0) missed.sort((a, b) => rank(a) - rank(b));
     this.#deferredByPause = undefined;
     for (const run of missed) this.context.after(0, () => this.whenRunning(run));
   }
 
   /** Run `callback` now, or when the node is resumed. Dropped if the node crashes first. */
-  whenRunning(run: () => void): void {
-    if (this.#deferredByPause) this.#deferredByPause.push(this.context.withCause(run));
-    else run();
+  whenRunning(run: () => void, isOfClient = false): void {
+    if (!this.#deferredByPause) return run();
+    const deferred = this.context.withCause(run);
+    this.#deferredByPause.push(deferred);
+    if (isOfClient) this.#ofClients.add(deferred);
   }
 
   /** Run `callback` when the node has started and is not paused. */
-  whenStarted(run: () => void): void {
+  whenStarted(run: () => void, isOfClient = false): void {
     if (this.#deferredByStart) this.#deferredByStart.push(this.context.withCause(run));
-    else this.whenRunning(run);
+    else this.whenRunning(run, isOfClient);
   }
 
   #startFinished(): void {

@@ -13,6 +13,7 @@ export function request(
   handle: (node: Node<Messages, Messages>) => unknown,
   onResult: (output: unknown) => void,
   onError: (error: Error) => void,
+  isOfClient = false,
 ): void {
   const { node, incarnation: life, id } = machine;
   if (!node) return onError(new ConnectionRefused(`${id} refused the connection`));
@@ -29,7 +30,7 @@ export function request(
         (output) => settle(() => onResult(copyJson(output) ?? null)),
         (error: Error) => settle(() => onError(error)),
       );
-  });
+  }, isOfClient);
 }
 
 /** The machine is down, so the request was certainly not executed. */

@@ -122,6 +122,7 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
           },
           (output) => reply('answer', () => resolve(output)),
           (error) => reply(nameOf(error), () => reject(error)),
+          client >= 0,
         );
       });
     });

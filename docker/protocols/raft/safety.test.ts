@@ -123,13 +123,14 @@ test('vote-not-persisted violates election safety and log matching', async () =>
 });
 
 test('state machine safety holds during membership changes; overlapping-changes violates it', async () => {
-  let [overwritten, configurations] = [0, 0];
+  let overwritten = 0;
   for (const seed of SEEDS) {
     const report = await checkInvariants({ seed, changes: true });
     expect(report).toMatchObject(SAFE);
-    configurations += report.configurations;
-    overwritten += (await checkInvariants({ seed, bug: 'overlapping-changes', changes: true })).overwritten;
+    expect(report.configurations).toBeGreaterThan(10);
   }
-  expect(configurations / SEEDS.length).toBeGreaterThan(10);
+  // Few seeds show it.
+  for (let seed = 1; seed <= 60 && overwritten === 0; seed++)
+    overwritten += (await checkInvariants({ seed, bug: 'overlapping-changes', changes: true })).overwritten;
   expect(overwritten).toBeGreaterThan(0);
 });

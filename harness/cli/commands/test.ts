@@ -5,7 +5,7 @@ import { writePlan } from '../../plan/files.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { plural } from '../../report/format.ts';
-import { divideSwarm } from '../divide-swarm.ts';
+import { divideSwarm, isBudgetSpent, type Work } from '../divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';
 import { prepare, type PreparedTest } from '../prepare.ts';
 import type { TestOptions } from '../test-command.ts';
@@ -28,11 +28,18 @@ export async function test(system: string, options: TestOptions): Promise<number
 /** Of the tests of a swarm, the first one with a violation, or the last one. The others leave no files behind. */
 async function selectTest(system: string, options: TestOptions): Promise<TestOptions> {
   const tests = divideSwarm(options);
+  const done: Work[] = [];
   for (const [i, test] of tests.slice(0, -1).entries()) {
+    if (options.time === undefined && isBudgetSpent(done)) break;
     const prepared = await prepare(system, test);
-    if (resultOfSimulated(prepared, await simulateTest(prepared)).verdict === 'violation') return test;
+    const run = await simulateTest(prepared);
+    if (resultOfSimulated(prepared, run).verdict === 'violation') return test;
+    const ofPrograms = prepared.system.simulation === undefined;
+    done.push({ events: run.events, operations: run.history.length, ofPrograms });
     if (!options.quiet)
-      process.stderr.write(`no violation in test ${i + 1} of ${tests.length}: ${prepared.plan.reproduce}\n`);
+      process.stderr.write(
+        `no violation in test ${i + 1} of ${options.time === undefined ? 'at most ' : ''}${tests.length}: ${prepared.plan.reproduce}\n`,
+      );
   }
   return tests.at(-1) as TestOptions;
 }

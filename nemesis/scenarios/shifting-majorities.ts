@@ -1,0 +1,45 @@
+import { scenario } from '../shared/scenario.ts';
+import { shiftMajorities, SHIFTS_MS, type Style } from '../shared/shifts.ts';
+
+const STYLES = {
+  /** What a majority has acknowledged depends on one node, which crashes at once. */
+  writes: {
+    absences: ['cut', 'held', 'paused', 'paused', 'killed'],
+    alternates: 1,
+    complete: 0,
+    stays: 0,
+    crashes: 0.5,
+    writes: 0.8,
+  },
+  /** Elections and transfers of state are interrupted, and their messages arrive in a later turn. */
+  events: {
+    absences: ['held', 'held', 'bridged', 'frayed', 'paused'],
+    alternates: 0.8,
+    complete: 0.5,
+    stays: 0,
+    crashes: 0.4,
+    writes: 0.4,
+  },
+} satisfies Record<string, Style>;
+
+/**
+ * One bare majority after the other serves, and each has as few nodes as possible in common with the last one.
+ *
+ * ```
+ *   n1  ── serves ──┤ outside ├───────── serves ──────── serves ──
+ *   n2  ── serves ──╳ serves ──┤ outside ├────────────── serves ──     ╳ crashes, and restarts at once
+ *   n3  ┤ outside ├── serves ────────────╳ serves ──┤ outside ├───
+ * ```
+ *
+ * Replication relies on the nodes that two majorities share. With all nodes up, others make up for what such a node has forgotten or
+ * concealed, and clients see nothing. Each turn ends in reaction to the system, so a fast system has many.
+ */
+export default scenario({
+  name: 'shifting-majorities',
+  about: 'lets one bare majority after the other serve, and crashes the nodes that they share',
+  needs: ['cut', 'shape', 'kill', 'pause'],
+  variants: Object.keys(STYLES),
+  durationMs: SHIFTS_MS,
+  minHealthyNodes: 3,
+  run: (cluster, variant) => shiftMajorities(cluster, STYLES[variant as keyof typeof STYLES]),
+});

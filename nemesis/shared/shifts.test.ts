@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { prepare } from '../../harness/cli/prepare.ts';
+import { resultOfSimulated, simulateTest } from '../../harness/cli/simulate.ts';
+import type { TestOptions } from '../../harness/cli/test-command.ts';
+
+async function run(seed: number, options: TestOptions) {
+  const common = {
+    runtime: 'sim',
+    workload: 'set',
+    time: '15s',
+    rate: '30',
+    clients: '30',
+    quorum: 'always',
+  } as const;
+  const prepared = await prepare('raft', {
+    ...common,
+    nemesis: 'shifting-majorities',
+    ...options,
+    seed: String(seed),
+  });
+  const simulated = await simulateTest(prepared);
+  return { ...simulated, verdict: resultOfSimulated(prepared, simulated).verdict };
+}
+
+const SEEDS = [1, 2, 3, 4, 5, 6];
+
+test('clients see in most runs that a majority has acknowledged writes before they were durable', async () => {
+  let seen = 0;
+  for (const seed of SEEDS)
+    seen += Number(
+      (await run(seed, { bug: 'ack-before-sync' })).verdicts.some(({ valid }) => valid === false),
+    );
+  expect(seen).toBeGreaterThan(SEEDS.length / 2);
+});
+
+test('the correct protocol passes while members leave and return, some as learners', async () => {
+  const steps: string[] = [];
+  for (const seed of SEEDS) {
+    const { verdict, marks } = await run(seed, { nemesis: 'shifting-members' });
+    expect(verdict).toBe('pass');
+    steps.push(...marks.map(({ what }) => what));
+  }
+  for (const role of ['voter', 'learner'])
+    expect(steps.filter((what) => what.endsWith(`as a new ${role}`)).length).toBeGreaterThan(
+      SEEDS.length / 2,
+    );
+});
+
+test('the first write after a change is read at every node', async () => {
+  const { history, marks } = await run(1, { with: ['read=0.001', 'sets=30'] });
+  const operations = [...history];
+  const written = new Set(
+    operations.filter(({ f }) => f === 'add').map(({ key, returnTime }) => `${key} ${returnTime}`),
+  );
+  const reads = operations.filter(
+    ({ f, key, callTime }) => f === 'read' && written.has(`${key} ${callTime}`),
+  );
+  expect(reads.length).toBeGreaterThan(marks.filter(({ what }) => what.includes(' leads in ')).length);
+  expect(new Set(reads.map(({ node }) => node)).size).toBe(3);
+});
+
+test('with --quorum never, at most one of three nodes is down', async () => {
+  for (const seed of SEEDS) {
+    const down = new Set<string>();
+    for (const { name, what, nodes = [] } of (await run(seed, { quorum: 'never' })).marks) {
+      if (name !== 'step') continue;
+      for (const node of nodes)
+        if (/^(kill|pause) /.test(what)) down.add(node);
+        else if (/^(restart|resume) /.test(what)) down.delete(node);
+      expect(down.size).toBeLessThanOrEqual(1);
+    }
+  }
+});

@@ -1,0 +1,122 @@
+import { majorityOf } from '../../harness/quorum.ts';
+import type { Node } from '../../harness/runtime.ts';
+import { linksBetween, ScenarioAborted, type ScenarioCluster, type Undo } from './scenario-cluster.ts';
+
+/**
+ * How a node is kept outside the majority. The messages of one that is `held` arrive when it returns. One that is `bridged` still
+ * reaches the nodes that stay, so that two majorities exist at once. Of one that is `frayed`, half of the links are cut, one way each.
+ */
+type Absence = 'cut' | 'held' | 'bridged' | 'frayed' | 'paused' | 'killed';
+
+/** The choices of {@link shiftMajorities}. Numbers are shares of all turns. */
+export interface Style {
+  readonly absences: readonly Absence[];
+  /** Those that were outside come in. Otherwise the majority is random. */
+  readonly alternates: number;
+  /** No node is outside, after a turn in which the majority could not serve. */
+  readonly complete: number;
+  /** The majority stays the same, after a turn in which it could serve. */
+  readonly stays: number;
+  /** The nodes that stay in the majority crash, and restart at once. */
+  readonly crashes: number;
+  /** The turn lasts until writes are acknowledged. Otherwise it ends at an event of a random kind. */
+  readonly writes: number;
+  /** Called at the beginning of each turn. */
+  readonly onTurn?: (cluster: Turn) => void;
+}
+
+export interface Turn {
+  /** The nodes that are neither down nor being started. */
+  readonly running: readonly Node[];
+  /** Neither kill nor pause this node until `work` has ended. */
+  reserve(node: Node, work: Promise<void>): void;
+}
+
+export const SHIFTS_MS = 5500;
+
+/** Let one bare majority after the other serve, for {@link SHIFTS_MS}. */
+export async function shiftMajorities(cluster: ScenarioCluster, style: Style): Promise<void> {
+  const { random, nodes, time, keepsMajority } = cluster;
+  const end = time.now() + SHIFTS_MS * 1e6;
+  const happens = (share: number): boolean => random.fraction() < share;
+  const reserved = new Map<Node, Promise<void>>();
+  // A node that does not start is tried again when the scenario ends.
+  const reserve = (node: Node, work: Promise<void>): void =>
+    void reserved.set(
+      node,
+      work.catch(() => {}).then(() => void reserved.delete(node)),
+    );
+  const down = new Map<Node, 'paused' | 'killed'>();
+  const isRunning = (node: Node): boolean => !down.has(node) && !reserved.has(node);
+  const bringBack = (node: Node): void => {
+    reserve(node, down.get(node) === 'paused' ? cluster.resume(node) : cluster.restart(node));
+    down.delete(node);
+  };
+  let outside: readonly Node[] = [];
+  let blocks: Undo[] = [];
+  let isStuck = false;
+
+  const shift = async (): Promise<void> => {
+    const [before, earlierBlocks] = [outside, blocks];
+    const order = random.shuffle(nodes);
+    if (happens(style.alternates))
+      order.sort((a, b) => Number(before.includes(a)) - Number(before.includes(b)));
+    outside =
+      isStuck && happens(style.complete) ? [] : order.slice(0, nodes.length - majorityOf(nodes.length));
+    blocks = [];
+    const inside = nodes.filter((node) => !outside.includes(node));
+    const release = async (): Promise<void> => {
+      for (const node of inside) if (down.has(node)) bringBack(node);
+      for (const undo of earlierBlocks) await undo();
+    };
+    if (keepsMajority) {
+      await release();
+      await Promise.all(inside.map(async (node) => reserved.get(node)));
+    }
+    for (const node of outside.filter((one) => !down.has(one))) {
+      const absence = random.pick(style.absences);
+      const apart = absence === 'bridged' ? inside.filter((one) => before.includes(one)) : inside;
+      const links = linksBetween([node], apart).filter(() => absence !== 'frayed' || happens(0.5));
+      if ((absence === 'paused' || absence === 'killed') && isRunning(node)) {
+        down.set(node, absence);
+        await (absence === 'paused' ? cluster.pause(node) : cluster.kill(node));
+      } else
+        blocks.push(
+          await (absence === 'held' || absence === 'bridged' ? cluster.hold(links) : cluster.cut(links)),
+        );
+    }
+    if (!keepsMajority && happens(style.crashes)) {
+      const staying = inside.filter((node) => !before.includes(node) && isRunning(node));
+      await cluster.kill(...staying);
+      for (const node of staying) down.set(node, 'killed');
+    }
+    await release();
+  };
+
+  /** Some majorities cannot serve, for example without a node that has a task of its own. */
+  const orGiveUp = (error: unknown): void => {
+    if (!(error instanceof ScenarioAborted)) throw error;
+  };
+  try {
+    do {
+      if (isStuck || outside.length === 0 || !happens(style.stays)) await shift();
+      isStuck = false;
+      style.onTurn?.({ running: nodes.filter(isRunning), reserve });
+      const withinMs = Math.min(cluster.successorMs, SHIFTS_MS);
+      if (happens(style.writes)) {
+        await cluster.writes(random.pick([2, 3, 5]), withinMs).catch((error: unknown) => {
+          orGiveUp(error);
+          isStuck = true;
+        });
+        await (happens(0.3) ? cluster.event(withinMs / 10) : cluster.sleep(0));
+      } else await cluster.event(withinMs / 2);
+    } while (time.now() < end);
+  } catch (error) {
+    // The time for faults is over. The turns so far count.
+    orGiveUp(error);
+  } finally {
+    for (const undo of blocks) await undo();
+    for (const node of down.keys()) bringBack(node);
+    await Promise.all(reserved.values());
+  }
+}
