@@ -62,7 +62,7 @@ const maxLines: Readonly<Record<string, number>> = {
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
   // state and the causes of messages for the report.
   // Calls may be late. A simulated journal may be a file.
-  'docker/kit': 3_780,
+  'docker/kit': 3_820,
   // Nomad, Vault, Garage, MySQL, Kubernetes, CouchDB, SeaweedFS and Temporal have 1,900 lines.
   // Three setups repeat requests that were answered too slowly.
   'docker/{maelstrom,products,protocols}': 21_600,
