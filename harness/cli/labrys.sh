@@ -33,8 +33,4 @@ if is_local_run "$@"; then
   case "$* " in *"--rate"[\ =]"max "*) calls= ;; esac
   exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi
-case "$* " in "test "*"--runtime"[\ =]"sim "*)
-  # Its best compiler pays only after some twenty simulated tests. Calling it later saves a swarm of twelve 13 %.
-  exec node $heap --invocation-count-for-turbofan=200000 "$folder/bin.js" "$@" ;;
-esac
 exec node "$folder/bin.js" "$@"
