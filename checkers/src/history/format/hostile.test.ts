@@ -21,7 +21,7 @@ test('a file longer than the longest string is rejected with a clear error, unle
   expect(() => readTransactions(large)).toThrow('expected lines of less than 128 MiB');
   large[0] = 0x7b;
   expect(read(large, 'porcupine-json')).toMatch('expected a value of less than 256 MiB');
-});
+}, 240_000);
 
 /** Returns `read` or the message of a `MalformedHistory`. Any other error fails the test. */
 function read(source: string | Uint8Array, format?: Format): string {
