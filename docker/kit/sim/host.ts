@@ -117,8 +117,8 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
             },
             onBroken,
             bytesOn(back, output),
-            // Nobody would read a reply that comes after the timeout.
-            context.delays.ofMessage(`${name} reply`, context.now) % timeoutMs,
+            // The caller ignores a reply that comes after its timeout.
+            context.delays.ofMessage(replyTo(name), context.now) % timeoutMs,
           );
         };
         const sent = messageLog?.sent(id, to, name, body);

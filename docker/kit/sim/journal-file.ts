@@ -6,7 +6,7 @@ import { lineOf, readValidRecords } from '../real/journal-file.ts';
 
 const FOLDER = '/data';
 
-/** Its methods tell if the disk has failed. The node must then stop, because it does not know what the file contains. */
+/** `open` and `append` return undefined if the disk has failed. The node must then stop, because it does not know what the file contains. */
 export class SimulatedJournalFile {
   readonly disk: Disk;
   #handle = 0;

@@ -20,7 +20,7 @@ export class Machine {
   node: Node<Messages, Messages> | undefined;
   /** The records of its journal, and how many of them are synced. */
   readonly disk: { records: (string | JournalRecord)[]; durable: number } = { records: [], durable: 0 };
-  /** Only in a run with faults of disks. Nothing else can change a synced record, so the others save its encoding. */
+  /** Only in a run with disk faults. Other runs cannot change a synced record, so they skip encoding the journal. */
   file: SimulatedJournalFile | undefined;
   /** The armed failpoint. It is disarmed by a restart. */
   failpoint: Readonly<ReturnType<typeof parseFailpoint>> = parseFailpoint('');
@@ -93,7 +93,7 @@ export class Machine {
     for (const listener of listeners) listener();
   }
 
-  /** Make so many records durable. Returns false if the disk fails, which ends the node. */
+  /** Make the first `records` records of the journal durable. Returns false if the disk fails, which ends the node. */
   sync(records: number): boolean {
     const { disk } = this;
     const hasFailed =
