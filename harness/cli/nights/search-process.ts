@@ -2,7 +2,7 @@
 import type { Mark } from 'knossos-js';
 import { injectedFaults, recordedFaults } from '../../record/recorded-faults.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
-import { divideSwarm } from '../divide-swarm.ts';
+import { divideSwarm, isBudgetSpent, type Work } from '../divide-swarm.ts';
 import { prepare } from '../prepare.ts';
 import { resultOfSimulated, simulateTest } from '../simulate.ts';
 import type { SearchRequest, Tried } from './search.ts';
@@ -16,10 +16,16 @@ process.on('disconnect', () => process.exit());
 
 async function tryTests({ system, options, test }: SearchRequest): Promise<readonly Tried[]> {
   const tried: Tried[] = [];
-  for (const part of divideSwarm(options)) {
+  const parts = divideSwarm(options);
+  const done: Work[] = [];
+  for (const part of parts) {
+    // `labrys test` skips the same tests, so it could not repeat a violation in one of them.
+    if (part !== parts.at(-1) && options.time === undefined && isBudgetSpent(done)) continue;
     const prepared = await prepare(system, part);
     const run = await simulateTest(prepared);
     const result = resultOfSimulated(prepared, run);
+    const ofPrograms = prepared.system.simulation === undefined;
+    done.push({ events: run.events, operations: run.history.length, ofPrograms });
     const roles = run.marks.filter(({ name }) => name === 'role');
     tried.push({
       verdict: result.verdict,
