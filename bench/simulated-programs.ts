@@ -1,13 +1,17 @@
 /**
  * How many histories of an unmodified Node program the simulation runs and checks in an hour of processor time:
- * `npm run bench -- simulated-programs [ROUNDS] [SECONDS] [CHECKOUT]`. They run as those of a night or of `labrys shrink` do, one after
- * another in this process, whose time includes that of all its threads. CHECKOUT is the folder of another version of Labrys to measure.
+ * `npm run bench -- simulated-programs [MINUTES] [ROUNDS] [CHECKOUT]`. First by `labrys nightly` with a budget of MINUTES, on all processors.
+ * Then as `labrys shrink` runs them, one after another in this process. CHECKOUT is the folder of another version of Labrys to measure.
  */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as compileCache from '../harness/compile-cache.ts';
 import type * as preparing from '../harness/cli/prepare.ts';
 import type * as simulating from '../harness/cli/simulate.ts';
+import type { TrendLine } from '../harness/report/nights/trend.ts';
 
 const CONDITION = '--conditions=@labrys/source';
 
@@ -16,7 +20,8 @@ if (!process.execArgv.includes(CONDITION))
   process.execve?.(process.execPath, [process.execPath, CONDITION, ...process.argv.slice(1)], process.env);
 
 const HISTORIES = 5;
-const [rounds = '4', seconds = '15', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
+const SECONDS = 15;
+const [minutes = '3', rounds = '4', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
 const load = (file: string): Promise<unknown> => import(pathToFileURL(resolve(checkout, file)).href);
 Object.assign(
   process.env,
@@ -32,33 +37,72 @@ const options = {
   clients: '20',
   rate: '100',
   nemesis: 'partition,kill',
+  time: `${SECONDS}s`,
 } as const;
 /** Each version would plan other faults. */
-const faults = Array.from({ length: Math.floor(Number(seconds) / 2) }, (_, number) => ({
+const faults = Array.from({ length: Math.floor(SECONDS / 2) }, (_, number) => ({
   number,
   ...(number % 2 === 0 ? { fault: 'partition', variant: 'halves' } : { fault: 'kill', variant: 'minority' }),
   atMs: 500 + 2000 * number,
   durationMs: 1000,
 }));
 
+function night(): void {
+  const folder = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
+  try {
+    // Otherwise only later versions kill the primary at the end, and wait for a successor.
+    const fixed = `import toykv from ${JSON.stringify(system)}; export default { ...toykv, fixedLeader: true };`;
+    writeFileSync(join(folder, 'toykv.mjs'), fixed);
+    // Otherwise the time goes into repeating and shrinking the violations.
+    const known = [{ signature: 'toykv/register', reason: 'stale reads', until: '2999-01-01' }];
+    writeFileSync(join(folder, 'labrys.config.ts'), `export default ${JSON.stringify({ known })};`);
+    const test = ['./toykv.mjs', ...Object.entries(options).map(([name, value]) => `--${name} ${value}`)];
+    const command = [process.execPath, resolve(checkout, 'harness/cli/bin.js'), 'nightly', test.join(' ')];
+    const { stderr } = spawnSync(
+      'bash',
+      ['--norc', '-c', 'TIMEFORMAT="%3U %3S"; time "$@" 2>&1', '-', ...command, '--budget', `${minutes}m`],
+      { cwd: folder, encoding: 'utf8' },
+    );
+    const lines = readFileSync(join(folder, 'results/trend.jsonl'), 'utf8').trim().split('\n');
+    const runs = lines.map((line) => JSON.parse(line) as TrendLine);
+    const { tests, violations, seconds } = runs.findLast(({ searched }) => searched)?.searched ?? {
+      tests: runs.length,
+      violations: runs.filter(({ verdict }) => verdict === 'violation').length,
+      seconds: runs.reduce((sum, run) => sum + run.seconds, 0),
+    };
+    if (violations < tests)
+      throw new Error(`only ${violations} of ${tests} tests show the stale reads of toykv`);
+    if (runs.some(({ replays }) => replays)) throw new Error('the night did not take them as known');
+    const each = stderr.split(' ').reduce((sum, part) => sum + Number(part), 0) / tests;
+    report(`a night of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`, each);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+const report = (what: string, seconds: number): void =>
+  console.log(
+    `${what}: ${seconds.toFixed(2)} s of processor time for a history, ${Math.round(3600 / seconds)} in an hour`,
+  );
+
 async function measure(firstSeed: number, count: number): Promise<void> {
   const start = process.cpuUsage();
   let operations = 0;
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
-    const prepared = await prepare(system, { ...options, seed: String(seed), time: `${seconds}s` });
+    const prepared = await prepare(system, { ...options, seed: String(seed) });
     const { history, verdicts } = await simulateTest({ ...prepared, plan: { ...prepared.plan, faults } });
     if (!verdicts.some(({ valid }) => valid === false))
       throw new Error(`seed ${seed} does not show the stale reads of toykv`);
     operations += history.callTime.length;
   }
   const { user, system: kernel } = process.cpuUsage(start);
-  const each = (user + kernel) / 1e6 / count;
-  console.log(
-    `seeds ${firstSeed} to ${firstSeed + count - 1}, with ${Math.round(operations / count)} operations and ${faults.length} faults each: ` +
-      `${each.toFixed(2)} s of processor time for a history, ${Math.round(3600 / each)} in an hour`,
+  report(
+    `seeds ${firstSeed} to ${firstSeed + count - 1}, with ${Math.round(operations / count)} operations and ${faults.length} faults each`,
+    (user + kernel) / 1e6 / count,
   );
 }
 
+if (Number(minutes) > 0) night();
 // The first round includes the time in which V8 optimises the code.
 for (let round = 0; round < Number(rounds); round++) await measure(1 + round * HISTORIES, HISTORIES);
 // Another version may leave threads behind.

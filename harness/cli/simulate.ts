@@ -12,8 +12,10 @@ import { survey } from '../judge/survey.ts';
 import { registerRun } from '../provision/run-registry.ts';
 import type { Cluster } from '../runtime.ts';
 import { checkLogs, needsLogs } from './check-logs.ts';
-import type { PreparedTest } from './prepare.ts';
+import { isBudgetSpent, type Work } from './divide-swarm.ts';
+import { prepare, type PreparedTest } from './prepare.ts';
 import { selectRuntime } from './select-runtime.ts';
+import type { TestOptions } from './test-command.ts';
 
 export interface SimulatedRun {
   readonly history: History;
@@ -41,6 +43,36 @@ export function resultOfSimulated(
     cutShort: undefined,
     checkMs: 0,
   });
+}
+
+export interface SwarmTest {
+  readonly options: TestOptions;
+  readonly prepared: PreparedTest;
+  readonly run: SimulatedRun;
+  readonly result: Result;
+}
+
+/**
+ * Simulate tests one after the other, up to the first violation.
+ *
+ * @param hasBudget whether to end when {@link isBudgetSpent}
+ */
+export async function* simulateSwarm(
+  system: string,
+  tests: readonly TestOptions[],
+  hasBudget = false,
+): AsyncGenerator<SwarmTest> {
+  const done: Work[] = [];
+  for (const options of tests) {
+    if (hasBudget && isBudgetSpent(done)) return;
+    const prepared = await prepare(system, options);
+    const run = await simulateTest(prepared);
+    const result = resultOfSimulated(prepared, run);
+    yield { options, prepared, run, result };
+    if (result.verdict === 'violation') return;
+    const ofPrograms = prepared.system.simulation === undefined;
+    done.push({ events: run.events, operations: run.history.length, ofPrograms });
+  }
 }
 
 /**

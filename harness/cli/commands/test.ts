@@ -5,14 +5,14 @@ import { writePlan } from '../../plan/files.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { plural } from '../../report/format.ts';
-import { divideSwarm, isBudgetSpent, type Work } from '../divide-swarm.ts';
+import { divideSwarm } from '../divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';
 import { prepare, type PreparedTest } from '../prepare.ts';
 import type { TestOptions } from '../test-command.ts';
 import { printResult } from '../print.ts';
 import { NIGHT_VARIABLE, runTest, type TestRun } from '../run.ts';
 import { openProgressView } from '../progress-view.ts';
-import { resultOfSimulated, simulateTest } from '../simulate.ts';
+import { simulateSwarm } from '../simulate.ts';
 
 /** `labrys test`: run one test and check it. */
 export async function test(system: string, options: TestOptions): Promise<number> {
@@ -28,17 +28,13 @@ export async function test(system: string, options: TestOptions): Promise<number
 /** Of the tests of a swarm, the first one with a violation, or the last one. The others leave no files behind. */
 async function selectTest(system: string, options: TestOptions): Promise<TestOptions> {
   const tests = divideSwarm(options);
-  const done: Work[] = [];
-  for (const [i, test] of tests.slice(0, -1).entries()) {
-    if (options.time === undefined && isBudgetSpent(done)) break;
-    const prepared = await prepare(system, test);
-    const run = await simulateTest(prepared);
-    if (resultOfSimulated(prepared, run).verdict === 'violation') return test;
-    const ofPrograms = prepared.system.simulation === undefined;
-    done.push({ events: run.events, operations: run.history.length, ofPrograms });
+  const hasBudget = options.time === undefined;
+  let number = 0;
+  for await (const test of simulateSwarm(system, tests.slice(0, -1), hasBudget)) {
+    if (test.result.verdict === 'violation') return test.options;
     if (!options.quiet)
       process.stderr.write(
-        `no violation in test ${i + 1} of ${options.time === undefined ? 'at most ' : ''}${tests.length}: ${prepared.plan.reproduce}\n`,
+        `no violation in test ${++number} of ${hasBudget ? 'at most ' : ''}${tests.length}: ${test.prepared.plan.reproduce}\n`,
       );
   }
   return tests.at(-1) as TestOptions;

@@ -2,9 +2,8 @@
 import type { Mark } from 'knossos-js';
 import { injectedFaults, recordedFaults } from '../../record/recorded-faults.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
-import { divideSwarm, isBudgetSpent, type Work } from '../divide-swarm.ts';
-import { prepare } from '../prepare.ts';
-import { resultOfSimulated, simulateTest } from '../simulate.ts';
+import { divideSwarm } from '../divide-swarm.ts';
+import { simulateSwarm, type SwarmTest } from '../simulate.ts';
 import type { SearchRequest, Tried } from './search.ts';
 
 // An error ends this process. `labrys test` with the same seed then explains it.
@@ -14,30 +13,27 @@ process.on(
 );
 process.on('disconnect', () => process.exit());
 
+/** The same tests as those of `labrys test`, which must be able to repeat a violation. */
 async function tryTests({ system, options, test }: SearchRequest): Promise<readonly Tried[]> {
   const tried: Tried[] = [];
-  const parts = divideSwarm(options);
-  const done: Work[] = [];
-  for (const part of parts) {
-    // `labrys test` skips the same tests, so it could not repeat a violation in one of them.
-    if (part !== parts.at(-1) && options.time === undefined && isBudgetSpent(done)) continue;
-    const prepared = await prepare(system, part);
-    const run = await simulateTest(prepared);
-    const result = resultOfSimulated(prepared, run);
-    const ofPrograms = prepared.system.simulation === undefined;
-    done.push({ events: run.events, operations: run.history.length, ofPrograms });
-    const roles = run.marks.filter(({ name }) => name === 'role');
-    tried.push({
-      verdict: result.verdict,
-      signatures: signaturesOf({ ...prepared.plan, night: { name: '', test } }, result),
-      seconds: result.metrics.seconds,
-      elections: roles.filter(({ details }) => details?.['role'] === 'leader').length,
-      faults: injectedFaults(recordedFaults(run.marks)).map(({ name }) => name),
-      states: statesOf(roles),
-    });
-    if (result.verdict === 'violation') break;
-  }
+  const tests = divideSwarm(options);
+  for (const part of [tests.slice(0, -1), tests.slice(-1)])
+    if (tried.at(-1)?.verdict !== 'violation')
+      for await (const one of simulateSwarm(system, part, options.time === undefined))
+        tried.push(summaryOf(one, test));
   return tried;
+}
+
+function summaryOf({ prepared, run, result }: SwarmTest, test: string): Tried {
+  const roles = run.marks.filter(({ name }) => name === 'role');
+  return {
+    verdict: result.verdict,
+    signatures: signaturesOf({ ...prepared.plan, night: { name: '', test } }, result),
+    seconds: result.metrics.seconds,
+    elections: roles.filter(({ details }) => details?.['role'] === 'leader').length,
+    faults: injectedFaults(recordedFaults(run.marks)).map(({ name }) => name),
+    states: statesOf(roles),
+  };
 }
 
 /** The combinations of roles that the nodes have had, whichever node had which: `candidate,follower,leader`. */
