@@ -5,21 +5,30 @@ const { parse, stringify } = JSON;
 /** The most bytes in one turn. */
 const MAX_BYTES = 2 ** 30;
 const FIRST_BYTES = 2 ** 16;
-/** The fields of the header: whose turn it is, and the length of the text that follows. */
-const [TURN, LENGTH] = [0, 1];
-const HEADER_BYTES = 8;
+/** The header tells whose turn it is. */
+const HEADER_BYTES = 4;
+
+/** Each part of a message begins with its type and a number: its value, its index among the words, or its length in bytes. */
+const [LIST, NUMBER, WORD, NEW_WORD, BYTES, TEXT] = [0, 1, 2, 3, 4, 5];
+const PART_BYTES = 9;
+/** Short strings, such as the names of messages, are sent only once. */
+const [MAX_WORDS, MAX_WORD_LENGTH] = [1000, 16];
 
 const sides = { simulation: 0, program: 1 } as const;
 
 /**
  * Passes the turn between the simulation and the thread of a program, so that only one of them runs at a time. With it go
- * messages: arrays of JSON values, of which the last may be bytes.
+ * messages: arrays of JSON values and bytes.
  */
 export class Mailbox<Out extends readonly unknown[], In extends readonly unknown[]> {
   readonly memory: SharedArrayBuffer;
   readonly #side: number;
-  readonly #header: Int32Array;
-  #data: Buffer;
+  readonly #turn: Int32Array;
+  readonly #sentWords = new Map<unknown, number>();
+  readonly #receivedWords: unknown[] = [];
+  #bytes: Buffer;
+  #view: DataView;
+  #at = 0;
 
   constructor(
     side: keyof typeof sides,
@@ -27,59 +36,89 @@ export class Mailbox<Out extends readonly unknown[], In extends readonly unknown
   ) {
     this.memory = memory;
     this.#side = sides[side];
-    this.#header = new Int32Array(memory, 0, 2);
-    this.#data = Buffer.from(memory, HEADER_BYTES, FIRST_BYTES - HEADER_BYTES);
+    this.#turn = new Int32Array(memory, 0, 1);
+    this.#bytes = Buffer.from(memory, 0, FIRST_BYTES);
+    this.#view = new DataView(memory, 0, FIRST_BYTES);
   }
 
   /** Hand the turn to the other side. */
   send(messages: readonly Out[]): void {
-    const blobs: Uint8Array[] = [];
-    /** Pairs of a message's index and the number of its bytes. */
-    const sizes: number[] = [];
-    let total = 0;
-    const plain = messages.map((message, i) => {
-      const last = message[message.length - 1];
-      if (!(last instanceof Uint8Array)) return message;
-      blobs.push(last);
-      sizes.push(i, last.length);
-      total += last.length;
-      return message.slice(0, -1);
-    });
-    const text = stringify([plain, sizes]);
-    const data = this.#reserve(3 * text.length + total);
-    let at = data.write(text);
-    this.#header[LENGTH] = at;
-    for (const blob of blobs) {
-      data.set(blob, at);
-      at += blob.length;
+    this.#at = HEADER_BYTES;
+    this.#begin(LIST, messages.length);
+    for (const message of messages) {
+      this.#begin(LIST, message.length);
+      for (const part of message) this.#write(part);
     }
-    Atomics.store(this.#header, TURN, 1 - this.#side);
-    Atomics.notify(this.#header, TURN);
+    Atomics.store(this.#turn, 0, 1 - this.#side);
+    Atomics.notify(this.#turn, 0);
   }
 
   /** Wait for the turn. Returns undefined if it has not come after `timeoutMs` of real time. */
   receive(timeoutMs = Infinity): In[] | undefined {
-    while (Atomics.load(this.#header, TURN) !== this.#side)
-      if (wait(this.#header, TURN, 1 - this.#side, timeoutMs) === 'timed-out') return undefined;
-    let at = this.#header[LENGTH] as number;
-    const [messages, sizes] = parse(this.#reserve(at).toString('utf8', 0, at)) as [unknown[][], number[]];
-    for (let i = 0; i < sizes.length; i += 2) {
-      const size = sizes[i + 1] as number;
-      // A copy, because the next turn overwrites it. Buffers of the pool share their memory.
-      const blob = Buffer.allocUnsafe(size);
-      at += this.#reserve(at + size).copy(blob, 0, at, at + size);
-      messages[sizes[i] as number]?.push(blob);
-    }
-    return messages as unknown as In[];
+    while (Atomics.load(this.#turn, 0) !== this.#side)
+      if (wait(this.#turn, 0, 1 - this.#side, timeoutMs) === 'timed-out') return undefined;
+    this.#at = HEADER_BYTES;
+    return this.#read() as In[];
   }
 
-  /** A view with at least this many bytes. */
-  #reserve(bytes: number): Buffer {
-    if (bytes <= this.#data.length) return this.#data;
+  #write(part: unknown): void {
+    if (Number.isFinite(part)) return void this.#begin(NUMBER, part as number);
+    if (part instanceof Uint8Array) {
+      const at = this.#begin(BYTES, part.length, part.length);
+      return this.#bytes.set(part, at);
+    }
+    const words = this.#sentWords;
+    const canBeWord = part === null || (typeof part === 'string' && part.length <= MAX_WORD_LENGTH);
+    const word = canBeWord ? words.get(part) : undefined;
+    if (word !== undefined) return void this.#begin(WORD, word);
+    const isNewWord = canBeWord && words.size < MAX_WORDS;
+    if (isNewWord) words.set(part, words.size);
+    const text = stringify(part) ?? 'null';
+    const length = Buffer.byteLength(text);
+    const at = this.#begin(isNewWord ? NEW_WORD : TEXT, length, length);
+    this.#bytes.write(text, at);
+  }
+
+  /** Returns where the content of the part belongs. */
+  #begin(type: number, number: number, contentBytes = 0): number {
+    const at = this.#take(PART_BYTES + contentBytes);
+    this.#view.setUint8(at, type);
+    this.#view.setFloat64(at + 1, number, true);
+    return at + PART_BYTES;
+  }
+
+  #read(): unknown {
+    const start = this.#take(PART_BYTES);
+    const type = this.#view.getUint8(start);
+    const number = this.#view.getFloat64(start + 1, true);
+    if (type === NUMBER) return (number | 0) === number ? number | 0 : number;
+    if (type === WORD) return this.#receivedWords[number];
+    if (type === LIST) {
+      const list: unknown[] = [];
+      while (list.length < number) list.push(this.#read());
+      return list;
+    }
+    const at = this.#take(number);
+    if (type === BYTES) {
+      // A copy, because the next turn overwrites it. Buffers of the pool share their memory.
+      const copy = Buffer.allocUnsafe(number);
+      this.#bytes.copy(copy, 0, at, at + number);
+      return copy;
+    }
+    const value: unknown = parse(this.#bytes.toString('utf8', at, at + number));
+    if (type === NEW_WORD) this.#receivedWords.push(value);
+    return value;
+  }
+
+  /** Returns the position of the next `count` bytes, and makes sure that the views have them. */
+  #take(count: number): number {
     const { memory } = this;
-    if (HEADER_BYTES + bytes > memory.byteLength)
-      memory.grow(2 ** Math.ceil(Math.log2(HEADER_BYTES + bytes)));
-    this.#data = Buffer.from(memory, HEADER_BYTES, memory.byteLength - HEADER_BYTES);
-    return this.#data;
+    this.#at += count;
+    if (this.#at > this.#bytes.length) {
+      if (this.#at > memory.byteLength) memory.grow(2 ** Math.ceil(Math.log2(this.#at)));
+      this.#bytes = Buffer.from(memory, 0, memory.byteLength);
+      this.#view = new DataView(memory, 0, memory.byteLength);
+    }
+    return this.#at - count;
   }
 }

@@ -1,4 +1,4 @@
-/** What the simulation and the thread of a program tell each other. Bytes may only be the last element of a message. */
+/** What the simulation and the thread of a program tell each other. Bytes must be elements of a message, not parts of one. */
 import type { FileOperation } from '../file-system.ts';
 
 /** A program, and the machine on which it starts. */
