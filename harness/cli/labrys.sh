@@ -33,4 +33,6 @@ if is_local_run "$@"; then
   case "$* " in *"--rate"[\ =]"max "*) calls= ;; esac
   exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi
+# As in nights/search.ts. They save a seventh of a simulated swarm's processor time.
+case "$* " in "test "*"--runtime"[\ =]"sim "*) exec node --initial-old-space-size=256 --single-threaded-gc "$folder/bin.js" "$@" ;; esac
 exec node "$folder/bin.js" "$@"
