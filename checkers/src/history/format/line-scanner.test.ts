@@ -63,7 +63,7 @@ function lines(notation: 'json' | 'edn'): fc.Arbitrary<string[]> {
       );
   const map = joined(fieldOf(word, fc.oneof(atom, list, odd)), '{', '}');
   const field = fc.oneof(
-    fieldOf(fc.oneof(fc.constantFrom(...FIELDS), word), fc.oneof(atom, list)),
+    fieldOf(fc.oneof(fc.constantFrom(...FIELDS), word), fc.oneof(atom, list, map)),
     fieldOf(word, fc.oneof(atom, map)),
   );
   const opening = isJson
@@ -122,8 +122,10 @@ test.each(['json', 'edn'] as const)(
   },
 );
 
-const printed = (value: unknown): unknown =>
-  Array.isArray(value) ? value.map(printed) : `${typeof value} ${String(value)}`;
+function printed(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return `${typeof value} ${String(value)}`;
+  return [Array.isArray(value), ...Object.entries(value).map(([name, part]) => [name, printed(part)])];
+}
 
 test.each([
   ['json', '{"index":7,"time":8,"process":1,"type":"invoke","f":"read","key":3,"value":null}'],
@@ -133,6 +135,7 @@ test.each([
     'json',
     '{ "f" : "cas", "value" : [ 1, 2 ], "latency" : 1.4E-7, "meta" : { "host" : "é", "tries" : [ {} ] } }',
   ],
+  ['json', '{"f":"put","value":{"Key":"x","Was":{},"Tags":[{"n":1}]}}'],
   ['edn', '#jepsen.history.Op{:index 5, :f :read, :value nil, :debug {:node "n1", :tries [1 2]}}'],
   ['edn', '{:index 5, :time 83, :type :ok, :process 13, :f :cas, :value [25 [nil 4]], :error :timed-out}'],
 ] as const)('what other programs write is scanned: %s %s', (notation, line) => {

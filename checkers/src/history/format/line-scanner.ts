@@ -13,8 +13,8 @@ import { blocksOf, lengthOf, type Source } from './source.ts';
  * {:time 97, :type :ok, :process 1, :f :txn, :value [[:append 3 1] [:r 4 nil]]}
  * ```
  *
- * Its values may be numbers, strings of ASCII without escapes, keywords, booleans, null, and lists of these. Fields that nobody
- * asked for may also hold maps, exponents and other characters. That is five to
+ * Its values may be numbers, strings of ASCII without escapes, keywords, booleans, null, lists of these, and in JSON objects of these.
+ * Fields that nobody asked for may also hold maps of EDN, exponents and other characters. That is five to
  * twenty times faster than the general parsers, and gives the same values. {@link LineScanner.scan} gives up at anything
  * else, so it never has to explain malformed input: the caller then parses {@link LineScanner.text}.
  */
@@ -217,8 +217,15 @@ export class LineScanner {
   }
 
   #value(at: number, field: number): unknown {
-    if (this.#bytes[at] !== OPEN_LIST) return this.#atom(at);
-    return field === this.#stepsField && this.values[this.#f] === 'txn' ? this.#steps(at) : this.#list(at, 1);
+    const isSteps =
+      field === this.#stepsField && this.#bytes[at] === OPEN_LIST && this.values[this.#f] === 'txn';
+    return isSteps ? this.#steps(at) : this.#any(at, 1);
+  }
+
+  #any(at: number, depth: number): unknown {
+    const first = this.#bytes[at];
+    if (first === OPEN_LIST) return this.#list(at, depth);
+    return first === OPEN_MAP && this.#isJson ? this.#map(at, depth) : this.#atom(at);
   }
 
   /** Where the value begins whose name ends here, or −1. */
@@ -292,12 +299,31 @@ export class LineScanner {
       at = this.#afterSeparator()
     ) {
       if (at < 0 || depth > DEPTH_MAX) return undefined;
-      const element = bytes[at] === OPEN_LIST ? this.#list(at, depth + 1) : this.#atom(at);
+      const element = this.#any(at, depth + 1);
       if (element === undefined) return undefined;
       list.push(element);
     }
     this.#at++;
     return list;
+  }
+
+  #map(start: number, depth: number): object | undefined {
+    const bytes = this.#bytes;
+    const map: Record<string, unknown> = {};
+    for (
+      let at = (this.#at = afterSpaces(bytes, start + 1));
+      !this.#closes(CLOSE_MAP);
+      at = this.#afterSeparator()
+    ) {
+      const name = depth <= DEPTH_MAX && at >= 0 && bytes[at] === QUOTE ? this.#atom(at) : undefined;
+      if (name === undefined || name === '__proto__' || (at = this.#afterName(this.#at)) < 0)
+        return undefined;
+      const value = this.#any(at, depth + 1);
+      if (value === undefined) return undefined;
+      map[name as string] = value;
+    }
+    this.#at++;
+    return map;
   }
 
   #steps(start: number): Encoded | undefined {

@@ -191,9 +191,7 @@ export function inOrder(positions: Float64Array, processOf?: (event: number) => 
   });
   const { start, members } = buckets;
   for (let bucket = 0; bucket <= positions.length; bucket++) {
-    let i = start[bucket] + 1;
-    while (i < start[bucket + 1] && positions[members[i]] > positions[members[i - 1]]) i++;
-    if (i >= start[bucket + 1]) continue;
+    if (sortsByInsertion(members, start[bucket], start[bucket + 1], positions)) continue;
     const events = membersOf(buckets, bucket);
     const moment = (event: number): string => `${processOf?.(event)} ${positions[event]}`;
     let calls: ReadonlySet<string> | undefined;
@@ -210,6 +208,18 @@ export function inOrder(positions: Float64Array, processOf?: (event: number) => 
     events.set([...events].toSorted((a, b) => positions[a] - positions[b] || rank(a) - rank(b)));
   }
   return members;
+}
+
+/** Sorts a range of events. Gives up at two with the same position, and at one that is far from its place. */
+function sortsByInsertion(events: Int32Array, from: number, to: number, positions: Float64Array): boolean {
+  for (let next = from + 1; next < to; next++)
+    for (let i = next; i > from && positions[events[i]] <= positions[events[i - 1]]; i--) {
+      const event = events[i];
+      if (positions[event] === positions[events[i - 1]] || next - i > 16) return false;
+      events[i] = events[i - 1];
+      events[i - 1] = event;
+    }
+  return true;
 }
 
 export function isPosition(value: unknown): value is number | bigint {

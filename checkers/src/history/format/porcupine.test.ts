@@ -77,6 +77,29 @@ test('a file is read in pieces as it is read at once, and nanoseconds since 1970
   );
 });
 
+test('operations are the same in a line each, which is scanned, as in any other layout', () => {
+  const value = fc.constantFrom(null, 1, 'a', '', 'é', [1, 2], { a: 1 });
+  const operation = fc
+    .tuple(fc.nat(3), fc.constantFrom('get', 'Put', 2), value, value, fc.nat(30), fc.nat(30), fc.boolean())
+    .map(([ClientId, Op, Value, value, Call, duration, Err]) => ({
+      ClientId,
+      Input: { Op, KEY: 'x', Value },
+      Call,
+      Output: { value, Err },
+      Return: Call + duration,
+    }));
+  const read = (text: string): unknown => [...readHistory(text, { format: 'porcupine-json' }).history];
+  fc.assert(
+    fc.property(fc.array(operation, { minLength: 1 }), (operations) => {
+      const lines = operations.map((one) => JSON.stringify(one));
+      const expected = read(JSON.stringify(operations, undefined, 2));
+      expect(read(`${lines.join('\n')}\n`)).toEqual(expected);
+      expect(read(`[\n${lines.join(',\n')}\n]`)).toEqual(expected);
+    }),
+    { numRuns: runs(300) },
+  );
+});
+
 test('calls and returns with the same id are read', () => {
   const event = (ClientId: number, Kind: boolean, Value: unknown, Id: number): object => ({
     ClientId,

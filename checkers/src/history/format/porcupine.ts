@@ -10,7 +10,8 @@ import { eachJsonValue, type JsonValue } from './json-values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
 import { inOrder } from './neutral.ts';
-import type { Source } from './source.ts';
+import { LineScanner } from './line-scanner.ts';
+import { hasShortLine, type Source } from './source.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -33,6 +34,39 @@ type Fields = Readonly<Record<string, unknown>>;
  * events.
  */
 export function readPorcupine<Ops extends Operations>(source: Source, file: string): ReadHistory<Ops> {
+  return readLines<Ops>(source, file) ?? readValues<Ops>(source, file);
+}
+
+const FIELDS = ['ClientId', 'ClientID', 'Input', 'Call', 'Output', 'Return'];
+
+/** Reads a file with a plain operation in each line, perhaps between two brackets. `undefined` for any other file. */
+function readLines<Ops extends Operations>(source: Source, file: string): ReadHistory<Ops> | undefined {
+  if (!hasShortLine(source)) return undefined;
+  const steps = new Steps<Ops>();
+  const lines = new LineScanner(source, file, 'json', FIELDS);
+  /** What the lines without an operation hold. */
+  let others = '';
+  let isPlain = true;
+  lines.eachLine(
+    () => {
+      if (!lines.scan(true)) return /^\[?\]?$/.test((others += lines.text().trim()));
+      const { values: v } = lines;
+      if (v[2] === undefined || isEtcdRequest(v[2])) return (isPlain = false);
+      const where = { file, line: lines.line };
+      const operation = operationOf(
+        { ClientId: v[0], ClientID: v[1], Input: v[2], Call: v[3], Output: v[4], Return: v[5] },
+        where,
+      );
+      if (steps.length === SAMPLE) steps.expect(1.05 * SAMPLE * lines.scale);
+      steps.add(operation, stepOf(operation, where));
+      return true;
+    },
+    () => false,
+  );
+  return isPlain && (others === '' || others === '[]') ? { ...steps.finish(file), marks: [] } : undefined;
+}
+
+function readValues<Ops extends Operations>(source: Source, file: string): ReadHistory<Ops> {
   const steps = new Steps<Ops>();
   const add = ({ value, line }: JsonValue): void => {
     const operation = operationOf(value, { file, line });
@@ -64,6 +98,9 @@ export function readPorcupine<Ops extends Operations>(source: Source, file: stri
 /** The numbers that are kept of a step: the last one holds its name and its outcome. */
 const [CLIENT, KEY, INPUT, OUTPUT, KIND, WIDTH] = [0, 1, 2, 3, 4, 5];
 
+/** The number of lines from which the length of the file is estimated. */
+const SAMPLE = 1000;
+
 /** Keeps steps in 36 bytes each, until they can be sorted. */
 class Steps<Ops extends Operations> {
   length = 0;
@@ -75,11 +112,16 @@ class Steps<Ops extends Operations> {
   /** Nanoseconds since 1970 exceed 2⁵³. They are counted from the first such call. */
   #origin: bigint | undefined;
 
+  /** Makes room for about so many steps. */
+  expect(rows: number): void {
+    const room = Math.max(this.length + 1, Math.ceil(rows));
+    [this.#rows, this.#times] = [resized(this.#rows, room * WIDTH), resized(this.#times, room * 2)];
+  }
+
   add({ ClientId, Call, Return }: PorcupineOperation, { f, key, input, output, outcome }: Step): void {
     const { keys, encoder, names } = this.#builder;
+    if (2 * this.length === this.#times.length) this.expect(2 * this.length);
     const row = this.length++;
-    if (2 * row === this.#times.length)
-      [this.#rows, this.#times] = [resized(this.#rows, 2 * row * WIDTH), resized(this.#times, 4 * row)];
     const [rows, times] = [this.#rows, this.#times];
     rows[WIDTH * row + CLIENT] = this.#clients.indexOf(keyOf(ClientId));
     rows[WIDTH * row + KEY] = key === undefined ? -1 : keys.indexOf(keyOf(key));
@@ -176,42 +218,44 @@ function stepOf(
   { Input, Output }: PorcupineOperation,
   where: { readonly file: string; readonly line: number },
 ): Step {
-  const input = lowerCase(Input);
-  const output = lowerCase(Output);
   const name =
-    input.get('op') ?? input.get('type') ?? input.get('kind') ?? input.get('f') ?? input.get('method');
-  const f = typeof name === 'number' ? NUMBERED[name] : name;
-  if (typeof f !== 'string')
+    fieldOf(Input, 'op') ??
+    fieldOf(Input, 'type') ??
+    fieldOf(Input, 'kind') ??
+    fieldOf(Input, 'f') ??
+    fieldOf(Input, 'method');
+  const given = typeof name === 'number' ? NUMBERED[name] : name;
+  if (typeof given !== 'string')
     throw new MalformedHistory(
       { ...where, column: 1 },
       'an "Input" that names its operation, such as {"Op": "put", "Key": "x", "Value": "1"}',
       printJson(Input),
     );
-  const isRead = /^(get|read)$/i.test(f);
-  const failed = output.get('unknown') === true || Boolean(output.get('err') ?? output.get('error'));
-  const isMissing = output.get('exists') === false || output.get('found') === false;
+  const f = given.toLowerCase();
+  const isRead = f === 'get' || f === 'read';
+  const failed =
+    fieldOf(Output, 'unknown') === true || Boolean(fieldOf(Output, 'err') ?? fieldOf(Output, 'error'));
+  const isMissing = fieldOf(Output, 'exists') === false || fieldOf(Output, 'found') === false;
+  const value = fieldOf(Input, 'value');
   return {
-    f: f.toLowerCase(),
-    key: input.get('key'),
+    f,
+    key: fieldOf(Input, 'key'),
     // Go prints the unused value of a read as well.
-    input: isRead
-      ? undefined
-      : /^(put|write|set)$/i.test(f)
-        ? (input.get('value') ?? null)
-        : input.get('value'),
+    input: isRead ? undefined : f === 'put' || f === 'write' || f === 'set' ? (value ?? null) : value,
     output: isMissing
       ? null
       : typeof Output === 'object'
-        ? (output.get('value') ?? output.get('ok') ?? null)
+        ? (fieldOf(Output, 'value') ?? fieldOf(Output, 'ok') ?? null)
         : Output,
     // A read that failed shows nothing.
     outcome: failed ? (isRead ? 'fail' : 'info') : 'ok',
   };
 }
 
-function lowerCase(fields: unknown): ReadonlyMap<string, unknown> {
-  const lower = new Map<string, unknown>();
-  if (typeof fields === 'object')
-    for (const name in fields) lower.set(name.toLowerCase(), (fields as Fields)[name]);
-  return lower;
+/** The field with this name, which is in lower case, in any case. */
+function fieldOf(fields: unknown, name: string): unknown {
+  if (typeof fields !== 'object') return undefined;
+  for (const own in fields)
+    if (own.length === name.length && own.toLowerCase() === name) return (fields as Fields)[own];
+  return undefined;
 }
