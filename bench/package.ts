@@ -106,15 +106,6 @@ function night(project: string): readonly number[] {
   return [(3.6e6 * tests) / ms, (1000 * seconds) / ms].map(Math.round);
 }
 
-const BUGS = ['stale-read', 'ack-before-commit', 'vote-before-sync', 'compares-lengths', 'counts-old-terms'];
-
-/** The median of Raft's first seeded bugs. Each is looked for with one seed after another, until it has a report. */
-function timeToBug(project: string): number {
-  const search = (bug: string): string =>
-    `for seed in {1..20}; do ${LABRYS} test raft --bug ${bug} --runtime sim --nemesis swarm --seed $seed --json --quiet; [ $? = 1 ] && break; done`;
-  return median(BUGS.map((bug) => run(project, search(bug), /"verdict":"violation"/).ms));
-}
-
 const median = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[numbers.length >> 1] as number;
 
@@ -124,7 +115,6 @@ const ROWS: Readonly<Record<string, (project: string) => number | readonly numbe
   'check with a report, ms': time('check history.jsonl', /history\.jsonl: valid/),
   'local run of one second, ms': time('test ./idle.mjs --time 1s --seed 1', /is linearizable/),
   'simulated tests in an hour / seconds in a second': night,
-  'until a seeded bug is found, ms': timeToBug,
   'load on etcd, operations/s': load('etcd'),
   'load on Redis, operations/s': load('redis'),
 };

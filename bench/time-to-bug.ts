@@ -1,0 +1,62 @@
+/**
+ * The median processor time until a seeded bug of a protocol is found by swarms with consecutive seeds.
+ *
+ * node bench/time-to-bug.ts [COMMAND…]
+ *
+ * Without a command, the tests run as in a night: in a process whose code is compiled already, without a folder and a report. With
+ * one, such as `node_modules/.bin/labrys` of any version, each seed is a `labrys test`.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { divideSwarm } from '../harness/cli/divide-swarm.ts';
+import { simulateSwarm } from '../harness/cli/simulate.ts';
+import { bugCatalogs } from '../test/calibration/bug-catalogs.ts';
+
+/** A bug that is not found by then counts as never found. */
+const MAX_SECONDS = 10;
+const command = process.argv.slice(2);
+const results = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
+
+/** Returns whether it has found a violation, and its processor time in seconds. */
+type Attempt = (protocol: string, seed: number, option: string[], bug?: string) => Promise<[boolean, number]>;
+
+const inProcess: Attempt = async (protocol, seed, option, bug) => {
+  const before = process.cpuUsage();
+  const swarm = { runtime: 'sim', nemesis: 'swarm', time: '15s', seed: String(seed), option } as const;
+  const [test] = await Array.fromAsync(simulateSwarm(protocol, divideSwarm({ ...swarm, ...(bug && { bug }) })));
+  const { user, system } = process.cpuUsage(before);
+  return [test?.result.verdict === 'violation', (user + system) / 1e6];
+};
+
+const byCommand: Attempt = async (protocol, seed, option, bug) => {
+  const test = `test ${protocol} --runtime sim --nemesis swarm --json --quiet --seed ${seed}`.split(' ');
+  const more = [...option.flatMap((pair) => ['--option', pair]), ...(bug ? ['--bug', bug] : [])];
+  const timed = ['--norc', '-c', 'TIMEFORMAT="%3U %3S"; time "$@" 2>&1', '-', ...command, ...test, ...more];
+  const { stdout, stderr } = spawnSync('bash', [...timed, '--results', results], { encoding: 'utf8' });
+  // A run also writes a page of all earlier ones.
+  rmSync(results, { recursive: true, force: true });
+  return [stdout.includes('"verdict":"violation"'), stderr.split(' ').reduce((sum, part) => sum + Number(part), 0)];
+};
+
+const attempt = command.length > 0 ? byCommand : inProcess;
+const times: number[] = [];
+for (const { protocol, catalog, isProduct } of await bugCatalogs()) {
+  if (isProduct) continue;
+  for (let seed = 1; command.length === 0 && seed <= 12; seed++)
+    if ((await attempt(protocol, seed, []))[0]) throw new Error(`${protocol} is accused with seed ${seed}`);
+  for (const [bug, { options = {} }] of Object.entries(catalog.bugs)) {
+    const option = Object.entries(options).map(([name, value]) => `${name}=${value}`);
+    let [isFound, total] = [false, 0];
+    for (let seed = 1; !isFound && total < MAX_SECONDS; seed++) {
+      const [found, seconds] = await attempt(protocol, seed, option, bug);
+      [isFound, total] = [found, total + seconds];
+    }
+    times.push(isFound ? total : Infinity);
+    console.log(`${protocol} ${bug}: ${isFound ? `${total.toFixed(2)} s` : 'not found'}`);
+  }
+}
+rmSync(results, { recursive: true, force: true });
+const median = times.toSorted((a, b) => a - b)[times.length >> 1] as number;
+console.log(`${times.filter(Number.isFinite).length} of ${times.length} found, median ${median.toFixed(2)} s`);
