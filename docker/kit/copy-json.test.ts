@@ -28,6 +28,17 @@ test('a copy is what a round trip through JSON gives, and each of its parts can 
   );
 });
 
+test.each([7, { a: 7 }])('a long frozen list of %j is copied like any other', (element) => {
+  const list = Array.from({ length: 2000 }, () => element);
+  const stored = copyJson(list, Object.freeze);
+  expect(isFrozen(copyJson([stored], Object.freeze))).toBe(true);
+  const received = copyJson(stored) as unknown[];
+  expect(received).toEqual(list);
+  expect(received.some((part) => typeof part === 'object' && Object.isFrozen(part))).toBe(false);
+  received[0] = 8;
+  expect(copyJson(stored)).toEqual(list);
+});
+
 test('what JSON cannot hold is refused', () => {
   const cycle: unknown[] = [];
   cycle.push(cycle);
