@@ -11,12 +11,18 @@ const MAX_UNKNOWN_IN_A_ROW = 200;
 /** `unknown`: there is no record of the item. */
 export type Progress = 'unknown' | 'open' | 'final';
 
+/** The time of the first query about an item, and of the next one. */
+interface Query {
+  readonly first: number;
+  readonly retryAt: number;
+}
+
 /** The progress of the queries to one place. */
 interface PlaceProgress {
   /** Number of the next item to query for the first time. */
   next: number;
-  /** Items without a final state: the time of the first query, and of the next one. */
-  readonly open: Map<number, { readonly first: number; readonly retryAt: number }>;
+  /** Items without a final state. */
+  readonly open: Map<number, Query>;
 }
 
 /**
@@ -32,9 +38,12 @@ export class SettledQueries {
   >();
   /** The highest number of an item that some place knows. */
   #latest = -1;
+  /** For the places that had nothing to ask, until when that lasts. Any answer may change it. */
+  readonly #waits = new Map<string, number>();
 
   /** The number of the item to query next, or `wait`, or `done` if all places have answered about all items. */
   next(process: number, place: string, time: number): number | 'wait' | 'done' {
+    if (time < (this.#waits.get(place) ?? 0)) return 'wait';
     const progress = this.#places.get(place) ?? { next: 0, open: new Map() };
     this.#places.set(place, progress);
     const number = this.#hasNext(progress) ? progress.next++ : this.#nextRetry(progress, time);
@@ -42,9 +51,17 @@ export class SettledQueries {
       this.#pending.set(process, { place, number, time });
       return number;
     }
-    return [...this.#places.values()].some((each) => this.#hasNext(each) || this.#isWaiting(each, time))
-      ? 'wait'
-      : 'done';
+    const places = [...this.#places.values()];
+    if (places.some((each) => this.#hasNext(each))) return 'wait';
+    const end = places
+      .flatMap((each) => this.#waiting(each, time))
+      .reduce((last, { first }) => Math.max(last, first + TIMEOUT_NS), time);
+    if (time >= end) return 'done';
+    this.#waits.set(
+      place,
+      this.#waiting(progress, time).reduce((next, { retryAt }) => Math.min(next, retryAt), end),
+    );
+    return 'wait';
   }
 
   hasAsked(place: string): boolean {
@@ -56,6 +73,7 @@ export class SettledQueries {
     const query = this.#pending.get(process);
     if (!query) return;
     this.#pending.delete(process);
+    this.#waits.clear();
     const { place, number, time } = query;
     const { open } = this.#places.get(place) as PlaceProgress;
     if (state === 'open' || state === 'final') this.#latest = Math.max(this.#latest, number);
@@ -81,7 +99,9 @@ export class SettledQueries {
     return undefined;
   }
 
-  #isWaiting({ open }: PlaceProgress, time: number): boolean {
-    return open.entries().some(([number, { first }]) => number <= this.#latest && time < first + TIMEOUT_NS);
+  #waiting({ open }: PlaceProgress, time: number): readonly Query[] {
+    return [...open].flatMap(([number, query]) =>
+      number <= this.#latest && time < query.first + TIMEOUT_NS ? query : [],
+    );
   }
 }
