@@ -10,7 +10,6 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { divideSwarm } from '../harness/cli/divide-swarm.ts';
 import { simulateSwarm } from '../harness/cli/simulate.ts';
 import { bugCatalogs } from '../test/calibration/bug-catalogs.ts';
 
@@ -25,7 +24,7 @@ type Attempt = (protocol: string, seed: number, option: string[], bug?: string) 
 const inProcess: Attempt = async (protocol, seed, option, bug) => {
   const before = process.cpuUsage();
   const swarm = { runtime: 'sim', nemesis: 'swarm', time: '15s', seed: String(seed), option } as const;
-  const [test] = await Array.fromAsync(simulateSwarm(protocol, divideSwarm({ ...swarm, ...(bug && { bug }) })));
+  const [test] = await Array.fromAsync(simulateSwarm(protocol, { ...swarm, ...(bug && { bug }) }));
   const { user, system } = process.cpuUsage(before);
   return [test?.result.verdict === 'violation', (user + system) / 1e6];
 };
@@ -37,7 +36,10 @@ const byCommand: Attempt = async (protocol, seed, option, bug) => {
   const { stdout, stderr } = spawnSync('bash', [...timed, '--results', results], { encoding: 'utf8' });
   // A run also writes a page of all earlier ones.
   rmSync(results, { recursive: true, force: true });
-  return [stdout.includes('"verdict":"violation"'), stderr.split(' ').reduce((sum, part) => sum + Number(part), 0)];
+  return [
+    stdout.includes('"verdict":"violation"'),
+    stderr.split(' ').reduce((sum, part) => sum + Number(part), 0),
+  ];
 };
 
 const attempt = command.length > 0 ? byCommand : inProcess;
@@ -59,4 +61,6 @@ for (const { protocol, catalog, isProduct } of await bugCatalogs()) {
 }
 rmSync(results, { recursive: true, force: true });
 const median = times.toSorted((a, b) => a - b)[times.length >> 1] as number;
-console.log(`${times.filter(Number.isFinite).length} of ${times.length} found, median ${median.toFixed(2)} s`);
+console.log(
+  `${times.filter(Number.isFinite).length} of ${times.length} found, median ${median.toFixed(2)} s`,
+);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { divideSwarm, isBudgetSpent, type Work } from './divide-swarm.ts';
+import type { RunVerdict } from '../record/result.ts';
+import { divideSwarm, isBudgetSpent, recordedOf, type Work } from './divide-swarm.ts';
 
 test('a simulated swarm is divided into tests of about 15 s with consecutive seeds', () => {
   const options = { runtime: 'sim', nemesis: 'swarm', time: '60s', nodes: '5' } as const;
@@ -24,11 +25,23 @@ test('expensive tests end a swarm sooner, but it has at least twelve', () => {
   const testsOf = (work: Work): number => {
     const done = [work];
     while (!isBudgetSpent(done)) done.push(work);
-    return done.length + 1;
+    return done.length;
   };
-  expect(testsOf({ events: 4000, operations: 1000, ofPrograms: false })).toBe(61);
-  expect(testsOf({ events: 24_000, operations: 1000, ofPrograms: false })).toBe(21);
+  expect(testsOf({ events: 4000, operations: 1000, ofPrograms: false })).toBe(48);
+  expect(testsOf({ events: 24_000, operations: 1000, ofPrograms: false })).toBe(23);
   expect(testsOf({ events: 4000, operations: 1000, ofPrograms: true })).toBe(12);
+});
+
+test.each([
+  ['pass pass pass pass undecided', 3],
+  ['pass undecided pass pass', 1],
+  ['undecided undecided violation', 2],
+  ['could-not-run pass', 0],
+  ['pass', 0],
+  ['undecided', 0],
+])('of tests that end with %s, number %i is recorded', (verdicts, expected) => {
+  const tests = (verdicts.split(' ') as RunVerdict[]).map((verdict, number) => ({ verdict, number }));
+  expect(recordedOf(tests).number).toBe(expected);
 });
 
 test('other tests are not divided', () => {

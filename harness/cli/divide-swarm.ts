@@ -1,11 +1,12 @@
 import { parseDuration, printDuration } from '../plan/parse.ts';
+import type { RunVerdict } from '../record/result.ts';
 import { parseInteger } from './options.ts';
 import { TIME, type TestOptions } from './test-command.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
-/** An operation takes about as much processor time as six messages, and this many messages take about five seconds. */
-const BUDGET = { messages: 600_000, perOperation: 6 } as const;
+/** The cost of a test and of an operation, in messages. This many messages take about seven seconds of processor time. */
+const BUDGET = { messages: 850_000, perTest: 8000, perOperation: 6 } as const;
 const MIN_TESTS = 12;
 
 /**
@@ -37,16 +38,30 @@ export interface Work {
 }
 
 /**
- * Whether a swarm without `--time` should continue with its last test, after those that are `done`. It counts work instead of
+ * Whether a swarm without `--time` ends after the tests that are `done`. It counts work instead of
  * measuring time, so that a seed has the same result on every machine.
  */
 export function isBudgetSpent(done: readonly Work[]): boolean {
   const spent = done.reduce(
     (sum, { events, operations, ofPrograms }) =>
-      sum + (events + BUDGET.perOperation * operations) * (ofPrograms ? 100 : 1),
+      sum + BUDGET.perTest + (events + BUDGET.perOperation * operations) * (ofPrograms ? 100 : 1),
     0,
   );
-  return done.length + 1 >= MIN_TESTS && spent >= BUDGET.messages;
+  return done.length >= MIN_TESTS && spent >= BUDGET.messages;
+}
+
+/** With a larger share of undecided tests, all together are undecided. A few are normal, because the seed draws each test. */
+const MOST_UNDECIDED = 0.2;
+
+/** The verdict of many tests without a violation. */
+export const jointVerdict = (passed: number, undecided: number): 'pass' | 'undecided' =>
+  undecided > MOST_UNDECIDED * (passed + undecided) ? 'undecided' : 'pass';
+
+/** The test that stands for a swarm, and is recorded: that with a violation, else one that could not run, else the last one with the {@link jointVerdict}. */
+export function recordedOf<Test extends { readonly verdict: RunVerdict }>(tests: readonly Test[]): Test {
+  const count = (wanted: RunVerdict): number => tests.filter(({ verdict }) => verdict === wanted).length;
+  const order = ['violation', 'could-not-run', jointVerdict(count('pass'), count('undecided'))];
+  return order.flatMap((wanted) => tests.findLast(({ verdict }) => verdict === wanted) ?? [])[0] as Test;
 }
 
 /** The seed of a test. Random if it is not given. */

@@ -4,7 +4,7 @@ import type { System } from '../system.ts';
 import { parsePairs, systemOptions } from './options.ts';
 import { workloadIn } from '../bound-workload.ts';
 import { loadWorkload, type AnyWorkload } from './plugins.ts';
-import { sortOfTest } from './swarm.ts';
+import { isOfScenarios, sortOfTest } from './swarm.ts';
 import type { TestOptions } from './test-command.ts';
 
 /**
@@ -16,6 +16,8 @@ const RARE_SIZES = { small: [1, 2, 3], large: [6, 8, 9] } as const;
 const CLIENTS = [8, 20, 30] as const;
 /** Simulated operations per second. Some orders of events need a busy cluster, and others a quiet one. */
 const RATES = [10, 30, 30, 30, 30, 100, 100, 100, 100, 100, 300, 1000] as const;
+/** A higher rate would shorten the test so much that its scenarios do not fit. */
+const SCENARIO_RATES = RATES.map((rate) => Math.min(rate, 100));
 /** See {@link sortOfTest}. Many clients, because those of nodes outside the majority are blocked. */
 const SHIFTING = {
   sizes: [3, 3, 3, 3, 3, 5, 5, 4],
@@ -72,6 +74,7 @@ export async function drawTest(system: System, given: TestOptions, ofRun: number
           typeof size === 'number' ? size : seeded(seed).fork('size').pick(RARE_SIZES[size]),
         ),
       );
+  const rates = isShifting ? SHIFTING.rates : isOfScenarios(ofRun) ? SCENARIO_RATES : RATES;
   return {
     outages: true,
     ...given,
@@ -81,7 +84,7 @@ export async function drawTest(system: System, given: TestOptions, ofRun: number
     clients: given.clients ?? String(isShifting ? SHIFTING.clients : drawInTurn(CLIENTS, 'clients', seed)),
     ...(runtime === 'sim' &&
       given.rate === undefined &&
-      drawRate(isShifting ? SHIFTING.rates : RATES, given.time, Number(given.nodes ?? nodes) || 3, seed)),
+      drawRate(rates, given.time, Number(given.nodes ?? nodes) || 3, seed)),
     option,
     with: withDrawn(drawn(variations, 'with'), [
       ...Object.entries(alias?.with ?? {}).map(([name, value]) => `${name}=${value}`),

@@ -12,7 +12,7 @@ import { survey } from '../judge/survey.ts';
 import { registerRun } from '../provision/run-registry.ts';
 import type { Cluster } from '../runtime.ts';
 import { checkLogs, needsLogs } from './check-logs.ts';
-import { isBudgetSpent, type Work } from './divide-swarm.ts';
+import { divideSwarm, isBudgetSpent, type Work } from './divide-swarm.ts';
 import { prepare, type PreparedTest } from './prepare.ts';
 import { selectRuntime } from './select-runtime.ts';
 import type { TestOptions } from './test-command.ts';
@@ -52,19 +52,11 @@ export interface SwarmTest {
   readonly result: Result;
 }
 
-/**
- * Simulate tests one after the other, up to the first violation.
- *
- * @param hasBudget whether to end when {@link isBudgetSpent}
- */
-export async function* simulateSwarm(
-  system: string,
-  tests: readonly TestOptions[],
-  hasBudget = false,
-): AsyncGenerator<SwarmTest> {
+/** Simulate the tests of a swarm one after the other, up to the first violation. Without `--time`, until {@link isBudgetSpent}. */
+export async function* simulateSwarm(system: string, swarm: TestOptions): AsyncGenerator<SwarmTest> {
   const done: Work[] = [];
-  for (const options of tests) {
-    if (hasBudget && isBudgetSpent(done)) return;
+  for (const options of divideSwarm(swarm)) {
+    if (swarm.time === undefined && isBudgetSpent(done)) return;
     const prepared = await prepare(system, options);
     const run = await simulateTest(prepared);
     const result = resultOfSimulated(prepared, run);

@@ -43,6 +43,12 @@ export function sortOfTest(seed: number, runtime: string): { isShifting: boolean
   return place === 2 ? { isShifting: false, turn: round } : { isShifting: true, turn: 2 * round + place };
 }
 
+/** Whether a simulated test is made of scenarios other than the shifting ones. */
+export function isOfScenarios(seed: number): boolean {
+  const { isShifting, turn } = sortOfTest(seed, 'sim');
+  return !isShifting && KINDS.sim[turn % KINDS.sim.length] === 'scenarios';
+}
+
 /** Select random faults for a run. */
 export function randomSwarm(
   supported: readonly Fault[],

@@ -18,6 +18,7 @@ import { signaturesOf } from '../../report/nights/signature.ts';
 import { readTrend, trendLine, type Replays, type TrendLine } from '../../report/nights/trend.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { readConfig } from '../config.ts';
+import { recordedOf } from '../divide-swarm.ts';
 import { interrupts, type Interrupts } from '../interrupt.ts';
 import { investigate } from '../nights/investigate.ts';
 import { KeptRuns, parseKeep, removeRun } from '../nights/keep.ts';
@@ -266,7 +267,7 @@ class NightRun {
       if (!state.search.add(seed, tried)) continue;
       const line = await this.#runJob({ test, seed });
       if (
-        line?.verdict !== tried.at(-1)?.verdict &&
+        line?.verdict !== recordedOf(tried).verdict &&
         line?.verdict !== 'violation' &&
         !interrupted.stop.aborted
       )

@@ -4,8 +4,9 @@ import { logLimit } from '../../provision/log-limit.ts';
 import { writePlan } from '../../plan/files.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
+import type { RunVerdict } from '../../record/result.ts';
 import { plural } from '../../report/format.ts';
-import { divideSwarm } from '../divide-swarm.ts';
+import { divideSwarm, recordedOf } from '../divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';
 import { prepare, type PreparedTest } from '../prepare.ts';
 import type { TestOptions } from '../test-command.ts';
@@ -25,19 +26,21 @@ export async function test(system: string, options: TestOptions): Promise<number
   return ran.interrupted && exitCode !== 1 ? 130 : exitCode;
 }
 
-/** Of the tests of a swarm, the first one with a violation, or the last one. The others leave no files behind. */
+/** The test of a swarm that is run again and recorded. The others leave no files behind. */
 async function selectTest(system: string, options: TestOptions): Promise<TestOptions> {
-  const tests = divideSwarm(options);
-  const hasBudget = options.time === undefined;
-  let number = 0;
-  for await (const test of simulateSwarm(system, tests.slice(0, -1), hasBudget)) {
-    if (test.result.verdict === 'violation') return test.options;
-    if (!options.quiet)
+  const [first, ...others] = divideSwarm(options);
+  if (others.length === 0) return first as TestOptions;
+  const count = `${options.time === undefined ? 'at most ' : ''}${others.length + 1}`;
+  const done: { readonly test: TestOptions; readonly verdict: RunVerdict }[] = [];
+  for await (const { options: test, prepared, result } of simulateSwarm(system, options)) {
+    const { verdict } = result;
+    done.push({ test, verdict });
+    if (verdict !== 'violation' && !options.quiet)
       process.stderr.write(
-        `no violation in test ${++number} of ${hasBudget ? 'at most ' : ''}${tests.length}: ${test.prepared.plan.reproduce}\n`,
+        `${verdict === 'pass' ? 'no violation' : 'no verdict'} in test ${done.length} of ${count}: ${prepared.plan.reproduce}\n`,
       );
   }
-  return tests.at(-1) as TestOptions;
+  return recordedOf(done).test;
 }
 
 /** Run a prepared test. Shows its progress on stderr, with the command that repeats it. */

@@ -2,7 +2,6 @@
 import type { Mark } from 'knossos-js';
 import { injectedFaults, recordedFaults } from '../../record/recorded-faults.ts';
 import { signaturesOf } from '../../report/nights/signature.ts';
-import { divideSwarm } from '../divide-swarm.ts';
 import { simulateSwarm, type SwarmTest } from '../simulate.ts';
 import type { SearchRequest, Tried } from './search.ts';
 
@@ -13,16 +12,8 @@ process.on(
 );
 process.on('disconnect', () => process.exit());
 
-/** The same tests as those of `labrys test`, which must be able to repeat a violation. */
-async function tryTests({ system, options, test }: SearchRequest): Promise<readonly Tried[]> {
-  const tried: Tried[] = [];
-  const tests = divideSwarm(options);
-  for (const part of [tests.slice(0, -1), tests.slice(-1)])
-    if (tried.at(-1)?.verdict !== 'violation')
-      for await (const one of simulateSwarm(system, part, options.time === undefined))
-        tried.push(summaryOf(one, test));
-  return tried;
-}
+const tryTests = ({ system, options, test }: SearchRequest): Promise<readonly Tried[]> =>
+  Array.fromAsync(simulateSwarm(system, options), (one) => summaryOf(one, test));
 
 function summaryOf({ prepared, run, result }: SwarmTest, test: string): Tried {
   const roles = run.marks.filter(({ name }) => name === 'role');

@@ -2,6 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { RunVerdict } from '../../record/result.ts';
 import type { Searched } from '../../report/nights/trend.ts';
+import { jointVerdict, recordedOf } from '../divide-swarm.ts';
 import type { TestOptions } from '../test-command.ts';
 import { startNode } from './run-test.ts';
 
@@ -50,7 +51,7 @@ export class Searchers implements AsyncDisposable {
     this.#stop = stop;
   }
 
-  /** The tests that `labrys test` runs for these arguments. It records the last one of them. */
+  /** The tests that `labrys test` runs for these arguments. See {@link recordedOf}. */
   async try(request: SearchRequest): Promise<readonly Tried[]> {
     const [child = this.#start()] = this.#idle;
     this.#idle.delete(child);
@@ -79,9 +80,6 @@ export class Searchers implements AsyncDisposable {
   }
 }
 
-/** With a larger share of undecided tests, a search is undecided. A few are normal, because the seed draws each test. */
-const MOST_UNDECIDED = 0.2;
-
 /** The results of one test's seeds. */
 export class Search {
   readonly #verdicts = { pass: 0, violation: 0, undecided: 0, 'could-not-run': 0 };
@@ -101,7 +99,7 @@ export class Search {
       for (const name of faults) this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
       for (const state of states) this.#states.add(state);
     }
-    const { verdict, signatures } = tests.at(-1) as Tried;
+    const { verdict, signatures } = recordedOf(tests);
     this.#lastSeeds.set(verdict, seed);
     const { size } = this.#seen;
     for (const found of verdict === 'could-not-run' ? [verdict] : signatures) this.#seen.add(found);
@@ -112,7 +110,7 @@ export class Search {
   get lastSeed(): number | undefined {
     const { pass, undecided } = this.#verdicts;
     const [passed, open] = [this.#lastSeeds.get('pass'), this.#lastSeeds.get('undecided')];
-    return undecided > MOST_UNDECIDED * (pass + undecided) ? (open ?? passed) : (passed ?? open);
+    return jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed);
   }
 
   get searched(): Searched {
