@@ -43,8 +43,8 @@ const mayImport: Record<string, readonly string[]> = {
 const maxLines: Readonly<Record<string, number>> = {
   // 1,750 are for minimal counterexamples of any model, several next states, five more models, and traces.
   // 200 keep an operation in 31 bytes instead of 70.
-  // 230 scan logs and unknown fields, and read Porcupine's JSON in pieces.
-  checkers: 32_180,
+  // 310 scan logs, objects and unknown fields, and read Porcupine's JSON in pieces.
+  checkers: 32_260,
   // 3,250 are for the morning after a night: lost writes, the nodes' state at each moment, the commits since the last pass,
   // notifications, and limits of folders and logs. 5,300 are the simulation, which runs any Node program; 750 of them were in
   // docker/kit. 950 are for specifications, the states of any model in reports, repairs, and the settings of pods.
@@ -52,13 +52,15 @@ const maxLines: Readonly<Record<string, number>> = {
   // 100 give simulated programs a fixed time zone and locale. 30 let short commands load less. 400 let a search reuse their threads.
   // 260 are an HTTP client that takes half of undici's time, and judge small violations without threads.
   // 170 draw shifting tests, limit the work of a swarm, and read new writes at every node.
-  harness: 52_450,
+  // 40 pass messages between threads without JSON.
+  harness: 52_490,
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   // Shifting majorities and members have 240 lines.
   nemesis: 4_400,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
-  workloads: 5_150,
+  // 15 let idle clients of a final phase wait without a search.
+  workloads: 5165,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
   // state and the causes of messages for the report.
   // Calls may be late. A simulated journal may be a file.
