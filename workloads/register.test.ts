@@ -128,6 +128,14 @@ test.each([1, 2])('the final phase tries a key five times if none of %i nodes an
   expect(tries).toBeGreaterThanOrEqual(5);
 });
 
+test('the final phase ends soon if every missing key is answered with 0', () => {
+  const final = generatorOf(register.final!(register.defaults, seeded(1)));
+  let reads = 0;
+  while (reads < 1000 && final.next({ process: 0, node: 'n1', time: 0, random: seeded(1) }) !== 'done')
+    final.observe?.({ process: 0, f: 'read', type: 'ok', value: ++reads <= 50 ? reads : 0 });
+  expect(reads).toBe(71);
+});
+
 test('key frequencies follow the Zipf distribution', () => {
   const counts = new Map<unknown, number>();
   for (const { key } of invocations(1, { keys: 10, zipf: 1, perKey: 1e9 }, 20_000))

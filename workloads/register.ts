@@ -195,7 +195,7 @@ function remember(values: KnownValues, value: number): void {
  */
 function finalReadsPerNode(keys: number): Source<RegisterOps> {
   const maxEmpty = Math.max(2 * keys, 10);
-  const nodes = new Map<string, { next: number; empty: number; failed: number }>();
+  const nodes = new Map<string, { next: number; empty: number; failed: number; last?: unknown }>();
   const pending = new Map<number, { readonly node: string; readonly key: string }>();
   const answered = new Set<string>();
   const failures = new Map<string, number>();
@@ -219,8 +219,12 @@ function finalReadsPerNode(keys: number): Source<RegisterOps> {
       if (type === 'ok') answered.add(key);
       else failures.set(key, (failures.get(key) ?? 0) + 1);
       if (type !== 'ok') progress.failed++;
-      else if (value === null) progress.empty++;
-      else progress.empty = 0;
+      // A system may wrongly answer all missing keys with some value, such as 0.
+      else
+        [progress.empty, progress.last] = [
+          value === null || value === progress.last ? progress.empty + 1 : 0,
+          value,
+        ];
     },
   };
 }
