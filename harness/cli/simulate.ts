@@ -46,7 +46,6 @@ export function resultOfSimulated(
 }
 
 export interface SwarmTest {
-  readonly options: TestOptions;
   readonly prepared: PreparedTest;
   readonly run: SimulatedRun;
   readonly result: Result;
@@ -60,7 +59,7 @@ export async function* simulateSwarm(system: string, swarm: TestOptions): AsyncG
     const prepared = await prepare(system, options);
     const run = await simulateTest(prepared);
     const result = resultOfSimulated(prepared, run);
-    yield { options, prepared, run, result };
+    yield { prepared, run, result };
     if (result.verdict === 'violation') return;
     const ofPrograms = prepared.system.simulation === undefined;
     done.push({ events: run.events, operations: run.history.length, ofPrograms });
@@ -76,7 +75,7 @@ export async function* simulateSwarm(system: string, swarm: TestOptions): AsyncG
 export async function simulateTest(prepared: PreparedTest, folder = ''): Promise<SimulatedRun> {
   const { plan, system, settings, environment } = prepared;
   const key = JSON.stringify([plan.system, settings]);
-  const compared = comparedVerdicts.get(key) ?? ['pass'];
+  const compared = comparedVerdicts.get(key) ?? [];
   if (environment.reuseThreads === undefined || compared === 'differed')
     return simulateOnce(prepared, folder);
   const reuse = environment.reuseThreads();
@@ -92,7 +91,7 @@ export async function simulateTest(prepared: PreparedTest, folder = ''): Promise
 }
 
 /**
- * A Node program could leave something behind in its thread. So the first run with each verdict other than a pass is repeated in
+ * A Node program could leave something behind in its thread. So the first run with each verdict is repeated in
  * new threads. If the histories differ, threads are not reused any more. The keys are a system and its settings.
  */
 const comparedVerdicts = new Map<string, readonly RunVerdict[] | 'differed'>();

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { EnvironmentError, LabrysError } from '../../errors.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { logLimit } from '../../provision/log-limit.ts';
 import { writePlan } from '../../plan/files.ts';
@@ -6,7 +7,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { plural } from '../../report/format.ts';
-import { divideSwarm, recordedOf } from '../divide-swarm.ts';
+import { divideSwarm, recordedOf, seedOf } from '../divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';
 import { prepare, type PreparedTest } from '../prepare.ts';
 import type { TestOptions } from '../test-command.ts';
@@ -19,28 +20,49 @@ import { simulateSwarm } from '../simulate.ts';
 export async function test(system: string, options: TestOptions): Promise<number> {
   // This restarts the program in a new namespace, so it comes first.
   if ((options.runtime ?? 'local') === 'local') enterNamespace();
-  const ran = await runWithProgress(await prepare(system, await selectTest(system, options)), options);
+  const { selected, failure } = await selectTest(system, { ...options, seed: String(seedOf(options)) });
+  const ran = await runWithProgress(await prepare(system, selected), options);
+  if (failure !== undefined && !ran.interrupted && !isFailure(ran.result.verdict))
+    throw new EnvironmentError(
+      `a test of the swarm has failed, but its seed does not repeat it: ${failure}`,
+      {
+        hint: `The nodes may depend on real files, or on what earlier tests have left in their modules. The test: ${ran.plan.reproduce}`,
+      },
+    );
   printResult(ran.plan, ran.result, ran.folder, options);
   const exitCode = exitCodes[ran.result.verdict];
   // A violation determines the exit code even if the run was interrupted.
   return ran.interrupted && exitCode !== 1 ? 130 : exitCode;
 }
 
+const isFailure = (verdict: RunVerdict): boolean => verdict === 'violation' || verdict === 'could-not-run';
+
+interface Selection {
+  readonly selected: TestOptions;
+  /** The violation or error that it has had. */
+  readonly failure?: string;
+}
+
 /** The test of a swarm that is run again and recorded. The others leave no files behind. */
-async function selectTest(system: string, options: TestOptions): Promise<TestOptions> {
-  const [first, ...others] = divideSwarm(options);
-  if (others.length === 0) return first as TestOptions;
-  const count = `${options.time === undefined ? 'at most ' : ''}${others.length + 1}`;
-  const done: { readonly test: TestOptions; readonly verdict: RunVerdict }[] = [];
-  for await (const { options: test, prepared, result } of simulateSwarm(system, options)) {
-    const { verdict } = result;
-    done.push({ test, verdict });
-    if (verdict !== 'violation' && !options.quiet)
-      process.stderr.write(
-        `${verdict === 'pass' ? 'no violation' : 'no verdict'} in test ${done.length} of ${count}: ${prepared.plan.reproduce}\n`,
-      );
+async function selectTest(system: string, options: TestOptions): Promise<Selection> {
+  const tests = divideSwarm(options);
+  if (tests.length === 1) return { selected: tests[0] as TestOptions };
+  const count = `${options.time === undefined ? 'at most ' : ''}${tests.length}`;
+  const done: (Selection & { readonly verdict: RunVerdict })[] = [];
+  try {
+    for await (const { prepared, result } of simulateSwarm(system, options)) {
+      const [selected, { verdict, sentence }] = [tests[done.length] as TestOptions, result];
+      done.push({ selected, verdict, ...(isFailure(verdict) && { failure: sentence }) });
+      if (verdict !== 'violation' && !options.quiet)
+        process.stderr.write(
+          `${verdict === 'pass' ? 'no violation' : 'no verdict'} in test ${done.length} of ${count}: ${prepared.plan.reproduce}\n`,
+        );
+    }
+  } catch (error) {
+    if (!(error instanceof LabrysError)) throw error;
+    return { selected: tests[done.length] as TestOptions, failure: error.message };
   }
-  return recordedOf(done).test;
+  return recordedOf(done);
 }
 
 /** Run a prepared test. Shows its progress on stderr, with the command that repeats it. */

@@ -133,6 +133,27 @@ test('a search reuses threads, but not for a program that is changed by that', a
   expect(again?.text).toBe(first?.text);
   for (const { verdicts } of await search('knows-its-thread'))
     expect(verdicts.map(({ valid }) => valid)).toEqual([true]);
+  for (const { verdicts } of await search('hides-in-its-thread'))
+    expect(verdicts.map(({ valid }) => valid)).toEqual([false]);
+});
+
+test('a test of a swarm that cannot run is recorded', async () => {
+  using folder = scratch();
+  const swarm = ['--nemesis', 'swarm', '--time', '45s', '--bug', 'child-process'];
+  const { result, read } = await simulate(folder.path, log, ...swarm);
+  expect([result.verdict, result.sentence]).toEqual([
+    'could-not-run',
+    expect.stringMatching(/child processes/),
+  ]);
+  expect(read('plan.json')).toContain('--seed 3');
+});
+
+test('a swarm does not pass if its violation does not appear again', async () => {
+  using folder = scratch();
+  const swarm =
+    '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --seed 1 --bug fails-at-first'.split(' ');
+  const { code, stderr } = await start(['test', log, ...swarm, '--results', folder.path]).finished;
+  expect([code, stderr]).toEqual([3, expect.stringMatching(/its seed does not repeat it/)]);
 });
 
 test('if the beginning differs when it is repeated, the first lines say so', async () => {

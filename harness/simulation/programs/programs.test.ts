@@ -71,7 +71,15 @@ describe('a thread is used for another life', () => {
     ['is in the middle of a function', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1e7)'],
     ['has changed a global for good', 'Object.defineProperty(globalThis, "a", { value: 1 })'],
     ['has an observer', 'new PerformanceObserver(() => {}).observe({ type: "http" })'],
-    ['uses domains', 'require("domain")'],
+    ['uses domains', 'require("domain").create().on("error", () => {}).run(() => setTimeout(() => a.b))'],
+    ['captures exceptions', 'process.setUncaughtExceptionCaptureCallback(() => {}); setTimeout(() => a.b)'],
+    ...[
+      'events.defaultMaxListeners = 11',
+      'util.inspect.defaultOptions.depth = 9',
+      'stream.setDefaultHighWaterMark(true, 1)',
+      'net.setDefaultAutoSelectFamily(false)',
+      'dns.setDefaultResultOrder("ipv6first")',
+    ].map((setting) => [`sets ${setting}`, setting.replace(/^\w+/, 'require("$&")')]),
   ])('but not if the program %s', async (_, source) => {
     const reuse = { threads: 0 };
     const printed = await lives(`console.log('up'); setTimeout(() => {}, 1e7); ${source}`, reuse);

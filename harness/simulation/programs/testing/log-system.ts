@@ -1,8 +1,10 @@
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientsOn, defineSystem, HttpClient } from 'labrys';
 import set from 'labrys/workloads/set';
 
 let starts = 0;
+const hasRun = (): boolean => readdirSync(process.argv.at(-1) as string).length > 0;
 
 /** One node with a file. */
 export default defineSystem({
@@ -14,12 +16,15 @@ export default defineSystem({
     'child-process': 'the server starts a program',
     unrepeatable: 'the recipe is not a pure function',
     'knows-its-thread': 'the server loses its file if Node’s library has state from an earlier life',
+    'hides-in-its-thread': 'the server loses its file unless Node’s library has state from an earlier life',
+    'fails-at-first':
+      'the server ignores additions until the results folder, the last argument of `labrys`, has a run',
     'no-await': 'the client does not wait for the answer',
     'uncaught-error': 'a timer of the client throws an error',
   },
   recipe: (_, __, { bug = '' }) => ({
     command: ['node', join(import.meta.dirname, 'log-server.mjs')],
-    env: { BUG: bug, START: String(++starts) },
+    env: { BUG: bug === 'fails-at-first' && hasRun() ? '' : bug, START: String(++starts) },
   }),
   async ready(node, { signal }) {
     await using http = new HttpClient();

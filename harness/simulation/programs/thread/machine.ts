@@ -45,8 +45,13 @@ export const machine: Replacements = {
   }),
   credentials: () => ({ ...userIds, getTempDir: () => process.env['TMPDIR'] ?? TEMPORARY_FOLDER }),
   tty_wrap: () => ({ isTTY: () => false }),
-  // Loaders of optional add-ons look for the C library in it.
-  report: () => ({ getReport: () => JSON.stringify({ header: {}, sharedObjects: [] }) }),
+  report: () => ({
+    // Loaders of optional add-ons look for the C library in it.
+    getReport: () => JSON.stringify({ header: {}, sharedObjects: [] }),
+    // Domains and capture callbacks turn reports off.
+    shouldReportOnUncaughtException: () => false,
+    setReportOnUncaughtException: () => {},
+  }),
   v8: (native) => ({
     updateHeapStatisticsBuffer() {
       native.heapStatisticsBuffer.fill(0);

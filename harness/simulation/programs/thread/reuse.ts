@@ -25,6 +25,18 @@ const snapshot = new Snapshot(
     (object === process && (key === 'env' || key === 'moduleLoadList')) ||
     (object === globalThis && typeof key === 'string' && OF_FETCH.test(key)),
 );
+/** Each reads settings that a module keeps to itself, where the snapshot cannot restore them. */
+const SETTINGS: Readonly<Record<string, (exports: Internal) => unknown>> = {
+  events: (events) => [events.defaultMaxListeners, events.captureRejections],
+  util: ({ inspect }) => inspect.defaultOptions,
+  stream: (stream) => [stream.getDefaultHighWaterMark(false), stream.getDefaultHighWaterMark(true)],
+  net: (net) => [net.getDefaultAutoSelectFamily(), net.getDefaultAutoSelectFamilyAttemptTimeout()],
+  dns: (dns) => dns.getDefaultResultOrder(),
+  'dns/promises': (dns) => dns.getDefaultResultOrder(),
+  module: (module) => [module.getSourceMapsSupport(), process.hasUncaughtExceptionCaptureCallback()],
+};
+/** Whether the settings of a loaded module are as they were at first. */
+const areUnchanged: (() => boolean)[] = [];
 let isReusable = true;
 /** Saved before it is replaced. */
 const { memoryUsage } = process;
@@ -35,6 +47,9 @@ export function watchForReuse(): void {
     const { id, exports } = module;
     if (NOT_REUSABLE.has(id)) isReusable = false;
     if (id === FETCH) renewDispatcher(exports);
+    const settings = (): string => JSON.stringify(SETTINGS[id]?.(exports));
+    const first = settings();
+    if (id in SETTINGS) areUnchanged.push(() => settings() === first);
     if (id === 'diagnostics_channel')
       for (const method of ['subscribe', 'bindStore'])
         observe(exports.Channel.prototype, method, (channel) => snapshot.add(channel));
@@ -119,7 +134,7 @@ function forgetModules(): void {
 export function reset(): boolean {
   const isObserved = internalBinding('performance').observerCounts.some(Boolean);
   if (!isReusable || isObserved || memoryUsage().heapUsed > MAX_HEAP_BYTES) return false;
-  if (!dropTimers() || !snapshot.restore()) return false;
+  if (!dropTimers() || !snapshot.restore() || !areUnchanged.every((holds) => holds())) return false;
   for (const storage of storages) storage.disable();
   storages.clear();
   for (const hook of builtin('internal/async_hooks').getHookArrays()[0].slice()) hook.disable();
