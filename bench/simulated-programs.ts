@@ -21,7 +21,7 @@ if (!process.execArgv.includes(CONDITION))
 
 const HISTORIES = 5;
 const SECONDS = 15;
-const [minutes = '3', rounds = '4', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
+const [minutes = '5', rounds = '4', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
 const load = (file: string): Promise<unknown> => import(pathToFileURL(resolve(checkout, file)).href);
 Object.assign(
   process.env,

@@ -52,15 +52,15 @@ const maxLines: Readonly<Record<string, number>> = {
   // 100 give simulated programs a fixed time zone and locale. 30 let short commands load less. 400 let a search reuse their threads.
   // 260 are an HTTP client that takes half of undici's time, and judge small violations without threads.
   // 170 draw shifting tests, limit the work of a swarm, and read new writes at every node.
-  // 40 pass messages between threads without JSON.
-  harness: 52_490,
+  // 40 pass messages between threads without JSON. 50 keep reused threads and swarms from hiding a failure.
+  harness: 52_540,
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   // Shifting majorities and members have 240 lines.
   nemesis: 4_400,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
   // 15 let idle clients of a final phase wait without a search.
-  workloads: 5165,
+  workloads: 5_170,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
   // state and the causes of messages for the report.
   // Calls may be late. A simulated journal may be a file.

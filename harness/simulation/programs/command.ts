@@ -14,7 +14,15 @@ const WITH_VALUE: Readonly<Record<string, string>> = {
   '-e': '--eval',
   '-C': '--conditions',
   ...Object.fromEntries(
-    ['--require', '--import', '--eval', '--conditions', '--disable-warning'].map((name) => [name, name]),
+    [
+      '--require',
+      '--import',
+      '--eval',
+      '--conditions',
+      '--disable-warning',
+      '--env-file',
+      '--env-file-if-exists',
+    ].map((name) => [name, name]),
   ),
 };
 
@@ -36,15 +44,16 @@ export function nodeCommand({
     });
   const words = [...argumentsOf(env?.['NODE_OPTIONS'] ?? ''), ...rest];
   const options: string[] = [];
-  const preloads: ['require' | 'import', string][] = [];
+  const preloads: [string, string][] = [];
   let source: string | undefined;
   while (words[0]?.startsWith('-')) {
     const word = words.shift() as string;
     if (word === '--') break;
     const option = Object.hasOwn(WITH_VALUE, word) ? `${WITH_VALUE[word]}=${words.shift() ?? ''}` : word;
-    const [, name, value = ''] = /^--(require|import|eval)=(.*)/s.exec(option) ?? [];
+    const [, name, value = ''] =
+      /^--(require|import|eval|env-file|env-file-if-exists)=(.*)/s.exec(option) ?? [];
     if (name === 'eval') source = value;
-    else if (name !== undefined) preloads.push([name as 'require' | 'import', value]);
+    else if (name !== undefined) preloads.push([name, value]);
     else if (PASSED.test(option)) options.push(option);
     else if (!IGNORED.test(option))
       throw new EnvironmentError(`the option ${option} of \`node\` cannot be simulated`, {

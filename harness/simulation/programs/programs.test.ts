@@ -195,6 +195,12 @@ test('a package is replaced for `require` and `import`, and modules are preloade
   expect(stdout).toBe('loaded\n|\n|\n');
 });
 
+test('variables are read from files, unless the environment has them', async () => {
+  const options = ['--env-file', fixture('variables.txt'), '--env-file-if-exists=.env'];
+  const { stdout } = await runProgram([...options, '-e', 'console.log(process.env.FIRST, process.env.HOME)']);
+  expect(stdout).toBe('one /simulated/data\n');
+});
+
 test('a recipe that does not start a program with `node` is refused', () => {
   expect(() => nodeCommand({ command: ['etcd'] })).toThrow('etcd cannot be simulated');
   expect(() => nodeCommand({ command: ['node', 'a.js'], env: { NODE_OPTIONS: '--loader=x' } })).toThrow(

@@ -7,8 +7,8 @@ export interface Launch {
   readonly file: string | undefined;
   readonly source: string | undefined;
   readonly args: readonly string[];
-  /** Modules to load first, as with `--require` and `--import`. */
-  readonly preloads: readonly (readonly ['require' | 'import', string])[];
+  /** Files to load first, each with the name of its option: `require`, `import`, `env-file` or `env-file-if-exists`. */
+  readonly preloads: readonly (readonly [option: string, file: string])[];
   /** Packages to load in place of others, by name. */
   readonly replacedPackages: Readonly<Record<string, string>>;
   /** The URL of the file from which these are resolved. */

@@ -149,6 +149,10 @@ export function loadProgram(): void {
     module.paths = Module._nodeModulePaths(process.cwd());
     module._compile(source, (module.filename = resolve('[eval]')));
   };
+  // Later files take precedence, and the environment over all.
+  for (const [option, path] of preloads.toReversed())
+    if (option === 'env-file' || (option === 'env-file-if-exists' && builtin('fs').existsSync(path)))
+      process.loadEnvFile(path);
   Module._preloadModules(named('require'));
   if (named('import').length === 0) return loadMain();
   runEntryPointWithESMLoader(async (loader: Internal) => {
