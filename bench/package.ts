@@ -3,11 +3,11 @@
  * speed. `npm run bench -- package [COMMIT [ROUNDS [ROWS]]]`, where ROWS is a pattern for the names of rows. Both run in turns, so
  * that they see the same machine. The earlier commit's dependencies are installed for it. The load needs `etcd` and `redis-server`.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { TrendLine } from '../harness/report/nights/trend.ts';
+import { readNight, timeCommand } from './commands.ts';
 
 const [before = 'HEAD', rounds = '5', rows = ''] = process.argv.slice(2);
 const root = join(import.meta.dirname, '..');
@@ -52,14 +52,15 @@ const INSTALL = 'npm install --save-dev *.tgz';
 
 /** Run commands of Bash. Returns their output, and the processor time of all that they start, in ms. */
 function run(folder: string, script: string, expected = /^/): { stdout: string; ms: number } {
-  const timed = `TIMEFORMAT="%3U %3S"; time { ${script}; } 2>&1`;
-  const { status, stdout, stderr } = spawnSync('bash', ['--norc', '-c', timed], {
+  const {
+    status,
+    output: stdout,
+    seconds,
+  } = timeCommand(['eval', script], {
     cwd: folder,
-    encoding: 'utf8',
     env: { ...process.env, PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, NODE_OPTIONS: '' },
   });
   if (status !== 0 || !expected.test(stdout)) throw new Error(`${script} printed:\n${stdout}`);
-  const seconds = stderr.split(' ').reduce((sum, part) => sum + Number(part), 0);
   return { stdout, ms: Math.round(1000 * seconds) };
 }
 
@@ -97,12 +98,7 @@ function night(project: string): readonly number[] {
   // With a budget of less than a minute, eddfacfb runs a single test.
   const command = `${LABRYS} nightly 'raft --runtime sim --nemesis swarm --time 15s' --budget 2m --quiet || [ $? = 2 ]`;
   const { ms } = run(project, command, /report/);
-  const lines = readFileSync(join(project, 'results/trend.jsonl'), 'utf8').trim().split('\n');
-  const runs = lines.map((line) => JSON.parse(line) as TrendLine);
-  const { tests, seconds } = runs.findLast(({ searched }) => searched)?.searched ?? {
-    tests: runs.length,
-    seconds: runs.reduce((sum, one) => sum + one.seconds, 0),
-  };
+  const { tests, seconds } = readNight(project);
   return [(3.6e6 * tests) / ms, (1000 * seconds) / ms].map(Math.round);
 }
 

@@ -3,15 +3,14 @@
  * `npm run bench -- simulated-programs [MINUTES] [ROUNDS] [CHECKOUT]`. First by `labrys nightly` with a budget of MINUTES, on all processors.
  * Then as `labrys shrink` runs them, one after another in this process. CHECKOUT is the folder of another version of Labrys to measure.
  */
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as compileCache from '../harness/compile-cache.ts';
 import type * as preparing from '../harness/cli/prepare.ts';
 import type * as simulating from '../harness/cli/simulate.ts';
-import type { TrendLine } from '../harness/report/nights/trend.ts';
+import { readNight, timeCommand } from './commands.ts';
 
 const CONDITION = '--conditions=@labrys/source';
 
@@ -58,23 +57,15 @@ function night(): void {
     writeFileSync(join(folder, 'labrys.config.ts'), `export default ${JSON.stringify({ known })};`);
     const test = ['./toykv.mjs', ...Object.entries(options).map(([name, value]) => `--${name} ${value}`)];
     const command = [process.execPath, resolve(checkout, 'harness/cli/bin.js'), 'nightly', test.join(' ')];
-    const { stderr } = spawnSync(
-      'bash',
-      ['--norc', '-c', 'TIMEFORMAT="%3U %3S"; time "$@" 2>&1', '-', ...command, '--budget', `${minutes}m`],
-      { cwd: folder, encoding: 'utf8' },
-    );
-    const lines = readFileSync(join(folder, 'results/trend.jsonl'), 'utf8').trim().split('\n');
-    const runs = lines.map((line) => JSON.parse(line) as TrendLine);
-    const { tests, violations, seconds } = runs.findLast(({ searched }) => searched)?.searched ?? {
-      tests: runs.length,
-      violations: runs.filter(({ verdict }) => verdict === 'violation').length,
-      seconds: runs.reduce((sum, run) => sum + run.seconds, 0),
-    };
+    const timed = timeCommand([...command, '--budget', `${minutes}m`], { cwd: folder });
+    const { runs, tests, violations, seconds } = readNight(folder);
     if (violations < tests)
       throw new Error(`only ${violations} of ${tests} tests show the stale reads of toykv`);
     if (runs.some(({ replays }) => replays)) throw new Error('the night did not take them as known');
-    const each = stderr.split(' ').reduce((sum, part) => sum + Number(part), 0) / tests;
-    report(`a night of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`, each);
+    report(
+      `a night of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`,
+      timed.seconds / tests,
+    );
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

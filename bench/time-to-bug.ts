@@ -6,12 +6,12 @@
  * Without a command, the tests run as in a night: in a process whose code is compiled already, without a folder and a report. With
  * one, such as `node_modules/.bin/labrys` of any version, each seed is a `labrys test`.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { simulateSwarm } from '../harness/cli/simulate.ts';
 import { bugCatalogs } from '../test/calibration/bug-catalogs.ts';
+import { timeCommand } from './commands.ts';
 
 /** A bug that is not found by then counts as never found. */
 const MAX_SECONDS = 10;
@@ -32,14 +32,10 @@ const inProcess: Attempt = async (protocol, seed, option, bug) => {
 const byCommand: Attempt = async (protocol, seed, option, bug) => {
   const test = `test ${protocol} --runtime sim --nemesis swarm --json --quiet --seed ${seed}`.split(' ');
   const more = [...option.flatMap((pair) => ['--option', pair]), ...(bug ? ['--bug', bug] : [])];
-  const timed = ['--norc', '-c', 'TIMEFORMAT="%3U %3S"; time "$@" 2>&1', '-', ...command, ...test, ...more];
-  const { stdout, stderr } = spawnSync('bash', [...timed, '--results', results], { encoding: 'utf8' });
+  const { output, seconds } = timeCommand([...command, ...test, ...more, '--results', results]);
   // A run also writes a page of all earlier ones.
   rmSync(results, { recursive: true, force: true });
-  return [
-    stdout.includes('"verdict":"violation"'),
-    stderr.split(' ').reduce((sum, part) => sum + Number(part), 0),
-  ];
+  return [output.includes('"verdict":"violation"'), seconds];
 };
 
 const attempt = command.length > 0 ? byCommand : inProcess;

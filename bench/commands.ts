@@ -1,0 +1,33 @@
+/** Measures commands of any version of Labrys. */
+import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { TrendLine } from '../harness/report/nights/trend.ts';
+
+/** Run a command. Returns its exit code, its stdout and stderr together, and the processor time of all that it starts, in seconds. */
+export function timeCommand(
+  command: readonly string[],
+  options: Pick<SpawnSyncOptions, 'cwd' | 'env'> = {},
+): { status: number | null; output: string; seconds: number } {
+  const timed = ['--norc', '-c', 'TIMEFORMAT="%3U %3S"; time "$@" 2>&1', '-', ...command];
+  const { status, stdout, stderr } = spawnSync('bash', timed, { ...options, encoding: 'utf8' });
+  return { status, output: stdout, seconds: stderr.split(' ').reduce((sum, part) => sum + Number(part), 0) };
+}
+
+/** The recorded runs of a night with one simulated test, and the totals of all its seeds. `seconds` are virtual. */
+export function readNight(project: string): {
+  runs: readonly TrendLine[];
+  tests: number;
+  violations: number;
+  seconds: number;
+} {
+  const lines = readFileSync(join(project, 'results/trend.jsonl'), 'utf8').trim().split('\n');
+  const runs = lines.map((line) => JSON.parse(line) as TrendLine);
+  // Earlier versions recorded every seed.
+  const totals = runs.findLast(({ searched }) => searched)?.searched ?? {
+    tests: runs.length,
+    violations: runs.filter(({ verdict }) => verdict === 'violation').length,
+    seconds: runs.reduce((sum, run) => sum + run.seconds, 0),
+  };
+  return { runs, ...totals };
+}
