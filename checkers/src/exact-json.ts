@@ -10,7 +10,7 @@
 /** Any shorter number is exact. */
 const LONG_NUMBER = 16;
 
-/** Whether a text has so many digits and points in a row. It skips most characters, and is ten times as fast as `/[\d.]{16}/`. */
+/** Whether a text has {@link LONG_NUMBER} digits and points in a row. Unlike a regular expression, it skips most characters. */
 function hasLongNumber(text: string): boolean {
   for (let end = LONG_NUMBER - 1, at = end; end < text.length; at--) {
     const code = text.charCodeAt(at);

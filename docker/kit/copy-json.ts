@@ -1,4 +1,4 @@
-/** Long sealed arrays without objects, each with a copy that is not sealed. V8 copies that one a hundred times as fast. */
+/** Long sealed arrays without objects, each with a copy that is not sealed. `slice` copies that one at once. */
 const flatArrays = new WeakMap<object, readonly unknown[]>();
 const LONG = 1000;
 

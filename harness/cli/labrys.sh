@@ -16,9 +16,6 @@ is_local_run() {
   [ -e /proc/self/ns/net ] && [ -f "$script" ] && command -v perl > /dev/null
 }
 
-# By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
-heap=--initial-old-space-size=64
-
 if is_local_run "$@"; then
   # The processes that started this one for the user, as in launchers.ts: npx and its shell.
   if [ -n "${npm_execpath-}" ]; then
@@ -27,12 +24,14 @@ if is_local_run "$@"; then
     case $name in '('*sh')') LABRYS_DIES_WITH="$PPID $parent" ;; esac
     export LABRYS_DIES_WITH
   fi
+  # By default V8 collects all garbage once the heap has 12 MB, which the code alone almost fills. That takes 25 ms.
+  heap=--initial-old-space-size=64
   # By default it optimises a function after 400 calls, which costs a short run 30 ms more than it saves.
   calls=--invocation-count-for-maglev=5000
   # At full speed, that would cost 6 %.
   case "$* " in *"--rate"[\ =]"max "*) calls= ;; esac
   exec perl "$script" any $(($# + 2)) node "$folder/bin.js" "$@" node $heap $calls "$folder/bin.js" "$@"
 fi
-# As in nights/search.ts. They save a seventh of a simulated swarm's processor time.
+# The flags of nights/search.ts, where they save 7 % of the processor time.
 case "$* " in "test "*"--runtime"[\ =]"sim "*) exec node --initial-old-space-size=256 --single-threaded-gc "$folder/bin.js" "$@" ;; esac
 exec node "$folder/bin.js" "$@"

@@ -44,7 +44,7 @@ function readLines<Ops extends Operations>(source: Source, file: string): ReadHi
   if (!hasShortLine(source)) return undefined;
   const steps = new Steps<Ops>();
   const lines = new LineScanner(source, file, 'json', FIELDS);
-  /** What the lines without an operation hold. */
+  /** The text of all lines without an operation. */
   let others = '';
   let isPlain = true;
   lines.eachLine(
@@ -112,7 +112,7 @@ class Steps<Ops extends Operations> {
   /** Nanoseconds since 1970 exceed 2⁵³. They are counted from the first such call. */
   #origin: bigint | undefined;
 
-  /** Makes room for about so many steps. */
+  /** Makes room for `rows` steps in all. */
   expect(rows: number): void {
     const room = Math.max(this.length + 1, Math.ceil(rows));
     [this.#rows, this.#times] = [resized(this.#rows, room * WIDTH), resized(this.#times, room * 2)];
