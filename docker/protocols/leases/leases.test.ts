@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
 import { simulatedTrial } from '../../kit/testing/simulated-trial.ts';
 import protocol from './leases.ts';
+import { leaseRules } from './rules.ts';
 import catalog from './seeded-bugs.ts';
 import system from './system.ts';
 
@@ -23,6 +24,31 @@ test.each([
   };
   const { kinds, violations } = await simulatedTrial('leases', trial, seed);
   expect({ kinds, violations }).toEqual({ kinds: [], violations: [] });
+});
+
+test('a late request may replace a later one of its holder that has expired', () => {
+  const request = (number: number) => ({ key: 'x', holder: 'other', number });
+  const brokenAfter = (ms: number): string[] => {
+    const broken: string[] = [];
+    let now = 0;
+    const host = {
+      id: 'n1',
+      peers: ['n2'],
+      clock: { monotonic: () => now, wall: () => now },
+      disk: new Map(),
+      broken: (rule: string) => broken.push(rule),
+    };
+    const rules = leaseRules.rules?.(host as never, undefined as never, {
+      options: { lease: '500', drift: '1' },
+      bug: undefined,
+    });
+    rules?.answers?.grant?.(request(5), 'n2')?.(true);
+    now = ms;
+    rules?.answers?.grant?.(request(4), 'n2')?.(true);
+    return broken;
+  };
+  expect(brokenAfter(499)).toEqual(['replaced the lease of x by an earlier request of its holder']);
+  expect(brokenAfter(500)).toEqual([]);
 });
 
 test.each([

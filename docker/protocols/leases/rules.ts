@@ -36,10 +36,11 @@ export const leaseRules: RuleSettings<LeaseMessages, LockOperations> = {
             if (!isGranted) return;
             if (clock.monotonic() < silentUntil)
               broken(`granted the lease of ${key}, although it may have granted it before it restarted`);
-            if (earlier?.holder === holder && number < earlier.number)
+            // A lease that has ended may have been replaced by one of this node, which sends no message for that.
+            const remaining = earlier ? earlier.until - clock.monotonic() : 0;
+            if (remaining > 0 && earlier?.holder === holder && number < earlier.number)
               broken(`replaced the lease of ${key} by an earlier request of its holder`);
-            const remaining = earlier && earlier.holder !== holder ? earlier.until - clock.monotonic() : 0;
-            if (remaining > 0)
+            if (remaining > 0 && earlier?.holder !== holder)
               broken(
                 `granted the lease of ${key} ${remaining.toFixed(1)} ms before it ended for another node`,
               );
