@@ -203,9 +203,10 @@ test('transactions on any values are judged as by brute force, in every format',
         { name: 'transactions', text: neutral, options: [] },
       ]) {
         const output = await check(text, ...options, '--level', level);
-        answers.push(answer(output));
+        // An error has another position in each format.
+        answers.push(answer({ ...output, err: output.err.replace(/:\d+:\d+:/, ':') }));
         expect([name, answer(output)], text).not.toEqual([name, isValid ? 1 : 0]);
-        expect([name, answer(output)], text).toEqual([name, answers[0]]);
+        expect([name, answers.at(-1)], text).toEqual([name, answers[0]]);
       }
     }),
     { numRuns: runs(10) },
