@@ -60,7 +60,8 @@ const atomicCommitment: Workload<AtomicCommitOps, AtomicCommitOptions> = {
     afterwards: wholeNumber(),
   },
   main: (options, random) => new Transactions(options, random),
-  final: ({ afterwards }) => new FinalQueries(afterwards),
+  final: ({ afterwards }, _, main) =>
+    new FinalQueries(afterwards, main instanceof Transactions ? main.requested : Infinity),
   checkers: () => [atomicCommit()],
   sometimes: ({ refused }, { nodes, clients }) => ({
     'a transaction was committed': (history) => hasDecision(history, 'commit'),
@@ -80,7 +81,7 @@ class Transactions implements OperationGenerator<AtomicCommitOps> {
   readonly #inDoubt = new Set<number>();
   /** Numbers of failed transactions. They are reused, so that the final phase finds no long gaps. */
   readonly #reusable: number[] = [];
-  #requested = 0;
+  requested = 0;
 
   constructor(options: AtomicCommitOptions, random: Random) {
     this.#options = options;
@@ -89,9 +90,9 @@ class Transactions implements OperationGenerator<AtomicCommitOps> {
 
   next(): Invocation<AtomicCommitOps> {
     const random = this.#random;
-    if (this.#requested === 0 || random.fraction() < this.#options.transact) {
+    if (this.requested === 0 || random.fraction() < this.#options.transact) {
       const noVoter = random.fraction() < this.#options.refused ? 1 + random.below(MAX_VOTER) : null;
-      const number = this.#reusable.pop() ?? this.#requested++;
+      const number = this.#reusable.pop() ?? this.requested++;
       return { f: 'transact', key: `x${number}`, value: [number + 1, noVoter] };
     }
     return { f: 'outcome', key: `x${this.#chooseTransaction(random)}` };
@@ -109,8 +110,8 @@ class Transactions implements OperationGenerator<AtomicCommitOps> {
     const choice = random.fraction();
     const inDoubt = [...this.#inDoubt].slice(-RECENT);
     if (choice < IN_DOUBT_SHARE && inDoubt.length > 0) return random.pick(inDoubt);
-    if (choice > 1 - ANY_SHARE) return random.below(this.#requested);
-    return this.#requested - 1 - random.below(Math.min(RECENT, this.#requested));
+    if (choice > 1 - ANY_SHARE) return random.below(this.requested);
+    return this.requested - 1 - random.below(Math.min(RECENT, this.requested));
   }
 }
 
@@ -119,10 +120,11 @@ class Transactions implements OperationGenerator<AtomicCommitOps> {
  * new transactions, which should commit.
  */
 class FinalQueries implements OperationGenerator<AtomicCommitOps> {
-  readonly #queries = new SettledQueries();
+  readonly #queries: SettledQueries;
   #afterwards: number;
 
-  constructor(afterwards: number) {
+  constructor(afterwards: number, transactions: number) {
+    this.#queries = new SettledQueries(transactions);
     this.#afterwards = afterwards;
   }
 

@@ -1,6 +1,6 @@
 import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Invocation, Workload } from '../harness/workload.ts';
+import type { Invocation, OperationGenerator, Workload } from '../harness/workload.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
 import { consensus } from './rules/consensus.ts';
 
@@ -29,9 +29,8 @@ const REVISIT_SHARE = 1 / 6;
  */
 const LONG_SHARE = 1 / 6;
 const LONG_INSTANCES = 80;
-/** Number of proposals in the final phase, and the step between their instances. */
+/** The largest number of proposals in the final phase. */
 const FINAL_PROPOSALS = 300;
-const STRIDE = 5;
 
 const workload: Workload<ConsensusOps, ConsensusOptions> = {
   name: 'consensus',
@@ -44,8 +43,8 @@ const workload: Workload<ConsensusOps, ConsensusOptions> = {
     open: wholeNumber(),
     learned: numberFrom({ below: 1 }),
   },
-  main: propose,
-  final: () => finalProposals(),
+  main: (options, random) => new Proposals(options, random),
+  final: (_, __, main) => finalProposals(main instanceof Proposals ? main.latest + 1 : FINAL_PROPOSALS),
   checkers: () => [consensus()],
   sometimes: ({ proposals, learned }, { clients }) => ({
     ...(proposals > 1 && clients > 1 && { 'another process’s proposal was decided': otherProposalDecided }),
@@ -55,12 +54,23 @@ const workload: Workload<ConsensusOps, ConsensusOptions> = {
 
 export default workload;
 
-function* propose(
-  { proposals, open, learned }: ConsensusOptions,
-  random: Random,
-): Iterable<Invocation<ConsensusOps>> {
-  for (let value = 1; ;) {
-    const latest = Math.floor(value / proposals);
+class Proposals implements OperationGenerator<ConsensusOps> {
+  readonly #options: ConsensusOptions;
+  readonly #random: Random;
+  #value = 1;
+
+  constructor(options: ConsensusOptions, random: Random) {
+    this.#options = options;
+    this.#random = random;
+  }
+
+  /** The number of the latest instance. They are numbered from 0. */
+  get latest(): number {
+    return Math.floor(this.#value / this.#options.proposals);
+  }
+
+  next(): Invocation<ConsensusOps> {
+    const [{ open, learned }, random, latest] = [this.#options, this.#random, this.latest];
     const isProposal = random.fraction() >= learned;
     // Queries go further back than proposals, to instances that are decided by now.
     const age = random.below(isProposal ? open : 3 * open);
@@ -71,18 +81,15 @@ function* propose(
         : choice < REVISIT_SHARE + LONG_SHARE
           ? latest - (latest % LONG_INSTANCES)
           : Math.max(0, latest - age);
-    if (isProposal) yield { f: 'propose', key: `x${number}`, value: value++ };
-    else yield { f: 'learned', key: `x${number}` };
+    const key = `x${number}`;
+    return isProposal ? { f: 'propose', key, value: this.#value++ } : { f: 'learned', key };
   }
 }
 
-/**
- * Proposes negative values, which are new. The number of instances is not known, but they are numbered from
- * 0.
- */
-function* finalProposals(): Iterable<Invocation<ConsensusOps>> {
-  for (let i = 0; i < FINAL_PROPOSALS; i++) {
-    const key = `x${i * STRIDE}`;
+/** Proposes negative values, which are new, for instances that are spread evenly over all. */
+function* finalProposals(instances: number): Iterable<Invocation<ConsensusOps>> {
+  for (let i = 0; i < instances; i += Math.ceil(instances / FINAL_PROPOSALS)) {
+    const key = `x${i}`;
     yield { f: 'propose', key, value: -1 - i };
     for (let node = 0; node < 3; node++) yield { f: 'learned', key };
   }

@@ -42,6 +42,8 @@ const ALL = 'all';
 /** The share of operations on a few hot keys, which are read soon after they were written. */
 const HOT_SHARE = 0.3;
 const HOT_KEYS = 8;
+/** This many keys are written before anything else. A quiet test would be over before all are. */
+const FIRST_KEYS = 40;
 /** In the final phase: how long and how often a node is asked for its keys until it answers. */
 const OWNERSHIP_TIMEOUT_NS = 10e9;
 const RETRY_NS = 200e6;
@@ -79,7 +81,7 @@ const workload: Workload<HashSlotsOps, HashSlotsOptions> = {
 export default workload;
 
 /**
- * Writes every key once, then reads and writes while the members change at intervals. After each change,
+ * Writes every key once, and reads and writes while the members change at intervals. After each change,
  * every node is asked for its keys, since the next change could repair a key with two owners or none.
  */
 class ReadsWritesAndResizes implements OperationGenerator<HashSlotsOps> {
@@ -103,7 +105,8 @@ class ReadsWritesAndResizes implements OperationGenerator<HashSlotsOps> {
     const random = this.#random;
     const { keys, every } = this.#options;
     this.#nodes.add(node);
-    if (this.#nextKey < keys) return { f: 'write', key: keyName(this.#nextKey++), value: ++this.#values };
+    if (this.#nextKey < keys && (this.#nextKey < FIRST_KEYS || random.fraction() < 0.5))
+      return { f: 'write', key: keyName(this.#nextKey++), value: ++this.#values };
     if (this.#nextResize === Infinity) this.#nextResize = time;
     if (!this.#resizing && time >= this.#nextResize) {
       this.#resizing = true;

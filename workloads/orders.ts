@@ -48,7 +48,7 @@ const workload: Workload<OrdersOps, OrdersOptions> = {
     refused: numberFrom({ below: 1 }),
   },
   main: (options, random) => new Orders(options, random),
-  final: () => new FinalQueries(),
+  final: (_, __, main) => new FinalQueries(main instanceof Orders ? main.placed : Infinity),
   checkers: () => [orders()],
   sometimes: ({ refused }) => ({
     'an order was confirmed': (history) => hasState(history, 'confirmed'),
@@ -65,7 +65,7 @@ class Orders implements OperationGenerator<OrdersOps> {
   readonly #random: Random;
   /** Numbers of failed orders. They are reused, so that the final phase finds no long gaps. */
   readonly #reusable: number[] = [];
-  #placed = 0;
+  placed = 0;
 
   constructor(options: OrdersOptions, random: Random) {
     this.#options = options;
@@ -74,15 +74,15 @@ class Orders implements OperationGenerator<OrdersOps> {
 
   next(): Invocation<OrdersOps> {
     const random = this.#random;
-    if (this.#placed === 0 || random.fraction() < this.#options.order) {
-      const number = this.#reusable.pop() ?? this.#placed++;
+    if (this.placed === 0 || random.fraction() < this.#options.order) {
+      const number = this.#reusable.pop() ?? this.placed++;
       const [refused, byPayments] = [random.fraction() < this.#options.refused, random.fraction() < 0.5];
       const customer = refused && byPayments ? 0 : 1 + random.below(MAX_CUSTOMER);
       const item = refused && !byPayments ? 0 : 1 + random.below(MAX_ITEM);
       return { f: 'order', key: `x${number}`, value: [customer, item, 1 + random.below(MAX_QUANTITY)] };
     }
-    const age = random.below(random.fraction() < ANY_SHARE ? this.#placed : Math.min(RECENT, this.#placed));
-    return { f: 'status', key: `x${this.#placed - 1 - age}` };
+    const age = random.below(random.fraction() < ANY_SHARE ? this.placed : Math.min(RECENT, this.placed));
+    return { f: 'status', key: `x${this.placed - 1 - age}` };
   }
 
   observe({ f, type, key }: Observation<OrdersOps>): void {
@@ -92,7 +92,11 @@ class Orders implements OperationGenerator<OrdersOps> {
 
 /** The final phase: queries every order until it is finished, and nothing is on hold. */
 class FinalQueries implements OperationGenerator<OrdersOps> {
-  readonly #queries = new SettledQueries();
+  readonly #queries: SettledQueries;
+
+  constructor(placed: number) {
+    this.#queries = new SettledQueries(placed);
+  }
 
   next({ process, time }: Turn): Invocation<OrdersOps> | 'wait' | 'done' {
     const number = this.#queries.next(process, 'services', time);

@@ -100,7 +100,8 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     cas: WEIGHT,
   },
   main: (options, random) => new Registers(options, random),
-  final: (options) => finalReadsPerNode(options.keys),
+  final: ({ keys }, _, main) =>
+    finalReadsPerNode(keys, main instanceof Registers ? main.keys.created : Infinity),
   checkers: ({ level }) => [LEVELS[level]()],
   sometimes: ({ read, write, cas }, { clients }) => ({
     ...(clients > 1 && read > 0 && write > 0 && { 'a read overlapped a write': readOverlappedWrite }),
@@ -128,7 +129,7 @@ interface KnownValues {
 /** Generates random operations. Remembers results, so that many compare-and-sets succeed. */
 class Registers implements OperationGenerator<RegisterOps> {
   readonly #options: RegisterOptions;
-  readonly #keys: RotatingKeys<KnownValues>;
+  readonly keys: RotatingKeys<KnownValues>;
   readonly #pending = new Map<
     number,
     { readonly values: KnownValues; readonly invocation: Invocation<RegisterOps> }
@@ -137,7 +138,7 @@ class Registers implements OperationGenerator<RegisterOps> {
 
   constructor(options: RegisterOptions, random: Random) {
     this.#options = options;
-    this.#keys = new RotatingKeys(options, random, () => ({}));
+    this.keys = new RotatingKeys(options, random, () => ({}));
   }
 
   next({ process, random, readOnly, written }: Turn): Invocation<RegisterOps> {
@@ -145,8 +146,8 @@ class Registers implements OperationGenerator<RegisterOps> {
     if (written !== undefined && read > 0) return { f: 'read', key: written };
     const choice = random.fraction() * (readOnly && read > 0 ? read : read + write + cas);
     if (choice < read && random.fraction() < REVISIT_SHARE)
-      return { f: 'read', key: keyName(random.below(this.#keys.created)) };
-    const chosen = this.#keys.next(random);
+      return { f: 'read', key: keyName(random.below(this.keys.created)) };
+    const chosen = this.keys.next(random);
     const { key } = chosen;
     const invocation: Invocation<RegisterOps> =
       choice < read
@@ -189,11 +190,11 @@ function remember(values: KnownValues, value: number): void {
 }
 
 /**
- * The final phase: reads every key of the main phase once through each node. The number of keys is not known,
- * but they are numbered from 0 without gaps, so each node is read until a long row of keys was never written.
+ * The final phase: reads every key of the main phase once through each node. The keys are numbered from 0 without
+ * gaps. A node is read up to the last key that was `created`, or until a long row of keys was never written.
  * A key for which no node has answered is then tried again, so that the verdict can tell it from a lost request.
  */
-function finalReadsPerNode(keys: number): Source<RegisterOps> {
+function finalReadsPerNode(keys: number, created: number): Source<RegisterOps> {
   const maxEmpty = Math.max(2 * keys, 10);
   const nodes = new Map<string, { next: number; empty: number; failed: number; last?: unknown }>();
   const pending = new Map<number, { readonly node: string; readonly key: string }>();
@@ -205,7 +206,7 @@ function finalReadsPerNode(keys: number): Source<RegisterOps> {
       nodes.set(node, progress);
       if (progress.failed >= maxEmpty) return 'done';
       const key =
-        progress.empty < maxEmpty
+        progress.empty < maxEmpty && progress.next < created
           ? keyName(progress.next++)
           : [...failures].find(([one, count]) => count < MAX_TRIES && !answered.has(one))?.[0];
       if (key === undefined) return 'done';

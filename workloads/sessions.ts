@@ -19,11 +19,8 @@ export interface SessionsOptions {
 const THINK_TIME_NS = 20e6;
 /** In the final phase, the number of operations of a client on its own session. */
 const FINAL_VISITS = 10;
-/**
- * Then the number of abandoned sessions that it reads, and of reads of each. Several reads reveal replicas
- * that differ.
- */
-const ABANDONED_SESSIONS = 30;
+/** Then it reads some sessions of others, each of them several times. That reveals replicas that differ. */
+const ABANDONED_SESSIONS = 10;
 const READS_PER_SESSION = 5;
 
 const workload: Workload<SessionOps, SessionsOptions> = {

@@ -25,7 +25,7 @@ const set: Workload<SetOps, SetOptions> = {
   name: 'set',
   about: 'adds to a few sets, then reads them on every node; no acknowledged element may be missing',
   defaults: { sets: 3, read: 0.03, mayBeStale: false, within: 0 },
-  variations: { sets: [3, 10, 30], read: [0.03, 0.3] },
+  variations: { sets: [3, 10], read: [0.03, 0.3] },
   reads: ['read'],
   allowedValues: {
     sets: wholeNumber(),

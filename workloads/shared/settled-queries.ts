@@ -27,8 +27,8 @@ interface PlaceProgress {
 
 /**
  * The queries of a final phase: asks every place, such as a node, about every item, and repeats the query for
- * some seconds while the state is not final. The number of items is not known, but they are numbered from 0
- * without gaps, so the queries end after a long row of unknown ones.
+ * some seconds while the state is not final. The items are numbered from 0 without gaps, so the queries
+ * end after a long row of unknown ones at the latest.
  */
 export class SettledQueries {
   readonly #places = new Map<string, PlaceProgress>();
@@ -40,6 +40,13 @@ export class SettledQueries {
   #latest = -1;
   /** For the places that had nothing to ask, until when that lasts. Any answer may change it. */
   readonly #waits = new Map<string, number>();
+
+  readonly #items: number;
+
+  /** @param items how many there are, if that is known. */
+  constructor(items = Infinity) {
+    this.#items = items;
+  }
 
   /** The number of the item to query next, or `wait`, or `done` if all places have answered about all items. */
   next(process: number, place: string, time: number): number | 'wait' | 'done' {
@@ -86,7 +93,7 @@ export class SettledQueries {
   }
 
   #hasNext({ next }: PlaceProgress): boolean {
-    return next <= this.#latest + MAX_UNKNOWN_IN_A_ROW;
+    return next < this.#items && next <= this.#latest + MAX_UNKNOWN_IN_A_ROW;
   }
 
   /** The next item to query again at this place. */

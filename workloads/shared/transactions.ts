@@ -70,7 +70,8 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       level: { ...oneOf(...LEVELS), holds: (level) => levelNamed(level) !== undefined },
     },
     main: (options, random) => new Transactions(write, options, random),
-    final: ({ keys }) => finalReads(keys),
+    final: ({ keys }, _, main) =>
+      finalReads(keys, main instanceof Transactions ? main.keys.created : Infinity),
     checkers(options) {
       const level = levelNamed(options.level) ?? options.level;
       return [options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level)];
@@ -97,19 +98,19 @@ function levelChecker(kind: TransactionKind, level: Level): Checker<TransactionO
 class Transactions implements OperationGenerator<TransactionOps> {
   readonly #write: string;
   readonly #options: TransactionOptions;
-  readonly #keys: RotatingKeys<undefined>;
+  readonly keys: RotatingKeys<undefined>;
   #values = 0;
 
   constructor(write: string, options: TransactionOptions, random: Random) {
     this.#write = write;
     this.#options = options;
-    this.#keys = new RotatingKeys(options, random, () => undefined);
+    this.keys = new RotatingKeys(options, random, () => undefined);
   }
 
   next({ random }: Turn): { readonly f: 'txn'; readonly value: readonly MicroOperation[] } {
     const { steps, read } = this.#options;
     const value = Array.from({ length: 1 + random.below(steps) }, (): MicroOperation => {
-      const { key } = this.#keys.next(random);
+      const { key } = this.keys.next(random);
       return random.fraction() < read ? ['r', key, null] : [this.#write, key, ++this.#values];
     });
     return { f: 'txn', value };
@@ -118,10 +119,10 @@ class Transactions implements OperationGenerator<TransactionOps> {
 
 /**
  * The final phase: every process reads all keys, several per transaction, because an unread write could hide
- * a cycle. The number of keys is not known, but they are numbered from 0 without gaps, so each process
- * continues until a long row of keys is empty.
+ * a cycle. The keys are numbered from 0 without gaps. A process continues up to the last key that was `created`,
+ * or until a long row of keys is empty.
  */
-function finalReads(keys: number): Source<TransactionOps> {
+function finalReads(keys: number, created: number): Source<TransactionOps> {
   const maxEmpty = Math.max(2 * keys, 10);
   const processes = new Map<number, { next: number; empty: number; failed: number }>();
   const progressOf = (process: number) => {
@@ -132,7 +133,7 @@ function finalReads(keys: number): Source<TransactionOps> {
   return {
     next({ process }) {
       const { next, empty, failed } = progressOf(process);
-      if (empty >= maxEmpty || failed >= MAX_TRIES) return 'done';
+      if (next >= created || empty >= maxEmpty || failed >= MAX_TRIES) return 'done';
       const value = Array.from({ length: KEYS_PER_READ }, (_, i): MicroOperation => [
         'r',
         keyName(next + i),
