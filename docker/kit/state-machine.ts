@@ -29,7 +29,7 @@ export type Step =
  * snapshot contains may grow as well.
  */
 export const entriesUntilSnapshot = (position: number): number =>
-  Math.floor(Math.min(24 + position / 3, 128 + position / 64));
+  Math.floor(Math.min(5 + position / 8, 128 + position / 64));
 
 interface SavedState {
   readonly applied: readonly [count: number, hash: number];

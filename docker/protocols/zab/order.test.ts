@@ -57,7 +57,9 @@ async function checkOrder(seed: number, bug?: Bug): Promise<OrderReport> {
     seed,
     writeTo: 'anyone',
     make: (host) => {
-      begin(host.id, []);
+      // It continues after its snapshot.
+      const base = host.disk.get<{ zxid: Zxid }>('base');
+      begin(host.id, base ? [base.zxid] : []);
       return make(host);
     },
   });

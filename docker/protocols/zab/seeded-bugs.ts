@@ -13,6 +13,7 @@ const notSequential = [
   'G-single-item-process',
   'G-nonadjacent-item-process',
   'G2-item-process',
+  'G-SI-process',
   'lost update',
 ];
 
