@@ -53,21 +53,23 @@ const maxLines: Readonly<Record<string, number>> = {
   // 260 are an HTTP client that takes half of undici's time, and judge small violations without threads.
   // 170 draw shifting tests, limit the work of a swarm, and read new writes at every node.
   // 40 pass messages between threads without JSON. 50 keep reused threads and swarms from hiding a failure.
-  harness: 52_540,
+  // 120 let faults stall syncs and delay one kind of message, and tell them what a system tolerates.
+  harness: 52_670,
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   // Shifting majorities and members have 240 lines.
-  nemesis: 4_400,
+  // `chaos` and its steps have 220.
+  nemesis: 4_630,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
-  // 15 let idle clients of a final phase wait without a search.
-  workloads: 5_170,
+  // 15 let idle clients of a final phase wait without a search. 20 end a final phase at the last key.
+  workloads: 5_190,
   // The rules of Raft, Paxos and two-phase commit, which were in docker/protocols, can be imported. Nodes record their
   // state and the causes of messages for the report.
-  // Calls may be late. A simulated journal may be a file.
-  'docker/kit': 3_820,
+  // Calls may be late. A simulated journal may be a file. The size of messages is counted.
+  'docker/kit': 3_830,
   // Nomad, Vault, Garage, MySQL, Kubernetes, CouchDB, SeaweedFS and Temporal have 1,900 lines.
-  // Three setups repeat requests that were answered too slowly.
-  'docker/{maelstrom,products,protocols}': 21_600,
+  // Three setups repeat requests that were answered too slowly. Swarms draw three more settings.
+  'docker/{maelstrom,products,protocols}': 21_610,
 };
 
 /** Each third-party package may be imported in one place only. */

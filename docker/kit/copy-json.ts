@@ -1,6 +1,8 @@
 /** Long sealed arrays without objects, each with a copy that is not sealed. `slice` copies that one at once. */
 const flatArrays = new WeakMap<object, readonly unknown[]>();
 const LONG = 1000;
+/** How many elements of arrays were copied. It measures the size of messages and records without serialising them. */
+export const copied = { elements: 0 };
 
 /**
  * What `JSON.parse(JSON.stringify(value))` returns, several times faster for plain data. `undefined` if JSON has no such value.
@@ -17,9 +19,13 @@ export function copyJson(value: unknown, seal?: (copy: object) => void): unknown
   if (flat) return seal ? value : flat.slice();
   let copy: unknown[] | Record<string, unknown>;
   if (Array.isArray(value)) {
+    copied.elements += value.length;
     // oxlint-disable-next-line unicorn/no-new-array -- an array that grows takes room for 17 elements
     copy = new Array<unknown>(value.length);
-    for (let i = 0; i < value.length; i++) copy[i] = copyJson(value[i], seal) ?? null;
+    for (let i = 0; i < value.length; i++) {
+      const part: unknown = value[i];
+      copy[i] = Number.isInteger(part) ? (part as number) + 0 : (copyJson(part, seal) ?? null);
+    }
     if (seal && copy.length >= LONG && copy.every((part) => typeof part !== 'object'))
       flatArrays.set(copy, copy.slice());
   } else {

@@ -15,7 +15,7 @@ test('a simulated swarm is divided into tests of about 15 s with consecutive see
   expect(divideSwarm({ ...options, time: '10s', seed: '7' })).toEqual([
     { ...options, time: '10s', seed: '7' },
   ]);
-  expect(divideSwarm({ runtime: 'sim', nemesis: 'swarm' })).toHaveLength(48);
+  expect(divideSwarm({ runtime: 'sim', nemesis: 'swarm' })).toHaveLength(120);
   const long = divideSwarm({ ...options, time: '10m' });
   expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => '15s'));
   expect(new Set(long.map(({ seed }) => seed)).size).toBe(40);
@@ -27,9 +27,10 @@ test('expensive tests end a swarm sooner, but it has at least twelve', () => {
     while (!isBudgetSpent(done)) done.push(work);
     return done.length;
   };
-  expect(testsOf({ events: 4000, operations: 1000, ofPrograms: false })).toBe(48);
-  expect(testsOf({ events: 24_000, operations: 1000, ofPrograms: false })).toBe(23);
-  expect(testsOf({ events: 4000, operations: 1000, ofPrograms: true })).toBe(12);
+  expect(testsOf({ events: 4000, operations: 1000, elements: 0, ofPrograms: false })).toBe(54);
+  expect(testsOf({ events: 24_000, operations: 1000, elements: 0, ofPrograms: false })).toBe(22);
+  expect(testsOf({ events: 4000, operations: 1000, elements: 800_000, ofPrograms: false })).toBe(22);
+  expect(testsOf({ events: 4000, operations: 1000, elements: 0, ofPrograms: true })).toBe(12);
 });
 
 test.each([

@@ -5,8 +5,8 @@ import { TIME, type TestOptions } from './test-command.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
-/** The cost of a test and of an operation, in messages. This many messages take about seven seconds of processor time. */
-const BUDGET = { messages: 850_000, perTest: 8000, perOperation: 6 } as const;
+/** The cost of a test, of an operation, and of an element of an array in a message, in messages. This many messages take about seven seconds of processor time. */
+const BUDGET = { messages: 700_000, perTest: 4000, perOperation: 5, perElement: 1 / 40 } as const;
 const MIN_TESTS = 12;
 
 /**
@@ -34,6 +34,8 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
 export interface Work {
   readonly events: number;
   readonly operations: number;
+  /** See {@link Simulation.elements}. */
+  readonly elements: number;
   readonly ofPrograms: boolean;
 }
 
@@ -43,8 +45,11 @@ export interface Work {
  */
 export function isBudgetSpent(done: readonly Work[]): boolean {
   const spent = done.reduce(
-    (sum, { events, operations, ofPrograms }) =>
-      sum + BUDGET.perTest + (events + BUDGET.perOperation * operations) * (ofPrograms ? 100 : 1),
+    (sum, { events, operations, elements, ofPrograms }) =>
+      sum +
+      BUDGET.perTest +
+      BUDGET.perElement * elements +
+      (events + BUDGET.perOperation * operations) * (ofPrograms ? 100 : 1),
     0,
   );
   return done.length >= MIN_TESTS && spent >= BUDGET.messages;

@@ -18,12 +18,12 @@ const CLIENTS = [8, 20, 30] as const;
 const RATES = [10, 30, 30, 30, 30, 100, 100, 100, 100, 100, 300, 1000] as const;
 /** A higher rate would shorten the test so much that its scenarios do not fit. */
 const SCENARIO_RATES = RATES.map((rate) => Math.min(rate, 100));
-/** See {@link sortOfTest}. Many clients, because those of nodes outside the majority are blocked. */
-const SHIFTING = {
-  sizes: [3, 3, 3, 3, 3, 5, 5, 4],
-  rates: [30, 30, 40, 60],
-  clients: 30,
-  workloads: [0, 0, 0, 0, 1, 1, 1, 2],
+/** See {@link sortOfTest}. */
+const DENSE = {
+  sizes: [3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 4],
+  rates: [15, 20, 30, 40, 70],
+  clientsPerNode: 5,
+  workloads: [0, 0, 0, 0, 1, 1, 2, 2, 2],
 } as const;
 /** With a rate that the seed has drawn, a simulated test is shortened to this many operations times nodes. */
 const MOST_WORK = 12_000;
@@ -36,7 +36,7 @@ const MIN_SECONDS = 3;
  */
 export async function drawTest(system: System, given: TestOptions, ofRun: number): Promise<TestOptions> {
   const { runtime = 'local', quorum = 'mix' } = given;
-  const { isShifting, turn: seed } = sortOfTest(ofRun, runtime);
+  const { isDense, turn: seed } = sortOfTest(ofRun, runtime);
   const drawn = (values: Readonly<Record<string, readonly unknown[] | undefined>>, name: string): string[] =>
     Object.entries(values).map(([option, choices = []]) => {
       return `${option}=${String(drawInTurn(choices, `${name} ${option}`, seed))}`;
@@ -55,7 +55,7 @@ export async function drawTest(system: System, given: TestOptions, ofRun: number
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
   const option = withDrawn(drawn(systemVariations, 'option'), given.option ?? []);
   const options = systemOptions(system, parsePairs('--option', option));
-  const chosen = given.workload ?? drawWorkload(system, options, seed, isShifting);
+  const chosen = given.workload ?? drawWorkload(system, options, seed, isDense);
   const alias = system.workloads?.[chosen ?? ''];
   const name = alias?.workload ?? chosen;
   const { variations = {} } =
@@ -64,7 +64,7 @@ export async function drawTest(system: System, given: TestOptions, ofRun: number
       : ((workloadIn(system, name) as AnyWorkload | undefined) ?? (await loadWorkload(name)));
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
   const size =
-    (runtime === 'sim' ? drawInTurn(isShifting ? SHIFTING.sizes : SIZES.sim, 'nodes', seed) : undefined) ??
+    (runtime === 'sim' ? drawInTurn(isDense ? DENSE.sizes : SIZES.sim, 'nodes', seed) : undefined) ??
     pickInTurn(SIZES.real, seed);
   const nodes = hasFixedSize
     ? undefined
@@ -74,14 +74,20 @@ export async function drawTest(system: System, given: TestOptions, ofRun: number
           typeof size === 'number' ? size : seeded(seed).fork('size').pick(RARE_SIZES[size]),
         ),
       );
-  const rates = isShifting ? SHIFTING.rates : isOfScenarios(ofRun) ? SCENARIO_RATES : RATES;
+  const rates = isDense ? DENSE.rates : isOfScenarios(ofRun) ? SCENARIO_RATES : RATES;
   return {
     outages: true,
     ...given,
-    ...(isShifting && quorum === 'mix' && { quorum: 'always' }),
+    ...(isDense && quorum === 'mix' && { quorum: 'always' }),
     ...(chosen !== undefined && { workload: chosen }),
     ...(nodes !== undefined && given.nodes === undefined && { nodes }),
-    clients: given.clients ?? String(isShifting ? SHIFTING.clients : drawInTurn(CLIENTS, 'clients', seed)),
+    clients:
+      given.clients ??
+      String(
+        isDense
+          ? DENSE.clientsPerNode * Number(given.nodes ?? nodes ?? system.size)
+          : drawInTurn(CLIENTS, 'clients', seed),
+      ),
     ...(runtime === 'sim' &&
       given.rate === undefined &&
       drawRate(rates, given.time, Number(given.nodes ?? nodes) || 3, seed)),
@@ -109,14 +115,13 @@ function drawWorkload(
   { clients, swarmWorkloads }: System,
   options: Readonly<Record<string, string>>,
   seed: number,
-  isShifting: boolean,
+  isDense: boolean,
 ): string | undefined {
   const workloads = (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ?? [
     ...new Set(clients.map(({ workload }) => workload)),
   ];
   const [first, ...others] = workloads;
-  // Shifting tests lose single writes, which the second workload, usually `set`, never overwrites.
-  if (isShifting) return workloads[drawInTurn(SHIFTING.workloads, 'workload', seed) as number] ?? first;
+  if (isDense) return workloads[(drawInTurn(DENSE.workloads, 'workload', seed) as number) % workloads.length];
   // The first one finds most, so it gets five of eight seeds. In the simulation, the others get each kind of faults once.
   const position = (seed % 8) - 2;
   return position < 0 || position > 2 || others.length === 0

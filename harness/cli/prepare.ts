@@ -96,6 +96,7 @@ export async function prepare(
     seed,
     nodes ?? system.size ?? defaultNodes,
     workload.intolerantOf ?? [],
+    settings.options,
   );
   const ms = options.time === undefined ? undefined : parseDuration(options.time, '--time');
   if (everyFault !== undefined) checkTime(possible, ms);
@@ -280,6 +281,7 @@ async function loadFaults(
   seed: number,
   nodes: number,
   intolerantOf: readonly Capability[],
+  options: Settings['options'],
 ) {
   const { capabilities, whyUnavailable } = runtime;
   const { named, everyFault, unavailable } = await selectFaults(
@@ -289,6 +291,7 @@ async function loadFaults(
     seed,
     nodes,
     intolerantOf,
+    options,
   );
   const needed = new Map<Capability, string>();
   const faults = new Map<string, Fault>();
@@ -327,6 +330,7 @@ async function loadFaults(
       killsNodes: fault.needs.includes('kill'),
       disablesNodes: fault.needs.some((need) => disablingCapabilities.has(need)),
       ...(fault.injectionMs === undefined ? {} : { injectionMs: fault.injectionMs }),
+      ...(fault.continuous && { continuous: true }),
       ...(variant === undefined ? {} : { variant }),
     });
   }

@@ -2,7 +2,7 @@ import type { Fault } from '../fault.ts';
 import { wallClockVariants } from '../../nemesis/clock.ts';
 import { parseNemesis, type NamedFault } from '../plan/parse.ts';
 import type { Capability, Runtime } from '../runtime.ts';
-import type { System } from '../system.ts';
+import { intolerancesOf, type Settings, type System } from '../system.ts';
 import { supportedFaults } from './supported-faults.ts';
 import { allFaults } from './support.ts';
 import { randomSwarm } from './swarm.ts';
@@ -26,13 +26,15 @@ export async function selectFaults(
   seed: number,
   nodes: number,
   workloadIntolerantOf: readonly Capability[],
+  options: Settings['options'] = {},
 ): Promise<SelectedFaults> {
-  const intolerantOf = [...(system.intolerantOf ?? []), ...workloadIntolerantOf];
+  const ofSystem = intolerancesOf(system, options);
+  const intolerantOf = [...ofSystem, ...workloadIntolerantOf];
   if (nemesis.trim() === 'swarm') {
     const faults = await allFaults();
     const { supported } = await supportedFaults(faults, runtime, system, intolerantOf);
     const wallClock = system.monotonicLeases
-      ? (await supportedFaults(faults, runtime, system, system.intolerantOf)).supported.filter(
+      ? (await supportedFaults(faults, runtime, system, ofSystem)).supported.filter(
           (fault) => fault.name === 'clock' && !supported.includes(fault),
         )
       : [];

@@ -62,7 +62,8 @@ export async function* simulateSwarm(system: string, swarm: TestOptions): AsyncG
     yield { prepared, run, result };
     if (result.verdict === 'violation') return;
     const ofPrograms = prepared.system.simulation === undefined;
-    done.push({ events: run.events, operations: run.history.length, ofPrograms });
+    const elements = prepared.environment.elements?.() ?? 0;
+    done.push({ events: run.events, elements, operations: run.history.length, ofPrograms });
   }
 }
 

@@ -8,9 +8,12 @@ export interface Support {
   readonly detail: string;
 }
 
+/** Kept, because a swarm asks for each of its tests. */
+let builtIn: ReturnType<typeof loadAll> | undefined;
+
 /** All built-in faults that have effects of their own, sorted by name. */
 export const allFaults = async (): Promise<readonly Fault[]> =>
-  [...((await loadAll('fault')) as ReadonlyMap<string, Fault>).values()]
+  [...((await (builtIn ??= loadAll('fault'))) as ReadonlyMap<string, Fault>).values()]
     .filter(({ madeOf }) => !madeOf)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 

@@ -23,30 +23,33 @@ test('the seed determines a swarm, and three consecutive seeds get the three kin
     if (names[0] === 'membership') expect(names).toEqual(['membership', 'kill', 'partition', 'pause']);
     else expect(names.length).toBeLessThanOrEqual(3);
   }
-  expect(seen.size).toBe(faults.length);
+  expect(seen.size).toBe(faults.filter(({ forSimulation }) => !forSimulation).length);
 });
 
-test('fifteen consecutive seeds have every scenario, and in the simulation twelve', () => {
+test('fifteen consecutive seeds have every scenario, and in the simulation sixteen', () => {
   const missing = (seeds: number, runtime: 'real' | 'sim'): string[] => {
     const seen = new Set(
-      Array.from({ length: seeds }, (_, i) => randomSwarm(faults, 300 + i, runtime)).flatMap((some) =>
+      Array.from({ length: seeds }, (_, i) => randomSwarm(faults, 480 + i, runtime)).flatMap((some) =>
         some.map(({ name }) => name),
       ),
     );
     return scenarios.filter((name) => !seen.has(name));
   };
-  expect(missing(15, 'real')).toEqual([]);
-  expect(missing(12, 'sim')).toEqual([]);
+  expect(missing(15, 'real')).toEqual(['chaos', 'shifting-members']);
+  expect(missing(16, 'sim')).toEqual([]);
 });
 
-test('two of three simulated tests are shifting, and members shift in a third of those if they can', () => {
+test('three of four simulated tests are dense, and chaos replaces the scenarios that are not supported', () => {
   const count = (supported: typeof faults, name: string): number =>
-    Array.from({ length: 18 }, (_, seed) => randomSwarm(supported, seed, 'sim')).filter((some) =>
+    Array.from({ length: 28 }, (_, seed) => randomSwarm(supported, seed, 'sim')).filter((some) =>
       some.some((fault) => fault.name === name),
     ).length;
-  expect([count(faults, 'shifting-majorities'), count(faults, 'shifting-members')]).toEqual([8, 4]);
-  const withFixedMembers = faults.filter(({ name }) => name !== 'shifting-members');
-  expect(count(withFixedMembers, 'shifting-majorities')).toBe(12);
+  const without = (prefix: string) => faults.filter(({ name }) => !name.startsWith(prefix));
+  const counts = (supported: typeof faults): number[] =>
+    ['shifting-majorities', 'shifting-members', 'chaos'].map((name) => count(supported, name));
+  expect(counts(faults)).toEqual([9, 6, 6]);
+  expect(counts(without('shifting-members'))).toEqual([9, 0, 12]);
+  expect(counts(without('shifting'))).toEqual([0, 0, 21]);
 });
 
 test('without scenarios, consecutive seeds have all main faults', () => {

@@ -30,23 +30,24 @@ const ALWAYS_IN_BROAD: ReadonlySet<string> = new Set([MEMBERSHIP, 'reset', 'cloc
 const OTHER_FAULTS = [1, 2, 4] as const;
 const SCENARIOS = 3;
 
-/** The scenarios that fill two of three simulated tests. The second one, if it is supported, gets a third of those. */
-const SHIFTING = ['shifting-majorities', 'shifting-members'] as const;
+const [MAJORITIES, MEMBERS, CHAOS] = ['shifting-majorities', 'shifting-members', 'chaos'];
+/** The scenarios of dense tests, in turn. `chaos` also replaces one that is not supported. */
+const DENSE = [MAJORITIES, CHAOS, MEMBERS, MAJORITIES, MEMBERS, MAJORITIES, CHAOS] as const;
 
 /**
- * Of three consecutive seeds in the simulation, two draw a *shifting* test: a small cluster under one of {@link SHIFTING}. Such a test is
- * cheap, and has most changes of leader. `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
+ * Of four consecutive seeds in the simulation, three draw a *dense* test: a small cluster under one of {@link DENSE}. Such a test is
+ * cheap, and has several faults per second. `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
  */
-export function sortOfTest(seed: number, runtime: string): { isShifting: boolean; turn: number } {
-  if (runtime !== 'sim') return { isShifting: false, turn: seed };
-  const [round, place] = [Math.floor(seed / 3), seed % 3];
-  return place === 2 ? { isShifting: false, turn: round } : { isShifting: true, turn: 2 * round + place };
+export function sortOfTest(seed: number, runtime: string): { isDense: boolean; turn: number } {
+  if (runtime !== 'sim') return { isDense: false, turn: seed };
+  const [round, place] = [Math.floor(seed / 4), seed % 4];
+  return place === 3 ? { isDense: false, turn: round } : { isDense: true, turn: 3 * round + place };
 }
 
-/** Whether a simulated test is made of scenarios other than the shifting ones. */
+/** Whether a simulated test is made of scenarios other than the dense ones. */
 export function isOfScenarios(seed: number): boolean {
-  const { isShifting, turn } = sortOfTest(seed, 'sim');
-  return !isShifting && KINDS.sim[turn % KINDS.sim.length] === 'scenarios';
+  const { isDense, turn } = sortOfTest(seed, 'sim');
+  return !isDense && KINDS.sim[turn % KINDS.sim.length] === 'scenarios';
 }
 
 /** Select random faults for a run. */
@@ -55,16 +56,17 @@ export function randomSwarm(
   seed: number,
   runtime: keyof typeof KINDS = 'real',
 ): readonly Fault[] {
-  const { isShifting, turn } = sortOfTest(seed, runtime);
-  const shifting = SHIFTING.flatMap((name) => supported.filter((fault) => fault.name === name));
-  if (isShifting && shifting.length > 0) return turn % 3 === 2 ? shifting.slice(-1) : shifting.slice(0, 1);
+  const { isDense, turn } = sortOfTest(seed, runtime);
+  const named = (name?: string): readonly Fault[] => supported.filter((fault) => fault.name === name);
+  const [dense] = [...named(DENSE[turn % DENSE.length]), ...named(CHAOS)];
+  if (isDense && dense) return [dense];
   const mixed = mixedSwarm(
-    supported.filter((fault) => !shifting.includes(fault)),
+    supported.filter(({ continuous }) => !continuous),
     turn,
     runtime,
   );
   // On real nodes, no other fault makes packets late by seconds, or a majority change just after a write.
-  return runtime === 'real' && mixed.some(isScenario) ? [...shifting, ...mixed] : mixed;
+  return runtime === 'real' && mixed.some(isScenario) ? [...named(MAJORITIES), ...mixed] : mixed;
 }
 
 /** Consecutive seeds get all {@link KINDS}. */

@@ -13,9 +13,8 @@ export interface Moment {
   readonly afterMs: number;
 }
 
-/** A wait ends after a fraction of a second on average, and at this limit without a moment. */
-const PER_SECOND = 2;
-const MAX_WAIT_MS = 1500;
+/** Without a moment, a wait ends after this many times its mean duration. */
+const MAX_WAIT = 3;
 /** Otherwise the first message of an election would always be chosen, and never a later one. */
 const MAX_CHANCE = 0.3;
 const AFTER_MS = [1, 100] as const;
@@ -49,11 +48,13 @@ export class Moments {
   /**
    * Wait for an event, of each kind as likely as of any other, and in half of the cases up to 100 ms longer. Resolves with
    * `undefined` if none was chosen in time, or the signal is aborted.
+   *
+   * @param meanMs the mean time until an event is chosen
    */
-  next(random: Random, signal: AbortSignal): Promise<Moment | undefined> {
+  next(random: Random, signal: AbortSignal, meanMs = 500): Promise<Moment | undefined> {
     const isChosen = (_: string, weight: number): boolean =>
-      random.fraction() < Math.min(MAX_CHANCE, PER_SECOND * weight);
-    return this.#wait(isChosen, random, MAX_WAIT_MS, signal);
+      random.fraction() < Math.min(MAX_CHANCE, (1000 / meanMs) * weight);
+    return this.#wait(isChosen, random, MAX_WAIT * meanMs, signal);
   }
 
   /** As {@link next}, but the kind is chosen beforehand. That suits a caller who has just provoked rare events, such as an election. */

@@ -6,6 +6,7 @@ import {
   type FaultContext,
   type Injection,
   roleIn,
+  type Tolerated,
 } from '../fault.ts';
 import type { Plan, ScheduledFault } from '../plan/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
@@ -74,6 +75,8 @@ export interface NemesisRequest {
   readonly maxElectionMs: number;
   /** How long a scenario that is made of other faults waits for an election. */
   readonly successorMs: number;
+  /** See {@link FaultContext.tolerated}. */
+  readonly tolerated: ReadonlySet<Tolerated>;
   /** See {@link FaultContext.acknowledgedWrites}. */
   readonly acknowledgedWrites: () => number;
   /** Returns the load generator's control. A function, because the load generator is created later. */
@@ -567,6 +570,7 @@ export class Nemesis {
     return {
       nodes: cluster.nodes,
       network: cluster.network,
+      delays: cluster.delays,
       cut: this.#cut,
       shape: this.#shape,
       random,
@@ -584,6 +588,8 @@ export class Nemesis {
       acknowledgedWrites: this.#request.acknowledgedWrites,
       successorMs: this.#request.successorMs,
       nextEvent: (withinMs) => this.#request.moments.nextOfOneKind(random, withinMs, signal),
+      nextMoment: async (meanMs) => (await this.#request.moments.next(random, signal, meanMs))?.node,
+      tolerated: this.#request.tolerated,
       clients: this.#request.clients(),
       ...this.#request.features,
       note: (what, nodes) =>

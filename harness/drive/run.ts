@@ -1,11 +1,12 @@
 import type { Operations } from 'knossos-js';
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, errorLine, NodeError } from '../errors.ts';
+import type { Tolerated } from '../fault.ts';
 import type { Phase } from '../plan/plan.ts';
 import { seeded, type Random } from '../random.ts';
 import { noJournal } from '../record/heal-journal.ts';
 import type { Node } from '../runtime.ts';
-import { maxElectionMs } from '../system.ts';
+import { intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
 import { Load } from './load.ts';
 import { restoreMembers } from './members.ts';
@@ -37,6 +38,21 @@ const maxOpenTimeoutMs = 3000;
 
 const startLimitMs = ({ restartedBy }: Node): number =>
   restartedBy === undefined ? startTimeoutMs : externalStartTimeoutMs;
+
+/** See {@link FaultContext.tolerated}. */
+function toleratedIn({
+  system,
+  settings,
+  workload: { intolerantOf = [] },
+}: DriveRequest): ReadonlySet<Tolerated> {
+  if (settings.runtime !== 'sim') return new Set();
+  const ofSystem = intolerancesOf(system, settings.options);
+  const tolerated = (['cut', 'shape', 'pause', 'clock'] as const).filter(
+    (need) => !ofSystem.includes(need) && !intolerantOf.includes(need),
+  );
+  const hasWallClock = tolerated.includes('clock') || (system.monotonicLeases && !ofSystem.includes('clock'));
+  return new Set(hasWallClock ? [...tolerated, 'wall clock'] : tolerated);
+}
 
 /** One run of a plan, from the first operation to the last. See {@link drive}. */
 export class Run {
@@ -100,6 +116,7 @@ export class Run {
         request.system.fixedLeader || request.system.simulation
           ? quickSuccessorMs
           : maxElectionMs(request.system),
+      tolerated: toleratedIn(request),
       acknowledgedWrites: () => this.#load.acknowledgedWrites,
       clients: () => this.#load.clients,
       features: featuresOf(request, cluster.nodes),
@@ -231,15 +248,15 @@ export class Run {
    * the workload needs them to be on time.
    */
   async #delayDuringFaults(signal: AbortSignal): Promise<void> {
-    const { plan, cluster, system, workload, time } = this.#request;
+    const { plan, cluster, time } = this.#request;
     if (cluster.allowDelays === undefined || plan.faults.length === 0) return;
-    const intolerantOf = new Set([...(system.intolerantOf ?? []), ...(workload.intolerantOf ?? [])]);
+    const tolerated = toleratedIn(this.#request);
     const from = Math.min(...plan.faults.map(({ atMs }) => atMs));
     const until = Math.max(...plan.faults.map(({ atMs, durationMs }) => atMs + durationMs));
     try {
       await time.sleep(from, signal);
-      const messages = !intolerantOf.has('cut') && !intolerantOf.has('shape');
-      cluster.allowDelays({ messages, syncs: !intolerantOf.has('pause') });
+      const messages = tolerated.has('cut') && tolerated.has('shape');
+      cluster.allowDelays({ messages, syncs: tolerated.has('pause') });
       await time.sleep(until - from, signal);
     } catch {
       // The phase has ended.

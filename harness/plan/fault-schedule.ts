@@ -15,6 +15,8 @@ export interface PossibleFault {
   readonly disablesNodes?: boolean;
   /** For scenarios: how long the injection takes, in ms. It replaces the duration of other faults. */
   readonly injectionMs?: number;
+  /** See {@link Fault.continuous}. */
+  readonly continuous?: true;
   /** See {@link ScheduledFault.parts}. */
   readonly parts?: readonly string[];
 }
@@ -51,8 +53,9 @@ export function scheduleFaults(
   electionMs?: number,
 ): readonly ScheduledFault[] {
   if (possible.length === 0) return [];
-  const begin = Math.min(3000, ms * 0.15);
-  const end = ms - Math.min(5000, ms * 0.25);
+  const isFilled = electionMs === undefined && possible.every(({ continuous }) => continuous);
+  const begin = Math.min(isFilled ? 300 : 3000, ms * 0.15);
+  const end = ms - Math.min(isFilled ? 2000 : 5000, ms * 0.25);
   const faults = hasLeader ? possible : possible.map(withoutLeaderVariant);
   const beginningAt = (from: number): readonly Entry[] =>
     fillWindows(faults, { from, until: end }, random, electionMs !== undefined);

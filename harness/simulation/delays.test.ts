@@ -3,21 +3,26 @@ import { seeded } from '../random.ts';
 import { randomConditions } from './conditions.ts';
 import { Delays } from './delays.ts';
 
+const clock = { now: 0 };
+
 function delaysOf(isAllowed: boolean): Delays {
   const conditions = { ...randomConditions(seeded(1)), syncMs: 2, latePerSecond: 1, slowSyncsPerSecond: 0.1 };
-  const delays = new Delays(conditions, seeded(1));
+  const delays = new Delays(conditions, seeded(1), clock);
   delays.allowed = { messages: isAllowed, syncs: isAllowed };
   return delays;
 }
 
-const every = (ms: number): number[] => Array.from({ length: 1_000_000 / ms }, (_, i) => (i + 1) * ms);
+/** Advances the clock for 1,000 s. */
+function* every(ms: number): Generator<number> {
+  for (clock.now = ms; clock.now <= 1_000_000; clock.now += ms) yield clock.now;
+}
 
 test('a rare kind of message is late as often as a frequent one, by 2.5 s at most', () => {
   const delays = delaysOf(true);
   const late = { append: [] as number[], vote: [] as number[] };
   for (const now of every(5))
     for (const kind of now % 250 === 0 ? (['append', 'vote'] as const) : (['append'] as const))
-      late[kind].push(delays.ofMessage(kind, now));
+      late[kind].push(delays.ofMessage(kind, 'n1', 'n2'));
   for (const all of Object.values(late)) {
     expect(all.filter((ms) => ms > 0).length / 500).toBeCloseTo(1, 0.4);
     expect(all.every((ms) => ms <= 2500)).toBe(true);
@@ -28,9 +33,9 @@ test('slow syncs take up to 800 ms, and are more frequent on one disk, and under
   const stallsWith = (gapMs: number): number[] => {
     const delays = delaysOf(true);
     const nodes = ['n1', 'n2', 'n3'].map((name) => ({ name, stalls: 0, last: 0 }));
-    for (const now of every(gapMs))
+    for (const _ of every(gapMs))
       for (const node of nodes) {
-        const ms = delays.ofSync(node.name, now);
+        const ms = delays.ofSync(node.name);
         if (ms > 800) throw new Error(`a sync took ${ms} ms`);
         if (ms >= 50 && ms > node.last) node.stalls++;
         node.last = ms;
@@ -46,6 +51,31 @@ test('slow syncs take up to 800 ms, and are more frequent on one disk, and under
 test('nothing is delayed until that is allowed', () => {
   const delays = delaysOf(false);
   expect(
-    every(100).filter((now) => delays.ofMessage('vote', now) > 0 || delays.ofSync('n1', now) > 2),
+    every(100)
+      .filter(() => delays.ofMessage('vote', 'n1', 'n2') > 0 || delays.ofSync('n1') > 2)
+      .toArray(),
   ).toEqual([]);
+});
+
+test('a fault delays only its kind of message, to and from its node', () => {
+  const delays = delaysOf(false);
+  delays.late = { kind: 'vote', node: 'n2', share: 1, ms: 500 };
+  const isLate = (kind: string, from: string, to: string): boolean => delays.ofMessage(kind, from, to) >= 100;
+  expect([isLate('vote', 'n1', 'n2'), isLate('vote', 'n2', 'n3')]).toEqual([true, true]);
+  expect([isLate('vote', 'n1', 'n3'), isLate('append', 'n1', 'n2')]).toEqual([false, false]);
+  expect(delays.kinds).toEqual(['vote', 'append']);
+});
+
+test('all syncs of a stalled disk end together, and other disks are not affected', () => {
+  const delays = delaysOf(false);
+  clock.now = 1000;
+  delays.stallSyncs('n1', 300);
+  const durations = [1000, 1100, 1300].map(
+    (now) => ((clock.now = now), [delays.ofSync('n1'), delays.ofSync('n2')]),
+  );
+  expect(durations).toEqual([
+    [300, 2],
+    [200, 2],
+    [2, 2],
+  ]);
 });

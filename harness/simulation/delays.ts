@@ -1,7 +1,7 @@
-/** Plays the rare long delays of networks and disks, which no fault causes: late messages and slow syncs. */
+/** Plays the long delays of networks and disks: late messages and slow syncs. A few occur without a fault. */
 import { Kinds } from '../kinds.ts';
 import { logUniform, type Random } from '../random.ts';
-import type { RareDelays } from '../runtime.ts';
+import type { AimedDelays, LateMessages, RareDelays } from '../runtime.ts';
 import type { NetworkConditions } from './conditions.ts';
 
 const LATE_MS = [20, 2500] as const;
@@ -16,31 +16,56 @@ const BUSY_SYNCS = 100;
 const UNEVEN = { periodMs: 700, share: 0.35, leastMs: 20 } as const;
 
 /** Draws the delays. All times are in ms of virtual time. */
-export class Delays {
+export class Delays implements AimedDelays {
   /** There are none until the harness allows them. */
   allowed: RareDelays = { messages: false, syncs: false };
+  late: LateMessages | undefined;
+  readonly #clock: { readonly now: number };
   readonly #conditions: NetworkConditions;
   readonly #random: Random;
   readonly #kinds = new Kinds();
   /** For each disk: when its last sync began, when its last slow one ends, and how long syncs take in the current period. */
   readonly #disks = new Map<string, { last: number; slowUntil: number; period: number; ms: number }>();
+  readonly #stalledUntil = new Map<string, number>();
   #worstDisk: string | undefined;
 
-  constructor(conditions: NetworkConditions, random: Random) {
+  constructor(conditions: NetworkConditions, random: Random, clock: { readonly now: number }) {
+    this.#clock = clock;
     this.#conditions = conditions;
     this.#random = random;
   }
 
+  get kinds(): readonly string[] {
+    return this.#kinds.names;
+  }
+
   /** How late a message between two nodes is. Mostly 0. */
-  ofMessage(kind: string, now: number): number {
-    const chance = this.#conditions.latePerSecond * this.#kinds.weigh(kind, now / 1000);
+  ofMessage(kind: string, from: string, to: string): number {
+    const { late } = this;
+    const chance = this.#conditions.latePerSecond * this.#kinds.weigh(kind, this.#clock.now / 1000);
+    if (
+      late?.kind === kind &&
+      [undefined, from, to].includes(late.node) &&
+      this.#random.fraction() < late.share
+    )
+      return logUniform(late.ms / 5, late.ms, this.#random);
     return this.allowed.messages && this.#random.fraction() < Math.min(MAX_CHANCE, chance)
       ? logUniform(...LATE_MS, this.#random)
       : 0;
   }
 
+  stallSyncs(node: string, ms: number): void {
+    this.#stalledUntil.set(node, this.#clock.now + ms);
+  }
+
+  /** For how much longer the syncs of this node are stalled. */
+  stalledMs(node: string): number {
+    return Math.max(0, (this.#stalledUntil.get(node) ?? 0) - this.#clock.now);
+  }
+
   /** How long a sync takes. Syncs that begin during a slow one wait for it. */
-  ofSync(node: string, now: number): number {
+  ofSync(node: string): number {
+    const { now } = this.#clock;
     const { syncMs, slowSyncsPerSecond, unevenSyncMs } = this.#conditions;
     let disk = this.#disks.get(node);
     if (disk === undefined)
@@ -59,6 +84,6 @@ export class Delays {
       disk.period = period;
       disk.ms = isSlow ? logUniform(UNEVEN.leastMs, unevenSyncMs, this.#random) : syncMs;
     }
-    return Math.max(this.allowed.syncs ? disk.ms : syncMs, disk.slowUntil - now);
+    return Math.max(this.allowed.syncs ? disk.ms : syncMs, disk.slowUntil - now, this.stalledMs(node));
   }
 }

@@ -47,7 +47,7 @@ export class Disk implements NodeDisk {
   durationOf(operation: FileOperation): number {
     const { fileSystem } = this;
     return (
-      (fileSystem.syncs(operation) ? this.#context.delays.ofSync(this.#name, this.#context.now) : CACHED_MS) +
+      (fileSystem.syncs(operation) ? this.#context.delays.ofSync(this.#name) : CACHED_MS) +
       fileSystem.delayOf(operation)
     );
   }

@@ -28,7 +28,7 @@ export abstract class SimulatedNetwork implements LinkContext {
     this.timeline = timeline;
     this.random = seeded(seed);
     this.conditions = { ...randomConditions(this.random.fork('weather')), ...conditions };
-    this.delays = new Delays(this.conditions, this.random.fork('delays'));
+    this.delays = new Delays(this.conditions, this.random.fork('delays'), timeline);
   }
 
   /** Note an event for the comparison of two runs. Only simulated programs need it. */
@@ -68,10 +68,11 @@ export abstract class SimulatedNetwork implements LinkContext {
   }
 
   /** The parts of a cluster that all simulations have. */
-  asCluster(): Pick<Cluster, 'network' | 'watchMessages' | 'allowDelays'> {
+  asCluster(): Pick<Cluster, 'network' | 'watchMessages' | 'allowDelays' | 'delays'> {
     return {
       network: this.asNetwork(),
       watchMessages: (onMessage) => void (this.onMessage = onMessage),
+      delays: this.delays,
       allowDelays: (allowed) => void (this.delays.allowed = allowed),
     };
   }

@@ -200,7 +200,7 @@ export class Tcp {
     const [sender, receiver] = [from.owner.name, to.owner.name];
     const kind =
       sender === receiver || sender === CLIENTS || receiver === CLIENTS ? undefined : kindOf(bytes);
-    const lateMs = kind === undefined ? 0 : this.#network.delays.ofMessage(kind, this.#network.now);
+    const lateMs = kind === undefined ? 0 : this.#network.delays.ofMessage(kind, sender, receiver);
     const arrive = (): void => {
       if (kind !== undefined) this.#network.onMessage?.(kind, sender, receiver);
       this.#trace(`${to.owner.name} receives from ${from.owner.name}`, bytes);

@@ -4,16 +4,25 @@ import { shiftMajorities, SHIFTS_MS, type Style } from '../shared/shifts.ts';
 const STYLES = {
   /** What a majority has acknowledged depends on one node, which crashes at once. */
   writes: {
-    absences: ['cut', 'held', 'paused', 'paused', 'killed'],
+    absences: ['cut', 'cut', 'held', 'paused', 'paused', 'killed'],
     alternates: 1,
     complete: 0,
     stays: 0,
     crashes: 0.5,
     writes: 0.8,
   },
+  /** Nodes return with the state that they had, and act on it. A paused node starts no elections, so most majorities can serve at once. */
+  pauses: {
+    absences: ['paused', 'paused', 'held'],
+    alternates: 0.9,
+    complete: 0,
+    stays: 0,
+    crashes: 0.15,
+    writes: 0.6,
+  },
   /** Elections and transfers of state are interrupted, and their messages arrive in a later turn. */
   events: {
-    absences: ['held', 'held', 'bridged', 'frayed', 'paused'],
+    absences: ['held', 'held', 'cut', 'bridged', 'frayed', 'paused'],
     alternates: 0.8,
     complete: 0.5,
     stays: 0,
@@ -39,6 +48,7 @@ export default scenario({
   about: 'lets one bare majority after the other serve, and crashes the nodes that they share',
   needs: ['cut', 'shape', 'kill', 'pause'],
   variants: Object.keys(STYLES),
+  continuous: true,
   durationMs: SHIFTS_MS,
   minHealthyNodes: 3,
   run: (cluster, variant) => shiftMajorities(cluster, STYLES[variant as keyof typeof STYLES]),

@@ -12,6 +12,7 @@ export default scenario({
   needs: ['cut', 'shape', 'kill'],
   needsFeatures: ['membership'],
   forSimulation: true,
+  continuous: true,
   durationMs: SHIFTS_MS,
   minHealthyNodes: 3,
   run(cluster) {

@@ -23,7 +23,7 @@ export default scenario({
     const { random, nodes } = cluster;
     const old = await cluster.leader();
     const others = nodes.filter((node) => node !== old);
-    const correctClock = await cluster.setClockRate(random.pick([0.1, 0.2, 0.3]), old);
+    const correctClock = await cluster.skewClock('monotonic', { rate: random.pick([0.1, 0.2, 0.3]) }, old);
     cluster.clients.readOnly([old]);
     // Let the operations in progress finish.
     await cluster.sleep(50);

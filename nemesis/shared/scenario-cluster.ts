@@ -1,5 +1,5 @@
-import type { ClientControl, Evidence, FaultContext } from '../../harness/fault.ts';
-import { correctClock } from '../../harness/clock.ts';
+import type { ClientControl, Evidence, FaultContext, Tolerated } from '../../harness/fault.ts';
+import { correctClock, type ClockName, type Skew } from '../../harness/clock.ts';
 import { CLIENTS, type Capability, type Link, type Node, type NodeState } from '../../harness/runtime.ts';
 import type { Leader, MemberRole } from '../../harness/system.ts';
 import { evidenceOfSkew, readClocks } from './clock-evidence.ts';
@@ -17,6 +17,8 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
   readonly keepsMajority: boolean;
   /** See {@link FaultContext.successorMs}. */
   readonly successorMs: number;
+  /** See {@link FaultContext.tolerated}. */
+  readonly tolerated: ReadonlySet<Tolerated>;
   /** Steers client traffic. Undone when the scenario ends. */
   readonly clients: ClientControl;
   /**
@@ -31,12 +33,22 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
    * feature `failpoints`.
    */
   killAtNextWrite(nodes: readonly Node[], withinMs: number, skip?: number): Promise<void>;
+  /**
+   * Let the syncs of these nodes hang for `ms`, and wait that long. Nodes of the kit that are killed right afterwards lose all that they have
+   * written meanwhile. Does nothing unless pauses are {@link tolerated}.
+   */
+  stallSyncs(nodes: readonly Node[], ms: number): Promise<void>;
   /** Start killed nodes and wait until they are ready. If that takes 10 s, the scenario's cuts and holds end: a node may need them. */
   restart(...nodes: readonly Node[]): Promise<void>;
   /** Drop everything sent over these links. */
   cut(links: readonly Link[]): Promise<Undo>;
   /** Hold back data on these links while acknowledgements pass. Undoing delivers all of it, in order. */
   hold(links: readonly Link[]): Promise<Undo>;
+  /**
+   * Let many messages of one random kind arrive late, and after newer ones, until the next call or the end of the scenario. Does nothing
+   * unless cuts and holds are {@link tolerated}.
+   */
+  delayOneKind(): void;
   /** Delay everything on these links by `ms` milliseconds. */
   delay(links: readonly Link[], ms: number): Promise<Undo>;
   /**
@@ -49,8 +61,8 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
    * Never rejects: what fails is tried again when the scenario ends.
    */
   returnMember(node: Node, as: MemberRole): Promise<void>;
-  /** Make the monotonic clocks of these nodes run at `rate` times their normal speed. */
-  setClockRate(rate: number, ...nodes: readonly Node[]): Promise<Undo>;
+  /** Let a clock of these nodes jump, or run at another speed. */
+  skewClock(clock: ClockName, skew: Skew, ...nodes: readonly Node[]): Promise<Undo>;
   /**
    * In a scenario with `madeOf`: make these nodes fail by one of the faults that were selected for the run, if possible by one
    * that needs a `preferred` capability. The result begins the heal, and does not wait for it: a restarted node may need others
@@ -62,6 +74,8 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
   sleep(ms: number): Promise<void>;
   /** See {@link FaultContext.nextEvent}. */
   event(withinMs: number): Promise<void>;
+  /** See {@link FaultContext.nextMoment}. */
+  moment(meanMs: number): Promise<Node | undefined>;
   /** Call `look` until it returns a value. Aborts the scenario after `withinMs` milliseconds. */
   until<T>(what: string, look: () => T | undefined | Promise<T | undefined>, withinMs: number): Promise<T>;
   /** Wait until one of these nodes leads (default: any node). Paused and dead nodes are not asked. */
@@ -105,13 +119,15 @@ const electionTimeoutMs = ({ maxElectionMs, electionsMs }: FaultContext): number
 const WRITES_MS = 3000;
 const BLOCKED_RESTART_MS = 10_000;
 const POLL_MS = 15;
+/** The choices of {@link ScenarioCluster.delayOneKind}. */
+const LATE = { ofOneNode: 0.7, shares: [0.3, 0.3, 0.5, 0.9], ms: [500, 1000, 3000] } as const;
 
 /**
  * Open a {@link ScenarioCluster}. `undoAll` reverts everything still in effect and returns what could not be
  * reverted; it may be called again for those.
  */
 export async function openScenarioCluster(context: FaultContext, needs: readonly Capability[]) {
-  const { nodes, time, signal, random, network } = context;
+  const { nodes, time, signal, random, network, delays, tolerated = new Set<Tolerated>() } = context;
   const pending = new Map<object, Undo>();
   const unblocks: Undo[] = [];
   const down = new Set<Node>();
@@ -247,6 +263,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     random,
     time,
     successorMs: context.successorMs ?? context.maxElectionMs,
+    tolerated,
     keepsMajority: context.quorum === 'never',
     clients: {
       pause: (on) => registered(clients.pause(on)),
@@ -285,6 +302,12 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         },
         restart,
       ),
+    stallSyncs: async (on, ms) => {
+      if (on.length === 0 || !tolerated.has('pause')) return;
+      for (const { name } of on) delays?.stallSyncs(name, ms + 1);
+      note(`let syncs hang for ${Math.round(ms)} ms on`, on);
+      await sleep(ms);
+    },
     restart: (...on) => bringBack('restart', on),
     cut: (links) => {
       const ends = nodes.filter(({ name }) => links.every(({ from, to }) => from === name || to === name));
@@ -295,6 +318,18 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     },
     hold: (links) =>
       block('hold', links, () => context.shape(links.map((link) => ({ ...link, hold: true })))),
+    delayOneKind: () => {
+      if (!delays?.kinds.length || !tolerated.has('cut') || !tolerated.has('shape')) return;
+      const node = random.fraction() < LATE.ofOneNode ? random.pick(nodes).name : undefined;
+      const [kind, share, ms] = [random.pick(delays.kinds), random.pick(LATE.shares), random.pick(LATE.ms)];
+      delays.late = { kind, node, share, ms };
+      pending.set(delays, async () => void (delays.late = undefined));
+      const whose = node === undefined ? '' : ` to and from ${node}`;
+      context.note(
+        `delay ${share * 100} % of the messages “${kind}”${whose} by up to ${ms} ms`,
+        node === undefined ? [] : [node],
+      );
+    },
     delay: async (links, delayMs) => {
       const restore = await context.shape(links.map((link) => ({ ...link, delayMs })));
       const undo = async (): Promise<void> => {
@@ -334,9 +369,9 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       removed.set(node, joined);
       return joined;
     },
-    setClockRate: async (rate, ...on) => {
+    skewClock: async (clock, skew, ...on) => {
       const undo = async (): Promise<void> => {
-        await act('correct the clock of', on, async (node) => node.clock?.set('monotonic', correctClock));
+        await act('correct the clock of', on, async (node) => node.clock?.set(clock, correctClock));
         pending.delete(undo);
       };
       pending.set(undo, undo);
@@ -344,10 +379,16 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       const before = await readClocks(on).catch(() => []);
       await act('skew the clock of', on, async (node) => {
         if (node.clock === undefined) throw new Error(`the clock of ${node.name} is out of reach`);
-        await node.clock.set('monotonic', { rate });
+        await node.clock.set(clock, skew);
       });
-      note(`run the clock at ${rate.toFixed(2)} × normal speed on`, on);
-      const evidence = await evidenceOfSkew(time, on, { clock: 'monotonic', skew: { rate }, before });
+      const { rate, jumpMs = 0 } = skew;
+      note(
+        rate
+          ? `run the clock at ${rate.toFixed(2)} × normal speed on`
+          : `let the ${clock} clock jump by ${jumpMs} ms on`,
+        on,
+      );
+      const evidence = await evidenceOfSkew(time, on, { clock, skew, before });
       if (evidence.outcome === 'confirmed') effects.push(evidence.how);
       else unconfirmed.push(evidence.reason);
       return undo;
@@ -364,6 +405,11 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     event: async (withinMs) => {
       await context.nextEvent?.(withinMs);
       if (signal.aborted || !context.nextEvent) await sleep(withinMs);
+    },
+    moment: async (meanMs) => {
+      const name = await context.nextMoment?.(meanMs);
+      if (signal.aborted || !context.nextMoment) await sleep(meanMs);
+      return cluster.nodes.find((node) => node.name === name);
     },
     until,
     leader: async (among = cluster.nodes, withinMs = electionTimeoutMs(context)) => {
@@ -408,7 +454,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     /** What the probes observed during the scenario. */
     evidence: (): Evidence => {
       if (unconfirmed.length > 0) return indeterminate(unconfirmed.slice(0, 3).join('; '));
-      if (effects.length === 0 && wasTooShort)
+      if (effects.length === 0 && (wasTooShort || signal.aborted))
         return { outcome: 'skipped', reason: 'it was over before a probe could see an effect' };
       if (effects.length === 0) return indeterminate('no probe saw an effect');
       const some = [...new Set(effects)].slice(0, 8);

@@ -40,6 +40,7 @@ export interface Scenario {
   /** If it uses `cluster.fail` and has no other effects, so that `needs` is empty. See {@link Fault.madeOf}. */
   readonly madeOf?: NonNullable<Fault['madeOf']>;
   readonly forSimulation?: true;
+  readonly continuous?: true;
   /** Default: one variant, `default`. */
   readonly variants?: readonly string[];
   /** How long it usually takes, in ms; at most 25,000. The schedule leaves room for it. */

@@ -1,4 +1,5 @@
 import { majorityOf } from '../../harness/quorum.ts';
+import { logUniform } from '../../harness/random.ts';
 import type { Node } from '../../harness/runtime.ts';
 import { linksBetween, ScenarioAborted, type ScenarioCluster, type Undo } from './scenario-cluster.ts';
 
@@ -33,6 +34,10 @@ export interface Turn {
 }
 
 export const SHIFTS_MS = 5500;
+/** In one of these shares of the turns, another kind of message begins to be late. */
+const DELAY_SHARES = [0, 0.3, 0.3, 0.8] as const;
+/** Before this share of the crashes, the disks hang. What a node acknowledges meanwhile is lost. */
+const STALL = { share: 0.5, ms: [20, 500] } as const;
 
 /** Let one bare majority after the other serve, for {@link SHIFTS_MS}. */
 export async function shiftMajorities(cluster: ScenarioCluster, style: Style): Promise<void> {
@@ -55,6 +60,7 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
   let outside: readonly Node[] = [];
   let blocks: Undo[] = [];
   let isStuck = false;
+  const delayShare = random.pick(DELAY_SHARES);
 
   const shift = async (): Promise<void> => {
     const [before, earlierBlocks] = [outside, blocks];
@@ -63,8 +69,11 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
       order.sort((a, b) => Number(before.includes(a)) - Number(before.includes(b)));
     outside =
       isStuck && happens(style.complete) ? [] : order.slice(0, nodes.length - majorityOf(nodes.length));
-    blocks = [];
     const inside = nodes.filter((node) => !outside.includes(node));
+    const crashing =
+      !keepsMajority && happens(style.crashes) ? inside.filter((node) => !before.includes(node)) : [];
+    if (happens(STALL.share)) await cluster.stallSyncs(crashing, logUniform(...STALL.ms, random));
+    blocks = [];
     const release = async (): Promise<void> => {
       for (const node of inside) if (down.has(node)) bringBack(node);
       for (const undo of earlierBlocks) await undo();
@@ -85,11 +94,9 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
           await (absence === 'held' || absence === 'bridged' ? cluster.hold(links) : cluster.cut(links)),
         );
     }
-    if (!keepsMajority && happens(style.crashes)) {
-      const staying = inside.filter((node) => !before.includes(node) && isRunning(node));
-      await cluster.kill(...staying);
-      for (const node of staying) down.set(node, 'killed');
-    }
+    const killed = crashing.filter(isRunning);
+    await cluster.kill(...killed);
+    for (const node of killed) down.set(node, 'killed');
     await release();
   };
 
@@ -101,6 +108,7 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
     do {
       if (isStuck || outside.length === 0 || !happens(style.stays)) await shift();
       isStuck = false;
+      if (happens(delayShare)) cluster.delayOneKind();
       style.onTurn?.({ running: nodes.filter(isRunning), reserve });
       const withinMs = Math.min(cluster.successorMs, SHIFTS_MS);
       if (happens(style.writes)) {

@@ -85,7 +85,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
             });
         },
         bytesOn(link, copy),
-        context.delays.ofMessage(name, context.now),
+        context.delays.ofMessage(name, id, to),
       );
     },
     call: (to, name, body, timeoutMs = CALL_MS) =>
@@ -118,7 +118,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
             onBroken,
             bytesOn(back, output),
             // The caller ignores a reply that comes after its timeout.
-            context.delays.ofMessage(replyTo(name), context.now) % timeoutMs,
+            context.delays.ofMessage(replyTo(name), to, id) % timeoutMs,
           );
         };
         const sent = messageLog?.sent(id, to, name, body);
@@ -147,7 +147,7 @@ export function hostOf(machine: Machine, cluster: SimCluster): Host {
           onBroken,
           bytesOn(link, copy),
         );
-        const lateMs = context.delays.ofMessage(name, context.now);
+        const lateMs = context.delays.ofMessage(name, id, to);
         const { incarnation: receiver } = target;
         if (lateMs > 0) link.breakAndDeliverLate(lateMs, () => target.incarnation === receiver);
       }),
@@ -214,14 +214,11 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
         if (upTo === disk.durable) return done();
         waiting.push(done);
         const write = (): void =>
-          void machine.schedule(
-            machine.file?.syncMs() ?? context.delays.ofSync(machine.id, context.now),
-            () => {
-              if (!machine.sync(upTo) || machine.crashesAt('after-sync')) return;
-              // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.
-              while (waiting.includes(done)) waiting.shift()?.();
-            },
-          );
+          void machine.schedule(machine.file?.syncMs() ?? context.delays.ofSync(machine.id), () => {
+            if (!machine.sync(upTo) || machine.crashesAt('after-sync')) return;
+            // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.
+            while (waiting.includes(done)) waiting.shift()?.();
+          });
         // Messages that are sent before the next event still leave the node, as in a real process, which
         // reaches its failpoint slightly later.
         if (!machine.failpoint.point.startsWith('before')) return write();

@@ -74,11 +74,12 @@ export class Machine {
     );
   }
 
-  /** Crash as in a power failure: of the unsynced records, a random prefix survives, and often none. */
+  /** Crash as in a power failure: of the unsynced records, a random prefix survives: often none, and none on a stalled disk. */
   kill(): void {
     if (!this.up) return;
     const { disk } = this;
-    const mayKeep = this.random.below(3) === 0 ? 0 : disk.records.length - disk.durable;
+    const isStalled = this.context.delays.stalledMs(this.id) > 0;
+    const mayKeep = this.random.below(3) === 0 || isStalled ? 0 : disk.records.length - disk.durable;
     disk.records.length = disk.durable + this.random.below(mayKeep + 1);
     this.file?.append(disk.records.slice(disk.durable), { sync: false });
     this.up = false;

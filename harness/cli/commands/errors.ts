@@ -7,7 +7,8 @@ import { parseDuration, printDuration } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
-import type { System } from '../../system.ts';
+import { intolerancesOf, type System } from '../../system.ts';
+import { parsePairs, systemOptions } from '../options.ts';
 import { describeErrors, type ErrorsResult } from '../errors-result.ts';
 import { loadFault, loadSystem, type AnyWorkload } from '../plugins.ts';
 import { prepare } from '../prepare.ts';
@@ -110,14 +111,17 @@ function defaultWorkload({ name, clients }: System): string {
 }
 
 /** Of {@link DEFAULT_FAULTS}, those that the system is made for. The runtime is checked later. */
-async function defaultFaults(system: System, { runtime = 'local', nodes }: TestOptions): Promise<string> {
+async function defaultFaults(
+  system: System,
+  { runtime = 'local', nodes, option = [] }: TestOptions,
+): Promise<string> {
   const faults = await Promise.all(DEFAULT_FAULTS.map(loadFault));
   const capabilities = new Set(faults.flatMap(({ needs }) => needs));
   const { supported } = await supportedFaults(
     faults,
     { name: runtime, capabilities },
     system,
-    system.intolerantOf,
+    intolerancesOf(system, systemOptions(system, parsePairs('--option', option))),
   );
   return supported
     .filter(({ minNodes = 1 }) => minNodes <= Number(nodes ?? system.size ?? defaultNodes))

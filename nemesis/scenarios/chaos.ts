@@ -1,0 +1,157 @@
+import { majorityOf } from '../../harness/quorum.ts';
+import { logUniform } from '../../harness/random.ts';
+import type { Tolerated } from '../../harness/fault.ts';
+import type { Link, Node } from '../../harness/runtime.ts';
+import { scenario, type ScenarioCluster } from '../shared/scenario.ts';
+import { linksBetween, linksFrom, linksTo, ScenarioAborted } from '../shared/scenario-cluster.ts';
+
+const DURATION_MS = 5500;
+/** Each injection draws one of each: the mean time between two steps, and the longest duration of a step. */
+const GAPS_MS = [50, 120, 120, 300] as const;
+const LONGEST_MS = [200, 700, 700, 2000, 2000, 8000] as const;
+/** The mean time after which another kind of message is late. */
+const LATE_MS = [400, 400, 1500, Infinity] as const;
+/** This share of the steps hits the same node as the last one. */
+const SAME_NODE = 0.25;
+
+/** What a step works with. */
+interface Target {
+  readonly cluster: ScenarioCluster;
+  /** The node of the event, and sometimes others. */
+  readonly nodes: readonly Node[];
+  /** Some links of the first node. */
+  readonly links: readonly Link[];
+  /** Draws a duration, in ms. */
+  readonly ms: () => number;
+}
+
+interface Step {
+  readonly needs?: Tolerated;
+  run(target: Target): Promise<void>;
+}
+
+/** A step that is undone after a while. */
+const lasting = (needs: Tolerated, begin: (target: Target) => Promise<() => Promise<void>>): Step => ({
+  needs,
+  async run(target) {
+    const undo = await begin(target);
+    await target.cluster.sleep(target.ms());
+    await undo();
+  },
+});
+
+/** Kill the nodes. Each one returns at a time of its own. */
+async function crash({ cluster, nodes }: Target, downMs: () => number): Promise<void> {
+  await cluster.kill(...nodes);
+  await Promise.all(nodes.map((node) => cluster.sleep(downMs()).then(() => cluster.restart(node))));
+}
+
+const restart: Step = { run: (target) => crash(target, () => 0) };
+const hangAndCrash: Step = {
+  needs: 'pause',
+  async run(target) {
+    const { cluster, nodes, ms } = target;
+    await cluster.stallSyncs(nodes, ms());
+    await crash(target, () => (cluster.random.fraction() < 0.3 ? ms() : 0));
+  },
+};
+
+const STEPS: readonly Step[] = [
+  restart,
+  hangAndCrash,
+  hangAndCrash,
+  { run: (target) => crash(target, target.ms) },
+  lasting('pause', async ({ cluster, nodes }) => {
+    await cluster.pause(...nodes);
+    return () => cluster.resume(...nodes);
+  }),
+  lasting('shape', ({ cluster, links }) => cluster.hold(links)),
+  lasting('cut', ({ cluster, links }) => cluster.cut(links)),
+  {
+    needs: 'wall clock',
+    async run(target) {
+      const { cluster, nodes, ms } = target;
+      const jumpMs = Math.round(logUniform(100, 100_000, cluster.random)) * cluster.random.pick([1, -1]);
+      const correct = await cluster.skewClock('wall', { jumpMs }, ...nodes);
+      if (cluster.random.fraction() < 0.5) await restart.run(target);
+      await cluster.sleep(ms());
+      await correct();
+    },
+  },
+];
+
+/**
+ * Several short faults per second, each at an event of a random kind and at a node that has taken part in it. Each injection uses some
+ * of the kinds of steps, and has a pace of its own ("Swarm testing", Groce et al., 2012).
+ *
+ * ```
+ *   n1  ───░░░░░╳──────────────┤ cut ├───────╳─╳────────     ░ its syncs hang, and it keeps answering
+ *   n2  ─────────────╳      ─────────░░░░╳      ────────     ╳ crashes
+ *   n3  ──┤ paused ├──────────────────╳─────┤ held ├────
+ * ```
+ *
+ * A node whose disk hangs answers retries and queries from what is only in its memory, if it has that bug. The crash then loses it. Without
+ * the hang, the time for this is a few milliseconds. Outside the simulation, the only steps are kills.
+ */
+export default scenario({
+  name: 'chaos',
+  about:
+    'crashes nodes several times per second, often while their disks hang; also pauses, cuts and clock jumps',
+  needs: ['kill'],
+  forSimulation: true,
+  continuous: true,
+  durationMs: DURATION_MS,
+  minHealthyNodes: 1,
+  async run(cluster) {
+    const { random, nodes, time, tolerated, keepsMajority } = cluster;
+    const end = time.now() + DURATION_MS * 1e6;
+    const happens = (share: number): boolean => random.fraction() < share;
+    const possible = STEPS.filter(
+      ({ needs }) => needs === undefined || (tolerated.has(needs) && nodes.length > 1),
+    );
+    const steps = [random.pick(possible), ...possible.filter(() => happens(0.35))];
+    const [gapMs, longestMs] = [random.pick(GAPS_MS), random.pick(LONGEST_MS)];
+    /** The probability that a step hits another node as well. */
+    const spread = random.pick([0, 0, 0.4]);
+    const minority = nodes.length - majorityOf(nodes.length);
+    const mostBusy = keepsMajority ? minority : nodes.length;
+    const ms = (): number => logUniform(longestMs / 15, longestMs, random);
+    const lateMs = random.pick(LATE_MS);
+    const busy = new Set<Node>();
+    const running = new Set<Promise<void>>();
+    const failures: unknown[] = [];
+    const begin = (node: Node): void => {
+      const others = random.shuffle(nodes).filter((other) => other !== node);
+      const hit = [node, ...others.filter(() => happens(spread))]
+        .filter((one) => !busy.has(one))
+        .slice(0, mostBusy - busy.size);
+      if (hit[0] !== node) return;
+      const peers = happens(0.5) ? others : others.slice(0, 1 + random.below(others.length));
+      const links = random.pick([linksFrom(node, peers), linksTo(node, peers), linksBetween([node], peers)]);
+      for (const one of hit) busy.add(one);
+      const step: Promise<void> = random
+        .pick(steps)
+        .run({ cluster, nodes: hit, links, ms })
+        .catch((error: unknown) => void failures.push(error))
+        .then(() => {
+          for (const one of hit) busy.delete(one);
+          running.delete(step);
+        });
+      running.add(step);
+    };
+    try {
+      for (let last: Node | undefined; time.now() < end;) {
+        const node = await cluster.moment(gapMs);
+        if (happens(gapMs / lateMs)) cluster.delayOneKind();
+        if (running.size > minority) continue;
+        last = (happens(SAME_NODE) ? last : node) ?? random.pick(nodes);
+        begin(last);
+      }
+    } catch (error) {
+      failures.push(error);
+    }
+    await Promise.all(running);
+    // If the time for faults is over, the steps so far count.
+    for (const error of failures) if (!(error instanceof ScenarioAborted)) throw error;
+  },
+});
