@@ -6,9 +6,11 @@ import { scenario, type ScenarioCluster } from '../shared/scenario.ts';
 import { linksBetween, linksFrom, linksTo, ScenarioAborted } from '../shared/scenario-cluster.ts';
 
 const DURATION_MS = 5500;
+/** How much longer the last steps may take. */
+const OVERTIME_MS = 12_000;
 /** Each injection draws one of each: the mean time between two steps, and the longest duration of a step. */
 const GAPS_MS = [50, 120, 120, 300] as const;
-const LONGEST_MS = [200, 700, 700, 2000, 2000, 8000] as const;
+const LONGEST_MS = [200, 700, 700, 2000, 2000, 15_000] as const;
 /** The mean time after which another kind of message is late. */
 const LATE_MS = [400, 400, 1500, Infinity] as const;
 /** This share of the steps hits the same node as the last one. */
@@ -115,7 +117,8 @@ export default scenario({
     const spread = random.pick([0, 0, 0.4]);
     const minority = nodes.length - majorityOf(nodes.length);
     const mostBusy = keepsMajority ? minority : nodes.length;
-    const ms = (): number => logUniform(longestMs / 15, longestMs, random);
+    const ms = (): number =>
+      Math.min(logUniform(longestMs / 15, longestMs, random), (end - time.now()) / 1e6 + OVERTIME_MS);
     const lateMs = random.pick(LATE_MS);
     const busy = new Set<Node>();
     const running = new Set<Promise<void>>();

@@ -36,6 +36,8 @@ export interface Turn {
 export const SHIFTS_MS = 5500;
 /** In one of these shares of the turns, another kind of message begins to be late. */
 const DELAY_SHARES = [0, 0.3, 0.3, 0.8] as const;
+/** In this share of the turns, those outside miss more writes than most buffers and batches hold. */
+const BACKLOG = { share: 0.007, writes: 600 } as const;
 /** Before this share of the crashes, the disks hang. What a node acknowledges meanwhile is lost. */
 const STALL = { share: 0.5, ms: [20, 500] } as const;
 
@@ -111,7 +113,11 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
       if (happens(delayShare)) cluster.delayOneKind();
       style.onTurn?.({ running: nodes.filter(isRunning), reserve });
       const withinMs = Math.min(cluster.successorMs, SHIFTS_MS);
-      if (happens(style.writes)) {
+      if (happens(BACKLOG.share)) {
+        const slowDown = cluster.clients.fullSpeed();
+        await cluster.writes(BACKLOG.writes, 2 * withinMs).catch(orGiveUp);
+        slowDown();
+      } else if (happens(style.writes)) {
         await cluster.writes(random.pick([2, 3, 5]), withinMs).catch((error: unknown) => {
           orGiveUp(error);
           isStuck = true;
