@@ -61,7 +61,7 @@ const atomicCommitment: Workload<AtomicCommitOps, AtomicCommitOptions> = {
   },
   main: (options, random) => new Transactions(options, random),
   final: ({ afterwards }, _, main) =>
-    new FinalQueries(afterwards, main instanceof Transactions ? main.requested : Infinity),
+    new FinalQueries(afterwards, main instanceof Transactions ? main.requested : undefined),
   checkers: () => [atomicCommit()],
   sometimes: ({ refused }, { nodes, clients }) => ({
     'a transaction was committed': (history) => hasDecision(history, 'commit'),
@@ -123,7 +123,7 @@ class FinalQueries implements OperationGenerator<AtomicCommitOps> {
   readonly #queries: SettledQueries;
   #afterwards: number;
 
-  constructor(afterwards: number, transactions: number) {
+  constructor(afterwards: number, transactions?: number) {
     this.#queries = new SettledQueries(transactions);
     this.#afterwards = afterwards;
   }

@@ -48,7 +48,7 @@ const workload: Workload<OrdersOps, OrdersOptions> = {
     refused: numberFrom({ below: 1 }),
   },
   main: (options, random) => new Orders(options, random),
-  final: (_, __, main) => new FinalQueries(main instanceof Orders ? main.placed : Infinity),
+  final: (_, __, main) => new FinalQueries(main instanceof Orders ? main.placed : undefined),
   checkers: () => [orders()],
   sometimes: ({ refused }) => ({
     'an order was confirmed': (history) => hasState(history, 'confirmed'),
@@ -94,7 +94,7 @@ class Orders implements OperationGenerator<OrdersOps> {
 class FinalQueries implements OperationGenerator<OrdersOps> {
   readonly #queries: SettledQueries;
 
-  constructor(placed: number) {
+  constructor(placed?: number) {
     this.#queries = new SettledQueries(placed);
   }
 

@@ -101,7 +101,7 @@ const register: Workload<RegisterOps, RegisterOptions> = {
   },
   main: (options, random) => new Registers(options, random),
   final: ({ keys }, _, main) =>
-    finalReadsPerNode(keys, main instanceof Registers ? main.keys.created : Infinity),
+    finalReadsPerNode(keys, main instanceof Registers ? main.keys.created : undefined),
   checkers: ({ level }) => [LEVELS[level]()],
   sometimes: ({ read, write, cas }, { clients }) => ({
     ...(clients > 1 && read > 0 && write > 0 && { 'a read overlapped a write': readOverlappedWrite }),
@@ -191,10 +191,10 @@ function remember(values: KnownValues, value: number): void {
 
 /**
  * The final phase: reads every key of the main phase once through each node. The keys are numbered from 0 without
- * gaps. A node is read up to the last key that was `created`, or until a long row of keys was never written.
+ * gaps. A node is read up to the last key that was `created`. Without that number, until a long row of keys was never written.
  * A key for which no node has answered is then tried again, so that the verdict can tell it from a lost request.
  */
-function finalReadsPerNode(keys: number, created: number): Source<RegisterOps> {
+function finalReadsPerNode(keys: number, created?: number): Source<RegisterOps> {
   const maxEmpty = Math.max(2 * keys, 10);
   const nodes = new Map<string, { next: number; empty: number; failed: number; last?: unknown }>();
   const pending = new Map<number, { readonly node: string; readonly key: string }>();
@@ -205,10 +205,9 @@ function finalReadsPerNode(keys: number, created: number): Source<RegisterOps> {
       const progress = nodes.get(node) ?? { next: 0, empty: 0, failed: 0 };
       nodes.set(node, progress);
       if (progress.failed >= maxEmpty) return 'done';
-      const key =
-        progress.empty < maxEmpty && progress.next < created
-          ? keyName(progress.next++)
-          : [...failures].find(([one, count]) => count < MAX_TRIES && !answered.has(one))?.[0];
+      const key = (created === undefined ? progress.empty < maxEmpty : progress.next < created)
+        ? keyName(progress.next++)
+        : [...failures].find(([one, count]) => count < MAX_TRIES && !answered.has(one))?.[0];
       if (key === undefined) return 'done';
       pending.set(process, { node, key });
       return { f: 'read', key };

@@ -188,6 +188,8 @@ export class Run {
     let main: { readonly phase: Phase; readonly source: OperationGenerator<Operations> } | undefined;
     try {
       for (const phase of plan.phases) {
+        // The main generator goes on during the recovery, and the final one must know all that it has done.
+        if (phase.name === 'final' && !signal.aborted) await this.#recover(main);
         if (signal.aborted) return undefined;
         const random = this.#random.fork(`source ${phase.name}`);
         const { options } = plan.workload;
@@ -196,8 +198,6 @@ export class Run {
             ? workload.main(options, random)
             : workload.final?.(options, random, main?.source);
         if (source === undefined) continue;
-        if (phase.name === 'final') await this.#recover(main);
-        if (signal.aborted) return undefined;
         this.#stage = phase.name;
         recorder.mark('phase', phase.name);
         const generator = generatorOf(source);

@@ -27,8 +27,8 @@ interface PlaceProgress {
 
 /**
  * The queries of a final phase: asks every place, such as a node, about every item, and repeats the query for
- * some seconds while the state is not final. The items are numbered from 0 without gaps, so the queries
- * end after a long row of unknown ones at the latest.
+ * some seconds while the state is not final. The items are numbered from 0 without gaps. If their number
+ * is not given, the queries end after a long row of unknown ones.
  */
 export class SettledQueries {
   readonly #places = new Map<string, PlaceProgress>();
@@ -41,10 +41,10 @@ export class SettledQueries {
   /** For the places that had nothing to ask, until when that lasts. Any answer may change it. */
   readonly #waits = new Map<string, number>();
 
-  readonly #items: number;
+  readonly #items: number | undefined;
 
   /** @param items how many there are, if that is known. */
-  constructor(items = Infinity) {
+  constructor(items?: number) {
     this.#items = items;
   }
 
@@ -93,7 +93,7 @@ export class SettledQueries {
   }
 
   #hasNext({ next }: PlaceProgress): boolean {
-    return next < this.#items && next <= this.#latest + MAX_UNKNOWN_IN_A_ROW;
+    return next < (this.#items ?? this.#latest + 1 + MAX_UNKNOWN_IN_A_ROW);
   }
 
   /** The next item to query again at this place. */

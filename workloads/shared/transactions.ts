@@ -71,7 +71,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     },
     main: (options, random) => new Transactions(write, options, random),
     final: ({ keys }, _, main) =>
-      finalReads(keys, main instanceof Transactions ? main.keys.created : Infinity),
+      finalReads(keys, main instanceof Transactions ? main.keys.created : undefined),
     checkers(options) {
       const level = levelNamed(options.level) ?? options.level;
       return [options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level)];
@@ -119,10 +119,10 @@ class Transactions implements OperationGenerator<TransactionOps> {
 
 /**
  * The final phase: every process reads all keys, several per transaction, because an unread write could hide
- * a cycle. The keys are numbered from 0 without gaps. A process continues up to the last key that was `created`,
- * or until a long row of keys is empty.
+ * a cycle. The keys are numbered from 0 without gaps. A process continues up to the last key that was `created`.
+ * Without that number, until a long row of keys is empty.
  */
-function finalReads(keys: number, created: number): Source<TransactionOps> {
+function finalReads(keys: number, created?: number): Source<TransactionOps> {
   const maxEmpty = Math.max(2 * keys, 10);
   const processes = new Map<number, { next: number; empty: number; failed: number }>();
   const progressOf = (process: number) => {
@@ -133,7 +133,7 @@ function finalReads(keys: number, created: number): Source<TransactionOps> {
   return {
     next({ process }) {
       const { next, empty, failed } = progressOf(process);
-      if (next >= created || empty >= maxEmpty || failed >= MAX_TRIES) return 'done';
+      if ((created === undefined ? empty >= maxEmpty : next >= created) || failed >= MAX_TRIES) return 'done';
       const value = Array.from({ length: KEYS_PER_READ }, (_, i): MicroOperation => [
         'r',
         keyName(next + i),
