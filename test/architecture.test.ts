@@ -58,8 +58,8 @@ const maxLines: Readonly<Record<string, number>> = {
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   // Shifting majorities and members have 240 lines.
-  // `chaos` and its steps have 220.
-  nemesis: 4_630,
+  // `chaos` and its steps have 240.
+  nemesis: 4_640,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
   // 15 let idle clients of a final phase wait without a search. 20 end a final phase at the last key.
   workloads: 5_190,

@@ -3,15 +3,15 @@ import { prepare } from '../../harness/cli/prepare.ts';
 import { resultOfSimulated, simulateTest } from '../../harness/cli/simulate.ts';
 import type { TestOptions } from '../../harness/cli/test-command.ts';
 
-/** The verdicts and the steps of six runs. */
-async function runs(system: string, options: TestOptions = {}) {
+/** The verdicts and the marks of some runs. */
+async function runs(system: string, options: TestOptions = {}, count = 6) {
   const all = [];
-  for (const seed of ['1', '2', '3', '4', '5', '6']) {
+  for (let seed = 1; seed <= count; seed++) {
     const common = { runtime: 'sim', nemesis: 'chaos', time: '15s', rate: '30', quorum: 'always' } as const;
-    const prepared = await prepare(system, { ...common, ...options, seed });
+    const prepared = await prepare(system, { ...common, ...options, seed: String(seed) });
     const run = await simulateTest(prepared);
     const steps = run.marks.filter(({ name }) => name === 'step');
-    all.push({ steps, verdict: resultOfSimulated(prepared, run).verdict });
+    all.push({ steps, marks: run.marks, verdict: resultOfSimulated(prepared, run).verdict });
   }
   return all;
 }
@@ -56,4 +56,19 @@ test('it begins at once, and goes on until the end of the run', async () => {
     steps.map(({ time }) => time / 1e9),
   );
   for (let second = 0; second < 15; second++) expect(times.map(Math.floor)).toContain(second);
+});
+
+test('the final phase begins when no disk hangs any more', async () => {
+  let outlasting = 0;
+  for (const { steps, marks } of await runs('nwr', { workload: 'sessions', time: '6s', rate: '10' }, 40)) {
+    const ends = steps.map(({ time, what }) => time + Number(/hang for (\d+) ms/.exec(what)?.[1] ?? 0) * 1e6);
+    expect(marks.find(({ what }) => what === 'final')?.time).toBeGreaterThan(Math.max(...ends));
+    if (Math.max(...ends) > 8e9) outlasting++;
+  }
+  expect(outlasting).toBeGreaterThan(0);
+});
+
+test('it is skipped if a majority must stay up, and no node can be spared', async () => {
+  for (const { marks } of await runs('raft', { nodes: '2', quorum: 'never' }, 1))
+    expect(marks.find(({ name }) => name === 'skipped')?.what).toContain('too small to lose a node');
 });

@@ -98,7 +98,7 @@ const STEPS: readonly Step[] = [
 export default scenario({
   name: 'chaos',
   about:
-    'crashes nodes several times per second, often while their disks hang; also pauses, cuts and clock jumps',
+    'kills nodes several times per second; in the simulation also hanging disks, pauses, cuts, late messages and clock jumps',
   needs: ['kill'],
   forSimulation: true,
   continuous: true,
@@ -117,6 +117,8 @@ export default scenario({
     const spread = random.pick([0, 0, 0.4]);
     const minority = nodes.length - majorityOf(nodes.length);
     const mostBusy = keepsMajority ? minority : nodes.length;
+    if (mostBusy === 0)
+      throw new ScenarioAborted('a majority must stay up, and the cluster is too small to lose a node');
     const ms = (): number =>
       Math.min(logUniform(longestMs / 15, longestMs, random), (end - time.now()) / 1e6 + OVERTIME_MS);
     const lateMs = random.pick(LATE_MS);

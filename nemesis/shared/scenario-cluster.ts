@@ -46,7 +46,7 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
   hold(links: readonly Link[]): Promise<Undo>;
   /**
    * Let many messages of one random kind arrive late, and after newer ones, until the next call or the end of the scenario. Does nothing
-   * unless cuts and holds are {@link tolerated}.
+   * if a majority must stay connected, or unless cuts and holds are {@link tolerated}.
    */
   delayOneKind(): void;
   /** Delay everything on these links by `ms` milliseconds. */
@@ -120,7 +120,7 @@ const WRITES_MS = 3000;
 const BLOCKED_RESTART_MS = 10_000;
 const POLL_MS = 15;
 /** The choices of {@link ScenarioCluster.delayOneKind}. */
-const LATE = { ofOneNode: 0.7, shares: [0.3, 0.3, 0.5, 0.9], ms: [500, 1000, 3000] } as const;
+const LATE = { ofOneNode: 0.7, shares: [0.3, 0.3, 0.5, 0.9], ms: [500, 1000, 2500] } as const;
 
 /**
  * Open a {@link ScenarioCluster}. `undoAll` reverts everything still in effect and returns what could not be
@@ -306,7 +306,11 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       if (on.length === 0 || !tolerated.has('pause')) return;
       for (const { name } of on) delays?.stallSyncs(name, ms + 1);
       note(`let syncs hang for ${Math.round(ms)} ms on`, on);
+      // A sync cannot be hurried. If the time for faults is over, the scenario waits for it before it ends.
+      const ended = time.sleep(ms);
+      pending.set(ended, () => ended);
       await sleep(ms);
+      pending.delete(ended);
     },
     restart: (...on) => bringBack('restart', on),
     cut: (links) => {
@@ -319,7 +323,8 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     hold: (links) =>
       block('hold', links, () => context.shape(links.map((link) => ({ ...link, hold: true })))),
     delayOneKind: () => {
-      if (!delays?.kinds.length || !tolerated.has('cut') || !tolerated.has('shape')) return;
+      if (!delays?.kinds.length || cluster.keepsMajority || !tolerated.has('cut') || !tolerated.has('shape'))
+        return;
       const node = random.fraction() < LATE.ofOneNode ? random.pick(nodes).name : undefined;
       const [kind, share, ms] = [random.pick(delays.kinds), random.pick(LATE.shares), random.pick(LATE.ms)];
       delays.late = { kind, node, share, ms };
