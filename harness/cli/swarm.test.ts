@@ -39,7 +39,7 @@ test('fifteen consecutive seeds have every scenario, and in the simulation sixte
   expect(missing(16, 'sim')).toEqual([]);
 });
 
-test('three of four simulated tests are dense, and chaos replaces the scenarios that are not supported', () => {
+test('three of four simulated tests are dense, and systems without elections get more chaos', () => {
   const count = (supported: typeof faults, name: string): number =>
     Array.from({ length: 28 }, (_, seed) => randomSwarm(supported, seed, 'sim')).filter((some) =>
       some.some((fault) => fault.name === name),
@@ -47,8 +47,9 @@ test('three of four simulated tests are dense, and chaos replaces the scenarios 
   const without = (prefix: string) => faults.filter(({ name }) => !name.startsWith(prefix));
   const counts = (supported: typeof faults): number[] =>
     ['shifting-majorities', 'shifting-members', 'chaos'].map((name) => count(supported, name));
-  expect(counts(faults)).toEqual([9, 6, 6]);
-  expect(counts(without('shifting-members'))).toEqual([9, 0, 12]);
+  expect(counts(faults)).toEqual([12, 6, 3]);
+  expect(counts(without('shifting-members'))).toEqual([18, 0, 3]);
+  expect(counts(faults.filter(({ needsFeatures }) => needsFeatures === undefined))).toEqual([7, 0, 14]);
   expect(counts(without('shifting'))).toEqual([0, 0, 21]);
 });
 

@@ -31,8 +31,14 @@ const OTHER_FAULTS = [1, 2, 4] as const;
 const SCENARIOS = 3;
 
 const [MAJORITIES, MEMBERS, CHAOS] = ['shifting-majorities', 'shifting-members', 'chaos'];
-/** The scenarios of dense tests, in turn. `chaos` also replaces one that is not supported. */
-const DENSE = [MAJORITIES, CHAOS, MEMBERS, MAJORITIES, MEMBERS, MAJORITIES, CHAOS] as const;
+/**
+ * The scenarios of dense tests, in turn. One that is not supported is replaced by `shifting-majorities`, or else by `chaos`. With elections,
+ * other nodes make up for most mistakes of one node, unless the majority shifts.
+ */
+const DENSE = {
+  withElections: [MAJORITIES, MEMBERS, MAJORITIES, CHAOS, MAJORITIES, MEMBERS, MAJORITIES],
+  without: [CHAOS, MAJORITIES, CHAOS],
+} as const;
 
 /**
  * Of four consecutive seeds in the simulation, three draw a *dense* test: a small cluster under one of {@link DENSE}. Such a test is
@@ -58,7 +64,9 @@ export function randomSwarm(
 ): readonly Fault[] {
   const { isDense, turn } = sortOfTest(seed, runtime);
   const named = (name?: string): readonly Fault[] => supported.filter((fault) => fault.name === name);
-  const [dense] = [...named(DENSE[turn % DENSE.length]), ...named(CHAOS)];
+  const hasElections = supported.some(({ needsFeatures }) => needsFeatures?.includes('leaders'));
+  const order = hasElections ? DENSE.withElections : DENSE.without;
+  const [dense] = [order[turn % order.length], MAJORITIES, CHAOS].flatMap(named);
   if (isDense && dense) return [dense];
   const mixed = mixedSwarm(
     supported.filter(({ continuous }) => !continuous),

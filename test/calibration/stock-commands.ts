@@ -13,9 +13,9 @@ import { simulatedTrial } from '../../docker/kit/testing/simulated-trial.ts';
 import { bugCatalogs, root } from './bug-catalogs.ts';
 import { code, link, table } from './page.ts';
 
-/** `swarm` invokes fewer operations per second. Three minutes have each of its kinds of tests. */
+/** `swarm` invokes fewer operations per second. Four minutes have each of its kinds of tests. */
 const COMMANDS = [
-  { nemesis: 'swarm', time: '3m' },
+  { nemesis: 'swarm', time: '4m' },
   { nemesis: 'partition,kill,pause', time: '30s' },
 ];
 const file = join(root, 'docs/reference/stock-commands.md');
