@@ -27,9 +27,9 @@ test('expensive tests end a swarm sooner, but it has at least twelve', () => {
     while (!isBudgetSpent(done)) done.push(work);
     return done.length;
   };
-  expect(testsOf({ events: 4000, operations: 1000, elements: 0, ofPrograms: false })).toBe(54);
-  expect(testsOf({ events: 24_000, operations: 1000, elements: 0, ofPrograms: false })).toBe(22);
-  expect(testsOf({ events: 4000, operations: 1000, elements: 800_000, ofPrograms: false })).toBe(22);
+  expect(testsOf({ events: 4000, operations: 1000, elements: 0, ofPrograms: false })).toBe(52);
+  expect(testsOf({ events: 24_000, operations: 1000, elements: 0, ofPrograms: false })).toBe(21);
+  expect(testsOf({ events: 4000, operations: 1000, elements: 800_000, ofPrograms: false })).toBe(21);
   expect(testsOf({ events: 4000, operations: 1000, elements: 0, ofPrograms: true })).toBe(12);
 });
 

@@ -6,7 +6,7 @@ import { TIME, type TestOptions } from './test-command.ts';
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
 /** The cost of a test, of an operation, and of an element of an array in a message, in messages. This many messages take about seven seconds of processor time. */
-const BUDGET = { messages: 700_000, perTest: 4000, perOperation: 5, perElement: 1 / 40 } as const;
+const BUDGET = { messages: 670_000, perTest: 4000, perOperation: 5, perElement: 1 / 40 } as const;
 const MIN_TESTS = 12;
 
 /**
