@@ -249,19 +249,20 @@ export class Run {
    */
   async #delayDuringFaults(signal: AbortSignal): Promise<void> {
     const { plan, cluster, time } = this.#request;
-    if (cluster.allowDelays === undefined || plan.faults.length === 0) return;
+    const { delays } = cluster;
+    if (delays === undefined || plan.faults.length === 0) return;
     const tolerated = toleratedIn(this.#request);
     const from = Math.min(...plan.faults.map(({ atMs }) => atMs));
     const until = Math.max(...plan.faults.map(({ atMs, durationMs }) => atMs + durationMs));
     try {
       await time.sleep(from, signal);
       const messages = tolerated.has('cut') && tolerated.has('shape');
-      cluster.allowDelays({ messages, syncs: tolerated.has('pause') });
+      delays.allowed = { messages, syncs: tolerated.has('pause') };
       await time.sleep(until - from, signal);
     } catch {
       // The phase has ended.
     }
-    cluster.allowDelays({ messages: false, syncs: false });
+    delays.allowed = { messages: false, syncs: false };
   }
 
   async #recover(main?: { phase: Phase; source: OperationGenerator<Operations> }): Promise<void> {

@@ -1,7 +1,7 @@
 /** Plays the long delays of networks and disks: late messages and slow syncs. A few occur without a fault. */
 import { Kinds } from '../kinds.ts';
 import { logUniform, type Random } from '../random.ts';
-import type { AimedDelays, LateMessages, RareDelays } from '../runtime.ts';
+import type { LateMessages, RareDelays, SimulatedDelays } from '../runtime.ts';
 import type { NetworkConditions } from './conditions.ts';
 
 const LATE_MS = [20, 2500] as const;
@@ -16,8 +16,7 @@ const BUSY_SYNCS = 100;
 const UNEVEN = { periodMs: 700, share: 0.35, leastMs: 20 } as const;
 
 /** Draws the delays. All times are in ms of virtual time. */
-export class Delays implements AimedDelays {
-  /** There are none until the harness allows them. */
+export class Delays implements SimulatedDelays {
   allowed: RareDelays = { messages: false, syncs: false };
   late: LateMessages | undefined;
   readonly #clock: { readonly now: number };

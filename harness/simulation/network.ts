@@ -68,12 +68,11 @@ export abstract class SimulatedNetwork implements LinkContext {
   }
 
   /** The parts of a cluster that all simulations have. */
-  asCluster(): Pick<Cluster, 'network' | 'watchMessages' | 'allowDelays' | 'delays'> {
+  asCluster(): Pick<Cluster, 'network' | 'watchMessages' | 'delays'> {
     return {
       network: this.asNetwork(),
       watchMessages: (onMessage) => void (this.onMessage = onMessage),
       delays: this.delays,
-      allowDelays: (allowed) => void (this.delays.allowed = allowed),
     };
   }
 
