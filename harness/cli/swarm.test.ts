@@ -26,7 +26,7 @@ test('the seed determines a swarm, and three consecutive seeds get the three kin
   expect(seen.size).toBe(faults.filter(({ forSimulation }) => !forSimulation).length);
 });
 
-test('fifteen consecutive seeds have every scenario, and in the simulation sixteen', () => {
+test('fifteen consecutive seeds have every scenario, except those for the simulation, where sixteen from a multiple of 16 have all', () => {
   const missing = (seeds: number, runtime: 'real' | 'sim'): string[] => {
     const seen = new Set(
       Array.from({ length: seeds }, (_, i) => randomSwarm(faults, 480 + i, runtime)).flatMap((some) =>
