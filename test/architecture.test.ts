@@ -54,12 +54,12 @@ const maxLines: Readonly<Record<string, number>> = {
   // 170 draw shifting tests, limit the work of a swarm, and read new writes at every node.
   // 40 pass messages between threads without JSON. 50 keep reused threads and swarms from hiding a failure.
   // 120 let faults stall syncs and delay one kind of message, and tell them what a system tolerates.
-  harness: 52_670,
+  harness: 52_680,
   // Five orders of faults, which were in harness/plan, are scenarios.
   // A power failure of a simulated disk has further outcomes.
   // Shifting majorities and members have 240 lines.
-  // `chaos` and its steps have 240.
-  nemesis: 4_640,
+  // `chaos` and its steps have 240, and `shifting-leaders` 80.
+  nemesis: 4_725,
   // The checkers that only one workload uses, which were in checkers/, have 2,300 lines. Phantoms and redelivery have 180.
   // 15 let idle clients of a final phase wait without a search. 20 end a final phase at the last key.
   workloads: 5_190,
@@ -69,7 +69,8 @@ const maxLines: Readonly<Record<string, number>> = {
   'docker/kit': 3_830,
   // Nomad, Vault, Garage, MySQL, Kubernetes, CouchDB, SeaweedFS and Temporal have 1,900 lines.
   // Three setups repeat requests that were answered too slowly. Swarms draw three more settings.
-  'docker/{maelstrom,products,protocols}': 21_610,
+  // 15 let swarms draw sloppy quorums.
+  'docker/{maelstrom,products,protocols}': 21_625,
 };
 
 /** Each third-party package may be imported in one place only. */

@@ -1,6 +1,27 @@
 import { expect, test } from 'vitest';
 import { drawTest } from './draw-test.ts';
 import { loadSystem } from './plugins.ts';
+import type { TestOptions } from './test-command.ts';
+
+test('an option is drawn to suit those that were given or drawn before it', async () => {
+  const nwr = await loadSystem('nwr');
+  const sloppy = async (given: TestOptions = {}): Promise<Set<string>> => {
+    const tests = await Promise.all(
+      Array.from({ length: 40 }, (_, seed) => drawTest(nwr, { runtime: 'sim', ...given }, seed)),
+    );
+    return new Set(
+      tests
+        .filter(({ option }) => option?.includes('sloppy=yes'))
+        .map(({ workload, option = [] }) => `${workload} ${option.toSorted().join(' ')}`),
+    );
+  };
+  expect(await sloppy()).toEqual(new Set(['cart n=1 r=1 sloppy=yes versions=vector w=1 writeback=yes']));
+  expect(await sloppy({ option: ['w=2'] })).toEqual(
+    new Set(['cart n=2 r=1 sloppy=yes versions=vector w=2 writeback=yes']),
+  );
+  expect(await sloppy({ option: ['versions=lww'] })).toEqual(new Set());
+  expect(await sloppy({ workload: 'set' })).toEqual(new Set());
+});
 
 const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
 
@@ -13,6 +34,6 @@ test.each([
 ])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, option, more) => {
   const system = await loadSystem(name);
   const drawn = new Set<string | undefined>();
-  for (let seed = 0; seed < 32; seed++) drawn.add((await drawTest(system, { option }, seed)).workload);
+  for (let seed = 0; seed < 64; seed++) drawn.add((await drawTest(system, { option }, seed)).workload);
   expect(drawn).toEqual(new Set([...ALWAYS, ...more]));
 });

@@ -37,25 +37,27 @@ const MIN_SECONDS = 3;
 export async function drawTest(system: System, given: TestOptions, ofRun: number): Promise<TestOptions> {
   const { runtime = 'local', quorum = 'mix' } = given;
   const { isDense, turn: seed } = sortOfTest(ofRun, runtime);
+  const isSmall = isDense && runtime === 'sim';
   const drawn = (values: Readonly<Record<string, readonly unknown[] | undefined>>, name: string): string[] =>
-    Object.entries(values).map(([option, choices = []]) => {
-      return `${option}=${String(drawInTurn(choices, `${name} ${option}`, seed))}`;
-    });
-  const systemVariations = Object.fromEntries(
-    Object.entries(system.options ?? {}).flatMap(([name, { variations: some }]) =>
-      some === undefined ? [] : [[name, some]],
-    ),
-  );
+    Object.entries(values).flatMap(([option, choices = []]) =>
+      choices.length === 0 ? [] : `${option}=${String(drawInTurn(choices, `${name} ${option}`, seed))}`,
+    );
   /** What is given takes precedence. */
   const withDrawn = (pairs: readonly string[], explicit: readonly string[]): string[] => {
     const names = Object.keys(parsePairs('', explicit));
-    return [...pairs.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`))), ...explicit];
+    return [...explicit, ...pairs.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`)))];
   };
   // The size of a real product may be part of its design, and over ssh the machines determine it.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
-  const option = withDrawn(drawn(systemVariations, 'option'), given.option ?? []);
-  const options = systemOptions(system, parsePairs('--option', option));
-  const chosen = given.workload ?? drawWorkload(system, options, seed, isDense);
+  let option = given.option ?? [];
+  const optionsSoFar = () => systemOptions(system, parsePairs('--option', option));
+  for (const [name, { variations: some = [] }] of Object.entries(system.options ?? {}))
+    option = withDrawn(
+      drawn({ [name]: typeof some === 'function' ? some(optionsSoFar(), given.workload) : some }, 'option'),
+      option,
+    );
+  const options = optionsSoFar();
+  const chosen = given.workload ?? drawWorkload(system, options, seed, isSmall);
   const alias = system.workloads?.[chosen ?? ''];
   const name = alias?.workload ?? chosen;
   const { variations = {} } =
@@ -84,7 +86,7 @@ export async function drawTest(system: System, given: TestOptions, ofRun: number
     clients:
       given.clients ??
       String(
-        isDense
+        isSmall
           ? DENSE.clientsPerNode * Number(given.nodes ?? nodes ?? system.size)
           : drawInTurn(CLIENTS, 'clients', seed),
       ),
@@ -115,13 +117,13 @@ function drawWorkload(
   { clients, swarmWorkloads }: System,
   options: Readonly<Record<string, string>>,
   seed: number,
-  isDense: boolean,
+  isSmall: boolean,
 ): string | undefined {
   const workloads = (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ?? [
     ...new Set(clients.map(({ workload }) => workload)),
   ];
   const [first, ...others] = workloads;
-  if (isDense) return workloads[(drawInTurn(DENSE.workloads, 'workload', seed) as number) % workloads.length];
+  if (isSmall) return workloads[(drawInTurn(DENSE.workloads, 'workload', seed) as number) % workloads.length];
   // The first one finds most, so it gets five of eight seeds. In the simulation, the others get each kind of faults once.
   const position = (seed % 8) - 2;
   return position < 0 || position > 2 || others.length === 0

@@ -7,26 +7,33 @@ const scenarios = faults.filter(({ injectionMs }) => injectionMs !== undefined).
 const swarm = (seed: number, supported = faults): string[] =>
   randomSwarm(supported, seed).map(({ name }) => name);
 
-test('the seed determines a swarm, and three consecutive seeds get the three kinds', () => {
+test('on real nodes, odd seeds shift the leader or the majority, as far as the system has elections', () => {
+  const dense = (supported: typeof faults): string[] =>
+    [1, 3, 5, 7].flatMap((seed) => swarm(seed, supported));
+  const [leaders, majorities] = ['shifting-leaders', 'shifting-majorities'];
+  expect(dense(faults)).toEqual([leaders, leaders, majorities, leaders]);
+  expect(new Set(dense(faults.filter(({ needsFeatures }) => !needsFeatures)))).toEqual(new Set([majorities]));
+});
+
+test('the seed determines a swarm, and three consecutive even seeds get the three kinds', () => {
   const seen = new Set<string>();
-  for (let seed = 0; seed < 300; seed++) {
-    const names = swarm(seed);
-    expect(swarm(seed)).toEqual(names);
+  for (let turn = 0; turn < 300; turn++) {
+    const names = swarm(2 * turn);
+    expect(swarm(2 * turn)).toEqual(names);
     expect(new Set(names).size).toBe(names.length);
     expect(names.length).toBeLessThan(faults.length / 2);
     for (const name of names) seen.add(name);
-    expect(names.some((name) => scenarios.includes(name))).toBe(seed % 3 === 2);
-    if (seed % 3 === 0) expect(names).toEqual(expect.arrayContaining(['kill', 'partition', 'pause']));
-    if (seed % 3 === 0) expect(names).toContain('slow-disk');
-    if (seed % 3 === 2) expect(names).toContain('shifting-majorities');
-    if (seed % 3 !== 1) continue;
+    expect(names.some((name) => scenarios.includes(name))).toBe(turn % 3 === 2);
+    if (turn % 3 === 0) expect(names).toEqual(expect.arrayContaining(['kill', 'partition', 'pause']));
+    if (turn % 3 === 0) expect(names).toContain('slow-disk');
+    if (turn % 3 !== 1) continue;
     if (names[0] === 'membership') expect(names).toEqual(['membership', 'kill', 'partition', 'pause']);
     else expect(names.length).toBeLessThanOrEqual(3);
   }
-  expect(seen.size).toBe(faults.filter(({ forSimulation }) => !forSimulation).length);
+  expect(seen.size).toBe(faults.filter(({ continuous }) => !continuous).length);
 });
 
-test('fifteen consecutive seeds have every scenario, except those for the simulation, where sixteen from a multiple of 16 have all', () => {
+test('thirty consecutive seeds have every scenario for real nodes, and sixteen from a multiple of 16 every one for the simulation', () => {
   const missing = (seeds: number, runtime: 'real' | 'sim'): string[] => {
     const seen = new Set(
       Array.from({ length: seeds }, (_, i) => randomSwarm(faults, 480 + i, runtime)).flatMap((some) =>
@@ -35,8 +42,8 @@ test('fifteen consecutive seeds have every scenario, except those for the simula
     );
     return scenarios.filter((name) => !seen.has(name));
   };
-  expect(missing(15, 'real')).toEqual(['chaos', 'shifting-members']);
-  expect(missing(16, 'sim')).toEqual([]);
+  expect(missing(30, 'real')).toEqual(['chaos', 'shifting-members']);
+  expect(missing(16, 'sim')).toEqual(['shifting-leaders']);
 });
 
 test('three of four simulated tests are dense, and systems without elections get more chaos', () => {
@@ -56,7 +63,7 @@ test('three of four simulated tests are dense, and systems without elections get
 test('without scenarios, consecutive seeds have all main faults', () => {
   const others = faults.filter(({ name }) => !scenarios.includes(name));
   for (const [runtime, seeds] of [
-    ['real', 9],
+    ['real', 18],
     ['sim', 36],
   ] as const) {
     const focused = Array.from({ length: seeds }, (_, seed) => randomSwarm(others, seed, runtime)).filter(
@@ -64,6 +71,11 @@ test('without scenarios, consecutive seeds have all main faults', () => {
     );
     expect(new Set(focused.map(([main]) => main?.name)).size).toBe(5);
   }
+});
+
+test('without scenarios, an odd seed does not repeat the faults of the seed before it', () => {
+  const others = faults.filter(({ name }) => !scenarios.includes(name));
+  for (let seed = 0; seed < 24; seed += 2) expect(swarm(seed + 1, others)).not.toEqual(swarm(seed, others));
 });
 
 test('a swarm has only supported faults', () => {

@@ -30,22 +30,24 @@ const ALWAYS_IN_BROAD: ReadonlySet<string> = new Set([MEMBERSHIP, 'reset', 'cloc
 const OTHER_FAULTS = [1, 2, 4] as const;
 const SCENARIOS = 3;
 
-const [MAJORITIES, MEMBERS, CHAOS] = ['shifting-majorities', 'shifting-members', 'chaos'];
+const [MAJORITIES, MEMBERS, LEADERS] = ['shifting-majorities', 'shifting-members', 'shifting-leaders'];
+const CHAOS = 'chaos';
 /**
  * The scenarios of dense tests, in turn. One that is not supported is replaced by `shifting-majorities`, or else by `chaos`. With elections,
- * other nodes make up for most mistakes of one node, unless the majority shifts.
+ * other nodes make up for most mistakes of one node, unless the majority shifts. Real products are slow, so most of their few turns are failovers.
  */
 const DENSE = {
   withElections: [MAJORITIES, MEMBERS, MAJORITIES, CHAOS, MAJORITIES, MEMBERS, MAJORITIES],
   without: [CHAOS, MAJORITIES, CHAOS],
+  real: [LEADERS, LEADERS, MAJORITIES, LEADERS],
 } as const;
 
 /**
  * Of four consecutive seeds in the simulation, three draw a *dense* test: a small cluster under one of {@link DENSE}. Such a test is
- * cheap, and has several faults per second. `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
+ * cheap, and has several faults per second. On real nodes, the odd seeds do. `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
  */
 export function sortOfTest(seed: number, runtime: string): { isDense: boolean; turn: number } {
-  if (runtime !== 'sim') return { isDense: false, turn: seed };
+  if (runtime !== 'sim') return { isDense: seed % 2 === 1, turn: Math.floor(seed / 2) };
   const [round, place] = [Math.floor(seed / 4), seed % 4];
   return place === 3 ? { isDense: false, turn: round } : { isDense: true, turn: 3 * round + place };
 }
@@ -65,16 +67,15 @@ export function randomSwarm(
   const { isDense, turn } = sortOfTest(seed, runtime);
   const named = (name?: string): readonly Fault[] => supported.filter((fault) => fault.name === name);
   const hasElections = supported.some(({ needsFeatures }) => needsFeatures?.includes('leaders'));
-  const order = hasElections ? DENSE.withElections : DENSE.without;
+  const order = runtime === 'real' ? DENSE.real : hasElections ? DENSE.withElections : DENSE.without;
   const [dense] = [order[turn % order.length], MAJORITIES, CHAOS].flatMap(named);
   if (isDense && dense) return [dense];
-  const mixed = mixedSwarm(
+  return mixedSwarm(
     supported.filter(({ continuous }) => !continuous),
-    turn,
+    // A test that cannot be dense must not repeat its neighbour, which has the same turn.
+    isDense ? turn + 1_000_000 : turn,
     runtime,
   );
-  // On real nodes, no other fault makes packets late by seconds, or a majority change just after a write.
-  return runtime === 'real' && mixed.some(isScenario) ? [...named(MAJORITIES), ...mixed] : mixed;
 }
 
 /** Consecutive seeds get all {@link KINDS}. */

@@ -4,7 +4,7 @@ import { shiftMajorities, SHIFTS_MS, type Style } from '../shared/shifts.ts';
 const STYLES = {
   /** What a majority has acknowledged depends on one node, which crashes at once. */
   writes: {
-    absences: ['cut', 'cut', 'held', 'paused', 'paused', 'killed'],
+    absences: ['cut', 'cut', 'held', 'paused', 'frozen', 'killed'],
     alternates: 1,
     complete: 0,
     stays: 0,
@@ -13,7 +13,7 @@ const STYLES = {
   },
   /** Nodes return with the state that they had, and act on it. A paused node starts no elections, so most majorities can serve at once. */
   pauses: {
-    absences: ['paused', 'paused', 'held'],
+    absences: ['frozen', 'frozen', 'paused', 'held'],
     alternates: 0.9,
     complete: 0,
     stays: 0,

@@ -15,6 +15,7 @@ import laggingSuccessor from '../scenarios/lagging-successor.ts';
 import returningLeader from '../scenarios/returning-leader.ts';
 import revolvingLeaders from '../scenarios/revolving-leaders.ts';
 import rivalChanges from '../scenarios/rival-changes.ts';
+import shiftingLeaders from '../scenarios/shifting-leaders.ts';
 import shiftingMajorities from '../scenarios/shifting-majorities.ts';
 import shiftingMembers from '../scenarios/shifting-members.ts';
 import slowLeader from '../scenarios/slow-leader.ts';
@@ -37,6 +38,7 @@ const threeNodeScenarios = [
   unaskedLeader,
   restartedSuccessor,
   contestedElection,
+  shiftingLeaders,
   shiftingMajorities,
 ];
 for (const fault of threeNodeScenarios)

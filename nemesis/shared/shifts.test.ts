@@ -46,6 +46,27 @@ test('the correct protocol passes while members leave and return, some as learne
     );
 });
 
+test('each leader is replaced, and a frozen one gets requests before the messages of its peers', async () => {
+  let [thaws, elections] = [0, 0];
+  for (const seed of SEEDS) {
+    const { verdict, marks, history } = await run(seed, { nemesis: 'shifting-leaders', rate: '300' });
+    expect(verdict).toBe('pass');
+    elections += marks.filter(({ what }) => what.includes(' leads in ')).length;
+    for (const { what, time, nodes: [node] = [] } of marks.filter(({ what }) => what.startsWith('resume '))) {
+      const delivery = marks.find((mark) => mark.time >= time && mark.what.endsWith(`→${node} pass`));
+      const paused = marks.findLast(
+        (mark) => mark.time < time && mark.what === what.replace('resume', 'pause'),
+      );
+      const isWaiting = [...history].some(
+        (one) => one.node === node && one.callTime > (paused?.time ?? 0) && one.callTime < time,
+      );
+      thaws += Number(isWaiting && (delivery?.time ?? 0) > time);
+    }
+  }
+  expect(elections).toBeGreaterThan(8 * SEEDS.length);
+  expect(thaws).toBeGreaterThan(3 * SEEDS.length);
+});
+
 test('the first write after a change is read at every node', async () => {
   const { history, marks } = await run(1, { with: ['read=0.001', 'sets=30'] });
   const operations = [...history];
@@ -59,15 +80,18 @@ test('the first write after a change is read at every node', async () => {
   expect(new Set(reads.map(({ node }) => node)).size).toBe(3);
 });
 
-test('with --quorum never, at most one of three nodes is down', async () => {
-  for (const seed of SEEDS) {
-    const down = new Set<string>();
-    for (const { name, what, nodes = [] } of (await run(seed, { quorum: 'never' })).marks) {
-      if (name !== 'step') continue;
-      for (const node of nodes)
-        if (/^(kill|pause) /.test(what)) down.add(node);
-        else if (/^(restart|resume) /.test(what)) down.delete(node);
-      expect(down.size).toBeLessThanOrEqual(1);
+test.each(['shifting-majorities', 'shifting-leaders'])(
+  'with --quorum never, %s takes at most one of three nodes down',
+  async (nemesis) => {
+    for (const seed of SEEDS) {
+      const down = new Set<string>();
+      for (const { name, what, nodes = [] } of (await run(seed, { nemesis, quorum: 'never' })).marks) {
+        if (name !== 'step') continue;
+        for (const node of nodes)
+          if (/^(kill|pause) /.test(what)) down.add(node);
+          else if (/^(restart|resume) /.test(what)) down.delete(node);
+        expect(down.size).toBeLessThanOrEqual(1);
+      }
     }
-  }
-});
+  },
+);

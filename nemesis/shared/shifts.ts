@@ -1,17 +1,26 @@
 import { majorityOf } from '../../harness/quorum.ts';
 import { logUniform } from '../../harness/random.ts';
 import type { Node } from '../../harness/runtime.ts';
-import { linksBetween, ScenarioAborted, type ScenarioCluster, type Undo } from './scenario-cluster.ts';
+import {
+  linksBetween,
+  linksTo,
+  ScenarioAborted,
+  type ScenarioCluster,
+  type Undo,
+} from './scenario-cluster.ts';
 
 /**
  * How a node is kept outside the majority. The messages of one that is `held` arrive when it returns. One that is `bridged` still
- * reaches the nodes that stay, so that two majorities exist at once. Of one that is `frayed`, half of the links are cut, one way each.
+ * reaches the nodes that stay, so that two majorities exist at once. Of one that is `frayed`, half of the links are cut, one way each. One that is
+ * `deaf` only sends. One that is `frozen` is paused and held: when it resumes, it has new requests of clients, and no news from its peers yet.
  */
-type Absence = 'cut' | 'held' | 'bridged' | 'frayed' | 'paused' | 'killed';
+type Absence = 'cut' | 'held' | 'bridged' | 'frayed' | 'deaf' | 'paused' | 'frozen' | 'killed';
 
 /** The choices of {@link shiftMajorities}. Numbers are shares of all turns. */
 export interface Style {
   readonly absences: readonly Absence[];
+  /** If given, a leader is outside until its successor is elected. Then this share of the turns deposes the successor, and in the others no node is outside. */
+  readonly deposes?: number;
   /** Those that were outside come in. Otherwise the majority is random. */
   readonly alternates: number;
   /** No node is outside, after a turn in which the majority could not serve. */
@@ -41,10 +50,19 @@ const BACKLOG = { share: 0.007, writes: 600 } as const;
 /** Before this share of the crashes, the disks hang. What a node acknowledges meanwhile is lost. */
 const STALL = { share: 0.5, ms: [20, 500] } as const;
 
+/** How long before a frozen node resumes its clients do, and how long after it the messages of its peers arrive. */
+const THAW_MS = [10, 200] as const;
+
+/** Some majorities cannot serve, for example without a node that has a task of its own. */
+function orGiveUp(error: unknown): void {
+  if (!(error instanceof ScenarioAborted)) throw error;
+}
+
 /** Let one bare majority after the other serve, for {@link SHIFTS_MS}. */
 export async function shiftMajorities(cluster: ScenarioCluster, style: Style): Promise<void> {
   const { random, nodes, time, keepsMajority } = cluster;
   const end = time.now() + SHIFTS_MS * 1e6;
+  const withinMs = Math.min(cluster.successorMs, SHIFTS_MS);
   const happens = (share: number): boolean => random.fraction() < share;
   const reserved = new Map<Node, Promise<void>>();
   // A node that does not start is tried again when the scenario ends.
@@ -53,24 +71,61 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
       node,
       work.catch(() => {}).then(() => void reserved.delete(node)),
     );
-  const down = new Map<Node, 'paused' | 'killed'>();
+  /** What brings each node back. */
+  const down = new Map<Node, Undo>();
   const isRunning = (node: Node): boolean => !down.has(node) && !reserved.has(node);
   const bringBack = (node: Node): void => {
-    reserve(node, down.get(node) === 'paused' ? cluster.resume(node) : cluster.restart(node));
+    reserve(node, (down.get(node) as Undo)());
     down.delete(node);
+  };
+  const takeDown = {
+    async killed(...some: readonly Node[]) {
+      for (const node of some) down.set(node, () => cluster.restart(node));
+      await cluster.kill(...some);
+    },
+    async paused(node: Node) {
+      down.set(node, () => cluster.resume(node));
+      await cluster.pause(node);
+    },
+    async frozen(node: Node) {
+      // Otherwise all its clients would be waiting for answers to old requests, or for a new connection.
+      const resumeClients = cluster.clients.pause([node]);
+      await cluster.pause(node);
+      const deliver = await cluster.hold(linksTo(node, nodes));
+      down.set(node, async () => {
+        resumeClients();
+        await cluster.sleep(logUniform(...THAW_MS, random)).catch(orGiveUp);
+        await cluster.resume(node);
+        await cluster.sleep(logUniform(...THAW_MS, random)).catch(orGiveUp);
+        await deliver();
+      });
+    },
   };
   let outside: readonly Node[] = [];
   let blocks: Undo[] = [];
   let isStuck = false;
   const delayShare = random.pick(DELAY_SHARES);
 
-  const shift = async (): Promise<void> => {
+  const awaitLeader = (ms: number) =>
+    cluster
+      .leader(
+        nodes.filter((node) => !outside.includes(node)),
+        ms,
+      )
+      .catch(orGiveUp);
+
+  const shift = async (isComplete: boolean): Promise<void> => {
     const [before, earlierBlocks] = [outside, blocks];
     const order = random.shuffle(nodes);
     if (happens(style.alternates))
       order.sort((a, b) => Number(before.includes(a)) - Number(before.includes(b)));
-    outside =
-      isStuck && happens(style.complete) ? [] : order.slice(0, nodes.length - majorityOf(nodes.length));
+    if (style.deposes && !isComplete) {
+      const leader = await awaitLeader(withinMs);
+      // No fault may begin if the time for faults has ended meanwhile.
+      await cluster.sleep(0);
+      order.sort((a, b) => Number(b === leader) - Number(a === leader));
+    }
+    outside = isComplete ? [] : order.slice(0, nodes.length - majorityOf(nodes.length));
     const inside = nodes.filter((node) => !outside.includes(node));
     const crashing =
       !keepsMajority && happens(style.crashes) ? inside.filter((node) => !before.includes(node)) : [];
@@ -87,32 +142,27 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
     for (const node of outside.filter((one) => !down.has(one))) {
       const absence = random.pick(style.absences);
       const apart = absence === 'bridged' ? inside.filter((one) => before.includes(one)) : inside;
-      const links = linksBetween([node], apart).filter(() => absence !== 'frayed' || happens(0.5));
-      if ((absence === 'paused' || absence === 'killed') && isRunning(node)) {
-        down.set(node, absence);
-        await (absence === 'paused' ? cluster.pause(node) : cluster.kill(node));
-      } else
+      const all = absence === 'deaf' ? linksTo(node, apart) : linksBetween([node], apart);
+      const links = all.filter(() => absence !== 'frayed' || happens(0.5));
+      if (absence in takeDown && isRunning(node)) await takeDown[absence as keyof typeof takeDown](node);
+      else
         blocks.push(
           await (absence === 'held' || absence === 'bridged' ? cluster.hold(links) : cluster.cut(links)),
         );
     }
-    const killed = crashing.filter(isRunning);
-    await cluster.kill(...killed);
-    for (const node of killed) down.set(node, 'killed');
+    await takeDown.killed(...crashing.filter(isRunning));
     await release();
   };
 
-  /** Some majorities cannot serve, for example without a node that has a task of its own. */
-  const orGiveUp = (error: unknown): void => {
-    if (!(error instanceof ScenarioAborted)) throw error;
-  };
   try {
     do {
-      if (isStuck || outside.length === 0 || !happens(style.stays)) await shift();
+      const rests = style.deposes !== undefined && outside.length > 0 && !happens(style.deposes);
+      if (isStuck || outside.length === 0 || !happens(style.stays))
+        await shift(rests || (isStuck && happens(style.complete)));
       isStuck = false;
       if (happens(delayShare)) cluster.delayOneKind();
       style.onTurn?.({ running: nodes.filter(isRunning), reserve });
-      const withinMs = Math.min(cluster.successorMs, SHIFTS_MS);
+      if (style.deposes) await (rests ? cluster.sleep(withinMs / 8) : awaitLeader(cluster.successorMs));
       if (happens(BACKLOG.share)) {
         const slowDown = cluster.clients.fullSpeed();
         await cluster.writes(BACKLOG.writes, 2 * withinMs).catch(orGiveUp);

@@ -9,7 +9,7 @@ test('with --nemesis all, each supported fault is injected by itself and confirm
   using results = scratch();
   // With other seeds, no message of the kind that `message-crash` awaits may arrive in time.
   const command =
-    'test raft --runtime sim --nemesis all --quorum always --time 4m --rate 50 --seed 7 --json --results';
+    'test raft --runtime sim --nemesis all --quorum always --time 4m --rate 50 --seed 2 --json --results';
   const { code, stdout, stderr } = await labrys(...command.split(' '), results.path);
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { verdict: 'pass' }]);
   expect(stderr).toContain('unavailable: failpoint: sim cannot write files into nodes');
