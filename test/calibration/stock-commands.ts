@@ -83,7 +83,7 @@ function total(all: readonly string[], column: number): string {
   const counts = all.map((row) => row.split(' | ')[column]?.match(/\d+/g)?.map(Number) ?? []);
   const sum = (at: number): number => counts.reduce((result, pair) => result + (pair[at] ?? 0), 0);
   const bugs = counts.filter(([found = 0]) => found > 0).length;
-  return `${bugs} of ${all.length} bugs, in ${Math.round((100 * sum(0)) / sum(1))} % of all runs`;
+  return `${bugs} of ${all.length} bugs, in ${Math.floor((100 * sum(0)) / sum(1))} % of all runs`;
 }
 
 function page(all: readonly string[]): string {
