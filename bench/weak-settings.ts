@@ -1,10 +1,10 @@
 /**
- * How soon swarms on real nodes find the violations of weak settings, if nobody says which fault they need.
+ * How soon swarms on real nodes find the violations of weak settings, without being given the faults that these need.
  *
  * node bench/weak-settings.ts [CLONE…]
  *
  * Each clone, by default this one, runs each test with the seeds from 1 to 6, in turn. Five small tests run at once, because they mostly wait.
- * It needs the products' programs. Two clones take about fifteen minutes.
+ * It needs the products' programs. Two clones take about twelve minutes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

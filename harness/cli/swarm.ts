@@ -44,7 +44,8 @@ const DENSE = {
 
 /**
  * Of four consecutive seeds in the simulation, three draw a *dense* test: a small cluster under one of {@link DENSE}. Such a test is
- * cheap, and has several faults per second. On real nodes, the odd seeds do. `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
+ * cheap, and has several faults per second. On real nodes, tests with odd seeds are dense, and have the usual sizes.
+ * `turn` counts the tests of the same sort, so that each sort gets all its choices in turn.
  */
 export function sortOfTest(seed: number, runtime: string): { isDense: boolean; turn: number } {
   if (runtime !== 'sim') return { isDense: seed % 2 === 1, turn: Math.floor(seed / 2) };

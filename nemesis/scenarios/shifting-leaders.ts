@@ -2,8 +2,8 @@ import { scenario } from '../shared/scenario.ts';
 import { shiftMajorities, SHIFTS_MS } from '../shared/shifts.ts';
 
 /**
- * As `shifting-majorities`, but the leader is always outside the majority, and a turn lasts until its successor has acknowledged writes.
- * A real product needs seconds for an election or a restart, so a test has only about ten turns. Here each of them is a failover.
+ * As `shifting-majorities`, but the leader is outside the majority until its successor has acknowledged writes. After 60 % of these
+ * failovers, all nodes are connected for a turn. A real product needs seconds for an election or a restart, so a test has only about ten turns.
  *
  * ```
  *   n1  ── leads ──┤ frozen ├────────── reads arrive first ── leads ──┤ held ├──────
@@ -12,7 +12,7 @@ import { shiftMajorities, SHIFTS_MS } from '../shared/shifts.ts';
  */
 export default scenario({
   name: 'shifting-leaders',
-  about: 'takes one leader after the other out of the majority, each time in another way',
+  about: 'pauses or isolates one leader after the other, until its successor has acknowledged writes',
   needs: ['cut', 'shape', 'kill', 'pause'],
   needsFeatures: ['leaders'],
   continuous: true,

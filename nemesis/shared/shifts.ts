@@ -19,7 +19,10 @@ type Absence = 'cut' | 'held' | 'bridged' | 'frayed' | 'deaf' | 'paused' | 'froz
 /** The choices of {@link shiftMajorities}. Numbers are shares of all turns. */
 export interface Style {
   readonly absences: readonly Absence[];
-  /** If given, a leader is outside until its successor is elected. Then this share of the turns deposes the successor, and in the others no node is outside. */
+  /**
+   * If given, each majority excludes the leader, and its turn waits for an election. This share of these turns is followed by another one
+   * at once. After the others, no node is outside for a turn.
+   */
   readonly deposes?: number;
   /** Those that were outside come in. Otherwise the majority is random. */
   readonly alternates: number;
@@ -50,7 +53,7 @@ const BACKLOG = { share: 0.007, writes: 600 } as const;
 /** Before this share of the crashes, the disks hang. What a node acknowledges meanwhile is lost. */
 const STALL = { share: 0.5, ms: [20, 500] } as const;
 
-/** How long before a frozen node resumes its clients do, and how long after it the messages of its peers arrive. */
+/** The range of two delays when a frozen node returns: from its clients' requests to its resumption, and from then to its peers' messages. */
 const THAW_MS = [10, 200] as const;
 
 /** Some majorities cannot serve, for example without a node that has a task of its own. */
