@@ -21,6 +21,9 @@ test('an option is drawn to suit those that were given or drawn before it', asyn
   );
   expect(await sloppy({ option: ['versions=lww'] })).toEqual(new Set());
   expect(await sloppy({ workload: 'set' })).toEqual(new Set());
+  for (const workload of ['set', 'cart'])
+    for (let seed = 0; seed < 12; seed++)
+      expect((await drawTest(nwr, { runtime: 'sim', workload }, seed)).option).toContain('versions=vector');
 });
 
 const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
