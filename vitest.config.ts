@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
-import { commandPath } from './harness/command-path.ts';
+import { commandPath } from './harness/support/command-path.ts';
 import { LongestFirst } from './test/longest-first.ts';
 
 /** Few machines have these programs. Where they are missing, the tests with containers cover the system fully. */
@@ -12,7 +12,7 @@ const inContainersOnly = [
 
 /** These compare the whole machine before and after, so no other test may run in their namespaces. */
 const alone = ['nemesis/healing.local.test.ts', 'harness/provision/local/{local,*.local}.test.ts'];
-/** The files of each project, by what their tests need. `test/run.ts` describes how they run. */
+/** The files of each project, by what their tests need. `scripts/test.ts` describes how they run. */
 const projects = {
   local: ['**/{local,*.local}.test.ts'],
   alone,

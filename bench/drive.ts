@@ -20,7 +20,7 @@ import { createPlan } from '../harness/plan/create-plan.ts';
 import { openRecorder } from '../harness/record/recorder.ts';
 import type { Cluster, Node } from '../harness/runtime.ts';
 import { defineSystem } from '../harness/system.ts';
-import { realTime } from '../harness/time-real.ts';
+import { realTime } from '../harness/support/time-real.ts';
 import type { Workload } from '../harness/workload.ts';
 import register from '../workloads/register.ts';
 

@@ -10,7 +10,7 @@ import { registerHistory, type RegisterLoad } from '../checkers/src/testing/regi
 import { simulatedTransactions, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { endLine, invokeLine, jsonOf } from '../harness/record/lines.ts';
 import { openRecorder } from '../harness/record/recorder.ts';
-import { realTime } from '../harness/time-real.ts';
+import { realTime } from '../harness/support/time-real.ts';
 
 /** Writes lines to a file, many at once. */
 async function writeLines(file: string, lines: Iterable<string>): Promise<void> {

@@ -10,7 +10,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { Agent, createServer, request } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
-import { HttpClient } from '../harness/http.ts';
+import { HttpClient } from '../harness/support/http.ts';
 
 const CLIENTS = 20;
 const ROUNDS = 7;

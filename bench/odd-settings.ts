@@ -14,8 +14,8 @@ const CONDITION = '--conditions=@labrys/source';
 if (!process.execArgv.includes(CONDITION))
   process.execve?.(process.execPath, [process.execPath, CONDITION, ...process.argv.slice(1)], process.env);
 
-const { prepare } = await import('../harness/cli/prepare.ts');
-const { resultOfSimulated, simulateTest } = await import('../harness/cli/simulate.ts');
+const { prepare } = await import('../harness/plan/prepare.ts');
+const { resultOfSimulated, simulateTest } = await import('../harness/run/simulate.ts');
 
 /** The options that are numbers, with their limits. A swarm draws the others. */
 const RANGES: Readonly<Record<string, Readonly<Record<string, readonly [number, number]>>>> = {

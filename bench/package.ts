@@ -68,7 +68,10 @@ function run(folder: string, script: string, expected = /^/): { stdout: string; 
 function install(sources: string, name: string): string {
   const project = join(scratch, name);
   mkdirSync(project);
-  run(sources, `node build.ts && npm pack --ignore-scripts --pack-destination '${project}' . ./checkers`);
+  run(
+    sources,
+    `node scripts/build.ts && npm pack --ignore-scripts --pack-destination '${project}' . ./checkers`,
+  );
   run(project, `echo {} > package.json && ${INSTALL} @redis/client@6`);
   writeFileSync(join(project, 'idle.mjs'), IDLE);
   writeFileSync(join(project, 'own-time.cjs'), OWN_TIME);

@@ -7,9 +7,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as compileCache from '../harness/compile-cache.ts';
-import type * as preparing from '../harness/cli/prepare.ts';
-import type * as simulating from '../harness/cli/simulate.ts';
+import type * as compileCache from '../harness/support/compile-cache.ts';
+import type * as preparing from '../harness/plan/prepare.ts';
+import type * as simulating from '../harness/run/simulate.ts';
 import { readNight, timeCommand } from './commands.ts';
 
 const CONDITION = '--conditions=@labrys/source';
@@ -24,10 +24,10 @@ const [minutes = '5', rounds = '4', checkout = join(import.meta.dirname, '..')] 
 const load = (file: string): Promise<unknown> => import(pathToFileURL(resolve(checkout, file)).href);
 Object.assign(
   process.env,
-  ((await load('harness/compile-cache.ts')) as typeof compileCache).cacheCompiledCode(),
+  ((await load('harness/support/compile-cache.ts')) as typeof compileCache).cacheCompiledCode(),
 );
-const { prepare } = (await load('harness/cli/prepare.ts')) as typeof preparing;
-const { simulateTest } = (await load('harness/cli/simulate.ts')) as typeof simulating;
+const { prepare } = (await load('harness/plan/prepare.ts')) as typeof preparing;
+const { simulateTest } = (await load('harness/run/simulate.ts')) as typeof simulating;
 
 const system = resolve(checkout, 'examples/toykv/system.ts');
 const options = {

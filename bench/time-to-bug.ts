@@ -9,7 +9,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { simulateSwarm } from '../harness/cli/simulate.ts';
+import { simulateSwarm } from '../harness/run/simulate.ts';
 import { bugCatalogs } from '../test/calibration/bug-catalogs.ts';
 import { timeCommand } from './commands.ts';
 

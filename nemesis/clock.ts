@@ -1,5 +1,11 @@
 import { logUniform } from '../harness/random.ts';
-import { type ClockName, type NodeClock, correctClock, type Skew, keepOffset } from '../harness/clock.ts';
+import {
+  type ClockName,
+  type NodeClock,
+  correctClock,
+  type Skew,
+  keepOffset,
+} from '../harness/support/clock.ts';
 import type { Fault, FaultContext, Injection } from '../harness/fault.ts';
 import type { Node } from '../harness/runtime.ts';
 import { CLOSE_MS, evidenceOfSkew, evidenceOfTruth, readClocks } from './shared/clock-evidence.ts';

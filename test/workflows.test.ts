@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { commandPath } from '../harness/command-path.ts';
+import { commandPath } from '../harness/support/command-path.ts';
 
 const root = join(import.meta.dirname, '..');
 const workflows = globSync('{README.md,docs/**/*.md}', { cwd: root }).flatMap((page) =>

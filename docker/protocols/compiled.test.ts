@@ -20,7 +20,7 @@ test('the compiler rejects a protocol that uses Node’s globals or modules', ()
     writeFileSync(
       join(folder, 'protocol.ts'),
       [
-        `import type { Host } from ${JSON.stringify(join(root, 'docker/kit/index.ts'))};`,
+        `import type { Host } from ${JSON.stringify(join(root, 'harness/kit/index.ts'))};`,
         `export const host: Host[] = [];`,
         ...violations,
       ].join('\n'),

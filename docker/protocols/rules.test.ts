@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { simulatedTrial } from '../kit/testing/simulated-trial.ts';
+import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
 
 /** For each protocol, a mistake that its rules show in nearly every run. */
 test.each([

@@ -41,7 +41,9 @@ if (!existsSync(main)) {
   const missing = isNew
     ? 'its dependencies are not installed'
     : `it needs Node 24 or newer, and this is ${process.version}`;
-  console.error(`labrys: ${missing}.\n  Run: node '${root}setup.mjs', which installs what is missing`);
+  console.error(
+    `labrys: ${missing}.\n  Run: node '${root}scripts/setup.mjs', which installs what is missing`,
+  );
   process.exit(3);
 } else if (isNew && isAsked) {
   await import(main);

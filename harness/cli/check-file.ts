@@ -7,10 +7,10 @@ import {
   type OptionValues,
 } from 'knossos-js/cli';
 import { escapeControls, printJson } from 'knossos-js/results';
-import { checkingLine } from './check-progress.ts';
+import { checkingLine } from '../run/check-progress.ts';
 import { withDecisiveAppends } from '../judge/decisive-appends.ts';
 import { parseDuration } from '../plan/parse.ts';
-import { quoted } from '../shell-words.ts';
+import { quoted } from '../support/shell-words.ts';
 import type * as Rules from '../../workloads/rules/index.ts';
 import { exitCodes } from '../record/exit-codes.ts';
 

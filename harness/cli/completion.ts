@@ -2,7 +2,7 @@ import { existsSync, globSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
-import { namesOf } from './plugins.ts';
+import { namesOf } from '../plan/plugins.ts';
 
 /**
  * Add `labrys complete <shell>`, which prints a script for completion in bash, zsh, fish and PowerShell. The script calls

@@ -8,7 +8,7 @@ import {
   type WriteError,
 } from '../judge/write-errors.ts';
 import { formatCount, plural, truncate } from '../report/format.ts';
-import { list, number, oneOf, record, string, type TypeOf } from '../schema.ts';
+import { list, number, oneOf, record, string, type TypeOf } from '../support/schema.ts';
 
 /** The output of `labrys errors --json`. */
 export const ErrorsResult = record({

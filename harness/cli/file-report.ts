@@ -5,7 +5,7 @@ import { resultOfFile } from '../judge/result-of-file.ts';
 import type { Plan } from '../plan/plan.ts';
 import { runId } from '../plan/run-id.ts';
 import { reportPage } from '../report/page.ts';
-import { versionOf } from './version.ts';
+import { versionOf } from '../support/version.ts';
 
 /**
  * Write the report of a history file, the same page as for a run, into a folder of its own in `results`. Returns its

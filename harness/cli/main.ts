@@ -1,8 +1,8 @@
-import { cacheCompiledCode } from '../compile-cache.ts';
+import { cacheCompiledCode } from '../support/compile-cache.ts';
 import { enterNamespace } from '../provision/local/enter-namespace.ts';
-import { adaptToProject } from '../adapt-to-project.ts';
+import { adaptToProject } from '../support/adapt-to-project.ts';
 import { withoutCommands } from './for-github.ts';
-import { findLaunchers } from './launchers.ts';
+import { findLaunchers } from '../support/launchers.ts';
 
 /** Time for pending output. */
 const lingerMs = 1_000;

@@ -2,7 +2,7 @@ import { styleText } from 'node:util';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { verdictBlock } from '../report/terminal.ts';
-import { displayPath } from '../source-location.ts';
+import { displayPath } from '../support/source-location.ts';
 
 /** Print the result to stdout: as text, or as one JSON object. */
 export function printResult(

@@ -1,10 +1,10 @@
 import { Command, CommanderError } from 'commander';
 import { LabrysError, UsageError } from '../errors.ts';
-import { locationOf } from '../source-location.ts';
+import { locationOf } from '../support/source-location.ts';
 import type { ErrorsOptions } from './commands/errors.ts';
 import type { ExportOptions } from './commands/export.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
-import { versionOf } from './version.ts';
+import { versionOf } from '../support/version.ts';
 
 const KEEP = 'remove old runs beyond a number, an age or a size: 200,30d,5GB';
 const NOTIFY =

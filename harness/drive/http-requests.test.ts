@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
-import { HttpClient } from '../http.ts';
+import { HttpClient } from '../support/http.ts';
 import { HttpRequests } from './http-requests.ts';
 
 /** A server that ends each connection when a request has arrived. */

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
-import { wasConnecting } from '../http.ts';
+import { wasConnecting } from '../support/http.ts';
 
 /** The HTTP requests that a call of a client has made, by `HttpClient`, `fetch`, undici or `node:http`. */
 export class HttpRequests {

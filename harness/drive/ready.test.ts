@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import type { Node } from '../runtime.ts';
 import type { System } from '../system.ts';
-import { realTime } from '../time-real.ts';
+import { realTime } from '../support/time-real.ts';
 import { untilAllReady, untilReady } from './ready.ts';
 import { listeningAddresses } from './refused-connection.ts';
 import { virtualTime } from './testing/virtual-time.ts';

@@ -1,6 +1,6 @@
 import { isMistake } from '../errors.ts';
-import { ExpectedError } from '../expected-error.ts';
-import { locationOf } from '../source-location.ts';
+import { ExpectedError } from '../support/expected-error.ts';
+import { locationOf } from '../support/source-location.ts';
 import type { Time } from '../time.ts';
 
 /**

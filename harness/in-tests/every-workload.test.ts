@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { loadWorkload, namesOfWorkloads } from '../cli/plugins.ts';
+import { loadWorkload, namesOfWorkloads } from '../plan/plugins.ts';
 import { generatorOf } from '../drive/source.ts';
 import { seeded } from '../random.ts';
 import { simulation, type Scenario } from './fast-check.ts';

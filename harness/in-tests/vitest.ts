@@ -3,8 +3,8 @@
  */
 import { expect, onTestFinished } from 'vitest';
 import { leaves } from '../record/leaves.ts';
-import { displayPath } from '../source-location.ts';
-import { adaptToProject } from '../adapt-to-project.ts';
+import { displayPath } from '../support/source-location.ts';
+import { adaptToProject } from '../support/adapt-to-project.ts';
 import * as cluster from './cluster.ts';
 import type { RunOptions, TestCluster } from './cluster.ts';
 import type { TestRun } from './run.ts';

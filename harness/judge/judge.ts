@@ -7,7 +7,7 @@ import { UsageError } from '../errors.ts';
 import { readPlan } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
-import { validateOptions } from '../validate-options.ts';
+import { validateOptions } from '../plan/validate-options.ts';
 import type { Workload } from '../workload.ts';
 import type { Finding } from './finding.ts';
 import { checkHistory, surveyRun, type Budget } from './examine.ts';

@@ -1,4 +1,4 @@
-import { formatCount as count } from '../format-count.ts';
+import { formatCount as count } from '../support/format-count.ts';
 
 export { count };
 

@@ -5,7 +5,7 @@ import { inferredMap } from 'knossos-js/results';
 import type { Plan } from '../plan/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
-import { shellPath } from '../source-location.ts';
+import { shellPath } from '../support/source-location.ts';
 import { faultsOf } from './counterexample.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, unseenLosses } from './evidence.ts';

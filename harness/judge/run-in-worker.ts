@@ -1,4 +1,4 @@
-import { cacheCompiledCode } from '../compile-cache.ts';
+import { cacheCompiledCode } from '../support/compile-cache.ts';
 import type { Answer, SharedHistory, Task } from './worker.ts';
 
 export interface Limits {

@@ -12,14 +12,14 @@ import {
   type TableData,
   type Verdict,
 } from 'knossos-js';
-import { workloadIn } from '../bound-workload.ts';
+import { workloadIn } from '../plan/bound-workload.ts';
 import type { Requirements } from '../plan/plan.ts';
 import type { Checked } from './checked.ts';
 import { checkHistory, surveyRun, type AnyWorkload, type Budget, type CheckPart } from './examine.ts';
 import { readHistory } from './read-history.ts';
-import { resolveOwnPackages } from '../resolve-packages.ts';
+import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { Survey } from './survey.ts';
-import { realTime } from '../time-real.ts';
+import { realTime } from '../support/time-real.ts';
 import { watchHistory } from './watch-history.ts';
 
 /**

@@ -1,5 +1,14 @@
 import type { History, Key, Mark } from 'knossos-js';
-import { flag, list, number, oneOf, record, string, type ObjectWith, type TypeOf } from '../schema.ts';
+import {
+  flag,
+  list,
+  number,
+  oneOf,
+  record,
+  string,
+  type ObjectWith,
+  type TypeOf,
+} from '../support/schema.ts';
 
 /** All writes that ended with the same error and the same outcome. */
 export const writeErrorFields = {

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { EnvironmentError, UsageError, writeFailure } from '../errors.ts';
-import { requireRegularFiles } from '../regular-files.ts';
-import type { Parsed } from '../schema.ts';
+import { requireRegularFiles } from '../support/regular-files.ts';
+import type { Parsed } from '../support/schema.ts';
 import { parsePlan, type Plan } from './plan.ts';
 
 /** A run whose folder exists and contains its plan. */

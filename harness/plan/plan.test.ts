@@ -18,7 +18,7 @@ import {
   printDuration,
   printNumbers,
 } from './parse.ts';
-import { argumentsOf, quoted } from '../shell-words.ts';
+import { argumentsOf, quoted } from '../support/shell-words.ts';
 import type { PlanRequest } from './request.ts';
 import { runId } from './run-id.ts';
 

@@ -16,7 +16,7 @@ import {
   type Parsed,
   type Schema,
   type TypeOf,
-} from '../schema.ts';
+} from '../support/schema.ts';
 import type * as system from '../system.ts';
 
 /** One entry of the fault schedule, chosen by the seed before the run and written into the plan. */

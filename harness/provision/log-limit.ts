@@ -18,10 +18,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { parseBytes } from '../bytes.ts';
+import { parseBytes } from '../support/bytes.ts';
 import { UsageError } from '../errors.ts';
-import { formatCount } from '../format-count.ts';
-import { requireRegularFiles } from '../regular-files.ts';
+import { formatCount } from '../support/format-count.ts';
+import { requireRegularFiles } from '../support/regular-files.ts';
 
 const VARIABLE = 'LABRYS_MAX_LOG';
 const LOGS = ['stdout.log', 'stderr.log'];

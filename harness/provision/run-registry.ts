@@ -5,7 +5,7 @@ import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { EnvironmentError } from '../errors.ts';
-import { isOwnFolder } from '../own-folder.ts';
+import { isOwnFolder } from '../support/own-folder.ts';
 import type { Leftover } from '../runtime.ts';
 
 /**

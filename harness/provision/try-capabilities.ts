@@ -1,4 +1,4 @@
-import { correctClock } from '../clock.ts';
+import { correctClock } from '../support/clock.ts';
 import type { LabrysError } from '../errors.ts';
 import { CLIENTS } from '../runtime.ts';
 import type { Capability, Diagnosis, Network, Node, Recipe, Runtime } from '../runtime.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { realTime } from '../time-real.ts';
+import { realTime } from '../support/time-real.ts';
 import { followLogs } from './log-times.ts';
 
 test('the growth of a log is recorded with its time, up to the end', async () => {

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { requireRegularFile } from '../regular-files.ts';
+import { requireRegularFile } from '../support/regular-files.ts';
 import type { MessageBatch } from '../system.ts';
 
 /** A node's answer to one request for its message trace. All times are in ns. */

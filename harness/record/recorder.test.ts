@@ -7,7 +7,7 @@ import { readJsonl } from 'knossos-js';
 import { parseJson, printJson } from 'knossos-js/results';
 import { afterEach, expect, test } from 'vitest';
 import { EnvironmentError, UsageError } from '../errors.ts';
-import { realTime } from '../time-real.ts';
+import { realTime } from '../support/time-real.ts';
 import { openHealJournal, unhealed } from './heal-journal.ts';
 import { memoryRecorder, openRecorder } from './recorder.ts';
 import { openRunLog } from './run-log.ts';
@@ -143,7 +143,7 @@ async function run(folder: string, program: string, limits = ''): Promise<string
   writeFileSync(
     join(folder, 'record.ts'),
     `import { openRecorder } from ${at('recorder.ts')};
-     import { realTime } from ${at('../time-real.ts')};
+     import { realTime } from ${at('../support/time-real.ts')};
      const time = realTime();
      const recorder = openRecorder(${JSON.stringify(folder)}, time);
      ${program}`,

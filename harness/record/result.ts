@@ -11,7 +11,7 @@ import {
   record,
   string,
   type TypeOf,
-} from '../schema.ts';
+} from '../support/schema.ts';
 import { Anomaly, Key, MapLine, Verdict } from './verdict.ts';
 
 /**

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { realTime } from '../time-real.ts';
+import { realTime } from '../support/time-real.ts';
 import { openRunLog } from './run-log.ts';
 import { shiftTimes } from './shift-times.ts';
 

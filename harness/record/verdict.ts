@@ -12,7 +12,7 @@ import {
   recordOf,
   string,
   type Schema,
-} from '../schema.ts';
+} from '../support/schema.ts';
 
 export const Key: Schema<knossos.Key> = v.union([string, number], 'text or a number');
 

@@ -1,6 +1,6 @@
 import { escapeControls } from 'knossos-js/results';
 import type { Plan } from '../plan/plan.ts';
-import { formatCount } from '../format-count.ts';
+import { formatCount } from '../support/format-count.ts';
 import type { ShownOperation } from '../record/result.ts';
 
 export { formatCount };

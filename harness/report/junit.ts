@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import type { Plan } from '../plan/plan.ts';
-import { argumentsOf } from '../shell-words.ts';
+import { argumentsOf } from '../support/shell-words.ts';
 import type { Result } from '../record/result.ts';
-import { displayPath } from '../source-location.ts';
+import { displayPath } from '../support/source-location.ts';
 import { headline } from './headline.ts';
 import { render, trusted, type Content, type Html } from './html.ts';
 import { proofOf } from './proof.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
-import { requireRegularFiles } from '../regular-files.ts';
+import { requireRegularFiles } from '../support/regular-files.ts';
 
 /** A line of a node's log. */
 export interface LogEntry {

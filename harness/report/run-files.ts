@@ -6,7 +6,7 @@ import { piecesOf } from 'knossos-js/cli';
 import { readPlan, readValid } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Result } from '../record/result.ts';
-import { parse } from '../schema.ts';
+import { parse } from '../support/schema.ts';
 import type { Message } from './message-trace.ts';
 import { readTrace } from './read-messages.ts';
 import type { NodeState } from './node-states.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { prepare } from '../../harness/cli/prepare.ts';
-import { resultOfSimulated, simulateTest } from '../../harness/cli/simulate.ts';
+import { prepare } from '../../harness/plan/prepare.ts';
+import { resultOfSimulated, simulateTest } from '../../harness/run/simulate.ts';
 import type { TestOptions } from '../../harness/cli/test-command.ts';
 
 /** The verdicts and the marks of some runs. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ClockReading } from '../../harness/clock.ts';
+import type { ClockReading } from '../../harness/support/clock.ts';
 import type { Node } from '../../harness/runtime.ts';
-import { realTime } from '../../harness/time-real.ts';
+import { realTime } from '../../harness/support/time-real.ts';
 import { evidenceOfSkew, type Read } from './clock-evidence.ts';
 
 const JUMP_MS = 23_500;

@@ -1,4 +1,4 @@
-import type { ClockName, ClockReading, Skew } from '../../harness/clock.ts';
+import type { ClockName, ClockReading, Skew } from '../../harness/support/clock.ts';
 import type { Evidence } from '../../harness/fault.ts';
 import type { Node } from '../../harness/runtime.ts';
 import type { Time } from '../../harness/time.ts';

@@ -1,5 +1,5 @@
 import type { ClientControl, Evidence, FaultContext, Tolerated } from '../../harness/fault.ts';
-import { correctClock, type ClockName, type Skew } from '../../harness/clock.ts';
+import { correctClock, type ClockName, type Skew } from '../../harness/support/clock.ts';
 import {
   CLIENTS,
   type Capability,

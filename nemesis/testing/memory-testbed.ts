@@ -1,5 +1,5 @@
-import { SkewedClock } from '../../harness/skewed-clock.ts';
-import type { ClockName, NodeClock } from '../../harness/clock.ts';
+import { SkewedClock } from '../../harness/support/skewed-clock.ts';
+import type { ClockName, NodeClock } from '../../harness/support/clock.ts';
 import { seeded, type Random } from '../../harness/random.ts';
 import {
   CLIENTS,

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { realTime } from '../../harness/time-real.ts';
+import { realTime } from '../../harness/support/time-real.ts';
 import type { Recipe, Runtime } from '../../harness/runtime.ts';
 import type { Testbed } from './testbed.ts';
 

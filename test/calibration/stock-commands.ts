@@ -9,7 +9,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { simulatedTrial } from '../../docker/kit/testing/simulated-trial.ts';
+import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
 import { bugCatalogs, root } from './bug-catalogs.ts';
 import { code, link, table } from './page.ts';
 

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Reproduction, Trial } from '../../docker/seeded-bugs.ts';
-import { simulatedTrial } from '../../docker/kit/testing/simulated-trial.ts';
-import { quoted } from '../../harness/shell-words.ts';
+import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
+import { quoted } from '../../harness/support/shell-words.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { root, type FoundCatalog } from './bug-catalogs.ts';
 

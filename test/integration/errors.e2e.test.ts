@@ -33,7 +33,7 @@ test('an error that is called NotApplied although its write took effect is found
 });
 
 test('the same system without the mistake has errors of both kinds, and none is wrong', async () => {
-  const { code, errors } = await errorsOf(new URL('../../docker/kit/example/system.ts', import.meta.url));
+  const { code, errors } = await errorsOf(new URL('../../harness/kit/example/system.ts', import.meta.url));
   expect(code).toBe(0);
   expect(new Set(errors.map(({ notApplied }) => notApplied))).toEqual(new Set([true, false]));
   expect(errors.some(({ notApplied, applied }) => !notApplied && applied > 0)).toBe(true);

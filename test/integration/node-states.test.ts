@@ -2,8 +2,8 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { prepare } from '../../harness/cli/prepare.ts';
-import { simulateTest } from '../../harness/cli/simulate.ts';
+import { prepare } from '../../harness/plan/prepare.ts';
+import { simulateTest } from '../../harness/run/simulate.ts';
 import { readTrace } from '../../harness/report/read-messages.ts';
 
 test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(

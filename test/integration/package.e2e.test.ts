@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { namesOf } from '../../harness/cli/plugins.ts';
+import { namesOf } from '../../harness/plan/plugins.ts';
 import { noNamespaces, unless } from './labrys.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -209,7 +209,7 @@ test('it adds the classes that Node 22 lacks', () => {
 });
 
 test('what the nodes of protocols import needs no other package, because they run without any on other machines', () => {
-  const files = new Set(['main', 'index'].map((name) => `node_modules/labrys/dist/docker/kit/${name}.js`));
+  const files = new Set(['main', 'index'].map((name) => `node_modules/labrys/dist/harness/kit/${name}.js`));
   for (const file of files)
     for (const [, path = ''] of readFileSync(join(project, file), 'utf8').matchAll(
       /^(?:import|export)\b.*?"(?!node:)([^"]+)";$/gm,

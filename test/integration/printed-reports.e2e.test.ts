@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { prepare } from '../../harness/cli/prepare.ts';
-import { resultOfSimulated, simulateTest } from '../../harness/cli/simulate.ts';
+import { prepare } from '../../harness/plan/prepare.ts';
+import { resultOfSimulated, simulateTest } from '../../harness/run/simulate.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 600_000 });

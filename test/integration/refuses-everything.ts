@@ -1,4 +1,4 @@
-import example from '../../docker/kit/example/system.ts';
+import example from '../../harness/kit/example/system.ts';
 import { NotApplied, type Call } from '../../harness/client.ts';
 import type { System } from '../../harness/system.ts';
 

@@ -2,7 +2,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { githubServer } from '../../harness/cli/notify/testing/servers.ts';
+import { githubServer } from '../../harness/nightly/notify/testing/servers.ts';
 import { textOf } from '../../harness/report/testing/parse.ts';
 import { bin, scratch, type Finished } from './labrys.ts';
 

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkLogs } from '../../harness/cli/check-logs.ts';
-import { prepare } from '../../harness/cli/prepare.ts';
-import { simulatedShows } from '../../harness/cli/shrink/shrink.ts';
-import { simulateTest } from '../../harness/cli/simulate.ts';
+import { checkLogs } from '../../harness/run/check-logs.ts';
+import { prepare } from '../../harness/plan/prepare.ts';
+import { simulatedShows } from '../../harness/run/shrink/shrink.ts';
+import { simulateTest } from '../../harness/run/simulate.ts';
 import { memoryRecorder } from '../../harness/record/recorder.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { allFaults, supportOf } from '../../harness/cli/support.ts';
-import { allRuntimes } from '../../harness/cli/select-runtime.ts';
+import { allFaults, supportOf } from '../../harness/plan/fault-support.ts';
+import { allRuntimes } from '../../harness/plan/select-runtime.ts';
 import { measured, page } from './faults-page.ts';
 
 const faults = await allFaults();

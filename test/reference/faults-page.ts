@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import type { Fault } from '../../harness/fault.ts';
 import type { Runtime } from '../../harness/runtime.ts';
-import { STANDARD_SCENARIOS } from '../../harness/cli/composed-scenarios.ts';
-import { loadFault } from '../../harness/cli/plugins.ts';
-import { supportOf } from '../../harness/cli/support.ts';
+import { STANDARD_SCENARIOS } from '../../harness/plan/composed-scenarios.ts';
+import { loadFault } from '../../harness/plan/plugins.ts';
+import { supportOf } from '../../harness/plan/fault-support.ts';
 
 /**
  * For each runtime and fault, the time in ms until the injection is confirmed, and until the heal is

@@ -1,8 +1,8 @@
 /** `npm run docs` writes the reference pages that are generated from the code. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { allFaults } from '../../harness/cli/support.ts';
-import { allRuntimes } from '../../harness/cli/select-runtime.ts';
+import { allFaults } from '../../harness/plan/fault-support.ts';
+import { allRuntimes } from '../../harness/plan/select-runtime.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
 

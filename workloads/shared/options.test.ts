@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import type { Operations } from 'knossos-js';
 import { expect, test } from 'vitest';
-import { workloadOptions } from '../../harness/cli/options.ts';
-import { loadWorkload, namesOfWorkloads } from '../../harness/cli/plugins.ts';
+import { workloadOptions } from '../../harness/plan/options.ts';
+import { loadWorkload, namesOfWorkloads } from '../../harness/plan/plugins.ts';
 import { UsageError } from '../../harness/errors.ts';
 import { seeded } from '../../harness/random.ts';
 import type { Source, Turn } from '../../harness/workload.ts';

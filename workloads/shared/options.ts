@@ -1,4 +1,4 @@
-import { formatCount } from '../../harness/format-count.ts';
+import { formatCount } from '../../harness/support/format-count.ts';
 import type { AllowedValues } from '../../harness/workload.ts';
 
 /** The number of registers, queues and the like. Generators keep a state for each, and final reads visit all. */

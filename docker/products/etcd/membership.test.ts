@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { MembershipContext, Node } from '../../../harness/index.ts';
-import { realTime } from '../../../harness/time-real.ts';
+import { realTime } from '../../../harness/support/time-real.ts';
 import { members } from '../testing/members.ts';
 import { membership } from './membership.ts';
 

@@ -14,7 +14,7 @@ import type {
   System,
   Workload,
 } from '../../../harness/index.ts';
-import { realTime } from '../../../harness/time-real.ts';
+import { realTime } from '../../../harness/support/time-real.ts';
 
 type Options = Settings['options'];
 

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { MakeNode, Messages } from '../../kit/index.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
 import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
-import { World } from '../../kit/sim/world.ts';
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
+import { World } from '../../../harness/kit/sim/world.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import basicPaxos from '../basic-paxos/basic-paxos.ts';
 import fastPaxos from './fast-paxos.ts';
 import { classicQuorum, FAST_BALLOT, fastQuorum, possiblyChosen } from './fast-round.ts';

@@ -1,5 +1,5 @@
 import consensus from '../../../workloads/consensus.ts';
-import { kitClient, kitSystem } from '../../kit/system.ts';
+import { kitClient, kitSystem } from '../../../harness/kit/system.ts';
 import { bugs } from './bugs.ts';
 import protocol from './fast-paxos.ts';
 

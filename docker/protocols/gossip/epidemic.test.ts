@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { MakeNode, Messages } from '../../kit/index.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
 import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
-import { World } from '../../kit/sim/world.ts';
+import { World } from '../../../harness/kit/sim/world.ts';
 import protocol, { ROUND_MS } from './gossip.ts';
 
 interface Epidemic {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import protocol from './gossip.ts';
 import catalog from './seeded-bugs.ts';
 import system from './system.ts';

@@ -6,7 +6,7 @@ import {
   type Node,
   type Protocol,
   withRules,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import { isBug, type Bug } from './bugs.ts';
 import type { Digest, GossipMessages, GossipOperations, Update } from './messages.ts';
 import { Rumours } from './rumours.ts';

@@ -1,4 +1,4 @@
-import type { Key } from '../../kit/index.ts';
+import type { Key } from '../../../harness/kit/index.ts';
 
 /** The messages between nodes. */
 export type GossipMessages = {

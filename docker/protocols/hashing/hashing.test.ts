@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { SLOTS } from './hash.ts';
 import protocol from './hashing.ts';
 import catalog from './seeded-bugs.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { openJournal } from '../../kit/journal.ts';
-import type { Host } from '../../kit/index.ts';
+import { openJournal } from '../../../harness/kit/journal.ts';
+import type { Host } from '../../../harness/kit/index.ts';
 import { slotOf, SLOTS, STRIPE } from './hash.ts';
 import type { HashMessages, SlotTransfer } from './messages.ts';
 import { Store } from './store.ts';

@@ -1,4 +1,4 @@
-import type { Key } from '../../kit/index.ts';
+import type { Key } from '../../../harness/kit/index.ts';
 
 /** A request for a lease, or for its renewal. */
 export interface Request {

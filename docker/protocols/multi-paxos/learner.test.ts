@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { openJournal } from '../../kit/journal.ts';
-import type { Command } from '../../kit/index.ts';
+import { openJournal } from '../../../harness/kit/journal.ts';
+import type { Command } from '../../../harness/kit/index.ts';
 import { Acceptor } from './acceptor.ts';
 import { Learner } from './learner.ts';
 

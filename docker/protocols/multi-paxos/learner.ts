@@ -1,4 +1,10 @@
-import { Unreachable, type Host, entriesUntilSnapshot, StateMachine, type Command } from '../../kit/index.ts';
+import {
+  Unreachable,
+  type Host,
+  entriesUntilSnapshot,
+  StateMachine,
+  type Command,
+} from '../../../harness/kit/index.ts';
 import type { Acceptor } from './acceptor.ts';
 import type { Snapshot } from './messages.ts';
 

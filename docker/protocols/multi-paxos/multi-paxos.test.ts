@@ -1,4 +1,4 @@
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import catalog from './seeded-bugs.ts';
 import system from './system.ts';
 

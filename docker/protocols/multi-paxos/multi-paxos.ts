@@ -10,7 +10,7 @@ import {
   type StateMachine,
   withTimeout,
   withRules,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import { Acceptor } from './acceptor.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { Leadership } from './leadership.ts';

@@ -4,7 +4,7 @@ import {
   isAfter,
   majorityOf,
   type StateMachineOperations,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import { NO_BALLOT, type Ballot, type MultiPaxosMessages, type Proposal } from './messages.ts';
 
 /** What a leader has learned from the answers of others with its ballot. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
-import { openJournal, type JournalRecord } from '../../kit/journal.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
+import { openJournal, type JournalRecord } from '../../../harness/kit/journal.ts';
 import { EMPTY } from './copy.ts';
 import { Replica } from './replica.ts';
 import { addVersion, vectorClocks } from './vector-clocks.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '../../kit/index.ts';
+import type { Host } from '../../../harness/kit/index.ts';
 
 export type Table =
   | 'orders'

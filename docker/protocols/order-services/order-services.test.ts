@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
-import { simulatedTrial } from '../../kit/testing/simulated-trial.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
+import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 import protocol from './order-services.ts';
 import catalog from './seeded-bugs.ts';
 import system from './system.ts';

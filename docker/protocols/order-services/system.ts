@@ -1,5 +1,5 @@
 import orders from '../../../workloads/orders.ts';
-import { kitClient, kitSystem } from '../../kit/system.ts';
+import { kitClient, kitSystem } from '../../../harness/kit/system.ts';
 import { bugs, COORDINATIONS } from './bugs.ts';
 import { SERVICES } from './messages.ts';
 import protocol from './order-services.ts';

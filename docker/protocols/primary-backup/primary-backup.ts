@@ -7,7 +7,7 @@ import {
   type Command,
   withRules,
   withTimeout,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import { isBug, type Bug } from './bugs.ts';
 import type { BackupMessages, BackupOperations, Position, UpdateReply, View } from './messages.ts';
 import { Primary } from './primary.ts';

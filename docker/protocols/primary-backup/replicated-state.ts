@@ -5,7 +5,7 @@ import {
   type Host,
   StateMachine,
   type Command,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import type { Position } from './messages.ts';
 
 /** One node’s state: a snapshot and the commands after it, on the disk. The caller syncs the disk. */

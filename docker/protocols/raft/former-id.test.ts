@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
-import type { Host, MakeNode, Messages } from '../../kit/index.ts';
-import { World } from '../../kit/sim/world.ts';
+import type { Host, MakeNode, Messages } from '../../../harness/kit/index.ts';
+import { World } from '../../../harness/kit/sim/world.ts';
 import protocol from './raft.ts';
 
 /** n2 is added again with id 7, and gets a snapshot whose only voter is n2 with this id. Then its leader falls silent. */

@@ -1,6 +1,6 @@
 import { array, assert, constantFrom, integer, nat, property, record } from 'fast-check';
 import { expect, test } from 'vitest';
-import { openJournal } from '../../kit/journal.ts';
+import { openJournal } from '../../../harness/kit/journal.ts';
 import { initialConfiguration } from './configuration.ts';
 import { Log } from './log.ts';
 import type { Entry } from './messages.ts';

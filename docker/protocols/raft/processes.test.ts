@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { startProcesses, type NodeReply, type Processes } from '../../kit/testing/processes.ts';
+import { startProcesses, type NodeReply, type Processes } from '../../../harness/kit/testing/processes.ts';
 
 const linux = process.platform === 'linux';
 const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));

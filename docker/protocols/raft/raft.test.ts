@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { simulatedTrial } from '../../kit/testing/simulated-trial.ts';
+import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 import { bugs, type Bug } from './bugs.ts';
 import protocol from './raft.ts';
 import { swarm } from './testing/swarm.ts';

@@ -9,7 +9,7 @@ import {
   type Node,
   type Protocol,
   type Timer,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { initialConfiguration, isVoter, majorityOf, votersOf, type Server } from './configuration.ts';
 import { Leadership } from './leadership.ts';

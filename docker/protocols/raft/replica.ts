@@ -1,4 +1,10 @@
-import { NotApplied, Unreachable, type Host, entriesUntilSnapshot, StateMachine } from '../../kit/index.ts';
+import {
+  NotApplied,
+  Unreachable,
+  type Host,
+  entriesUntilSnapshot,
+  StateMachine,
+} from '../../../harness/kit/index.ts';
 import type { Bug } from './bugs.ts';
 import type { Log } from './log.ts';
 import type { Entry, Snapshot } from './messages.ts';

@@ -1,4 +1,9 @@
-import { raftRules, type Disk, type RuleSettings, type StateMachineOperations } from '../../kit/index.ts';
+import {
+  raftRules,
+  type Disk,
+  type RuleSettings,
+  type StateMachineOperations,
+} from '../../../harness/kit/index.ts';
 import { votersOf, type Configuration } from './configuration.ts';
 import type { Entry, RaftMessages, Snapshot } from './messages.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MakeNode, Messages } from '../../kit/index.ts';
-import { injectRandomFaults, type RandomFaults } from '../../kit/testing/random-faults.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
+import { injectRandomFaults, type RandomFaults } from '../../../harness/kit/testing/random-faults.ts';
 import type { Bug } from './bugs.ts';
 import type { RaftMessages } from './messages.ts';
 import protocol from './raft.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../../harness/index.ts';
 import type { Key, Operations } from 'knossos-js';
 import workload from '../../../workloads/sessions.ts';
-import { kitClient } from '../../kit/system.ts';
+import { kitClient } from '../../../harness/kit/system.ts';
 import type { Cookie } from './cookie.ts';
 
 /**

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
-import type { MakeNode, Messages } from '../../kit/index.ts';
-import { World } from '../../kit/sim/world.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
+import { World } from '../../../harness/kit/sim/world.ts';
 import protocol from './three-phase-commit.ts';
 
 test('a participant that restarts after its vote does not make another one replace a live coordinator', async () => {

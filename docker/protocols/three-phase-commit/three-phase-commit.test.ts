@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { MakeNode, Messages } from '../../kit/index.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
 import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
-import { World } from '../../kit/sim/world.ts';
-import { seededBugsConformance } from '../../kit/testing/seeded-bugs-conformance.ts';
+import { World } from '../../../harness/kit/sim/world.ts';
+import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { crashCoordinator, type CrashPoint } from '../two-phase-commit/testing/crash-points.ts';
 import catalog from './seeded-bugs.ts';
 import system from './system.ts';

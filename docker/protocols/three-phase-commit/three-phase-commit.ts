@@ -1,4 +1,11 @@
-import { NotApplied, type Host, type Key, type Node, type Protocol, withRules } from '../../kit/index.ts';
+import {
+  NotApplied,
+  type Host,
+  type Key,
+  type Node,
+  type Protocol,
+  withRules,
+} from '../../../harness/kit/index.ts';
 import { allNodes } from './all-nodes.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { Coordinator } from './coordinator.ts';

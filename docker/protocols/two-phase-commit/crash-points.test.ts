@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MakeNode, Messages } from '../../kit/index.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
 import { crashCoordinator, type CrashPoint } from './testing/crash-points.ts';
 import protocol from './two-phase-commit.ts';
 

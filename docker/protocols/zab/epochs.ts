@@ -1,4 +1,4 @@
-import type { Disk } from '../../kit/index.ts';
+import type { Disk } from '../../../harness/kit/index.ts';
 import type { Bug } from './bugs.ts';
 
 interface StoredEpochs {

@@ -1,6 +1,6 @@
 import { array, assert, constantFrom, nat, property, record, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
-import { openJournal } from '../../kit/journal.ts';
+import { openJournal } from '../../../harness/kit/journal.ts';
 import { History, lengthUpTo, syncFor } from './history.ts';
 import { isLater, isMoreRecent, type AcceptedHistory, type Txn, type Zxid } from './messages.ts';
 

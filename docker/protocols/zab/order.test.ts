@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MakeNode, Messages } from '../../kit/index.ts';
-import { injectRandomFaults } from '../../kit/testing/random-faults.ts';
+import type { MakeNode, Messages } from '../../../harness/kit/index.ts';
+import { injectRandomFaults } from '../../../harness/kit/testing/random-faults.ts';
 import type { Bug } from './bugs.ts';
 import { isLater, ZERO_ZXID, type Zxid } from './messages.ts';
 import { observedZab } from './zab.ts';

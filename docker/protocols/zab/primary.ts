@@ -1,4 +1,4 @@
-import type { StateMachine } from '../../kit/index.ts';
+import type { StateMachine } from '../../../harness/kit/index.ts';
 import type { Request, Txn, Zxid } from './messages.ts';
 
 /**

@@ -4,7 +4,7 @@ import {
   type StateMachineOperations,
   isAfter,
   majorityOf,
-} from '../../kit/index.ts';
+} from '../../../harness/kit/index.ts';
 import { lengthUpTo } from './history.ts';
 import {
   isSame,

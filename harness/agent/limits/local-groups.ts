@@ -1,6 +1,6 @@
 import { globSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { isOwnFolder } from '../../own-folder.ts';
+import { isOwnFolder } from '../../support/own-folder.ts';
 import type { Leftover } from '../../runtime.ts';
 
 /** The name of a node's control group. `unique` distinguishes runs of the same name on one machine. */

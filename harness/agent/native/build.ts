@@ -12,9 +12,9 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../../errors.ts';
-import { commandPath } from '../../command-path.ts';
-import { isOwnFolder } from '../../own-folder.ts';
-import { sha256 } from '../../sha256.ts';
+import { commandPath } from '../../support/command-path.ts';
+import { isOwnFolder } from '../../support/own-folder.ts';
+import { sha256 } from '../../support/sha256.ts';
 
 /** The folder with the sources of the C programs, one folder each. */
 const sources = fileURLToPath(new URL('.', import.meta.url));

@@ -6,15 +6,15 @@ import { judge } from '../../judge/judge.ts';
 import { readPlan } from '../../plan/files.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { quoted } from '../../shell-words.ts';
+import { quoted } from '../../support/shell-words.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
-import { shellPath } from '../../source-location.ts';
+import { shellPath } from '../../support/source-location.ts';
 import type { CheckOptions } from '../check-file.ts';
-import { checkProgress } from '../check-progress.ts';
-import { requireOwnFiles } from '../own-files.ts';
-import { loadWorkload, workloadFile } from '../plugins.ts';
+import { checkProgress } from '../../run/check-progress.ts';
+import { requireOwnFiles } from '../../plan/own-files.ts';
+import { loadWorkload, workloadFile } from '../../plan/plugins.ts';
 import { printResult } from '../print.ts';
-import { record, writeReport } from '../run.ts';
+import { record, writeReport } from '../../run/run-test.ts';
 import { folderOf } from './report.ts';
 
 /** Checks the history of a run again, and writes its report. Returns the exit code. */

@@ -5,8 +5,8 @@ import { UsageError } from '../../errors.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { CheckOptions } from '../check-file.ts';
-import { eventIn } from '../check-logs.ts';
-import { loadSpecification } from '../plugins.ts';
+import { eventIn } from '../../run/check-logs.ts';
+import { loadSpecification } from '../../plan/plugins.ts';
 
 /** `labrys check trace.jsonl --model ./specification.ts`. Returns the exit code. */
 export async function checkTraceFile(path: string, options: CheckOptions): Promise<number> {

@@ -3,8 +3,8 @@ import { join, resolve, sep } from 'node:path';
 import { shortenLogs } from '../../provision/log-limit.ts';
 import { isFolderName } from '../../report/nights/trend.ts';
 import type { Leftover } from '../../runtime.ts';
-import { readConfig } from '../config.ts';
-import { allMaintenance } from '../select-runtime.ts';
+import { readConfig } from '../../plan/load-config.ts';
+import { allMaintenance } from '../../plan/select-runtime.ts';
 
 interface CleanOptions {
   readonly force?: boolean;

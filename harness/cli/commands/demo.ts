@@ -4,11 +4,11 @@ import { writePlan } from '../../plan/files.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { interrupts } from '../interrupt.ts';
-import { prepare } from '../prepare.ts';
+import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../test-command.ts';
-import { displayPath } from '../../source-location.ts';
+import { displayPath } from '../../support/source-location.ts';
 import { printResult } from '../print.ts';
-import { runTest } from '../run.ts';
+import { runTest } from '../../run/run-test.ts';
 import { openProgressView } from '../progress-view.ts';
 
 interface DemoStep {

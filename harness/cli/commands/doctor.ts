@@ -1,9 +1,9 @@
 import { styleText } from 'node:util';
 import type { Config } from '../../config.ts';
 import type { Diagnosis } from '../../runtime.ts';
-import { allFaults, supportOf, type Support } from '../support.ts';
-import { readConfig } from '../config.ts';
-import { allMaintenance, allRuntimes } from '../select-runtime.ts';
+import { allFaults, supportOf, type Support } from '../../plan/fault-support.ts';
+import { readConfig } from '../../plan/load-config.ts';
+import { allMaintenance, allRuntimes } from '../../plan/select-runtime.ts';
 import { leftovers } from './clean.ts';
 
 /** `labrys doctor`: try out what this machine supports, and say what to install for the rest. */

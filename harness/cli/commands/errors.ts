@@ -8,12 +8,12 @@ import type { Plan } from '../../plan/plan.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { intolerancesOf, type System } from '../../system.ts';
-import { parsePairs, systemOptions } from '../options.ts';
+import { parsePairs, systemOptions } from '../../plan/options.ts';
 import { describeErrors, type ErrorsResult } from '../errors-result.ts';
-import { loadFault, loadSystem, type AnyWorkload } from '../plugins.ts';
-import { prepare } from '../prepare.ts';
+import { loadFault, loadSystem, type AnyWorkload } from '../../plan/plugins.ts';
+import { prepare } from '../../plan/prepare.ts';
 import { printResult } from '../print.ts';
-import { supportedFaults } from '../supported-faults.ts';
+import { supportedFaults } from '../../plan/supported-faults.ts';
 import { ERRORS_DEFAULTS, type TestOptions } from '../test-command.ts';
 import { runWithProgress } from './test.ts';
 

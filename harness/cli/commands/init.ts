@@ -3,8 +3,8 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { UsageError, writeFailure } from '../../errors.ts';
 import { joinWords } from '../../report/format.ts';
-import { availableNames } from '../options.ts';
-import { root } from '../plugins.ts';
+import { availableNames } from '../../plan/options.ts';
+import { root } from '../../plan/plugins.ts';
 
 interface Template {
   readonly about: string;
@@ -45,7 +45,7 @@ export const templates: Readonly<Record<string, Template>> = {
   },
   kit: {
     about: 'a new protocol, on the kit: runs as processes, in containers and in a simulation',
-    files: ['docker/kit/example/system.ts', 'docker/kit/example/primary-backup.ts'],
+    files: ['harness/kit/example/system.ts', 'harness/kit/example/primary-backup.ts'],
     test: '--nemesis partition,kill --runtime sim --time 20s --seed 1',
     bug: '--bug backup-reads',
     next: 'write your own protocol',

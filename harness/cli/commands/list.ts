@@ -5,9 +5,9 @@ import { LabrysError, UsageError } from '../../errors.ts';
 import type { Fault } from '../../fault.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { rolesOf, type System } from '../../system.ts';
-import { didYouMean } from '../did-you-mean.ts';
-import { optionComments } from '../option-comments.ts';
-import { isPath, loadAll, loadSystem, workloadFile, type AnyWorkload } from '../plugins.ts';
+import { didYouMean } from '../../support/did-you-mean.ts';
+import { optionComments } from '../../plan/option-comments.ts';
+import { isPath, loadAll, loadSystem, workloadFile, type AnyWorkload } from '../../plan/plugins.ts';
 import { table } from '../table.ts';
 
 interface ListEntry {

@@ -5,10 +5,10 @@ import { UsageError, writeFailure } from '../../errors.ts';
 import { joinNights, readNightPlans, type NightPlan } from '../../report/nights/night-plan.ts';
 import { NIGHTS } from '../../report/nights/old-lines.ts';
 import { isFolderName, isNight, readTrend, type TrendLine } from '../../report/nights/trend.ts';
-import { KeptRuns, parseKeep } from '../nights/keep.ts';
-import { NightRecord } from '../nights/night-record.ts';
-import { endNight, NightReports, type EndOptions } from '../nights/publish.ts';
-import { withNotifications, type Notify } from '../notify/notify.ts';
+import { KeptRuns, parseKeep } from '../../nightly/keep.ts';
+import { NightRecord } from '../../nightly/night-record.ts';
+import { endNight, NightReports, type EndOptions } from '../../nightly/publish.ts';
+import { withNotifications, type Notify } from '../../nightly/notify/notify.ts';
 
 /** A results folder of one shard. */
 interface Part {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { UsageError } from '../../errors.ts';
 import { serveResults } from '../../report/serve/server.ts';
 import { interrupts } from '../interrupt.ts';
-import { parseInteger } from '../options.ts';
+import { parseInteger } from '../../plan/options.ts';
 
 /** `labrys serve`: serve the results as web pages on this machine until Ctrl-C. */
 export async function serve(options: { results?: string; port?: string; json?: boolean }): Promise<number> {

@@ -2,14 +2,14 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../errors.ts';
 import { parseDuration, parseNemesis } from '../../plan/parse.ts';
-import { argumentsOf } from '../../shell-words.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
 import { readRun } from '../../report/run-files.ts';
 import { formatCount, plural } from '../../report/format.ts';
 import { interrupts } from '../interrupt.ts';
-import { parseTest } from '../nights/read-tests.ts';
-import { requireOwnFiles } from '../own-files.ts';
-import { NIGHT_VARIABLE } from '../run.ts';
-import { reduce, repeatedShows, simulatedShows, wordsOf, type Reduced } from '../shrink/shrink.ts';
+import { parseTest } from '../../nightly/read-tests.ts';
+import { requireOwnFiles } from '../../plan/own-files.ts';
+import { NIGHT_VARIABLE } from '../../run/run-test.ts';
+import { reduce, repeatedShows, simulatedShows, wordsOf, type Reduced } from '../../run/shrink/shrink.ts';
 import { folderOf } from './report.ts';
 
 interface ShrinkOptions {

@@ -7,14 +7,14 @@ import type { Plan } from '../../plan/plan.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { plural } from '../../report/format.ts';
-import { divideSwarm, recordedOf, seedOf } from '../divide-swarm.ts';
+import { divideSwarm, recordedOf, seedOf } from '../../plan/divide-swarm.ts';
 import { interrupts } from '../interrupt.ts';
-import { prepare, type PreparedTest } from '../prepare.ts';
+import { prepare, type PreparedTest } from '../../plan/prepare.ts';
 import type { TestOptions } from '../test-command.ts';
 import { printResult } from '../print.ts';
-import { NIGHT_VARIABLE, runTest, type TestRun } from '../run.ts';
+import { NIGHT_VARIABLE, runTest, type TestRun } from '../../run/run-test.ts';
 import { openProgressView } from '../progress-view.ts';
-import { simulateSwarm } from '../simulate.ts';
+import { simulateSwarm } from '../../run/simulate.ts';
 
 /** `labrys test`: run one test and check it. */
 export async function test(system: string, options: TestOptions): Promise<number> {

@@ -1,5 +1,5 @@
 import type { Key, Operations } from 'knossos-js';
-import example from '../../../docker/kit/example/system.ts';
+import example from '../../kit/example/system.ts';
 import bank, { INITIAL_BALANCE } from '../../../workloads/bank.ts';
 import consumers from '../../../workloads/consumers.ts';
 import counter from '../../../workloads/counter.ts';

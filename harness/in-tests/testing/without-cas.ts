@@ -1,5 +1,5 @@
-import example from '../../../docker/kit/example/system.ts';
-import { kitClient } from '../../../docker/kit/client.ts';
+import example from '../../kit/example/system.ts';
+import { kitClient } from '../../kit/client.ts';
 import register, { type RegisterOps } from '../../../workloads/register.ts';
 import { clientFor, type Client } from '../../client.ts';
 

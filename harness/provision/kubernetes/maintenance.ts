@@ -2,7 +2,7 @@ import type { V1Pod } from '@kubernetes/client-node';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubernetesConfig } from '../../config.ts';
 import { EnvironmentError } from '../../errors.ts';
-import { isInstalled, requirePackages } from '../../required-packages.ts';
+import { isInstalled, requirePackages } from '../../support/required-packages.ts';
 import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
 import { RUN } from '../docker/engine/labels.ts';
 import { registeredLeftovers, type RegisteredRun } from '../run-registry.ts';

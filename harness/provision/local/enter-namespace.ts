@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../../errors.ts';
-import { commandPath } from '../../command-path.ts';
+import { commandPath } from '../../support/command-path.ts';
 
 /**
  * On the local runtime, the harness itself runs inside new namespaces. There it can create networks without root and

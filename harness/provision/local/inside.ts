@@ -3,7 +3,7 @@
  * `labrys` command enters the namespaces by itself.
  */
 import { LabrysError } from '../../errors.ts';
-import { commandPath } from '../../command-path.ts';
+import { commandPath } from '../../support/command-path.ts';
 import { enterNamespace, insideNamespace } from './enter-namespace.ts';
 
 const command = process.argv.slice(process.argv.indexOf('--') + 1);

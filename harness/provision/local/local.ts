@@ -1,9 +1,9 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { agentScript } from '../../agent/agent.ts';
-import { commandPath } from '../../command-path.ts';
+import { commandPath } from '../../support/command-path.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
-import { missingCommand } from '../../missing-command.ts';
+import { missingCommand } from '../../support/missing-command.ts';
 import type { Capability, Recipe, Runtime } from '../../runtime.ts';
 import { eachOf, placedRuntime, type FindPlaces } from '../cluster.ts';
 import { logLimit } from '../log-limit.ts';

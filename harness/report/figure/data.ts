@@ -1,7 +1,7 @@
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { asciiJson } from '../html.ts';
-import { sha256 } from '../../sha256.ts';
+import { sha256 } from '../../support/sha256.ts';
 
 /** Longer strings and fields, in characters, are replaced by their digests to limit the page's size. */
 const [LONGEST_TEXT, LONGEST_FIELD] = [1000, 100_000];

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { attachment, caseName, caseOfRun, type TestCase } from '../junit.ts';
 import { readVerdict } from '../run-files.ts';
 import { systemName } from '../format.ts';
-import { argumentsOf } from '../../shell-words.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
 import { ranLast, type Campaign, type Night, type Test } from './nights.ts';
 import { reproduceOf } from './regression.ts';
 import { noteOf, sentenceOf } from './sentences.ts';

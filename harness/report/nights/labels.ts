@@ -1,4 +1,4 @@
-import { argumentsOf } from '../../shell-words.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
 import type { Tone } from '../headline.ts';
 import { html, type Html } from '../html.ts';
 import type { Outcome, Test } from './nights.ts';

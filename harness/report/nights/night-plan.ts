@@ -1,9 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { KnownViolation } from '../../config-schema.ts';
-import { requireRegularFile } from '../../regular-files.ts';
-import { list, oneOf, parse, record, text, wholeFrom, type TypeOf } from '../../schema.ts';
+import { KnownViolation } from '../../plan/config-schema.ts';
+import { requireRegularFile } from '../../support/regular-files.ts';
+import { list, oneOf, parse, record, text, wholeFrom, type TypeOf } from '../../support/schema.ts';
 import type { TrendLine } from './trend.ts';
 
 const PlannedTest = record({

@@ -1,6 +1,6 @@
 import type { KnownViolation } from '../../config.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { argumentsOf } from '../../shell-words.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
 import { leaves } from '../../record/leaves.ts';
 import type { Result } from '../../record/result.ts';
 import { nameOfSystem, systemName } from '../format.ts';

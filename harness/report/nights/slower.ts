@@ -1,5 +1,5 @@
 import { formatCount, formatDuration } from '../format.ts';
-import { argumentsOf } from '../../shell-words.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
 import type { TrendLine } from './trend.ts';
 
 /** The number of earlier nights that a night is compared with, and the fewest needed. */

@@ -13,9 +13,19 @@ import {
 import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Plan } from '../../plan/plan.ts';
-import { requireRegularFile } from '../../regular-files.ts';
+import { requireRegularFile } from '../../support/regular-files.ts';
 import { RunVerdict, type Result } from '../../record/result.ts';
-import { command, flag, list, number, oneOf, parse, record, string, type TypeOf } from '../../schema.ts';
+import {
+  command,
+  flag,
+  list,
+  number,
+  oneOf,
+  parse,
+  record,
+  string,
+  type TypeOf,
+} from '../../support/schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
 

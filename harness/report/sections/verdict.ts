@@ -7,7 +7,7 @@ import type { Proof } from '../proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
 import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSystem } from '../format.ts';
-import { adaptToProject } from '../../adapt-to-project.ts';
+import { adaptToProject } from '../../support/adapt-to-project.ts';
 import { checkChip } from './check-chip.ts';
 import { shrinkCommand } from '../shrink-command.ts';
 

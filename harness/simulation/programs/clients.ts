@@ -4,10 +4,10 @@
  */
 import type { Call, ClientBinding } from '../../client.ts';
 import { HttpRequests } from '../../drive/http-requests.ts';
-import { resolveOwnPackages } from '../../resolve-packages.ts';
+import { resolveOwnPackages } from '../../support/resolve-packages.ts';
 import type { Node } from '../../runtime.ts';
 import type { System } from '../../system.ts';
-import { realTime } from '../../time-real.ts';
+import { realTime } from '../../support/time-real.ts';
 import type { Channel } from './protocol.ts';
 import type { Argument, ClientsSetup, FromClients, ToClients } from './remote-system.ts';
 import { pack, packError, unpack, unpackError } from './values.ts';

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { EnvironmentError } from '../../errors.ts';
 import type { Recipe } from '../../runtime.ts';
-import { argumentsOf } from '../../shell-words.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
 import type { Launch } from './protocol.ts';
 
 /** Options of Node that only change how it loads code or reports problems. A thread takes them, too. */

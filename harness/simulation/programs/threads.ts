@@ -1,6 +1,6 @@
 /** Plays the processors: each program has a thread, which runs only while the simulation waits for it. */
 import { Worker } from 'node:worker_threads';
-import { cacheCompiledCode } from '../../compile-cache.ts';
+import { cacheCompiledCode } from '../../support/compile-cache.ts';
 import { Mailbox } from './mailbox.ts';
 import type { Call, Event, Launch } from './protocol.ts';
 

@@ -17,7 +17,7 @@ import {
 import { membersOf } from '../../../../harness/drive/members.ts';
 import { faultContexts } from '../../../../nemesis/testing/fault-context.ts';
 import membership from '../../../../nemesis/membership.ts';
-import { realTime } from '../../../../harness/time-real.ts';
+import { realTime } from '../../../../harness/support/time-real.ts';
 import type { BankOps } from '../../../../workloads/bank.ts';
 import type { CounterOps } from '../../../../workloads/counter.ts';
 import type { ListAppendOps } from '../../../../workloads/list-append.ts';

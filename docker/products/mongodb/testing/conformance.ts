@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { membersOf } from '../../../../harness/drive/members.ts';
 import { type Members, type Node, NotApplied, type Runtime } from '../../../../harness/index.ts';
-import { realTime } from '../../../../harness/time-real.ts';
+import { realTime } from '../../../../harness/support/time-real.ts';
 import register from '../../../../workloads/register.ts';
 import { testFailover } from '../../testing/failover.ts';
 import { invocation, testCluster } from '../../testing/test-cluster.ts';

@@ -9,9 +9,9 @@ import {
   type Settings,
   deadline,
 } from '../../../../harness/index.ts';
-import { kitClient, kitSystem } from '../../../kit/system.ts';
+import { kitClient, kitSystem } from '../../../../harness/kit/system.ts';
 import { bugs, type Bug } from '../bugs.ts';
-import type { StateMachineOperations } from '../../../kit/index.ts';
+import type { StateMachineOperations } from '../../../../harness/kit/index.ts';
 import protocol from '../raft.ts';
 import { notLinearizable, type RegisterOperation } from './zones.ts';
 

@@ -1,8 +1,8 @@
-import type { DurableList, MakeNode, Messages } from '../../../kit/index.ts';
+import type { DurableList, MakeNode, Messages } from '../../../../harness/kit/index.ts';
 import { runSimulation } from '../../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../../harness/simulation/time.ts';
 import { Timeline } from '../../../../harness/simulation/timeline.ts';
-import { World } from '../../../kit/sim/world.ts';
+import { World } from '../../../../harness/kit/sim/world.ts';
 
 /** An action that the coordinator is about to take. */
 type Step =

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
-import { commandPath } from '../../../command-path.ts';
+import { commandPath } from '../../../support/command-path.ts';
 import { compile } from '../build.ts';
 
 const here = import.meta.dirname;

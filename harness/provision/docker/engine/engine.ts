@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { EnvironmentError } from '../../../errors.ts';
 import { reasonOf } from './error.ts';
 import { EngineTimeout, withRequestTimeout } from './request-timeout.ts';
-import { sha256 } from '../../../sha256.ts';
+import { sha256 } from '../../../support/sha256.ts';
 
 /** How long an engine may take to respond to a ping. */
 const PING_TIMEOUT_MS = 5_000;

@@ -3,7 +3,7 @@ import { homedir, tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { UsageError } from '../../../errors.ts';
-import { commandPath } from '../../../command-path.ts';
+import { commandPath } from '../../../support/command-path.ts';
 import { selectHosts, hostsOf } from './host.ts';
 
 test('a host uses its own settings, else the common ones, else the defaults', () => {

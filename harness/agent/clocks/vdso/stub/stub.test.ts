@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { commandPath } from '../../../../command-path.ts';
+import { commandPath } from '../../../../support/command-path.ts';
 import { encode, layout, type Segment, clockAt } from '../../segments.ts';
 import { build, compilerOf, type Target } from './build.ts';
 import { built } from './bytes.ts';

@@ -1,0 +1,67 @@
+import { type Connection, NotApplied } from '../../index.ts';
+import { BridgeConnection, type Body } from './bridge-connection.ts';
+
+/** The codes of Maelstrom's definite errors: the request was not executed, and never will be. */
+const DEFINITE_CODES: ReadonlySet<unknown> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30]);
+
+/** The node replied with a definite error. */
+export class DefiniteError extends NotApplied {
+  readonly code: number;
+
+  constructor(code: number, text: string) {
+    super(text);
+    this.code = code;
+  }
+}
+
+/** A client of one node. */
+export interface NodeClient {
+  /**
+   * Send a request, and return the body of the reply. Rejects with {@link DefiniteError} if the node reports
+   * that the request was not executed. After any other error, it may have been.
+   */
+  rpc(body: Body, signal: AbortSignal): Promise<Body>;
+  close(): void;
+}
+
+/**
+ * Connect as one of Maelstrom's clients, `c1`, `c2`, …
+ *
+ * @param setup a request that each process of the program receives once, before all others
+ */
+export async function openClient({ node, process }: Connection, setup?: Body): Promise<NodeClient> {
+  const name = `c${process + 1}`;
+  const pending = new Map<unknown, (reply: Body | Error) => void>();
+  let lastId = 0;
+  const bridge = await BridgeConnection.open(node.address('node'), {
+    names: [name],
+    onMessage: ({ body }) => pending.get(body['in_reply_to'])?.(body),
+    onClose: (reason) => {
+      for (const settle of pending.values()) settle(reason);
+    },
+  });
+  if (setup) bridge.sendOncePerProcess({ src: 'c0', dest: node.name, body: { ...setup, msg_id: 2 } });
+  return {
+    async rpc(body, signal) {
+      const id = ++lastId;
+      const reply = await new Promise<Body>((resolve, reject) => {
+        const settle = (result: Body | Error): void =>
+          result instanceof Error ? reject(result) : resolve(result);
+        pending.set(id, settle);
+        signal.addEventListener('abort', () => settle(signal.reason as Error), { once: true });
+        if (!bridge.open) return settle(new Error('the node closed the connection'));
+        bridge.send({ src: name, dest: node.name, body: { ...body, msg_id: id } });
+      }).finally(() => pending.delete(id));
+      if (reply.type === 'error') throw errorOf(reply);
+      if (reply.type !== `${body.type}_ok`)
+        throw new Error(`the reply to ${body.type} has the type ${reply.type}, not ${body.type}_ok`);
+      return reply;
+    },
+    close: () => bridge[Symbol.dispose](),
+  };
+}
+
+function errorOf({ code, text }: Body): Error {
+  const message = `error ${String(code)}${typeof text === 'string' ? `: ${text}` : ''}`;
+  return DEFINITE_CODES.has(code) ? new DefiniteError(code as number, message) : new Error(message);
+}

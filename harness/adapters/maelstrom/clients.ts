@@ -1,0 +1,156 @@
+import type { Key, MicroOperation } from 'knossos-js';
+import { printJson } from 'knossos-js/results';
+import { clientsOn, NotApplied, type Client, type ClientBinding, type Connection } from '../../index.ts';
+import broadcast from '../../../workloads/broadcast.ts';
+import consumers, { type ConsumerOps } from '../../../workloads/consumers.ts';
+import counter from '../../../workloads/counter.ts';
+import echo from '../../../workloads/echo.ts';
+import listAppend from '../../../workloads/list-append.ts';
+import log from '../../../workloads/log.ts';
+import register from '../../../workloads/register.ts';
+import rwRegister from '../../../workloads/rw-register.ts';
+import set from '../../../workloads/set.ts';
+import uniqueIds from '../../../workloads/unique-ids.ts';
+import { openClient, DefiniteError, type NodeClient } from './client.ts';
+import type { Body } from './bridge-connection.ts';
+import { neighbours } from './topology.ts';
+
+const on = clientsOn((connection) => openClient(connection));
+
+/** The clients of all workloads. They send the messages that Maelstrom's doc/workloads.md specifies. */
+export const clients: readonly ClientBinding[] = [
+  on(register, ({ rpc }) => ({
+    read: async ({ key, signal }) => {
+      try {
+        return field<number | null>(await rpc({ type: 'read', key: numericKey(key) }, signal), 'value');
+      } catch (error) {
+        if (error instanceof DefiniteError && error.code === KEY_DOES_NOT_EXIST) return null;
+        throw error;
+      }
+    },
+    write: async ({ key, value, signal }) =>
+      void (await rpc({ type: 'write', key: numericKey(key), value }, signal)),
+    cas: async ({ key, value: [from, to], signal }) => {
+      try {
+        await rpc({ type: 'cas', key: numericKey(key), from, to }, signal);
+        return true;
+      } catch (error) {
+        if (
+          error instanceof DefiniteError &&
+          (error.code === KEY_DOES_NOT_EXIST || error.code === PRECONDITION_FAILED)
+        )
+          return false;
+        throw error;
+      }
+    },
+  })),
+  clientsOn((connection) => openClient(connection, topologyMessage(connection)))(broadcast, ({ rpc }) => ({
+    broadcast: async ({ value, signal }) => void (await rpc({ type: 'broadcast', message: value }, signal)),
+    read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'messages'),
+  })),
+  on(set, ({ rpc }) => ({
+    add: async ({ value, signal }) => void (await rpc({ type: 'add', element: value }, signal)),
+    read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'value'),
+  })),
+  on(counter, ({ rpc }) => ({
+    add: async ({ value, signal }) => void (await rpc({ type: 'add', delta: value }, signal)),
+    read: async ({ signal }) => field<number>(await rpc({ type: 'read' }, signal), 'value'),
+  })),
+  on(uniqueIds, ({ rpc }) => ({
+    generate: async ({ signal }) => field<number>(await rpc({ type: 'generate' }, signal), 'id'),
+  })),
+  on(echo, ({ rpc }) => ({
+    echo: async ({ value, signal }) =>
+      field<number>(await rpc({ type: 'echo', echo: value }, signal), 'echo'),
+  })),
+  on(log, logClient),
+  on(consumers, logClient),
+  on(listAppend, transactions),
+  on(rwRegister, transactions),
+];
+
+/** Beyond 2⁵³, as of programs that use times in nanoseconds, it is a `bigint`. */
+type Offset = number | bigint;
+type LogEntry = readonly [offset: Offset, message: number];
+
+const after = (offset: Offset): Offset => (typeof offset === 'bigint' ? offset + 1n : offset + 1);
+
+/** Sends and polls messages, and commits the offset of one that it has received. */
+function logClient({ rpc }: NodeClient): Client<ConsumerOps> {
+  /** The messages that were received last, by log. */
+  const received = new Map<string, readonly LogEntry[]>();
+  const poll = async (name: string, from: Offset, signal: AbortSignal): Promise<readonly LogEntry[]> => {
+    const { msgs } = await rpc({ type: 'poll', offsets: { [name]: from } }, signal);
+    const entries = (msgs as Record<string, readonly LogEntry[]> | undefined)?.[name] ?? [];
+    let next = from;
+    for (const [offset] of entries) {
+      if (!(offset >= next)) throw new Error(`a poll from offset ${next} returned offset ${offset}`);
+      next = after(offset);
+    }
+    if (entries.length > 0) received.set(name, entries);
+    return entries;
+  };
+  return {
+    append: async ({ key, value, signal }) =>
+      void (await rpc({ type: 'send', key: logName(key), msg: value }, signal)),
+    read: async ({ key, signal }) => {
+      const messages: number[] = [];
+      for (let from: Offset = 0; ;) {
+        const entries = await poll(logName(key), from, signal);
+        const last = entries.at(-1);
+        if (!last) return messages;
+        messages.push(...entries.map(([, message]) => message));
+        from = after(last[0]);
+      }
+    },
+    commit: async ({ key, value, signal }) => {
+      const name = logName(key);
+      const entry = received.get(name)?.find(([, message]) => message === value);
+      if (!entry) throw new NotApplied(`this client has not received ${value}`);
+      await rpc({ type: 'commit_offsets', offsets: { [name]: entry[0] } }, signal);
+    },
+    resume: async ({ key, signal }) => {
+      const name = logName(key);
+      const reply = await rpc({ type: 'list_committed_offsets', keys: [name] }, signal);
+      // Maelstrom's own client, too, polls from the committed offset. So a server may also return the next one.
+      const committed = field<Record<string, Offset>>(reply, 'offsets')[name] ?? 0;
+      return (await poll(name, committed, signal)).map(([, message]) => message);
+    },
+  };
+}
+
+const logName = (key: Key): string => String(numericKey(key));
+
+const KEY_DOES_NOT_EXIST = 20;
+const PRECONDITION_FAILED = 22;
+
+/** The reply to a transaction has all its micro-operations in order, with the values that were read. */
+function transactions({ rpc }: NodeClient) {
+  return {
+    txn: async ({ value, signal }: { value: readonly MicroOperation[]; signal: AbortSignal }) => {
+      const txn = value.map(([f, key, written]) => [f, numericKey(key), written]);
+      const results = field<MicroOperation[]>(await rpc({ type: 'txn', txn }, signal), 'txn');
+      if (!Array.isArray(results) || results.length !== value.length)
+        throw new Error(`the reply to a transaction of ${value.length} operations has ${printJson(results)}`);
+      return value.map(([f, key, written], i): MicroOperation =>
+        f === 'r' ? ['r', key, (results[i] as MicroOperation)[2] as number] : [f, key, written],
+      );
+    },
+  };
+}
+
+/** Converts the key `x12` to 12, because Maelstrom's keys are numbers. */
+const numericKey = (key: Key): number => Number(String(key).replace(/^\D+/, ''));
+
+function field<T>(reply: Body, name: string): T {
+  if (reply[name] === undefined) throw new Error(`the ${reply.type} has no field ${name}`);
+  return reply[name] as T;
+}
+
+const topologyMessage = ({ nodes, settings }: Connection): Body => ({
+  type: 'topology',
+  topology: neighbours(
+    nodes.map(({ name }) => name),
+    settings.options['topology'],
+  ),
+});

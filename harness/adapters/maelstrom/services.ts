@@ -1,0 +1,126 @@
+import { parseJsonForPrinting, printJson } from 'knossos-js/results';
+import type { Random } from '../../index.ts';
+import type { Body } from './bridge-connection.ts';
+
+/** Handles a request from the node `from`, and returns the body of the reply. */
+export type Service = (from: string, body: Body) => Body;
+
+/**
+ * Maelstrom's services, which programs can use as building blocks: a linearizable, a sequential and a
+ * last-write-wins key-value store, and a source of timestamps. Faults do not affect the services themselves.
+ */
+export const createServices = (random: Random): Readonly<Record<string, Service>> => ({
+  'lin-kv': linearizableStore(),
+  'seq-kv': sequentialStore(random),
+  'lww-kv': lastWriteWinsStore(random),
+  'lin-tso': timestamps(),
+});
+
+/** Values are stored and compared as JSON text. Undefined if the key does not exist. */
+type JsonText = string | undefined;
+type Read = (key: string) => JsonText;
+
+/**
+ * Execute a request on the values that `read` returns. Returns the reply, and the key and value to write, if
+ * any.
+ */
+function execute(
+  body: Body,
+  read: Read,
+): { readonly reply: Body; readonly write?: readonly [string, string] } {
+  const key = printJson(body['key']);
+  const current = read(key);
+  if (body.type === 'write')
+    return { reply: { type: 'write_ok' }, write: [key, printJson(body['value'] ?? null)] };
+  if (current === undefined && !(body.type === 'cas' && body['create_if_not_exists'] === true))
+    return { reply: { type: 'error', code: 20, text: `the key ${key} does not exist` } };
+  if (body.type === 'read')
+    return { reply: { type: 'read_ok', value: parseJsonForPrinting(current as string) } };
+  if (body.type !== 'cas')
+    return { reply: { type: 'error', code: 10, text: `a key-value store does not support ${body.type}` } };
+  const from = printJson(body['from'] ?? null);
+  return current === undefined || current === from
+    ? { reply: { type: 'cas_ok' }, write: [key, printJson(body['to'] ?? null)] }
+    : { reply: { type: 'error', code: 22, text: `${key} is ${current}, not ${from}` } };
+}
+
+function linearizableStore(): Service {
+  const values = new Map<string, string>();
+  return (_, body) => {
+    const { reply, write } = execute(body, (key) => values.get(key));
+    if (write) values.set(...write);
+    return reply;
+  };
+}
+
+/** How many versions a read from the sequential store may lag behind. */
+const MAX_STALENESS = 32;
+
+/**
+ * Writes apply to the newest version. Reads may return an older one, but never one older than the node has
+ * already read or written. So there is a total order of all operations that is consistent with each node's
+ * order, but not with real time.
+ */
+function sequentialStore(random: Random): Service {
+  const versionsByKey = new Map<string, { readonly version: number; readonly value: string }[]>();
+  const lastVersion = new Map<string, number>();
+  let newest = 0;
+  const at =
+    (version: number): Read =>
+    (key) =>
+      versionsByKey.get(key)?.findLast((one) => one.version <= version)?.value;
+  return (from, body) => {
+    const oldest = Math.max(lastVersion.get(from) ?? 0, newest - MAX_STALENESS);
+    const version = oldest + random.below(newest - oldest + 1);
+    const old = execute(body, at(version));
+    if (!old.write) {
+      lastVersion.set(from, version);
+      return old.reply;
+    }
+    const { reply, write } = execute(body, at(newest));
+    if (write) {
+      const [key, value] = write;
+      const versions = (versionsByKey.get(key) ?? []).filter(
+        (one, i, all) => i === all.length - 1 || (all[i + 1]?.version ?? 0) > newest - MAX_STALENESS,
+      );
+      versionsByKey.set(key, [...versions, { version: ++newest, value }]);
+    }
+    lastVersion.set(from, newest);
+    return reply;
+  };
+}
+
+const REPLICAS = 5;
+
+/**
+ * Each request goes to a random replica, after one random replica has sent its values to another. Of two
+ * concurrent writes, the one with the larger timestamp is kept.
+ */
+function lastWriteWinsStore(random: Random): Service {
+  const replicas = Array.from(
+    { length: REPLICAS },
+    () => new Map<string, { readonly stamp: number; readonly value: string }>(),
+  );
+  const clocks = replicas.map(() => 0);
+  return (_, body) => {
+    const [sender, receiver, handler] = [
+      random.below(REPLICAS),
+      random.below(REPLICAS),
+      random.below(REPLICAS),
+    ];
+    for (const [key, one] of replicas[sender]!)
+      if (one.stamp > (replicas[receiver]!.get(key)?.stamp ?? -1)) replicas[receiver]!.set(key, one);
+    clocks[receiver] = Math.max(clocks[receiver]!, clocks[sender]!);
+    const { reply, write } = execute(body, (key) => replicas[handler]!.get(key)?.value);
+    if (write) replicas[handler]!.set(write[0], { stamp: ++clocks[handler]!, value: write[1] });
+    return reply;
+  };
+}
+
+function timestamps(): Service {
+  let last = -1;
+  return (_, { type }) =>
+    type === 'ts'
+      ? { type: 'ts_ok', ts: ++last }
+      : { type: 'error', code: 10, text: `lin-tso does not support ${type}` };
+}

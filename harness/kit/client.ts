@@ -1,0 +1,155 @@
+import { request } from 'node:http';
+import type { Key, Operations } from 'knossos-js';
+import { NotApplied, type Call, type Client, type ClientBinding, type Connection } from '../client.ts';
+import { HttpClient, wasConnecting, type HttpRequest } from '../support/http.ts';
+import type { Node } from '../runtime.ts';
+import type { MessageBatch, NodeReport, ReportBatch } from '../system.ts';
+import type { Workload } from '../workload.ts';
+import { NotApplied as Refused } from './kit.ts';
+import { ConnectionRefused } from './sim/request.ts';
+
+/**
+ * How often a client follows a redirect. The node that redirected it may itself have outdated information.
+ */
+const MAX_REDIRECTS = 2;
+
+/**
+ * A client for any protocol on the kit and any workload. It sends `workload.operation` to its node. If the
+ * operation was not applied and the node names the leader, the client tries there. It passes on all other
+ * errors.
+ */
+export function kitClient<Ops extends Operations, Options>(workload: Workload<Ops, Options>): ClientBinding {
+  return {
+    workload: workload.name,
+    definition: workload,
+    open: async (connection) => openClient(workload.name, connection),
+  };
+}
+
+function openClient(workload: string, { node, nodes, process }: Connection): Client<Operations> {
+  const http = new HttpClient();
+  const ask = async (f: string, call: Call): Promise<unknown> => {
+    let at = node;
+    for (let redirects = 0; ; redirects++) {
+      try {
+        return await (at.ask?.(process, f, call.key, call.value, call) ??
+          askByHttp(at, process, f, call, http));
+      } catch (error) {
+        if (error instanceof ConnectionRefused) throw new NotApplied(error.message);
+        if (!(error instanceof Refused)) throw error;
+        const leader = nodes.find(({ name }) => name === error.leader);
+        if (!leader || leader === at || redirects === MAX_REDIRECTS) throw new NotApplied(error.message);
+        at = leader;
+      }
+    }
+  };
+  const methods = new Map<string, (call: Call) => Promise<unknown>>();
+  // Every operation name is accepted. The node rejects those that it does not know.
+  return new Proxy({} as Client<Operations>, {
+    get: (_, f) => {
+      if (f === Symbol.asyncDispose) return () => http[Symbol.asyncDispose]();
+      if (typeof f !== 'string' || f === 'then') return undefined;
+      if (!methods.has(f)) methods.set(f, ask.bind(undefined, `${workload}.${f}`));
+      return methods.get(f);
+    },
+  });
+}
+
+async function askByHttp(
+  node: Node,
+  process: number,
+  f: string,
+  { key, value, signal }: { key: Key; value: unknown; signal: AbortSignal },
+  http?: HttpClient,
+): Promise<unknown> {
+  const address = node.address('client');
+  const content = JSON.stringify({ key, value, process });
+  const { code, body } = http
+    ? await sendOperation(http, { address, path: `/${f}`, body: content, signal })
+    : await sendRequest(`http://${address}/${f}`, { method: 'POST', agent: false, signal }, content);
+  if (code === 200) return body['value'];
+  const error = `${node.name}: ${typeof body['error'] === 'string' ? body['error'] : `HTTP ${code}`}`;
+  if (code === 409) throw new Refused(error, body['leader'] as string | undefined);
+  throw new Error(error);
+}
+
+/** Send an operation that belongs to no workload to this node, without following redirects. */
+export function askOneNode(node: Node, f: string, value: unknown, signal: AbortSignal): Promise<unknown> {
+  return node.ask?.(-1, f, '', value, { signal }) ?? askByHttp(node, -1, f, { key: '', value, signal });
+}
+
+/** The role, term and leader that a node reports. */
+export async function statusOf(
+  node: Node,
+  signal: AbortSignal,
+): Promise<{ readonly role?: string; readonly term?: number; readonly leader?: string }> {
+  if (node.ask) return (await node.ask(-1, 'status', '', undefined, { signal })) as object;
+  const { code, body } = await sendRequest(`http://${node.address('client')}/status`, {
+    agent: false,
+    signal,
+  });
+  if (code !== 200) throw new Error(`${node.name} answered /status with ${code}`);
+  return body;
+}
+
+/** The messages that a node has sent and received since `cursor`. */
+export async function messagesOf(node: Node, cursor: string, signal: AbortSignal): Promise<MessageBatch> {
+  const url = `http://${node.address('client')}/messages?${cursor}`;
+  const { code, body } = await sendRequest(url, { agent: false, signal });
+  const { at, next, events } = body;
+  if (code !== 200 || typeof at !== 'number' || typeof next !== 'string' || !Array.isArray(events))
+    throw new Error(`${node.name} answered /messages with ${code}`);
+  // The events are recorded unchecked. The report validates them when it reads them.
+  return { at, next, events: events as MessageBatch['events'] };
+}
+
+/** What a node has told about itself since `cursor`. */
+export async function reportsOf(node: Node, cursor: string, signal: AbortSignal): Promise<ReportBatch> {
+  if (node.ask) return (await node.ask(-1, 'reports', '', cursor, { signal })) as ReportBatch;
+  const url = `http://${node.address('client')}/reports?${cursor}`;
+  const { code, body } = await sendRequest(url, { agent: false, signal });
+  const { at, next, events } = body;
+  if (code !== 200 || typeof at !== 'number' || typeof next !== 'string' || !Array.isArray(events))
+    throw new Error(`${node.name} answered /reports with ${code}`);
+  return { at, next, events: events as NodeReport[] };
+}
+
+async function sendOperation(http: HttpClient, request: HttpRequest): Promise<Response> {
+  const { status, text } = await http.request(request);
+  try {
+    return { code: status, body: JSON.parse(text) as Response['body'] };
+  } catch (cause) {
+    throw new Error(`the response from ${request.address} is not JSON`, { cause });
+  }
+}
+
+interface Response {
+  readonly code: number;
+  readonly body: Record<string, unknown>;
+}
+
+/** Send one HTTP request. If the connection is refused, the operation was certainly not applied. */
+function sendRequest(
+  url: string,
+  options: { method?: string; agent: false; signal: AbortSignal },
+  content?: string,
+): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    const sent = request(url, options, (response) => {
+      const chunks: Buffer[] = [];
+      response
+        .on('data', (chunk: Buffer) => chunks.push(chunk))
+        .on('error', reject)
+        .on('end', () => {
+          try {
+            const body = JSON.parse(Buffer.concat(chunks).toString('utf8')) as Record<string, unknown>;
+            resolve({ code: response.statusCode ?? 0, body });
+          } catch (cause) {
+            reject(new Error(`the response from ${url} is not JSON`, { cause }));
+          }
+        });
+    });
+    sent.on('error', (error) => reject(wasConnecting(error) ? new NotApplied(error.message) : error));
+    sent.end(content);
+  });
+}

@@ -1,0 +1,147 @@
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
+import { basename, dirname, join, posix, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { sourceOf } from '../support/resolve-packages.ts';
+import type { ImageBuild } from '../runtime.ts';
+
+const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
+const INDEX = fileURLToPath(new URL('./index.ts', import.meta.url));
+const PACKAGE = dirname(findPackageJSON(new URL('./main.ts', import.meta.url)) as string);
+
+export interface KitImage {
+  readonly image: string;
+  readonly build: ImageBuild;
+  /**
+   * The beginning of the command inside the image: the Node binary, the kit's `main.ts` and the protocol's
+   * file.
+   */
+  readonly command: readonly string[];
+}
+
+/** The files that a node needs, on any runtime. */
+export interface KitBundle {
+  /** Path inside the bundle → path on this machine. */
+  readonly files: Readonly<Record<string, string>>;
+  /**
+   * The beginning of the command, with paths relative to the bundle: the Node binary, the kit's `main.ts` and
+   * the protocol's file.
+   */
+  readonly command: readonly string[];
+}
+
+/**
+ * Collect the kit, the protocol's folder, the files that they import from other folders, and the running Node
+ * binary. They keep their relative positions, so that `./kit.ts` and `labrys/kit` resolve as they do here.
+ *
+ * @param packages the npm packages that the protocol imports
+ */
+export function bundleFor(module: string, packages: readonly string[] = []): KitBundle {
+  const folder = dirname(module);
+  const ownPath = relative(PACKAGE, folder);
+  const imagePath = ownPath.startsWith('..') ? `docker/${basename(folder) || 'protocol'}` : ownPath;
+  const [main, index] = [relative(PACKAGE, MAIN), relative(PACKAGE, INDEX)];
+  const protocol = `${imagePath}/${basename(module)}`;
+  return {
+    files: {
+      'package.json': join(PACKAGE, 'package.json'),
+      ...filesOf(folder, imagePath),
+      ...importsOf(module, protocol),
+      [main]: MAIN,
+      ...importsOf(MAIN, main),
+      [index]: INDEX,
+      ...importsOf(INDEX, index),
+      ...packageFiles(packages, module),
+      node: realpathSync(process.execPath),
+    },
+    command: ['node', main, protocol],
+  };
+}
+
+/**
+ * The image of a protocol on the kit, based on plain Debian. Its tag is a hash of its content, so an edited
+ * protocol gets a new image.
+ */
+export function imageFor(name: string, module: string, packages: readonly string[] = []): KitImage {
+  const { files, command } = bundleFor(module, packages);
+  const digest = createHash('sha256').update(process.version);
+  // The version identifies the Node binary, and hashing 100 MB is slow.
+  for (const [path, source] of Object.entries(files).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+    if (path !== 'node') digest.update(path).update(readFileSync(source));
+  return {
+    image: `labrys/kit-${name.toLowerCase().replace(/[^a-z0-9._-]/g, '-')}:${digest.digest('hex').slice(0, 12)}`,
+    build: {
+      context: fileURLToPath(new URL('image', import.meta.url)),
+      bases: ['debian:bookworm-slim'],
+      extra: files,
+    },
+    command: command.map((word) => `/labrys/${word}`),
+  };
+}
+
+/** The sources in a folder and its subfolders, without tests, documentation and installed packages. */
+function filesOf(folder: string, imagePath: string): Record<string, string> {
+  const files: Record<string, string> = {};
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) {
+      if (!entry.name.startsWith('.') && !SKIPPED.has(entry.name))
+        Object.assign(files, filesOf(path, `${imagePath}/${entry.name}`));
+    } else if (/\.(ts|mts|js|mjs|cjs|json)$/.test(entry.name) && !/\.test\.\w+$/.test(entry.name))
+      files[`${imagePath}/${entry.name}`] = path;
+  }
+  return files;
+}
+
+/** The files that `file` imports by relative paths, transitively, by their path inside the image. */
+function importsOf(
+  file: string,
+  imagePath: string,
+  found: Record<string, string> = {},
+): Record<string, string> {
+  for (const [, specifier = ''] of readFileSync(file, 'utf8').matchAll(IMPORT)) {
+    const imported = sourceOf(specifier, pathToFileURL(file).href);
+    const [path, source] = [posix.join(posix.dirname(imagePath), imported), join(dirname(file), imported)];
+    if (found[path] !== undefined || !existsSync(source)) continue;
+    if (path.startsWith('..'))
+      throw new Error(
+        `${file} imports ${specifier}, which is outside of the folders that the image can contain`,
+      );
+    found[path] = source;
+    importsOf(source, path, found);
+  }
+  return found;
+}
+
+/** The modules of npm packages that are installed for `from`, and of their dependencies. */
+function packageFiles(
+  names: readonly string[],
+  from: string,
+  found: Record<string, string> = {},
+): Record<string, string> {
+  for (const name of names) {
+    const manifest = manifestOf(name, from);
+    const path = `node_modules/${name}`;
+    if (found[`${path}/package.json`] !== undefined) continue;
+    Object.assign(found, filesOf(dirname(manifest), path));
+    const { dependencies = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as {
+      readonly dependencies?: Readonly<Record<string, string>>;
+    };
+    packageFiles(Object.keys(dependencies), manifest, found);
+  }
+  return found;
+}
+
+/** The clients of databases are installed in the project. With npx and pnpm, Labrys itself is elsewhere. */
+function manifestOf(name: string, from: string): string {
+  try {
+    return findPackageJSON(name, from) as string;
+  } catch {
+    return findPackageJSON(name, join(process.cwd(), 'x')) as string;
+  }
+}
+
+/** Imports of values by relative paths. */
+const IMPORT = /^(?:import|export)\b(?! type\b)[^'"`;]*['"](\.[^'"]+)['"]/gm;
+const SKIPPED = new Set(['node_modules', 'results', 'fixtures', 'testing']);

@@ -1,0 +1,89 @@
+import { connect } from 'node:net';
+import { Unreachable } from '../kit.ts';
+import { errorOf, isReply } from './invoke.ts';
+import { onLines, parseAddress } from '../../support/sockets.ts';
+import { parseJson } from './parse-json.ts';
+import type { MessageLog } from './message-log.ts';
+
+/**
+ * A connection is closed if a call on it times out and it has received nothing for this long. The next call
+ * opens a new one.
+ */
+const CONNECTION_TIMEOUT_MS = 500;
+const MAX_QUEUED_BYTES = 64 << 20;
+
+export interface Peer {
+  readonly id: string;
+  /** `host:port`. */
+  readonly address: string;
+}
+
+export interface Stream {
+  call(name: string, body: unknown, timeoutMs: number): Promise<unknown>;
+}
+
+/**
+ * A connection to a peer. Many calls can be pending, each as one line of JSON. When the connection breaks,
+ * all of them fail.
+ *
+ * It is closed after half a second without data, because TCP doubles its retransmission timeout each time:
+ * after a partition of ten seconds it could stay silent for ten more. Data in the kernel's send buffer may
+ * still arrive later, in parallel with a new connection's data.
+ */
+export function openStream(from: string, to: Peer, messageLog: MessageLog, onClose: () => void): Stream {
+  const pending = new Map<number, { readonly name: string; readonly settle: (reply: unknown) => void }>();
+  const socket = connect(parseAddress(to.address)).setNoDelay(true).setKeepAlive(true);
+  let lastDataAt = performance.now();
+  let closeReason: string | undefined;
+
+  const close = (reason: string): void => {
+    if (closeReason !== undefined) return;
+    closeReason = reason;
+    onClose();
+    socket.destroy();
+    for (const { settle } of pending.values()) settle({ error: reason, notApplied: false });
+    pending.clear();
+  };
+  socket.on('error', (error) => close(error.message)).on('close', () => close('connection closed'));
+  onLines(
+    socket,
+    (line) => {
+      lastDataAt = performance.now();
+      const frame = parseJson(line);
+      if (!Array.isArray(frame)) return;
+      const [number, reply] = frame as [number, unknown];
+      const call = pending.get(number);
+      if (call === undefined) return;
+      pending.delete(number);
+      messageLog.note('returned', number, to.id, call.name);
+      call.settle(reply);
+    },
+    () => close('it sent a line that is too long'),
+  );
+
+  return {
+    call: (name, body, timeoutMs) =>
+      new Promise((resolve, reject) => {
+        if (closeReason !== undefined) return reject(new Unreachable(closeReason));
+        if (socket.writableLength > MAX_QUEUED_BYTES)
+          return reject(new Unreachable('too many bytes are queued'));
+        if (pending.size === 0) lastDataAt = performance.now();
+        const number = messageLog.nextNumber();
+        const settle = (reply: unknown): void => {
+          clearTimeout(timer);
+          if (!isReply(reply)) reject(new Unreachable(`invalid reply to ${name}`));
+          else if ('ok' in reply) resolve(reply.ok);
+          else reject(errorOf(reply));
+        };
+        const timer = setTimeout(() => {
+          const reason = `no answer to ${name} in ${timeoutMs} ms`;
+          pending.delete(number);
+          reject(new Unreachable(reason));
+          if (performance.now() - lastDataAt > CONNECTION_TIMEOUT_MS) close(reason);
+        }, timeoutMs);
+        pending.set(number, { name, settle });
+        messageLog.note('sent', number, to.id, name, body);
+        socket.write(`${JSON.stringify([number, from, name, body ?? null])}\n`);
+      }),
+  };
+}

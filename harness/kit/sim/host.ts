@@ -1,0 +1,261 @@
+import { copyJson } from '../copy-json.ts';
+import { openJournal } from '../journal.ts';
+import { NotApplied, Unreachable } from '../kit.ts';
+import type { Host, Timer } from '../kit.ts';
+import type { ReportLog } from '../report-log.ts';
+import { stateEvents } from '../state-events.ts';
+import type { Link } from '../../simulation/link.ts';
+import type { Machine } from './machine.ts';
+import type { MessageLog } from './message-log.ts';
+import type { RealTimeRules } from './real-time-rules.ts';
+import { request } from './request.ts';
+
+const CALL_MS = 1_000;
+/** A call that has taken longer than this to arrive counts as late. */
+const LATE_MS = 150;
+const FAILED = 'failed call';
+
+/** The other machines of the simulated cluster, and the links to them. */
+export interface SimCluster {
+  readonly machines: ReadonlyMap<string, Machine>;
+  machine(id: string): Machine;
+  link(from: string, to: string): Link;
+  /** What the node tells about itself. Unlike a real one's, it survives crashes. */
+  reportsOf(id: string): ReportLog;
+  readonly realTimeRules: RealTimeRules;
+  /** Add a line to a node's log. */
+  logLine(id: string, line: object): void;
+  readonly messageLog: MessageLog | undefined;
+  readonly onMessage: ((kind: string, from: string, to: string) => void) | undefined;
+}
+
+/** The {@link Host} of one incarnation of a machine. After a crash it has no effect any more. */
+export function hostOf(machine: Machine, cluster: SimCluster): Host {
+  const { context, id, incarnation, muted } = machine;
+  const isCurrent = (): boolean => machine.incarnation === incarnation;
+  const random = machine.random.fork(`life ${incarnation}`);
+  /** The kernel still sends what a killed process has written. But the process may die before it has written to every peer. */
+  const outlivesCrash = (to: string): boolean => random.fork(`last messages to ${to}`).fraction() < 0.6;
+  /** As in a real process, the monotonic clock begins at 0. */
+  const startedAt = machine.clocks.monotonic();
+  const reports = cluster.reportsOf(id);
+  const { messageLog } = cluster;
+  const recorded = messageLog?.started(id);
+  if (recorded) machine.onCrash(recorded.end);
+  const state = recorded && stateEvents(recorded.now, recorded.add);
+  const logLine = (line: object): void => {
+    const { role, term } = machine.status ?? {};
+    cluster.logLine(id, { time: Math.round(machine.clocks.wall()), node: id, role, term, ...line });
+  };
+  const after = (ms: number, callback: () => void): Timer => {
+    let cancelled = false;
+    const timer = machine.schedule(ms, () => {
+      // It may have become due during a pause.
+      if (!cancelled) machine.runTimer(callback);
+    });
+    return {
+      cancel: () => {
+        cancelled = true;
+        timer.cancel();
+      },
+    };
+  };
+  return {
+    id,
+    peers: [...cluster.machines.keys()].filter((other) => other !== id),
+    random: { fraction: () => random.fraction(), below: (limit) => random.below(limit) },
+    clock: {
+      wall: () => machine.clocks.wall(),
+      monotonic: () => machine.clocks.monotonic() - startedAt,
+      after,
+      sleep: (ms) => new Promise((wake) => void after(ms, wake)),
+    },
+    disk: diskOf(machine, isCurrent),
+    cast: (to, name, body) => {
+      const copy = copyJson(body) ?? null;
+      const target = cluster.machine(to);
+      if (!isCurrent()) return;
+      const sent = messageLog?.sent(id, to, name, body);
+      const link = cluster.link(id, to);
+      link.datagram(
+        () => {
+          if (muted.has(to)) return;
+          sent?.arrived();
+          cluster.onMessage?.(name, id, to);
+          const { node } = target;
+          if (node)
+            target.whenStarted(() => {
+              // A duplicate gets a copy of its own.
+              target.run(() => node.peer[name]?.(copyJson(copy), id));
+              target.messageArrived(name);
+            });
+        },
+        bytesOn(link, copy),
+        context.delays.ofMessage(name, id, to),
+      );
+    },
+    call: (to, name, body, timeoutMs = CALL_MS) =>
+      new Promise((resolve, reject) => {
+        if (!isCurrent()) return;
+        const sentAt = context.now;
+        const timeout = after(timeoutMs, () =>
+          reject(new Unreachable(`no answer to ${name} in ${timeoutMs} ms`)),
+        );
+        const settle = (cause: string, callback: () => void): void => {
+          if (!isCurrent()) return;
+          machine.whenRunning(() => {
+            if (!isCurrent()) return;
+            timeout.cancel();
+            machine.handles = cause;
+            callback();
+          });
+        };
+        const copy = copyJson(body) ?? null;
+        const target = cluster.machine(to);
+        const fail = (error: Error): void => settle(FAILED, () => reject(error));
+        const onBroken = context.withCause(() => fail(new Unreachable(`the connection to ${to} broke`)));
+        const reply = (output: unknown, callback: () => void): void => {
+          const back = cluster.link(to, id);
+          const answer = messageLog?.sent(to, id, replyTo(name), output, { replyTo: sent?.id });
+          const { muted: mutedThere } = target;
+          back.replies.write(
+            () => {
+              if (mutedThere.has(id))
+                return target.muted === mutedThere ? void target.onCrash(onBroken) : onBroken();
+              answer?.arrived();
+              cluster.onMessage?.(replyTo(name), to, id);
+              settle(output === undefined ? FAILED : replyTo(name), callback);
+            },
+            onBroken,
+            bytesOn(back, output),
+            inTime(context.delays.ofMessage(replyTo(name), to, id), sentAt + timeoutMs - context.now),
+          );
+        };
+        const sent = messageLog?.sent(id, to, name, body);
+        const link = cluster.link(id, to);
+        link.calls.write(
+          () => {
+            if (muted.has(to) || (!isCurrent() && !outlivesCrash(to))) return;
+            sent?.arrived();
+            cluster.onMessage?.(lateMs > 0 ? `late ${name}` : name, id, to);
+            request(
+              target,
+              (node) => {
+                target.messageArrived(name);
+                if (lateMs > 0 || context.now - sentAt > LATE_MS) target.handles = `late ${name}`;
+                return node.peer[name]?.(copy, id);
+              },
+              // The caller and the method are compiled against the same message types.
+              (output) => reply(output, () => resolve(output as never)),
+              // A refused connection concerns only this call. The client of the calling node must not
+              // conclude that its operation was not applied.
+              (error) =>
+                reply(undefined, () =>
+                  reject(error instanceof NotApplied ? error : new Unreachable(error.message)),
+                ),
+            );
+          },
+          onBroken,
+          bytesOn(link, copy),
+        );
+        const lateMs = context.delays.ofMessage(name, id, to);
+        const { incarnation: receiver } = target;
+        if (lateMs > 0) link.calls.breakAndDeliverLate(lateMs, () => target.incarnation === receiver);
+      }),
+    report: (status) => {
+      if (!isCurrent()) return;
+      const previous = machine.status;
+      machine.status = status;
+      if (previous?.role !== status.role || previous.term !== status.term) context.roleChanged(id, status);
+      logLine({ ...status });
+      reports.status(status);
+      state?.report(status);
+    },
+    logEnds: (position) => state?.logEnds(position),
+    stores: (key, value) => state?.stores(key, value),
+    applied: (position, entry) => {
+      if (isCurrent()) reports.applied(position, entry);
+    },
+    decided: (subject, value) => {
+      if (isCurrent()) reports.decided(subject, value);
+    },
+    reached: (subject, value) => {
+      if (isCurrent()) reports.add({ reached: subject, value });
+    },
+    serves: (subject) => {
+      const answered = cluster.realTimeRules.serves(subject);
+      return (version) => {
+        const rule = isCurrent() ? answered(version) : undefined;
+        if (rule !== undefined) reports.add({ broken: rule });
+      };
+    },
+    holds: (subject, until) => {
+      const rule = isCurrent() ? cluster.realTimeRules.holds(subject, startedAt + until, machine) : undefined;
+      if (rule !== undefined) reports.add({ broken: rule });
+    },
+    broken: (rule) => {
+      if (isCurrent()) reports.add({ broken: rule });
+    },
+    log: (text) => logLine({ log: text }),
+  };
+}
+
+/** The caller would ignore a reply after its timeout, so a reply that is later than `leftMs` comes shortly before then. */
+const inTime = (lateMs: number, leftMs: number): number =>
+  lateMs <= leftMs ? lateMs : Math.max(0, leftMs * (1 - (lateMs % 1) ** 2));
+
+const replies = new Map<string, string>();
+/** The name of an answer. It is the key of a map, where a new string takes longer to find. */
+function replyTo(name: string): string {
+  return replies.get(name) ?? (replies.set(name, `${name} reply`).get(name) as string);
+}
+
+/** The size of a message, if it matters on this link. */
+const bytesOn = ({ path }: Link, body: unknown): number =>
+  path.shaping.bytesPerSecond === undefined || body === undefined ? 0 : JSON.stringify(body).length;
+
+function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
+  const { disk, context } = machine;
+  /** The callers that wait for a sync, in their order. */
+  const waiting: (() => void)[] = [];
+  /** The kind of the last write, such as `push log after appendEntries`, and its time. */
+  let [kind, writtenAt] = ['', -1];
+  return openJournal({
+    contents: machine.contents,
+    records: [],
+    write: (record) => {
+      if (!isCurrent()) return;
+      const position = disk.records.push(record) - 1;
+      // The rest of a name is usually a key or a number.
+      kind = `${record[0]} ${/^[a-z]*/i.exec(record[1] as string)?.[0]} after ${machine.handles}`;
+      context.onReaction?.('write', kind, machine.id);
+      if (machine.handles.startsWith('late ')) context.onReaction?.('late write', kind, machine.id);
+      if (writtenAt === context.now && machine.mayTearAt(position))
+        context.onReaction?.('further write', kind, machine.id);
+      writtenAt = context.now;
+    },
+    sync: () =>
+      new Promise((done) => {
+        const upTo = disk.records.length;
+        if (upTo === disk.durable) return done();
+        waiting.push(done);
+        const synced = kind;
+        const write = (ms = machine.file?.syncMs() ?? context.delays.ofSync(machine.id)): void =>
+          void machine.schedule(ms, () => {
+            const stalledMs = context.delays.stalledMs(machine.id);
+            if (stalledMs > 0) return write(Math.ceil(stalledMs));
+            if (!machine.sync(upTo) || machine.crashesAt('after-sync')) return;
+            context.onReaction?.('sync', synced, machine.id);
+            machine.handles = 'sync';
+            // A later sync may take less time, because the clock runs faster. The earlier callers still continue first.
+            while (waiting.includes(done)) waiting.shift()?.();
+          });
+        // Messages that are sent before the next event still leave the node, as in a real process, which
+        // reaches its failpoint slightly later.
+        if (!machine.failpoint.point.startsWith('before')) return write();
+        machine.schedule(0, () => {
+          if (!machine.crashesAt('before-append', 'before-sync')) write();
+        });
+      }),
+  });
+}

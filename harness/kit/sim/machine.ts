@@ -1,0 +1,247 @@
+import { Clocks } from '../../simulation/clocks.ts';
+import type { Random } from '../../random.ts';
+import { AT_MESSAGE, MAX_OTHER_MESSAGES, parseFailpoint, type Failpoint } from '../failpoints.ts';
+import { replay, type Contents, type JournalRecord } from '../journal.ts';
+import type { Messages, Node, Status, Timer } from '../kit.ts';
+import type { SimContext } from './context.ts';
+import type { SimulatedJournalFile } from './journal-file.ts';
+import { nodeContext } from '../../simulation/uncaught-errors.ts';
+
+/** A simulated machine. It has a disk and clocks and, while it is up, runs a node. */
+export class Machine {
+  readonly id: string;
+  readonly context: SimContext;
+  readonly random: Random;
+  readonly clocks: Clocks;
+  /** Incremented by each start and crash. Callbacks of an earlier incarnation are dropped. */
+  incarnation = 0;
+  up = false;
+  /** What its node has last begun to handle: the name of a message, or a `request`, `timer`, `sync`, `failed call` or `start`. */
+  handles = 'start';
+  /** The peers that get no more messages from this incarnation. */
+  muted: Set<string> = new Set();
+  status: Status | undefined;
+  node: Node<Messages, Messages> | undefined;
+  /** What its disk held at the last start. */
+  contents: Contents | undefined;
+  /** The records that were written since, and how many of them are synced. */
+  readonly disk: { records: (string | JournalRecord)[]; durable: number } = { records: [], durable: 0 };
+  /** Only in a run with disk faults. Other runs cannot change a synced record, so they skip encoding the journal. */
+  file: SimulatedJournalFile | undefined;
+  /** The armed failpoint. It is disarmed by a restart. */
+  failpoint: Readonly<ReturnType<typeof parseFailpoint>> = parseFailpoint('');
+  /** The kinds of messages that have arrived, and the one at which the node crashes. */
+  readonly #messageKinds = new Set<string>();
+  #awaitedMessage: string | undefined;
+  /** The number of messages of other kinds that have arrived meanwhile. */
+  #otherMessages = 0;
+  /** Messages and timers that became due while the node is paused. */
+  #deferredByPause: (() => void)[] | undefined;
+  /** Those of them that are requests of clients. */
+  readonly #ofClients = new WeakSet<() => void>();
+  /** Messages that arrived before the node's `start` has finished. */
+  #deferredByStart: (() => void)[] | undefined;
+  #crashListeners: (() => void)[] = [];
+  /** Runs code of the current incarnation, see {@link nodeContext}. */
+  #enter: <T>(run: () => T) => T = (run) => run();
+  readonly #make: (machine: Machine) => Node<Messages, Messages>;
+
+  constructor(context: SimContext, id: string, make: (machine: Machine) => Node<Messages, Messages>) {
+    this.context = context;
+    this.id = id;
+    this.clocks = new Clocks(context);
+    this.#make = make;
+    this.random = context.random.fork(`machine ${id}`);
+  }
+
+  get paused(): boolean {
+    return this.#deferredByPause !== undefined;
+  }
+
+  start(): void {
+    if (this.up) return;
+    const records = this.file ? this.file.open() : this.disk.records;
+    if (records === undefined) return;
+    Object.assign(this.disk, { records: [], durable: 0 });
+    this.contents = replay(records, this.file ? undefined : this.contents);
+    this.up = true;
+    this.handles = 'start';
+    this.incarnation++;
+    this.status = undefined;
+    this.failpoint = parseFailpoint('');
+    const { incarnation } = this;
+    this.#enter = nodeContext((error) => this.#crash(error, incarnation));
+    const node = this.#make(this);
+    this.node = node;
+    this.#deferredByStart = [];
+    this.run(
+      () => node.start(),
+      () => {
+        if (this.incarnation === incarnation) this.#startFinished();
+      },
+      () => this.kill(),
+    );
+  }
+
+  /** Whether the record at this position and the one before it are unsynced, and differ in their operation or name. */
+  mayTearAt(position: number): boolean {
+    const { records, durable } = this.disk;
+    const [before, after] = [records[position - 1], records[position]];
+    return position > durable && (before?.[0] !== after?.[0] || before?.[1] !== after?.[1]);
+  }
+
+  /**
+   * Crash as in a power failure. Of the unsynced records, a random prefix survives: often none, and none on a stalled disk. Otherwise it
+   * mostly ends between two different records, such as a snapshot and the truncation of a log.
+   */
+  kill(): void {
+    if (!this.up) return;
+    const { disk } = this;
+    const isStalled = this.context.delays.stalledMs(this.id) > 0;
+    const mayKeep = this.random.below(3) === 0 || isStalled ? 0 : disk.records.length - disk.durable;
+    const tears = Array.from({ length: mayKeep }, (_, i) => disk.durable + i).filter((at) =>
+      this.mayTearAt(at),
+    );
+    const isTorn = tears.length > 0 && this.random.below(4) > 0;
+    disk.records.length = isTorn ? this.random.pick(tears) : disk.durable + this.random.below(mayKeep + 1);
+    this.file?.append(disk.records.slice(disk.durable), { sync: false });
+    this.up = false;
+    this.muted = new Set();
+    this.incarnation++;
+    this.node = undefined;
+    if (this.status?.role === 'leader') this.context.roleChanged(this.id, { role: 'other' });
+    this.status = undefined;
+    this.#deferredByPause = undefined;
+    this.#deferredByStart = undefined;
+    const listeners = this.#crashListeners;
+    this.#crashListeners = [];
+    for (const listener of listeners) listener();
+  }
+
+  /** Make the first `records` records of the journal durable. Returns false if the disk fails, which ends the node. */
+  sync(records: number): boolean {
+    const { disk } = this;
+    const hasFailed =
+      this.file && !this.file.append(disk.records.slice(disk.durable, records), { sync: true });
+    disk.durable = hasFailed ? disk.records.length : Math.max(disk.durable, records);
+    if (hasFailed) this.kill();
+    return !hasFailed;
+  }
+
+  /**
+   * Crash if one of these failpoints is armed, and return whether it did. As in a real process, unsynced
+   * records are in memory until they are appended to the journal file.
+   */
+  crashesAt(...points: readonly Failpoint[]): boolean {
+    const { point, passes } = this.failpoint;
+    if (!points.some((reached) => reached === point)) return false;
+    if (passes > 0) this.failpoint = { point, passes: passes - 1 };
+    else {
+      if (point === 'before-append') this.disk.records.length = this.disk.durable;
+      this.kill();
+    }
+    return passes === 0;
+  }
+
+  /**
+   * Called when the node has begun to handle a message. It crashes with the next event, so what it has sent at once still
+   * leaves it.
+   */
+  messageArrived(name: string): void {
+    this.handles = name;
+    this.#messageKinds.add(name);
+    if (this.failpoint.point !== AT_MESSAGE) {
+      this.#awaitedMessage = undefined;
+      this.#otherMessages = 0;
+      return;
+    }
+    this.#awaitedMessage ??= this.random.pick([...this.#messageKinds]);
+    // A rare kind may not come at all.
+    if (name === this.#awaitedMessage || ++this.#otherMessages >= MAX_OTHER_MESSAGES)
+      this.schedule(0, () => void this.crashesAt(AT_MESSAGE));
+  }
+
+  pause(): void {
+    if (this.up) this.#deferredByPause ??= [];
+  }
+
+  /** A process reads its sockets in no particular order, so a client's request may come before older messages and timers. */
+  resume(): void {
+    const missed = this.#deferredByPause ?? [];
+    const rank = (run: () => void): number => (this.#ofClients.has(run) ? 0 : 1);
+    if (this.random.below(3) > 0) missed.sort((a, b) => rank(a) - rank(b));
+    this.#deferredByPause = undefined;
+    for (const run of missed) this.context.after(0, () => this.whenRunning(run));
+  }
+
+  /** Run `callback` now, or when the node is resumed. Dropped if the node crashes first. */
+  whenRunning(run: () => void, isOfClient = false): void {
+    if (!this.#deferredByPause) return run();
+    const deferred = this.context.withCause(run);
+    this.#deferredByPause.push(deferred);
+    if (isOfClient) this.#ofClients.add(deferred);
+  }
+
+  /** Run `callback` when the node has started and is not paused. */
+  whenStarted(run: () => void, isOfClient = false): void {
+    if (this.#deferredByStart) this.#deferredByStart.push(this.context.withCause(run));
+    else this.whenRunning(run, isOfClient);
+  }
+
+  #startFinished(): void {
+    const deferred = this.#deferredByStart ?? [];
+    this.#deferredByStart = undefined;
+    for (const run of deferred) this.whenRunning(run);
+  }
+
+  /**
+   * Run `callback` after `ms` on this machine's monotonic clock, unless the node crashes first. Delayed while
+   * it is paused.
+   */
+  schedule(ms: number, run: () => void): Timer {
+    const { incarnation } = this;
+    return this.context.after(ms / this.clocks.rate, () =>
+      this.whenRunning(() => {
+        if (this.incarnation === incarnation) run();
+      }),
+    );
+  }
+
+  /** Run the callback of a timer. If it throws, the node crashes, as a real process does. */
+  runTimer(callback: () => void): void {
+    const { incarnation } = this;
+    this.handles = 'timer';
+    try {
+      this.#enter(callback);
+    } catch (error) {
+      this.#crash(error, incarnation);
+    }
+  }
+
+  #crash(error: unknown, incarnation: number): void {
+    this.context.nodeThrew(this.id, error, true);
+    if (this.incarnation === incarnation) this.kill();
+  }
+
+  /** Call `callback` if the node crashes. Returns the function that removes the listener. */
+  onCrash(callback: () => void): () => void {
+    this.#crashListeners.push(callback);
+    return () => {
+      const at = this.#crashListeners.indexOf(callback);
+      if (at >= 0) this.#crashListeners.splice(at, 1);
+    };
+  }
+
+  /** Run code of the node, and record unexpected errors. The callbacks run in a later microtask. */
+  run(code: () => unknown, onResult?: (result: unknown) => void, onError?: (error: Error) => void): void {
+    const fail = (error: unknown): void => {
+      this.context.nodeThrew(this.id, error);
+      onError?.(error as Error);
+    };
+    try {
+      Promise.resolve(this.#enter(code)).then(onResult, fail);
+    } catch (error) {
+      void Promise.resolve(error).then(fail);
+    }
+  }
+}

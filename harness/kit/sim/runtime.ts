@@ -1,0 +1,130 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import type { Blueprint, Cluster, Node, Runtime } from '../../runtime.ts';
+import type { Simulation } from '../../system.ts';
+import { copied } from '../copy-json.ts';
+import type { MakeNode, Messages, Status } from '../kit.ts';
+import { runSimulation } from '../../simulation/loop.ts';
+import { SimulatedJournalFile } from './journal-file.ts';
+import type { Machine } from './machine.ts';
+import { MessageLog } from './message-log.ts';
+import { writeOutput } from '../../simulation/output.ts';
+import { timeOf } from '../../simulation/time.ts';
+import { Timeline } from '../../simulation/timeline.ts';
+import type { NetworkConditions } from '../../simulation/conditions.ts';
+import { World } from './world.ts';
+
+/**
+ * A runtime whose nodes run under virtual time. It implements the same interfaces as the other runtimes, for
+ * the driver, the clients and the faults.
+ */
+export function simulate(
+  seed: number,
+  make: MakeNode<Messages, Messages>,
+  conditions: Partial<NetworkConditions> = {},
+): Simulation {
+  const timeline = new Timeline();
+  const before = copied.elements;
+  const runtime: Runtime = {
+    name: 'sim',
+    capabilities: new Set(['kill', 'pause', 'cut', 'shape', 'clock', 'disk']),
+    mechanisms: {
+      kill: 'the node is discarded, with a part of its unsynced writes',
+      pause: 'no events are delivered to the node',
+      cut: 'the link drops all messages',
+      shape: 'the simulated link',
+      clock: 'the clock that the node reads',
+      disk: 'a file system in memory',
+    },
+    provision: async (blueprint) => {
+      const world = new World({ timeline, seed, nodes: blueprint.nodes, make, conditions });
+      if (blueprint.folder !== '') world.messageLog = new MessageLog(timeline);
+      return clusterOf(world, blueprint);
+    },
+  };
+  return {
+    runtime,
+    time: timeOf(timeline),
+    run: (main) => runSimulation(timeline, main),
+    elements: () => copied.elements - before,
+    outside: (work) => timeline.waitOutside(work),
+  };
+}
+
+function clusterOf(world: World, blueprint: Blueprint): Cluster {
+  for (const machine of world.machines.values()) {
+    if (blueprint.failingDisks)
+      machine.file = new SimulatedJournalFile(world, machine.id, () => machine.clocks.wall());
+    machine.start();
+  }
+  const nodes = [...world.machines.values()].map((machine) => nodeOf(machine, world, blueprint));
+  return {
+    nodes,
+    ...world.asCluster(),
+    watchReactions: (onEvent) => void (world.onReaction = onEvent),
+    watchRoles: (onRole) => {
+      const watcher = (id: string, { role, term }: Status): void => onRole(id, role, term);
+      for (const { id, status } of world.machines.values()) if (status) watcher(id, status);
+      world.roleWatchers.add(watcher);
+      return () => world.roleWatchers.delete(watcher);
+    },
+    [Symbol.asyncDispose]: async () => {
+      for (const machine of world.machines.values()) machine.kill();
+      writeLogs(world, blueprint.folder);
+    },
+  };
+}
+
+function nodeOf(machine: Machine, world: World, blueprint: Blueprint): Node {
+  const { id } = machine;
+  const log = (action: string): void => blueprint.log({ node: id, action });
+  return {
+    name: id,
+    address: (port) => `sim://${id}:${port}`,
+    start: async () => {
+      log('start');
+      machine.start();
+    },
+    kill: async () => {
+      log('kill');
+      machine.kill();
+    },
+    pause: async () => {
+      log('pause');
+      machine.pause();
+    },
+    resume: async () => {
+      log('resume');
+      machine.resume();
+    },
+    state: async () => (machine.up ? (machine.paused ? 'paused' : 'running') : 'dead'),
+    clock: machine.clocks.asNodeClock(id, blueprint.log, () => machine.up),
+    ...(machine.file && { disk: machine.file.disk }),
+    lastLines,
+    mute: (peers) => peers.forEach((peer) => machine.up && machine.muted.add(peer)),
+    ask: (process, f, key, value, call) => world.ask(id, f, key, value, call, process),
+  };
+
+  function lastLines(count = 20): readonly string[] {
+    return (
+      world.nodeLogs
+        .get(id)
+        ?.slice(-count)
+        .map(({ line }) => JSON.stringify(line)) ?? []
+    );
+  }
+}
+
+/** Write the logs and messages of all nodes into the run's folder. */
+function writeLogs(world: World, folder: string): void {
+  if (world.messageLog === undefined) return;
+  for (const [id, lines] of world.nodeLogs)
+    writeOutput(
+      folder,
+      id,
+      lines.map(({ at, line }) => ({ at, stream: 'stdout', text: `${JSON.stringify(line)}\n` })),
+    );
+  // The fastest level leaves a fifth of the size.
+  writeFileSync(join(folder, 'messages.jsonl.gz'), gzipSync(world.messageLog.toJsonLines(), { level: 1 }));
+}

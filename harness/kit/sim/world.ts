@@ -1,0 +1,177 @@
+import { isMistake } from '../../errors.ts';
+import type { Random } from '../../random.ts';
+import { CLIENTS } from '../../runtime.ts';
+import { copyJson } from '../copy-json.ts';
+import { parseFailpoint } from '../failpoints.ts';
+import { NotApplied, Unreachable, type Key, type MakeNode, type Messages, type Status } from '../kit.ts';
+import { clientMethod } from '../method.ts';
+import { ReportLog } from '../report-log.ts';
+import { hostOf, type SimCluster } from './host.ts';
+import { SimulatedNetwork } from '../../simulation/network.ts';
+import { Machine } from './machine.ts';
+import type { MessageLog } from './message-log.ts';
+import { RealTimeRules } from './real-time-rules.ts';
+import { ConnectionRefused, request } from './request.ts';
+import type { SimContext } from './context.ts';
+import type { Timeline } from '../../simulation/timeline.ts';
+import type { NetworkConditions } from '../../simulation/conditions.ts';
+
+/** How often a client's connection retransmits while its link is cut. */
+const RETRY_MS = 25;
+/** A request's signal is watched only after this time. Most are answered sooner, and to create a signal costs as much as a message. */
+const WATCH_SIGNAL_MS = 250;
+
+type Abortable = { readonly signal: AbortSignal };
+type ClientLink = Readonly<Record<'from' | 'to', string>>;
+
+/** What the report calls the answer to a client that is this error. */
+const nameOf = (error: Error): string =>
+  error instanceof ConnectionRefused
+    ? 'connection refused'
+    : error instanceof NotApplied
+      ? 'refusal'
+      : 'error';
+
+export interface WorldOptions {
+  readonly timeline: Timeline;
+  readonly seed: number;
+  readonly nodes: readonly string[];
+  readonly make: MakeNode<Messages, Messages>;
+  /** Overrides of the conditions that the seed chooses. */
+  readonly conditions?: Partial<NetworkConditions>;
+}
+
+/** A simulated cluster whose machines run nodes of the kit. */
+export class World extends SimulatedNetwork implements SimContext, SimCluster {
+  readonly machines: ReadonlyMap<string, Machine>;
+  /** Unexpected errors that nodes threw. */
+  readonly nodeErrors: string[] = [];
+  /** The log lines of each node, with their virtual times. */
+  readonly nodeLogs: ReadonlyMap<string, { readonly at: number; readonly line: object }[]>;
+  /** Absent if nobody will read it. */
+  messageLog: MessageLog | undefined;
+  onReaction: SimContext['onReaction'];
+  readonly realTimeRules: RealTimeRules = new RealTimeRules();
+  readonly #reports: ReadonlyMap<string, ReportLog>;
+  /** Called for each change of a node's role. */
+  readonly roleWatchers: Set<(id: string, status: Status) => void> = new Set();
+  readonly #clientRandom: Random;
+
+  constructor({ timeline, seed, nodes, make, conditions }: WorldOptions) {
+    super(timeline, seed, conditions);
+    this.#clientRandom = this.random.fork('clients');
+    this.nodeLogs = new Map(nodes.map((id) => [id, []]));
+    this.#reports = new Map(nodes.map((id) => [id, new ReportLog(id, () => timeline.now)]));
+    this.machines = new Map(
+      nodes.map((id) => [id, new Machine(this, id, (machine) => make(hostOf(machine, this)))]),
+    );
+  }
+
+  withCause(callback: () => void): () => void {
+    const { cause } = this.timeline;
+    return () => {
+      this.timeline.cause = cause;
+      callback();
+    };
+  }
+
+  machine(id: string): Machine {
+    const machine = this.machines.get(id);
+    if (!machine) throw new RangeError(`there is no node ${id}`);
+    return machine;
+  }
+
+  /**
+   * Send a client's request to a node: an operation, or `status`. `failpoint` arms a failpoint instead, and
+   * `reports` returns what the node has told about itself. Rejects as a socket would. With the process number
+   * of a `client`, the request and its answer are recorded.
+   */
+  ask(node: string, f: string, key: Key, value: unknown, call?: Abortable, client = -1): Promise<unknown> {
+    const machine = this.machine(node);
+    // These are no messages to the node.
+    if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = parseFailpoint(value as string)));
+    if (f === 'reports') return Promise.resolve(this.reportsOf(node).collect(value as string));
+    const argument = copyJson(value) ?? null;
+    return new Promise((resolve, reject) => {
+      let signal: AbortSignal | undefined;
+      const onAbort = (): void => reject(signal?.reason as Error);
+      const watch = this.after(WATCH_SIGNAL_MS, () => {
+        signal = call?.signal;
+        if (signal?.aborted) onAbort();
+        else signal?.addEventListener('abort', onAbort);
+      });
+      const asked =
+        client < 0 ? undefined : this.messageLog?.sent(CLIENTS, node, 'request', null, { client });
+      const reply = (name: string, settle: () => void): void => {
+        const answer =
+          asked && this.messageLog?.sent(node, CLIENTS, name, null, { client, replyTo: asked.id });
+        this.#deliverOnClientLink({ from: node, to: CLIENTS }, call, () => {
+          answer?.arrived();
+          watch.cancel();
+          signal?.removeEventListener('abort', onAbort);
+          settle();
+        });
+      };
+      this.#deliverOnClientLink({ from: CLIENTS, to: node }, call, () => {
+        asked?.arrived();
+        request(
+          machine,
+          (target) => {
+            if (f === 'status') return { id: node, ...machine.status };
+            const method = clientMethod(target, f);
+            if (!method) throw new Unreachable(`no operation ${f}`);
+            machine.handles = 'request';
+            return method(argument, key);
+          },
+          (output) => {
+            if (client >= 0) this.onReaction?.('answer', `${f} after ${machine.handles}`, node);
+            reply('answer', () => resolve(output));
+          },
+          (error) => reply(nameOf(error), () => reject(error)),
+          client >= 0,
+        );
+      });
+    });
+  }
+
+  /**
+   * Deliver a message between a client and a node. It is retransmitted while the link is cut, until the
+   * client gives up.
+   */
+  #deliverOnClientLink({ from, to }: ClientLink, call: Abortable | undefined, deliver: () => void): void {
+    const link = this.link(from, to);
+    const outcome = link.path.transmit(this.now, 0);
+    let lost = outcome.lost || outcome.corrupted;
+    const arrive = (): void => {
+      if (link.carries && !lost) return deliver();
+      lost = false;
+      if (call?.signal.aborted !== true) this.after(RETRY_MS, arrive);
+    };
+    this.after(this.#clientDelay() + outcome.delayMs, arrive);
+  }
+
+  roleChanged(id: string, status: Status): void {
+    for (const watch of this.roleWatchers) watch(id, status);
+  }
+
+  logLine(id: string, line: object): void {
+    this.nodeLogs.get(id)?.push({ at: this.now, line });
+  }
+
+  reportsOf(id: string): ReportLog {
+    return this.#reports.get(id) as ReportLog;
+  }
+
+  nodeThrew(id: string, error: unknown, uncaught = false): void {
+    if (!uncaught && (error instanceof NotApplied || error instanceof Unreachable)) return;
+    // Any other error that a request throws means that its outcome is unknown.
+    if (uncaught || isMistake(error)) this.reportsOf(id).error(error);
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    this.nodeErrors.push(`${id}: ${text}`);
+    this.logLine(id, { node: id, error: text });
+  }
+
+  #clientDelay(): number {
+    return 0.2 + this.#clientRandom.fraction();
+  }
+}

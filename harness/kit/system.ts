@@ -1,0 +1,184 @@
+/// <reference types="node" preserve="true" />
+import { fileURLToPath } from 'node:url';
+import type { ClientBinding } from '../client.ts';
+import { cacheCompiledCode } from '../support/compile-cache.ts';
+import { UsageError } from '../errors.ts';
+import type { Node } from '../runtime.ts';
+import type { SystemContext, Leader, Membership, Roles, Settings, System, SystemOption } from '../system.ts';
+import { usesImages } from '../settings.ts';
+import { deadline } from '../time.ts';
+import { messagesOf, reportsOf, statusOf } from './client.ts';
+import { AT_MESSAGE, FAILPOINTS } from './failpoints.ts';
+import { bundleFor, imageFor } from './image.ts';
+import type { MakeNode, Messages, Protocol, ProtocolSettings } from './kit.ts';
+import { FAILPOINT_FILE } from './real/failpoint.ts';
+import type { NodeConfig } from './real/serve.ts';
+import { simulate } from './sim/runtime.ts';
+
+export { askOneNode, kitClient } from './client.ts';
+
+/** A protocol on the kit, with everything that the harness needs to know about it. */
+export interface KitSystem<M extends Messages, Ops extends Messages> {
+  readonly name: string;
+  readonly about?: string;
+  /** The protocol's file: `new URL('./raft.ts', import.meta.url)`. Its default export makes the nodes. */
+  readonly module: URL;
+  /** The default export of {@link module}. Simulated nodes run in this process. */
+  readonly protocol: Protocol<M, Ops>;
+  /** The npm packages that the nodes import. */
+  readonly nodePackages?: readonly string[];
+  /** The default number of nodes. Default 3. */
+  readonly size?: number;
+  /** The least number of nodes with which it works. */
+  readonly minNodes?: NonNullable<System['minNodes']>;
+  /** It elects a leader. A run begins when a node reports the role `leader`. */
+  readonly hasLeader?: boolean;
+  /** A term has at most one leader, so two are a violation. The term is that of the reported {@link Status}. */
+  readonly oneLeaderPerTerm?: true;
+  /** See {@link System.fixedLeader}. */
+  readonly fixedLeader?: true;
+  /**
+   * Further roles that faults can target, besides the leader: their name on the command line, and the role
+   * that a node reports.
+   */
+  readonly roles?: Readonly<Record<string, string>>;
+  /** How members are added and removed, if the protocol supports it. */
+  readonly membership?: Membership;
+  readonly clients: readonly ClientBinding[];
+  readonly swarmWorkloads?: NonNullable<System['swarmWorkloads']>;
+  readonly intolerantOf?: NonNullable<System['intolerantOf']>;
+  readonly monotonicLeases?: true;
+  readonly limits?: NonNullable<System['limits']>;
+  /** Options for workloads of which its clients support only a part. */
+  readonly workloads?: NonNullable<System['workloads']>;
+  /** See {@link System.specification}. A node records an event with `host.log(JSON.stringify(event))`. */
+  readonly specification?: NonNullable<System['specification']>;
+  readonly options?: Readonly<Record<string, SystemOption>>;
+  readonly bugs?: Readonly<Record<string, string>>;
+}
+
+/** A node that does not answer a status request within this time is skipped. */
+const STATUS_MS = 500;
+/** Much longer than any election, and shorter than the limit of a setup. */
+const ELECTION_S = 20;
+const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
+
+/** Make a {@link System} from a protocol on the kit. */
+export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSystem<M, Ops>): System {
+  const module = fileURLToPath(kit.module);
+  // Only nodes of this protocol exchange these messages, so their types do not matter here.
+  const protocol = kit.protocol as unknown as Protocol;
+  /** The protocol checks its options before it makes a node. */
+  const make = ({ options, bug }: Settings): MakeNode<Messages, Messages> => {
+    try {
+      return protocol({ options, bug });
+    } catch (error) {
+      throw new UsageError(`${kit.name}: ${(error as Error).message}`, { cause: error });
+    }
+  };
+  const system: System = {
+    name: kit.name,
+    ...(kit.about === undefined ? {} : { about: kit.about }),
+    size: kit.size ?? 3,
+    minNodes(settings) {
+      make(settings); // reject invalid options before the run starts, on every runtime
+      return kit.minNodes?.(settings) ?? 1;
+    },
+    ports: { client: 7001, peer: 7000 },
+    options: kit.options ?? {},
+    bugs: kit.bugs ?? {},
+    clients: kit.clients,
+
+    recipe(self, members, settings) {
+      const config: NodeConfig & ProtocolSettings = {
+        id: self.name,
+        members: Object.fromEntries(members.map((member) => [member.name, member.address('peer')])),
+        client: self.address('client'),
+        folder: self.data,
+        options: settings.options,
+        bug: settings.bug,
+      };
+      const json = JSON.stringify(config);
+      if (settings.runtime === 'ssh') {
+        const { command, files } = bundleFor(module, kit.nodePackages);
+        return { command: [...command.map((word) => `${self.uploadDir}/${word}`), json], upload: files };
+      }
+      if (!usesImages(settings.runtime))
+        return { command: [process.execPath, MAIN, module, json], env: cacheCompiledCode() };
+      const { command, image, build } = imageFor(kit.name, module, kit.nodePackages);
+      return { command: [...command, json], image, build };
+    },
+
+    async ready(node, { time, signal }) {
+      using timeout = deadline(time, STATUS_MS, signal);
+      await statusOf(node, timeout.signal);
+    },
+
+    // Simulated nodes have no message log of their own: the simulation records all messages.
+    messages: (node, cursor, { signal }) => messagesOf(node, cursor, signal),
+    async reports(node, cursor, { signal }) {
+      const { events, ...batch } = await reportsOf(node, cursor, signal);
+      return {
+        ...batch,
+        events: kit.oneLeaderPerTerm ? events : events.filter((event) => !('leaderOf' in event)),
+      };
+    },
+    failpoints: {
+      names: FAILPOINTS,
+      atMessage: AT_MESSAGE,
+      arm: async (node, name, { passes = 0, signal }) => {
+        const failpoint = passes === 0 ? name : `${name} ${passes}`;
+        if (node.ask) return void (await node.ask(-1, 'failpoint', '', failpoint, { signal }));
+        if (node.write === undefined) throw new Error(`no file can be written into ${node.name}`);
+        await node.write({ [FAILPOINT_FILE]: failpoint });
+      },
+    },
+
+    simulation: (seed, settings) => simulate(seed, make(settings)),
+    ...(kit.workloads && { workloads: kit.workloads }),
+    ...(kit.swarmWorkloads && { swarmWorkloads: kit.swarmWorkloads }),
+    ...(kit.intolerantOf && { intolerantOf: kit.intolerantOf }),
+    ...(kit.monotonicLeases && { monotonicLeases: true }),
+    ...(kit.limits && { limits: kit.limits }),
+    ...(kit.specification && { specification: kit.specification }),
+    ...(kit.roles && { roles: rolesFrom(kit.roles) }),
+    ...(kit.membership && { membership: kit.membership }),
+    ...(kit.fixedLeader && { fixedLeader: true }),
+  };
+  return kit.hasLeader ? { ...system, leaders: reportedLeaders, setup: waitForLeader } : system;
+}
+
+function rolesFrom(roles: Readonly<Record<string, string>>): Roles {
+  return {
+    names: Object.keys(roles),
+    async of(node, { time, signal }) {
+      using timeout = deadline(time, STATUS_MS, signal);
+      const { role } = await statusOf(node, timeout.signal);
+      return Object.keys(roles).find((name) => roles[name] === role);
+    },
+  };
+}
+
+/** The nodes that report the role `leader`. Several may do so at once. */
+async function reportedLeaders(
+  nodes: readonly Node[],
+  { time, signal }: SystemContext,
+): Promise<readonly Leader[]> {
+  using timeout = deadline(time, STATUS_MS, signal);
+  const statuses = await Promise.allSettled(
+    nodes.map(async (node) => ({ node: node.name, ...(await statusOf(node, timeout.signal)) })),
+  );
+  return statuses
+    .filter((result) => result.status === 'fulfilled')
+    .filter(({ value }) => value.role === 'leader')
+    .map(({ value: { node, term } }): Leader => (term === undefined ? { node } : { node, term }));
+}
+
+/** Resolves after {@link ELECTION_S} without a leader: what clients see then is for the verdict to say. */
+async function waitForLeader(nodes: readonly Node[], context: SystemContext): Promise<void> {
+  const end = context.time.now() + ELECTION_S * 1e9;
+  // Many nodes on one machine need its processors for the election.
+  const pollMs = nodes.length > 10 ? 10 * nodes.length : 20;
+  while ((await reportedLeaders(nodes, context)).length === 0 && context.time.now() < end)
+    await context.time.sleep(pollMs, context.signal);
+}

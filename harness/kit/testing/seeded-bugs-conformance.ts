@@ -1,0 +1,72 @@
+import { describe, expect, test } from 'vitest';
+import type { System } from '../../system.ts';
+import type { BugCatalog } from '../../../docker/seeded-bugs.ts';
+import { simulatedTrial, type TrialResult } from './simulated-trial.ts';
+
+/** A reproduction must show its bug with at least one of this many seeds. */
+const SEEDS = 12;
+/** Trials without a time of their own last for a minute. Several seeds in this time find the same bugs at half the cost. */
+const SHORT_TIME = '20s';
+/** A short time for the trials of the correct protocol. `npm run calibrate` runs them in full, with five seeds. */
+const CLEAN_TIME = '15s';
+/** `npm test` runs one trial of each kind, `npm test -- all` runs all of them. */
+const isQuick = process.env['LABRYS_TESTS'] === 'quick';
+const leftOut = '(skipped: `npm test -- all` runs it)';
+/** On a busy machine a simulated minute takes several seconds. */
+const TIMEOUT_MS = 120_000;
+
+/**
+ * Check a protocol's catalog in the simulation: each bug and flaw is found as one of the anomalies that it is
+ * known to cause, and the correct protocol passes.
+ */
+export function seededBugsConformance(system: System, catalog: BugCatalog): void {
+  const { name } = system;
+  const { bugs, flaws = {}, clean } = catalog;
+
+  describe(`the seeded bugs of ${name}`, () => {
+    test('include every bug that the system offers', () => {
+      expect(Object.keys(bugs).toSorted()).toEqual(Object.keys(system.bugs ?? {}).toSorted());
+    });
+
+    const reproductions = Object.keys({ ...bugs, ...flaws });
+    const trials = clean.map((trial) => [JSON.stringify(trial), trial] as const);
+    if (isQuick) {
+      test.skip.each(reproductions.splice(1))(`%s is found ${leftOut}`, () => expect.unreachable());
+      test.skip.each(trials.splice(1))(`the correct protocol passes %s ${leftOut}`, () =>
+        expect.unreachable(),
+      );
+    }
+
+    test.each(reproductions)('%s is found', { timeout: TIMEOUT_MS }, async (reproduction) => {
+      const { shows, ...trial } = { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
+      const bug = Object.hasOwn(bugs, reproduction) ? reproduction : undefined;
+      for (let seed = 1; seed <= SEEDS; seed++) {
+        const short = { time: SHORT_TIME, ...trial };
+        const { verdicts, kinds } = await simulatedTrial(name, short, seed, bug);
+        if (!verdicts.some(({ valid }) => valid === false)) continue;
+        expect({ seed, kinds, expected: kinds.some((kind) => shows.includes(kind)) }).toMatchObject({
+          expected: true,
+        });
+        return;
+      }
+      expect.unreachable(`not found with ${SEEDS} seeds`);
+    });
+
+    test.each(trials)('the correct protocol passes %s', { timeout: TIMEOUT_MS }, async (_, trial) => {
+      const short = { ...trial, time: CLEAN_TIME };
+      let result = await simulatedTrial(name, short, 1);
+      // With some seeds a scenario finds no opportunity, for example because another node leads.
+      for (let seed = 2; seed <= 4 && isOnlyWithoutEvidence(result); seed++)
+        result = await simulatedTrial(name, short, seed);
+      const { verdicts, missingEvidence, nodeErrors } = result;
+      expect({
+        verdicts: verdicts.filter(({ valid }) => valid !== true),
+        missingEvidence,
+        nodeErrors,
+      }).toEqual({ verdicts: [], missingEvidence: [], nodeErrors: [] });
+    });
+  });
+}
+
+const isOnlyWithoutEvidence = ({ verdicts, violations, missingEvidence }: TrialResult): boolean =>
+  missingEvidence.length > 0 && violations.length === 0 && verdicts.every(({ valid }) => valid === true);

@@ -1,0 +1,101 @@
+import { aligned, codeBlock, reportInMarkdown, TITLES } from './messages.ts';
+import type { Notice } from './notices.ts';
+import { request, variable, type Environment, type Send } from './services.ts';
+import { sha256 } from '../../support/sha256.ts';
+
+/** The fields that are used. See https://docs.github.com/rest/issues/issues. */
+interface Issue {
+  readonly number: number;
+  readonly state: 'open' | 'closed';
+  readonly state_reason?: string | null;
+  readonly body?: string | null;
+  readonly labels: readonly unknown[];
+}
+
+const LABEL = 'labrys';
+const PER_PAGE = 100;
+
+/** An issue begins with the hashes of its signature, and of the last notice that it has received. */
+const MARKER = /^<!-- labrys (\w+) (\w+) -->/;
+const hash = (text: string): string => sha256(text).slice(0, 16);
+
+/**
+ * Keeps one issue for each signature: opens it, comments on it, closes it and reopens it. The issues hold all state, so sending
+ * the same notices again changes nothing, and what one night could not send the next one does.
+ */
+export function github(env: Environment, print: (line: string) => void): Send {
+  const token = variable(env, 'GITHUB_TOKEN', /^[!-~]+$/, 'a token that may write issues');
+  const repository = variable(env, 'GITHUB_REPOSITORY', /^[\w.-]+\/[\w.-]+$/, 'owner/name');
+  const server = env['GITHUB_API_URL']
+    ? variable(env, 'GITHUB_API_URL', /^https?:\/\/[^@]+$/, 'a URL without a password')
+    : 'https://api.github.com';
+  const api = `${server}/repos/${repository}/issues`;
+  const web = `${env['GITHUB_SERVER_URL'] || 'https://github.com'}/${repository}`;
+  const headers = { authorization: `Bearer ${token}`, accept: 'application/vnd.github+json' };
+  const call = async <T>(method: string, path: string, body?: object): Promise<T> =>
+    JSON.parse(await request(method, `${api}${path}`, body, headers)) as T;
+
+  async function open(notice: Notice, marker: string): Promise<void> {
+    const { number, labels } = await call<Issue>('POST', '', {
+      // Titles can mention people and issues, too. They may have 256 characters.
+      title: notice.signature.replaceAll(/[@#]/g, '$&\u200B').slice(0, 250).toWellFormed(),
+      body: `${marker}\n\n${textOf(notice, web, true)}`,
+      labels: [LABEL],
+    });
+    print(`GitHub: opened issue ${number}, ${notice.signature}`);
+    if (labels.length === 0)
+      throw new Error(
+        `the token may not set the label "${LABEL}", by which issue ${number} would be found again`,
+      );
+    // Unlike the request above, this one ignores those who cannot be assigned. Teams cannot.
+    const assignees = notice.owners.filter((owner) => !owner.includes('/'));
+    if (assignees.length > 0) await call('POST', `/${number}/assignees`, { assignees });
+  }
+
+  async function update({ number, state, body }: Issue, notice: Notice, marker: string): Promise<void> {
+    const next = notice.kind === 'fixed' ? 'closed' : 'open';
+    await call('POST', `/${number}/comments`, { body: textOf(notice, web, state === 'closed') });
+    await call('PATCH', `/${number}`, { state: next, body: body?.replace(MARKER, marker) });
+    const done = next === state ? 'commented on' : next === 'open' ? 'reopened' : 'closed';
+    print(`GitHub: ${done} issue ${number}, ${notice.signature}`);
+  }
+
+  async function send(notice: Notice, issues: readonly Issue[]): Promise<void> {
+    const id = hash(notice.signature);
+    const marker = `<!-- labrys ${id} ${hash(`${notice.kind === 'fixed'} ${notice.run}`)} -->`;
+    const issue = issues.find(({ body }) => MARKER.exec(body ?? '')?.[1] === id);
+    if (issue === undefined) return notice.kind === 'fixed' ? undefined : open(notice, marker);
+    // A person has decided against it.
+    const isDismissed = issue.state_reason === 'not_planned' || issue.state_reason === 'duplicate';
+    const staysClosed = issue.state === 'closed' && (notice.kind === 'fixed' || isDismissed);
+    if (!staysClosed && !issue.body?.startsWith(marker)) await update(issue, notice, marker);
+  }
+
+  return async (notices) => {
+    const issues: Issue[] = [];
+    for (let page = 1; issues.length === (page - 1) * PER_PAGE; page++)
+      issues.push(
+        ...(await call<Issue[]>('GET', `?labels=${LABEL}&state=all&per_page=${PER_PAGE}&page=${page}`)),
+      );
+    // An issue that cannot be written does not hold up the others.
+    let failure: Error | undefined;
+    for (const notice of notices) await send(notice, issues).catch((error: Error) => (failure ??= error));
+    if (failure !== undefined) throw failure;
+  };
+}
+
+/** Text from nodes and commits is in code blocks only. `isFull`: with the owners and the origin. */
+function textOf(
+  { kind, owners, facts, origin, range, reproduce, report }: Notice,
+  web: string,
+  isFull: boolean,
+): string {
+  const mentions = isFull ? owners.map((owner) => `@${owner}`) : [];
+  return [
+    `**${TITLES[kind]}.**${mentions.length > 0 ? ` Owner: ${mentions.join(', ')}` : ''}`,
+    codeBlock(aligned([...facts, ...(isFull ? origin : [])])),
+    ...(reproduce === undefined ? [] : ['Reproduce:', codeBlock(reproduce)]),
+    reportInMarkdown(report),
+    ...(range === undefined ? [] : [`[Commits](${web}/compare/${range.replace('..', '...')})`]),
+  ].join('\n\n');
+}

@@ -1,0 +1,156 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { escapeControls } from 'knossos-js/results';
+import { LabrysError, UsageError } from '../../errors.ts';
+import { timeInName } from '../../plan/run-id.ts';
+import { registerRun } from '../../provision/run-registry.ts';
+import { formatName } from '../../report/format.ts';
+import { nightInMarkdown } from '../../report/nights/markdown.ts';
+import type { Campaign } from '../../report/nights/nights.ts';
+import type { TrendLine } from '../../report/nights/trend.ts';
+import { displayPath } from '../../support/source-location.ts';
+import { readConfig } from '../../plan/load-config.ts';
+import { asOneLine } from '../run-test.ts';
+import { email } from './email.ts';
+import { github } from './github.ts';
+import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } from './messages.ts';
+import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';
+import { redacted, SECRETS, type Environment, type Send } from './services.ts';
+import { slack } from './slack.ts';
+
+export interface NotifyOptions {
+  readonly notify?: string;
+  readonly onChange?: string;
+  readonly reportUrl?: string;
+  readonly results?: string;
+  readonly config?: string;
+  readonly shard?: string;
+}
+
+/**
+ * Tells people the result of a night, and what earlier nights could not send. Resolves to false if that failed, after printing why.
+ * `amend` receives the lines whose {@link TrendLine.unsent} has changed.
+ */
+export type Notify = (campaign: Campaign, amend?: (line: TrendLine) => void) => Promise<boolean>;
+
+const SERVICES = new Map<string, (env: Environment, print: (line: string) => void) => Send>([
+  ['github', github],
+  ['slack', slack],
+  ['email', email],
+]);
+
+const print = (line: string): void => void process.stderr.write(`${escapeControls(line)}\n`);
+
+/**
+ * Run a night or a merge with the notifications of its options. Throws a {@link UsageError} before it begins if they are wrong, or
+ * if a token is missing. If the night throws, people are told that it could not run.
+ */
+export async function withNotifications(
+  options: NotifyOptions,
+  night: (notify?: Notify) => Promise<number>,
+): Promise<number> {
+  const { notify, onChange, shard } = options;
+  if (notify === undefined && onChange === undefined) return night();
+  if (shard !== undefined)
+    throw new UsageError('a shard cannot notify, because it has only a part of the results', {
+      hint: 'Give --notify and --on-change to `labrys merge`.',
+    });
+  const names = [...new Set(notify?.split(','))];
+  const services = names.map((name): readonly [string, Send] => {
+    const service = SERVICES.get(name);
+    if (service === undefined)
+      throw new UsageError(`--notify ${name}: there is no such service`, {
+        hint: `Available: ${[...SERVICES.keys()].join(', ')}. --on-change runs a command of your own.`,
+      });
+    return [`--notify ${name}`, service(process.env, print)];
+  });
+  const secrets = Object.fromEntries(
+    names.map((name) => SECRETS[name] as string).map((name) => [name, process.env[name]]),
+  );
+  /** Resolves to the names of those that failed. */
+  const send = async (
+    noticesFor: (name: string) => readonly Notice[],
+    summary: string,
+  ): Promise<string[]> => {
+    Object.assign(process.env, secrets);
+    const own = onChange === undefined ? [] : [['--on-change', command(onChange, summary)] as const];
+    const failed: string[] = [];
+    for (const [name, service] of [...services, ...own])
+      await service(noticesFor(name)).catch(({ message, cause }: Error) => {
+        const problem = redacted(`${message}${cause instanceof Error ? `: ${cause.message}` : ''}`, secrets);
+        print(`${name} failed: ${formatName(problem, 400)}`);
+        failed.push(name);
+      });
+    return failed;
+  };
+  let addresses: Addresses = { owners: {}, locate: locator(options) };
+  const tell: Notify = async (campaign, amend) => {
+    const [notices, earlier] = [noticesOf(campaign, addresses), unsentOf(campaign, addresses)];
+    const owed = (name: string): Notice[] =>
+      earlier.flatMap(([line, ofLine]) => (line.unsent?.includes(name) ? ofLine : []));
+    const failed = await send((name) => [...owed(name), ...notices], nightInMarkdown(campaign));
+    // GitHub catches up by the state of its issues, and tests that cannot run are reported each night.
+    const unsent = failed.filter((name) => name !== '--notify github');
+    const changed = new Set(notices.flatMap(({ isChange, run }) => (isChange ? run : [])));
+    for (const [line] of earlier)
+      amend?.({ ...line, unsent: unsent.filter((name) => line.unsent?.includes(name)) });
+    for (const { line } of campaign.states)
+      if (unsent.length > 0 && changed.has(line.run)) amend?.({ ...line, unsent });
+    return failed.length === 0;
+  };
+  // The tests do not inherit them, because a node may write its environment to its log.
+  for (const name of Object.keys(secrets)) delete process.env[name];
+  try {
+    addresses = { ...addresses, owners: (await readConfig(options.config)).owners ?? {} };
+    return await night(tell);
+  } catch (error) {
+    const problem = asOneLine(
+      (error as Error).message,
+      error instanceof LabrysError ? error.hint : undefined,
+    );
+    const now = timeInName(new Date());
+    await send(() => [aboutTests('could-not-run', [problem], now, addresses)], '');
+    throw error;
+  }
+}
+
+/** Where people find the results: at `--report-url`, on the CI server, or in the folder. */
+function locator({ reportUrl, results = 'results' }: NotifyOptions): Addresses['locate'] {
+  const { GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_RUN_ID, CI_JOB_URL } = process.env;
+  if (reportUrl !== undefined && !isUrl(reportUrl))
+    throw new UsageError(`--report-url ${reportUrl}: should begin with https:// or http://`);
+  return (path) => {
+    const file = displayPath(join(results, path));
+    if (reportUrl !== undefined) return `${reportUrl.replace(/\/$/, '')}/${path}`;
+    // GitHub has no URL for a file in an artifact.
+    if (GITHUB_RUN_ID)
+      return `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}#artifacts`;
+    return CI_JOB_URL ? `${CI_JOB_URL}/artifacts/file/${file}` : file;
+  };
+}
+
+/** Runs the user's command after a change. Text from nodes reaches it as data: on stdin, and in a file. */
+function command(line: string, summary: string): Send {
+  return async (notices) => {
+    const messages = messagesOf(notices);
+    if (messages.length === 0) return;
+    await using scratch = await registerRun({ run: 'labrys-nightly', folders: [] });
+    const file = join(scratch.folder, 'notices.json');
+    writeFileSync(file, JSON.stringify(notices));
+    const changes = messages.flatMap(({ kind, text, report }) => [
+      `### ${TITLES[kind]}`,
+      codeBlock(text),
+      reportInMarkdown(report),
+    ]);
+    const { execa } = await import('execa');
+    const { exitCode, signal } = await execa(line, {
+      shell: true,
+      input: `${[...changes, summary].join('\n\n')}\n`,
+      stdout: 2,
+      stderr: 2,
+      env: { LABRYS_HEADLINE: headlineOf(messages), LABRYS_NOTICES: file },
+      reject: false,
+    });
+    if (exitCode !== 0) throw new Error(`it ended with ${signal ?? `exit code ${exitCode}`}`);
+  };
+}

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import type { RunVerdict } from '../record/result.ts';
+import { Search, type Tried } from './search.ts';
+
+const tried = (verdict: RunVerdict, ...signatures: string[]): Tried[] => [
+  { verdict, signatures, seconds: 1, elections: 0, faults: [], states: [] },
+];
+
+test('only the first seed with each signature, and the first that could not run, are new', () => {
+  const search = new Search();
+  const seeds = [
+    tried('pass'),
+    tried('violation', 'a'),
+    tried('violation', 'a'),
+    tried('violation', 'a', 'b'),
+    tried('could-not-run'),
+    tried('could-not-run'),
+  ];
+  expect(seeds.map((tests, seed) => search.add(seed, tests))).toEqual([
+    false,
+    true,
+    false,
+    true,
+    true,
+    false,
+  ]);
+  expect(search.searched).toMatchObject({ tests: 6, violations: 3, failed: 2 });
+});
+
+test('the last pass stands for a search, unless more than a fifth is undecided', () => {
+  const search = new Search();
+  for (const seed of [1, 2, 3, 4]) search.add(seed, tried('pass'));
+  search.add(5, tried('undecided'));
+  expect(search.lastSeed).toBe(4);
+  search.add(6, tried('undecided'));
+  expect(search.lastSeed).toBe(6);
+});

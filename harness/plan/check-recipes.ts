@@ -1,0 +1,98 @@
+import { statSync } from 'node:fs';
+import { join, normalize, resolve } from 'node:path';
+import { commandPath } from '../support/command-path.ts';
+import { LabrysError, UsageError } from '../errors.ts';
+import type { Plan } from './plan.ts';
+import { checkInterpreter, missingCommand } from '../support/missing-command.ts';
+import type { Member } from '../runtime.ts';
+import { nodeCommand } from '../simulation/programs/command.ts';
+import { locatedMessage, locationOf } from '../support/source-location.ts';
+import type { Settings, System } from '../system.ts';
+import { problemsOfRecipe } from './validate.ts';
+
+/**
+ * Call the system's `recipe` before anything is started, with members like those of the run. Throws a
+ * {@link UsageError} that names the file and line if it fails or returns something else than a recipe, and an
+ * {@link EnvironmentError} if this machine lacks the program, or the simulation cannot run it.
+ */
+export function checkRecipes(plan: Plan, system: System, settings: Settings): void {
+  if (plan.runtime === 'sim' && system.simulation !== undefined) return;
+  const members = plan.nodes.map((name, i) => exampleMember(name, i + 1, system));
+  // All nodes of a container image or an upload have the same files, and listing them takes time.
+  for (const self of plan.runtime === 'local' || plan.runtime === 'sim' ? members : members.slice(0, 1)) {
+    const recipe = recipeFor(self, members, system, settings);
+    const problems = problemsOfRecipe(recipe);
+    if (problems.length > 0)
+      throw new UsageError(
+        `${positionOf(system, members, settings) ?? plan.system}: the recipe of ${system.name} for ${self.name} is not valid:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
+        { hint: "It should look like { command: ['my-server', '--port', '8080'] }." },
+      );
+    if (plan.runtime === 'sim') nodeCommand(recipe);
+    else if (plan.runtime !== 'local') continue;
+    else {
+      const [name = ''] = recipe.command;
+      const program = commandPath(name, recipe.env?.['PATH']);
+      if (program === undefined) throw missingCommand(name);
+      checkInterpreter(program);
+    }
+    const relativePath = recipe.command.find(
+      (word, i) => i > 0 && /^\.\.?\//.test(word) && statSync(word, { throwIfNoEntry: false })?.isFile(),
+    );
+    if (relativePath !== undefined && recipe.files?.[normalize(relativePath)] === undefined)
+      throw new UsageError(
+        `the recipe of ${system.name} names the file ${relativePath}, but nodes run in their data folders`,
+        { hint: `Use its whole path: join(import.meta.dirname, '${normalize(relativePath)}').` },
+      );
+  }
+}
+
+function recipeFor(self: Member, members: readonly Member[], system: System, settings: Settings) {
+  try {
+    return system.recipe(self, members, settings);
+  } catch (error) {
+    if (error instanceof LabrysError) throw error;
+    throw new UsageError(`the recipe of ${system.name} failed: ${locatedMessage(error)}`, {
+      cause: error,
+      hint: 'It is called for each node before the run, and must return how to start it.',
+    });
+  }
+}
+
+/** Where the recipe last uses a member, such as its address, which is usually in the command. */
+function positionOf(system: System, members: readonly Member[], settings: Settings): string | undefined {
+  let position: string | undefined;
+  const traced = members.map(
+    (member) =>
+      new Proxy(member, {
+        get(target, name) {
+          position = locationOf(new Error('used here')) ?? position;
+          return target[name as keyof Member];
+        },
+      }),
+  );
+  recipeFor(traced[0] as Member, traced, system, settings);
+  return position;
+}
+
+function exampleMember(name: string, number: number, { ports }: System): Member {
+  const host = `10.0.0.${number}`;
+  return {
+    name,
+    number,
+    host,
+    data: resolve('results', name),
+    uploadDir: join('/tmp', name),
+    address: (port) => {
+      if (ports[port] === undefined) {
+        const where = locationOf(new Error('used here'));
+        throw new UsageError(
+          `${where === undefined ? '' : `${where}: `}the system has no port called ${port}`,
+          {
+            hint: `Its ports are: ${Object.keys(ports).join(', ')}.`,
+          },
+        );
+      }
+      return `${host}:${ports[port]}`;
+    },
+  };
+}

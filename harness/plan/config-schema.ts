@@ -1,0 +1,93 @@
+/** The check of `labrys.config.ts`. The types in config.ts describe the fields. */
+import * as v from 'valibot';
+import type * as config from '../config.ts';
+import {
+  flag,
+  list,
+  mapOf,
+  number,
+  oneOf,
+  strictRecordOf,
+  string,
+  text,
+  type FieldsOf,
+  type Schema,
+} from '../support/schema.ts';
+
+export const KnownViolation = strictRecordOf<config.KnownViolation>({
+  signature: v.message(v.pipe(v.string(), v.nonEmpty()), 'a signature, as `labrys nightly` prints it'),
+  reason: text,
+  issue: v.optional(string),
+  until: v.message(v.pipe(v.string(), v.isoDate()), "a day, like '2026-12-31'"),
+});
+
+export const KubernetesToleration = strictRecordOf<config.KubernetesToleration>({
+  key: v.optional(string),
+  operator: v.optional(oneOf('Equal', 'Exists')),
+  value: v.optional(string),
+  effect: v.optional(oneOf('NoSchedule', 'PreferNoSchedule', 'NoExecute')),
+  tolerationSeconds: v.optional(number),
+});
+
+export const KubernetesResources = strictRecordOf<config.KubernetesResources>({
+  requests: v.optional(mapOf(string)),
+  limits: v.optional(mapOf(string)),
+});
+
+export const KubernetesConfig = strictRecordOf<config.KubernetesConfig>({
+  context: v.optional(string),
+  selector: v.optional(string),
+  namespace: v.optional(string),
+  container: v.optional(string),
+  load: v.optional(
+    v.message(v.pipe(v.array(string), v.nonEmpty()), "a command, like ['kind', 'load', 'docker-image']"),
+  ),
+  registry: v.optional(string),
+  pullSecrets: v.optional(list(string)),
+  nodeSelector: v.optional(mapOf(string)),
+  tolerations: v.optional(list(KubernetesToleration)),
+  resources: v.optional(KubernetesResources),
+  helperResources: v.optional(KubernetesResources),
+  labels: v.optional(mapOf(string)),
+});
+
+const access: FieldsOf<config.SshAccess> = {
+  user: v.optional(string),
+  port: v.optional(number),
+  key: v.optional(string),
+  agent: v.optional(flag),
+  knownHosts: v.optional(string),
+  config: v.optional(string),
+};
+const machine = { ...access, host: v.string('a name or an address'), fingerprint: v.optional(string) };
+const nameOr = <T>(schema: Schema<T>): Schema<string | T> =>
+  v.union([string, schema], 'a name, or an object');
+
+export const SshJump = strictRecordOf<config.SshJump>(machine);
+
+export const SshHost = strictRecordOf<config.SshHost>({
+  ...machine,
+  name: v.optional(string),
+  address: v.optional(string),
+  folder: v.optional(string),
+  jump: v.optional(nameOr(SshJump)),
+});
+
+export const SshConfig = strictRecordOf<config.SshConfig>({
+  ...access,
+  jump: v.optional(nameOr(SshJump)),
+  hosts: list(nameOr(SshHost)),
+});
+
+const owner = v.message(
+  v.pipe(v.string(), v.regex(/^[\w.-]+(\/[\w.-]+)?$/)),
+  "a name without @, like 'ada' or 'my-org/storage'",
+);
+
+export const Config = strictRecordOf<config.Config>({
+  ssh: v.optional(SshConfig),
+  kubernetes: v.optional(KubernetesConfig),
+  nightly: v.optional(list(string, "a list of strings, like 'raft --nemesis kill'")),
+  known: v.optional(list(KnownViolation)),
+  owners: v.optional(mapOf(list(owner, "a list of names, like ['ada']"))),
+});

@@ -1,0 +1,95 @@
+import { parseDuration, printDuration } from './parse.ts';
+import type { RunVerdict } from '../record/result.ts';
+import { parseInteger } from './options.ts';
+import { sortOfTest } from './swarm.ts';
+import { TIME, type TestOptions } from '../cli/test-command.ts';
+
+/** The approximate duration of each test. */
+const TEST_MS = 15_000;
+/** The cost of a test, of a mark, of an operation, and of an element of an array in a message, in messages. See decision 16 for the processor time. */
+const BUDGET = {
+  messages: 1_000_000,
+  perTest: 1500,
+  perMark: 11,
+  perOperation: 5,
+  perElement: 1 / 40,
+} as const;
+const MIN_TESTS = 12;
+/** These include each short scenario once. Further tests that are not dense find a third as much, so five of six come last. */
+const TESTS_FOR_ALL_SCENARIOS = 16;
+const isDeferred = (seed: number): boolean => {
+  const { isDense, turn } = sortOfTest(seed, 'sim');
+  return !isDense && turn % 6 !== 0;
+};
+
+/**
+ * In the simulation, `--nemesis swarm` divides its time among several tests, and the seed draws each of them anew: what a
+ * test can find depends more on its shape than on its duration. Returns the options of all tests, in their order. Any other
+ * test is returned alone. Only every ninth test, counted from the last, looks for lasting damage.
+ */
+export function divideSwarm(options: TestOptions): readonly TestOptions[] {
+  const { nemesis, runtime, time = TIME.swarm } = options;
+  if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [{ time: TIME.test, ...options }];
+  const seed = seedOf(options);
+  const ms = parseDuration(time, '--time');
+  const count = Math.max(1, Math.round(ms / TEST_MS));
+  const tests = Array.from({ length: count }, (_, i) => ({
+    ...options,
+    time: printDuration(Math.round(ms / count)),
+    // Consecutive seeds draw different tests, see `drawTest`.
+    seed: String((seed * count + i) % 2 ** 32),
+    // Killing each node once takes a third of a short test.
+    ...((count - 1 - i) % 9 !== 0 && { outages: false }),
+  }));
+  const deferred = tests.slice(TESTS_FOR_ALL_SCENARIOS).filter((test) => isDeferred(Number(test.seed)));
+  return [...tests.filter((test) => !deferred.includes(test)), ...deferred];
+}
+
+/** What a simulated test has cost. Node programs are a hundred times as expensive as protocols on the kit. */
+export interface Work {
+  readonly events: number;
+  readonly operations: number;
+  /** Most are steps of scenarios, such as restarts. */
+  readonly marks: number;
+  /** See {@link Simulation.elements}. */
+  readonly elements: number;
+  readonly ofPrograms: boolean;
+}
+
+/**
+ * Whether a swarm without `--time` ends after the tests that are `done`. It counts work instead of
+ * measuring time, so that a seed has the same result on every machine.
+ */
+export function isBudgetSpent(done: readonly Work[]): boolean {
+  const spent = done.reduce(
+    (sum, { events, operations, marks, elements, ofPrograms }) =>
+      sum +
+      BUDGET.perTest +
+      BUDGET.perMark * marks +
+      BUDGET.perElement * elements +
+      (events + BUDGET.perOperation * operations) * (ofPrograms ? 100 : 1),
+    0,
+  );
+  return done.length >= MIN_TESTS && spent >= BUDGET.messages;
+}
+
+/** With a larger share of undecided tests, all together are undecided. A few are normal, because the seed draws each test. */
+const MOST_UNDECIDED = 0.2;
+
+/** The verdict of many tests without a violation. */
+export const jointVerdict = (passed: number, undecided: number): 'pass' | 'undecided' =>
+  undecided > MOST_UNDECIDED * (passed + undecided) ? 'undecided' : 'pass';
+
+/** The test that stands for a swarm, and is recorded: that with a violation, else one that could not run, else the last one with the {@link jointVerdict}. */
+export function recordedOf<Test extends { readonly verdict: RunVerdict }>(tests: readonly Test[]): Test {
+  const count = (wanted: RunVerdict): number => tests.filter(({ verdict }) => verdict === wanted).length;
+  const order = ['violation', 'could-not-run', jointVerdict(count('pass'), count('undecided'))];
+  return order.flatMap((wanted) => tests.findLast(({ verdict }) => verdict === wanted) ?? [])[0] as Test;
+}
+
+/** The seed of a test. Random if it is not given. */
+export function seedOf({ seed }: Pick<TestOptions, 'seed'>): number {
+  return seed === undefined
+    ? 1 + Math.floor(Math.random() * 999_999)
+    : parseInteger('--seed', seed, 0, 2 ** 32 - 1);
+}

@@ -1,0 +1,46 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { Config as ConfigSchema } from './config-schema.ts';
+import type { Config } from '../config.ts';
+import { UsageError } from '../errors.ts';
+import { resolveOwnPackages } from '../support/resolve-packages.ts';
+import { parse } from '../support/schema.ts';
+import { loadError } from './load-error.ts';
+
+const DEFAULT_FILES = ['labrys.config.ts', 'labrys.config.mjs', 'labrys.config.js'];
+
+/**
+ * Load the project's configuration from `path`, or from `labrys.config.ts` if it exists. Throws a
+ * {@link UsageError} that lists everything wrong with it.
+ */
+export async function readConfig(file?: string): Promise<Config> {
+  const path = file ?? DEFAULT_FILES.find((name) => existsSync(name));
+  if (path === undefined) return {};
+  if (!existsSync(path))
+    throw new UsageError(`--config ${path}: no such file`, {
+      hint: 'The file must have a configuration as its default export.',
+    });
+  resolveOwnPackages();
+  const { default: config } = (await import(pathToFileURL(resolve(path)).href).catch((cause: unknown) => {
+    throw loadError(path, resolve(path), cause);
+  })) as { default?: unknown };
+  const problems = problemsOfConfig(config);
+  if (problems.length > 0)
+    throw new UsageError(
+      `${path} is not a valid configuration:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
+      {
+        hint: 'See docs/how-to/ssh.md, docs/how-to/kubernetes.md and docs/how-to/nightly.md for whole examples.',
+      },
+    );
+  return config as Config;
+}
+
+/**
+ * List everything that makes this value an invalid configuration. Empty if it is valid. Unknown keys are
+ * reported, because they are usually typing errors.
+ */
+export function problemsOfConfig(config: unknown): readonly string[] {
+  if (config === undefined) return ['it has no default export; export default defineConfig({ … })'];
+  return parse(ConfigSchema, config).problems ?? [];
+}

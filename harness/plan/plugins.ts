@@ -1,0 +1,163 @@
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Operations, Specification } from 'knossos-js';
+import { workloadIn } from './bound-workload.ts';
+import { UsageError } from '../errors.ts';
+import type { Fault } from '../fault.ts';
+import { resolveOwnPackages } from '../support/resolve-packages.ts';
+import type { System } from '../system.ts';
+import type { Workload } from '../workload.ts';
+import { didYouMean } from '../support/did-you-mean.ts';
+import { loadError } from './load-error.ts';
+import {
+  problemsOfFault,
+  problemsOfSpecification,
+  problemsOfSystem,
+  problemsOfWorkload,
+} from './validate.ts';
+
+/**
+ * Systems, workloads and faults are found by listing folders; there is no registry to edit. A user's own file
+ * is given by its path.
+ */
+export const root = resolve(import.meta.dirname, '../..');
+
+export type AnyWorkload = Workload<Operations, Record<string, unknown>>;
+
+/** `*` is the name of a plug-in. */
+const kinds = {
+  system: {
+    found: ['docker/products/*/system', 'docker/protocols/*/system'],
+    problems: problemsOfSystem,
+  },
+  workload: { found: ['workloads/*'], problems: problemsOfWorkload },
+  fault: { found: ['nemesis/*', 'nemesis/scenarios/*'], problems: problemsOfFault },
+  specification: { found: [], problems: problemsOfSpecification },
+} as const;
+
+/** Load a system by its name or file. A program is wrapped as a system, see docs/how-to/maelstrom.md. */
+export async function loadSystem(named: string): Promise<System> {
+  if (isProgram(named)) return (await import('../adapters/maelstrom/system.ts')).maelstromSystem(named);
+  return (await load('system', fileOf('system', named), named)) as System;
+}
+/** The path of the module that exports a system. Undefined for a program. */
+export const systemFile = (named: string): string | undefined =>
+  isProgram(named) ? undefined : fileOf('system', named);
+/** Load a workload by its name or file. The file of a system gives the workload `name` of its clients. */
+export const loadWorkload = async (named: string, name = named): Promise<AnyWorkload> =>
+  (await load('workload', workloadFile(named), named, (exported) =>
+    workloadIn(exported, name),
+  )) as AnyWorkload;
+
+/** Whether the file of a system brings the workload of this name itself. That replaces a built-in one. */
+export async function bringsWorkload(specifier: string, system: System, name: string): Promise<boolean> {
+  const own = workloadIn(system, name);
+  if (own === undefined || !isPath(specifier) || isProgram(specifier)) return false;
+  const builtIn = findFile('workload', name);
+  return builtIn === undefined || own !== (await importDefault(builtIn));
+}
+
+export const loadFault = async (named: string): Promise<Fault> =>
+  (await load('fault', fileOf('fault', named), named)) as Fault;
+export const loadSpecification = async (named: string): Promise<Specification> =>
+  (await load('specification', fileOf('specification', named), named)) as Specification;
+/** The path of a workload's file. Worker threads import it themselves. */
+export const workloadFile = (named: string): string => fileOf('workload', named);
+
+/** The names of the built-in workloads. */
+export const namesOfWorkloads = (): readonly string[] => [...filesByName('workload').keys()];
+
+/** Load all built-in plug-ins of a kind, by name. */
+export async function loadAll(kind: keyof typeof kinds): Promise<ReadonlyMap<string, unknown>> {
+  const found = new Map<string, unknown>();
+  for (const [name, file] of filesByName(kind)) {
+    const plugin = await importDefault(file);
+    if (plugin !== undefined && kinds[kind].problems(plugin).length === 0) found.set(name, plugin);
+  }
+  return found;
+}
+
+/** The names of all built-in plug-ins of a kind. Loads none of them. */
+export const namesOf = (kind: keyof typeof kinds): readonly string[] => [...filesByName(kind).keys()];
+
+function fileOf(kind: keyof typeof kinds, named: string): string {
+  const file = isPath(named) ? resolve(named) : findFile(kind, named);
+  if (file === undefined)
+    throw new UsageError(`there is no ${kind} called ${JSON.stringify(named)}`, {
+      hint: `${nearby(named) || didYouMean(named, namesOf(kind))}Available: ${namesOf(kind).join(', ')}. For a file of your own, give its path: ./my-${kind}.ts`,
+    });
+  if (!existsSync(file))
+    throw new UsageError(`${named}: no such file`, {
+      hint: `${nearby(named)}Check the path. The file must have a ${kind} as its default export${kind === 'system' ? '; `npx labrys init` writes an example' : ''}.`,
+    });
+  return file;
+}
+
+/** `Did you mean ./labrys/my-system.mts? ` if a file of that name is nearby, or has another extension. */
+function nearby(named: string): string {
+  const { dir, name } = parse(named);
+  const [found] = ['.', 'labrys'].flatMap((folder) =>
+    globSync(`${name.replace(/[^\w-]/g, '?')}.{ts,mts,js,mjs}`, { cwd: join(dir, folder) }).map((file) =>
+      join(dir, folder, file),
+    ),
+  );
+  return found === undefined ? '' : `Did you mean ${isAbsolute(found) ? '' : './'}${found}? `;
+}
+
+async function load(
+  kind: keyof typeof kinds,
+  file: string,
+  named: string,
+  select = (exported: unknown) => exported,
+): Promise<unknown> {
+  const plugin = await importDefault(file).then(select, (cause: unknown) => {
+    throw loadError(named, file, cause);
+  });
+  const problems = kinds[kind].problems(plugin);
+  if (problems.length > 0) {
+    throw new UsageError(
+      `${named} is not a valid ${kind}:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
+      {
+        hint: `See docs/how-to/a-${kind}.md for a complete example.`,
+      },
+    );
+  }
+  return plugin;
+}
+
+function filesByName(kind: keyof typeof kinds): ReadonlyMap<string, string> {
+  const paths = globSync(
+    kinds[kind].found.map((path) => `${path}.{ts,js}`),
+    { cwd: root },
+  ).map((path) => join(root, path));
+  return new Map(
+    paths
+      .filter((path) => !/\.(test|d)\.ts$/.test(path))
+      .sort()
+      .map((path) => [kind === 'system' ? basename(dirname(path)) : parse(path).name, path]),
+  );
+}
+
+/** The same as `filesByName(kind).get(name)`, without listing all files. */
+function findFile(kind: keyof typeof kinds, name: string): string | undefined {
+  if (!/^[\w-]+$/.test(name)) return undefined;
+  return kinds[kind].found
+    .flatMap((path) => ['ts', 'js'].map((type) => join(root, `${path.replace('*', name)}.${type}`)))
+    .find((path) => existsSync(path));
+}
+
+const isModule = (named: string): boolean => /\.[cm]?[jt]s$/.test(named);
+/** Whether this is the path of a file rather than a name. */
+export const isPath = (named: string): boolean => /[/\\]/.test(named) || isModule(named);
+
+/** Whether this is a program rather than a module: any other file, or a module that starts with `#!`. */
+function isProgram(named: string): boolean {
+  if (!isPath(named)) return false;
+  return !isModule(named) || (existsSync(named) && readFileSync(named, 'utf8').startsWith('#!'));
+}
+
+async function importDefault(file: string): Promise<unknown> {
+  resolveOwnPackages();
+  return ((await import(pathToFileURL(file).href)) as { default?: unknown }).default;
+}

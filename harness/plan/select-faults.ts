@@ -1,0 +1,68 @@
+import type { Fault } from '../fault.ts';
+import { wallClockVariants } from '../../nemesis/clock.ts';
+import { parseNemesis, type NamedFault } from './parse.ts';
+import type { Capability, Runtime } from '../runtime.ts';
+import { intolerancesOf, type Settings, type System } from '../system.ts';
+import { supportedFaults } from './supported-faults.ts';
+import { allFaults } from './fault-support.ts';
+import { randomSwarm } from './swarm.ts';
+
+/** The faults that `--nemesis` selects. */
+export interface SelectedFaults {
+  readonly named: readonly NamedFault[];
+  /** With `all`: the value of `--nemesis`, and for each unavailable fault the reason. */
+  readonly everyFault?: string;
+  readonly unavailable?: readonly string[];
+}
+
+/**
+ * Select faults by name; `swarm` for a random selection; or `all`, possibly with additional ones:
+ * `all,bit-flips:one`.
+ */
+export async function selectFaults(
+  nemesis: string,
+  runtime: Runtime,
+  system: System,
+  seed: number,
+  nodes: number,
+  workloadIntolerantOf: readonly Capability[],
+  options: Settings['options'] = {},
+): Promise<SelectedFaults> {
+  const ofSystem = intolerancesOf(system, options);
+  const intolerantOf = [...ofSystem, ...workloadIntolerantOf];
+  if (nemesis.trim() === 'swarm') {
+    const faults = await allFaults();
+    const { supported } = await supportedFaults(faults, runtime, system, intolerantOf);
+    const wallClock = system.monotonicLeases
+      ? (await supportedFaults(faults, runtime, system, ofSystem)).supported.filter(
+          (fault) => fault.name === 'clock' && !supported.includes(fault),
+        )
+      : [];
+    // To a simulated node of the kit, a fault of its disk is a kill or a slow sync, and the swarm has those already.
+    const isOnKit = runtime.name === 'sim' && system.simulation !== undefined;
+    const applicable = supported.filter(
+      ({ minNodes = 1, needs }) => minNodes <= nodes && !(isOnKit && needs.includes('disk')),
+    );
+    const named = randomSwarm([...applicable, ...wallClock], seed, runtime.name === 'sim' ? 'sim' : 'real');
+    return {
+      named: named.flatMap((fault): readonly NamedFault[] =>
+        wallClock.includes(fault)
+          ? wallClockVariants.map((variant) => ({ name: fault.name, variant }))
+          : [{ name: fault.name }],
+      ),
+    };
+  }
+  const named = parseNemesis(nemesis);
+  const isAll = ({ name, variant }: NamedFault): boolean => name === 'all' && variant === undefined;
+  if (!named.some(isAll)) return { named };
+  const byName = named.filter((one) => !isAll(one));
+  const others = (await allFaults()).filter(
+    (fault: Fault) => !byName.some(({ name }) => name === fault.name),
+  );
+  const { supported, unavailable } = await supportedFaults(others, runtime, system, intolerantOf);
+  return {
+    named: [...supported.map(({ name }) => ({ name })), ...byName],
+    everyFault: nemesis.trim(),
+    unavailable: unavailable,
+  };
+}

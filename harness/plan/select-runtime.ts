@@ -1,0 +1,74 @@
+import { EnvironmentError } from '../errors.ts';
+import type { Config } from '../config.ts';
+import type { Runtime, RuntimeName, Maintenance } from '../runtime.ts';
+import type { ProgramSimulation } from '../simulation/programs/runtime.ts';
+import type { Settings, Simulation, System } from '../system.ts';
+import { realTime } from '../support/time-real.ts';
+import { systemFile } from './plugins.ts';
+
+/** A runtime with its clock. Only the simulation has a clock of its own, and only that of Node programs has the rest. */
+export type SelectedRuntime = Simulation & Partial<ProgramSimulation>;
+
+/**
+ * Runtimes are loaded on demand: dockerode alone takes 300 ms.
+ *
+ * @param specifier the name or path by which the system was loaded
+ */
+export async function selectRuntime(
+  system: System,
+  specifier: string,
+  seed: number,
+  settings: Settings,
+  config: Config = {},
+): Promise<SelectedRuntime> {
+  if (settings.runtime !== 'sim') {
+    const runtime = await runtimeFor(settings.runtime, config);
+    return { runtime, time: realTime(), run: (main) => main(), outside: (work) => work() };
+  }
+  if (system.simulation !== undefined) return system.simulation(seed, settings);
+  const file = systemFile(specifier);
+  if (file === undefined)
+    throw new EnvironmentError(
+      `${system.name} cannot be simulated: programs with Maelstrom’s protocol are child processes`,
+      {
+        hint: 'Use --runtime local or --runtime docker.',
+      },
+    );
+  return (await import('../simulation/programs/runtime.ts')).simulatePrograms(system, file, seed, settings);
+}
+
+async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Promise<Runtime> {
+  switch (name) {
+    case 'local':
+      return (await import('../provision/local/local.ts')).localRuntime();
+    case 'docker':
+      return (await import('../provision/docker/docker.ts')).dockerRuntime();
+    case 'kubernetes':
+      return (await import('../provision/kubernetes/kubernetes.ts')).kubernetesRuntime(config.kubernetes);
+    case 'ssh':
+      return (await import('../provision/ssh/ssh.ts')).sshRuntime(config.ssh ?? { hosts: [] });
+  }
+}
+
+/** All runtimes, for their names and capabilities, which may depend on the configuration. */
+export async function allRuntimes(config: Config = {}): Promise<readonly Omit<Runtime, 'provision'>[]> {
+  const { programRuntime: sim } = await import('../simulation/programs/runtime.ts');
+  const real = (['local', 'docker', 'kubernetes', 'ssh'] as const).map((name) => runtimeFor(name, config));
+  return [...(await Promise.all(real)), sim];
+}
+
+/** The maintenance interfaces of all runtimes, for the configured machines and cluster. */
+export async function allMaintenance({
+  kubernetes,
+  ssh,
+}: Config): Promise<readonly { readonly name: string; readonly maintenance: Maintenance }[]> {
+  return [
+    { name: 'local', maintenance: (await import('../provision/local/maintenance.ts')).localMaintenance },
+    { name: 'docker', maintenance: (await import('../provision/docker/maintenance.ts')).dockerMaintenance },
+    {
+      name: 'kubernetes',
+      maintenance: (await import('../provision/kubernetes/maintenance.ts')).kubernetesMaintenance(kubernetes),
+    },
+    { name: 'ssh', maintenance: (await import('../provision/ssh/maintenance.ts')).sshMaintenance(ssh) },
+  ];
+}

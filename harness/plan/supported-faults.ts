@@ -1,0 +1,43 @@
+import type { Fault } from '../fault.ts';
+import type { Capability, Runtime } from '../runtime.ts';
+import type { SystemFeature, System } from '../system.ts';
+import { supportOf } from './fault-support.ts';
+
+/** The faults that are supported here for a system, and for the others a line per reason. */
+export interface SupportedFaults {
+  readonly supported: readonly Fault[];
+  readonly unavailable: readonly string[];
+}
+
+/** Used for `--nemesis all` and `swarm`. `intolerantOf` has the capabilities that the system and the workload name. */
+export async function supportedFaults(
+  faults: readonly Fault[],
+  runtime: Pick<Runtime, 'name' | 'capabilities' | 'whyUnavailable'>,
+  system: Pick<System, 'name' | 'fixedLeader' | SystemFeature>,
+  intolerantOf: readonly Capability[] = [],
+): Promise<SupportedFaults> {
+  const whyUnavailable = new Map<Capability, string | undefined>();
+  for (const need of new Set(faults.flatMap(({ needs }) => needs)))
+    if (runtime.capabilities.has(need)) whyUnavailable.set(need, await runtime.whyUnavailable?.(need));
+  const why = (fault: Fault): string | undefined => {
+    const { works, detail } = supportOf(fault, runtime);
+    if (!works) return detail;
+    if (fault.outsideFaultModel)
+      return 'outside the usual fault model, so a violation may not be a bug; request it by name';
+    if (fault.forSimulation && runtime.name !== 'sim') return 'made for the simulation; request it by name';
+    if (fault.needs.some((need) => intolerantOf.includes(need)))
+      return `${system.name} or its workload does not tolerate it by design; request it by name`;
+    const missing = (fault.needsFeatures ?? []).find((offer) => system[offer] === undefined);
+    if (missing !== undefined) return `${system.name} does not define \`${missing}\``;
+    if (system.fixedLeader && fault.needsFeatures?.includes('leaders'))
+      return `${system.name} has a fixed leader without a successor`;
+    return fault.needs.map((need) => whyUnavailable.get(need)).find((reason) => reason !== undefined);
+  };
+  const byReason = Map.groupBy(faults, why);
+  return {
+    supported: byReason.get(undefined) ?? [],
+    unavailable: [...byReason].flatMap(([reason, some]) =>
+      reason === undefined ? [] : [`${some.map(({ name }) => name).join(', ')}: ${reason}`],
+    ),
+  };
+}

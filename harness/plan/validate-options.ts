@@ -1,0 +1,24 @@
+import { UsageError } from '../errors.ts';
+import type { Workload } from '../workload.ts';
+
+export type OptionsOfWorkload = Pick<
+  Workload<never, Readonly<Record<string, unknown>>>,
+  'name' | 'defaults' | 'allowedValues'
+>;
+
+/** Throws one {@link UsageError} with all options whose values the workload excludes. */
+export function validateOptions(
+  { name, defaults, allowedValues = {} }: OptionsOfWorkload,
+  options: Readonly<Record<string, unknown>>,
+): void {
+  const wrong = Object.entries(allowedValues).flatMap(([option, allowed]) =>
+    allowed === undefined ||
+    (typeof options[option] === typeof defaults[option] && allowed.holds(options[option], options))
+      ? []
+      : [`${option} is ${JSON.stringify(options[option])}, and should be ${allowed.should}`],
+  );
+  if (wrong.length > 0)
+    throw new UsageError(`workload ${name}: ${wrong.join('; ')}`, {
+      hint: 'Options of a workload are set with --with name=value.',
+    });
+}

@@ -1,0 +1,85 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { checkTrace, type TraceEvent, type Verdict } from 'knossos-js';
+import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
+import type { Recorder } from '../record/recorder.ts';
+import { readLogLines, type RawLogs } from '../report/node-logs.ts';
+import type { LoggedEvent } from '../system.ts';
+import type { PreparedTest } from '../plan/prepare.ts';
+import { checkPrintedReports } from './printed-reports.ts';
+
+/** The search runs in this thread, and must not exhaust its heap. */
+const MAX_BYTES = 2 ** 29;
+const TOO_LONG = 'a log is too long to be read whole; shorten the run, or raise LABRYS_MAX_LOG up to 60MB';
+
+/** The result of a check that found no violation. */
+type Found = Pick<Verdict, 'valid' | 'reason' | 'facts'>;
+
+/** Whether {@link checkLogs} needs the nodes' output. */
+export const needsLogs = ({ system, settings }: PreparedTest): boolean =>
+  system.printedReports !== undefined || system.specification?.(settings) !== undefined;
+
+/**
+ * Check the reports in the nodes' logs, and their events against the specification, if the system has these. Writes the verdicts to
+ * the history as marks. The nodes must have ended, so that no log has the effect of an event that another one still lacks.
+ */
+export async function checkLogs(prepared: PreparedTest, folder: string, recorder: Recorder): Promise<void> {
+  const { system, settings, plan } = prepared;
+  let logs: RawLogs | undefined;
+  /** `find` records violations itself, and then returns undefined. */
+  const run = async (check: string, find: (logs: RawLogs) => Found | undefined): Promise<void> => {
+    let found: Found | undefined;
+    try {
+      found = find((logs ??= await readLogLines(folder, plan.nodes)));
+    } catch (error) {
+      found = { valid: 'unknown', reason: (error as Error).message, facts: {} };
+    }
+    if (found) recorder.mark('checked', check, { details: { ...found } });
+  };
+
+  const { printedReports } = system;
+  if (printedReports !== undefined)
+    await run(PRINTED_REPORTS, ({ lines, isComplete }) => {
+      // A contradiction remains one, whatever lines are missing.
+      const found = checkPrintedReports(printedReports, lines, recorder);
+      return found && !isComplete ? { ...found, valid: 'unknown', reason: TOO_LONG } : found;
+    });
+
+  const specification = system.specification?.(settings);
+  if (specification === undefined) return;
+  const check = `specification ${specification.name}`;
+  await run(check, ({ lines, isComplete }) => {
+    if (!isComplete) return { valid: 'unknown', reason: TOO_LONG, facts: {} };
+    const logged = lines.flatMap(({ node, at, text }) => {
+      const event = (system.traceEvent ?? eventIn)(text);
+      return event ? { at, event: { time: at * 1000, ...event, node } as TraceEvent } : [];
+    });
+    const events = logged.map(({ event }) => event);
+    writeFileSync(join(folder, 'trace.jsonl'), events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+    const { valid, reason, facts, anomalies } = checkTrace(specification, events, {
+      nodes: plan.nodes,
+      seconds: plan.check.seconds,
+      memoryBytes: Math.min(plan.check.memoryBytes, MAX_BYTES),
+    });
+    const [first] = anomalies;
+    if (first === undefined) return { valid, facts, ...(reason !== undefined && { reason }) };
+    const { at, event } = logged[first.operations.at(-1) as number] as (typeof logged)[number];
+    recorder.mark('violation', first.explanation.replace(/\.$/, ''), {
+      nodes: [event.node],
+      details: { check, kind: first.kind, since: Math.round(at * 1e9) },
+    });
+    return undefined;
+  });
+}
+
+/** The event in a line that is a JSON object with an `action`, or with such JSON as its `log`, as nodes on the kit write it. */
+export function eventIn(line: string): LoggedEvent | undefined {
+  if (!line.includes('action')) return undefined;
+  try {
+    const parsed = JSON.parse(line) as Readonly<Record<string, unknown>>;
+    if (typeof parsed['action'] === 'string') return parsed as LoggedEvent;
+    return typeof parsed['log'] === 'string' ? eventIn(parsed['log']) : undefined;
+  } catch {
+    return undefined;
+  }
+}

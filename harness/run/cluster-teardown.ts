@@ -1,0 +1,68 @@
+import { escapeControls } from 'knossos-js/results';
+import { firstError, LabrysError } from '../errors.ts';
+import type { Log } from '../record/run-log.ts';
+import type { Cluster } from '../runtime.ts';
+import type { ProgressView } from '../cli/progress-view.ts';
+
+/**
+ * Removes the cluster after a run. It stays up until the history has been checked, because the nodes' data
+ * may be needed. Errors are reported and do not affect the verdict.
+ */
+export class ClusterTeardown implements AsyncDisposable {
+  /** Absent if the run ended before the cluster was up. */
+  cluster: Cluster | undefined;
+  readonly #log: Log;
+  readonly #view: Pick<ProgressView, 'print'>;
+
+  constructor(log: Log, view: Pick<ProgressView, 'print'>) {
+    this.#log = log;
+    this.#view = view;
+  }
+
+  /** Kill all nodes, so that their data stays as it was when the last operation ended. */
+  async killNodes(): Promise<void> {
+    if (this.cluster?.keepData === undefined) return;
+    await Promise.all(
+      this.cluster.nodes.map((node) =>
+        node.kill().catch((error: unknown) => {
+          this.#log({ node: node.name, message: 'could not be killed', reason: reasonOf(error) });
+        }),
+      ),
+    );
+  }
+
+  /** @param saveSimulated saves the data of a simulated cluster, which is down already */
+  async keepData(saveSimulated?: () => void): Promise<void> {
+    try {
+      saveSimulated?.();
+      const missing = (await this.cluster?.keepData?.()) ?? [];
+      for (const line of missing) this.#report(line);
+    } catch (error) {
+      this.#report(`The nodes' data could not be saved: ${reasonOf(error)}`);
+    }
+  }
+
+  async takeDown(): Promise<void> {
+    const { cluster } = this;
+    this.cluster = undefined;
+    try {
+      await cluster?.[Symbol.asyncDispose]();
+    } catch (thrown) {
+      const error = firstError(thrown);
+      if (!(error instanceof LabrysError)) throw error;
+      this.#report(`The cluster could not be removed: ${error.message}`);
+      this.#report('`npx labrys clean` removes the rest of it.');
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.takeDown();
+  }
+
+  #report(line: string): void {
+    this.#log({ message: line });
+    this.#view.print(escapeControls(line));
+  }
+}
+
+const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,0 +1,68 @@
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import { commandPath } from './command-path.ts';
+import { EnvironmentError } from '../errors.ts';
+
+/** Packages of common programs in the current Debian. It has no Consul. */
+const packages: Readonly<Record<string, string>> = {
+  etcd: 'etcd-server',
+  go: 'golang-go',
+  java: 'default-jre-headless',
+  memcached: 'memcached',
+  'nats-server': 'nats-server',
+  postgres: 'postgresql',
+  python3: 'python3',
+  'redis-server': 'redis-server',
+  ruby: 'ruby',
+  'valkey-server': 'valkey-server',
+};
+
+/** How to install programs that Debian does not have. Their images are made from the installed program. */
+const notInDebian: Readonly<Record<string, string>> = {
+  consul:
+    'Install Consul from its makers’ packages, or the package consul of Debian 11 (bullseye), or use --runtime docker.',
+  micromamba: 'Install micromamba: it puts the packages of conda-forge into images.',
+  mongod:
+    'Install MongoDB from its makers’ packages, or from conda-forge (micromamba create -p mongodb -c conda-forge mongodb), and add the folder of mongod to PATH.',
+};
+
+export function missingCommand(name: string): EnvironmentError {
+  if (name === '')
+    return new EnvironmentError('the recipe has an empty command', { hint: 'Give it a program to run.' });
+  if (name.includes('/')) {
+    return existsSync(name)
+      ? new EnvironmentError(`${name}: is not executable`, {
+          hint: `Run chmod +x ${name}, or begin the command with its interpreter: ['node', '${name}'].`,
+        })
+      : new EnvironmentError(`${name}: no such program`, { hint: 'Check the path in the recipe.' });
+  }
+  return new EnvironmentError(`${name}: not on PATH`, {
+    hint: notInDebian[name] ?? `${install(name)}, or use --runtime docker.`,
+  });
+}
+
+/**
+ * Throws an {@link EnvironmentError} if the program is a script whose interpreter is not installed. The system would
+ * only say that there is no such file.
+ */
+export function checkInterpreter(program: string): void {
+  const [, path = '', argument] = /^#! *(\S+)(?: +(\S+))?/.exec(firstBytes(program)) ?? [];
+  const interpreter = path.endsWith('/env') ? argument : path;
+  if (interpreter === undefined || interpreter === '' || interpreter.startsWith('-')) return;
+  if (commandPath(interpreter) !== undefined) return;
+  throw new EnvironmentError(`${program} needs ${interpreter}, which is not installed`, {
+    hint: `${install(interpreter)}, or correct the script's first line.`,
+  });
+}
+
+const install = (name: string): string =>
+  packages[name] === undefined ? 'Install it' : `Install it (apt-get install ${packages[name]})`;
+
+function firstBytes(file: string): string {
+  const fd = openSync(file, 'r');
+  try {
+    const bytes = Buffer.alloc(256);
+    return bytes.toString('latin1', 0, readSync(fd, bytes));
+  } finally {
+    closeSync(fd);
+  }
+}

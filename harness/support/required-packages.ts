@@ -1,0 +1,48 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { EnvironmentError } from '../errors.ts';
+
+/**
+ * Throw an {@link EnvironmentError} that names the npm packages which are missing, or too old. Each is given with the oldest
+ * major version that suffices: `pg@8`. Labrys installs no clients of particular databases, because few users need them.
+ */
+export function requirePackages(needed: readonly string[], why: string): void {
+  const missing = needed.filter((spec) => !isInstalled(parse(spec).name));
+  if (missing.length > 0)
+    throw new EnvironmentError(
+      `${why} needs the npm package ${missing.map((spec) => parse(spec).name).join(' and ')}`,
+      { hint: `Install it: npm install --save-dev ${missing.join(' ')}` },
+    );
+  for (const spec of needed) {
+    const { name, oldest } = parse(spec);
+    const installed = installedVersion(name);
+    if (Number.parseInt(installed) < oldest)
+      throw new EnvironmentError(
+        `${why} needs version ${oldest} of the npm package ${name}, and ${installed} is installed`,
+        {
+          hint: `If this project needs the old version, run the test in another folder. Otherwise: npm install --save-dev ${spec}`,
+        },
+      );
+  }
+}
+
+/** `@redis/client@6` → `@redis/client` and 6 */
+function parse(spec: string): { readonly name: string; readonly oldest: number } {
+  const [, name = spec, oldest = '0'] = /^(.+)@(\d+)$/.exec(spec) ?? [];
+  return { name, oldest: Number(oldest) };
+}
+
+export const isInstalled = (name: string): boolean => folderOf(name) !== undefined;
+
+/** Beside Labrys, or in the project: npx and pnpm put Labrys elsewhere. */
+const folderOf = (name: string): string | undefined =>
+  [import.meta.url, join(process.cwd(), 'x')]
+    .flatMap((from) => createRequire(from).resolve.paths(name) ?? [])
+    .map((folder) => join(folder, name))
+    .find((folder) => existsSync(folder));
+
+function installedVersion(name: string): string {
+  const file = join(folderOf(name) as string, 'package.json');
+  return (JSON.parse(readFileSync(file, 'utf8')) as { readonly version: string }).version;
+}

@@ -1,0 +1,46 @@
+import { join, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const labrys = join(import.meta.dirname, '../..') + sep;
+/** The folders with Labrys' own code in a clone. Everything else is the user's, including examples. */
+const ownFolders = /^(harness(?!\/kit\/example)|docker|nemesis|workloads|checkers|dist|chunks)\//;
+
+/** A line of a stack. Vitest writes paths, Node writes URLs. */
+const FRAME = /^ {4}at (?:.* \()?(?:async )?((?:file:\/\/)?\/[^?\n]+?)(?:\?[^:\n]*)?(:\d+:\d+)\)?$/gm;
+
+/**
+ * The position in the user's own code at which an error was thrown: `my-system.ts:11:45`, relative to the
+ * current folder. Undefined if no frame of its stack is outside of Labrys, Node and installed packages.
+ */
+export function locationOf(error: unknown): string | undefined {
+  const stack = error instanceof Error ? (error.stack ?? '') : '';
+  for (const [, where = '', position] of stack.matchAll(FRAME)) {
+    const file = where.startsWith('file:') ? fileURLToPath(where) : where;
+    if (isUsersFile(file)) return `${displayPath(file)}${position}`;
+  }
+  return undefined;
+}
+
+function isUsersFile(file: string): boolean {
+  if (file.includes(`${sep}node_modules${sep}`)) return false;
+  return !file.startsWith(labrys) || !ownFolders.test(file.slice(labrys.length));
+}
+
+/** A path relative to the current folder, if it is below it. */
+export function displayPath(file: string): string {
+  const local = relative(process.cwd(), file);
+  return local.startsWith('..') ? file : local;
+}
+
+/** A path for a shell: as {@link displayPath}, and quoted if necessary. */
+export function shellPath(file: string): string {
+  const path = displayPath(file) || file;
+  return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+}
+
+/** The message of an error, preceded by its position in the user's code, if it has one. */
+export function locatedMessage(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error);
+  const location = locationOf(error);
+  return location === undefined ? message : `${location}: ${message}`;
+}

@@ -1,0 +1,240 @@
+/**
+ * `npm run build [-- labrys | knossos-js]`: compiles the packages for Node 22 and newer, into `dist` and `checkers/dist`.
+ * `npm pack` and `npm publish` call it.
+ *
+ * Each export keeps the path of its source, `harness/index.ts` → `dist/harness/index.js`. The code that several of them use
+ * is in `dist/chunks`, so that a command reads a few files instead of hundreds.
+ */
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, posix, relative } from 'node:path';
+import { execaSync } from 'execa';
+import { rolldown, RolldownMagicString, type Plugin } from 'rolldown';
+import { dts } from 'rolldown-plugin-dts';
+import { Visitor } from 'rolldown/utils';
+import products from '../docker/products/package.json' with { type: 'json' };
+
+const root = join(import.meta.dirname, '..');
+
+/** Node 22 lacks the classes that belong to `using`. */
+const disposableStacks = Object.fromEntries(
+  ['DisposableStack', 'AsyncDisposableStack', 'SuppressedError'].map((name) => [
+    name,
+    [join(root, 'harness/support/disposable-stacks.ts'), name] satisfies [string, string],
+  ]),
+);
+
+/** dockerode needs these for sessions of BuildKit only, which Labrys does not use. They take 0.2 s to load. */
+const unused = { '@grpc/grpc-js': false, '@grpc/proto-loader': false, protobufjs: false } as const;
+
+interface Package {
+  /** The folder with package.json. */
+  readonly folder: string;
+  /** The folder of the sources. `dist` has the same structure. */
+  readonly sources: string;
+  /** Patterns of sources that are entry points, in addition to the exports. */
+  readonly entries: readonly string[];
+  /** Patterns of other files that the program reads. */
+  readonly assets: readonly string[];
+}
+
+async function build({ folder, sources, entries, assets }: Package): Promise<void> {
+  const dist = join(folder, 'dist');
+  rmSync(dist, { recursive: true, force: true });
+  const exported = sourcesOfExports(folder);
+  const files = filesOf(folder, [...exported, ...entries]);
+  const bundle = await rolldown({
+    cwd: folder,
+    input: Object.fromEntries(
+      files.map((file) => [relative(sources, file.replace(/\.ts$/, '')), join(folder, file)]),
+    ),
+    platform: 'node',
+    resolve: { conditionNames: ['@labrys/source', 'node', 'import', 'default'], alias: unused },
+    // The clients of databases are installed by those who need them. ssh2 works without its native parts.
+    external: [
+      /^knossos-js/,
+      'cpu-features',
+      /\.node$/,
+      ...Object.keys({ ...manifestOf(folder).peerDependenciesMeta, ...products.dependencies }).map(
+        startingWith,
+      ),
+    ],
+    transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
+    plugins: [
+      locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),
+      builtinModules,
+    ],
+  });
+  const { output } = await bundle.write({
+    dir: dist,
+    comments: false,
+    entryFileNames: '[name].js',
+    chunkFileNames: 'chunks/[name]-[hash].js',
+  });
+  const modules = output.flatMap((chunk) => (chunk.type === 'chunk' ? chunk.moduleIds : []));
+  writeLicenses(modules, join(dist, 'LICENSES.txt'));
+  for (const file of filesOf(folder, assets)) cpSync(join(folder, file), join(dist, file));
+  await declare(folder, sources, filesOf(folder, exported));
+}
+
+const filesOf = (folder: string, patterns: readonly string[]): readonly string[] =>
+  globSync([...patterns], {
+    cwd: folder,
+    exclude: ['**/node_modules/**', '**/dist/**', 'checkers/**', 'harness/cli/bin.js'],
+  }).filter((file) => !/\.test\.ts$|\/testing\//.test(file));
+
+interface Manifest {
+  readonly exports: Readonly<Record<string, string | null | Readonly<Record<string, string>>>>;
+  readonly peerDependenciesMeta?: Readonly<Record<string, unknown>>;
+}
+const manifestOf = (folder: string): Manifest =>
+  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
+
+/** The sources of a package's exports, as patterns without `./`. */
+const sourcesOfExports = (folder: string): string[] =>
+  Object.values(manifestOf(folder).exports).flatMap((target) =>
+    typeof target === 'string' || target === null
+      ? []
+      : [posix.normalize(target['@labrys/source'] as string)],
+  );
+
+const startingWith = (name: string): RegExp => new RegExp(`^${name}(/|$)`);
+
+/**
+ * Write the declarations: a file for each export, and chunks with the types that several use, so that each type exists once.
+ * The compiler writes a file for each source, and npm takes milliseconds for each file.
+ */
+async function declare(folder: string, sources: string, exported: readonly string[]): Promise<void> {
+  const unbundled = join(folder, 'dist/unbundled');
+  const config = join(folder, 'dist/tsconfig.json');
+  const options = {
+    noEmit: false,
+    emitDeclarationOnly: true,
+    declaration: true,
+    // `npm run check:types` checks them.
+    noCheck: true,
+    rootDir: join('..', sources),
+    outDir: unbundled,
+  };
+  const files = exported.map((file) => `../${file}`);
+  writeFileSync(
+    config,
+    JSON.stringify({ extends: join(root, 'tsconfig.json'), compilerOptions: options, files }),
+  );
+  execaSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config], {
+    stdio: 'inherit',
+  });
+  const names = exported.map((file) => relative(sources, file).replace(/ts$/, 'd'));
+  const bundle = await rolldown({
+    input: Object.fromEntries(names.map((name) => [name, join(unbundled, `${name}.ts`)])),
+    external: [
+      /^node:|^knossos-js/,
+      ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
+    ],
+    plugins: [dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+  });
+  await bundle.write({ dir: join(folder, 'dist'), chunkFileNames: 'chunks/[name]-[hash].js' });
+  for (const path of [config, unbundled]) rmSync(path, { recursive: true });
+}
+
+/**
+ * Makes `import.meta` refer to the place in `dist` that corresponds to the source, whatever chunk the code is in. A source that is
+ * named by `new URL('./worker.ts', import.meta.url)` becomes an entry point.
+ */
+const locations = (folder: string, entries: ReadonlySet<string>): Plugin => ({
+  name: 'locations',
+  intro: ({ fileName }) => `const __dist = '${relative(dirname(fileName), '.') || '.'}';`,
+  transform: {
+    filter: { code: 'import.meta.', id: { include: '/**/*.ts', exclude: '**/node_modules/**' } },
+    handler(code, id) {
+      const built = (source: string): string => relative(folder, source).replace(/\.ts$/, '.js');
+      const placed: Readonly<Record<string, string>> = {
+        url: `new URL(__dist + '/${built(id)}', import.meta.url).href`,
+        dirname: `(import.meta.dirname + '/' + __dist + '/${dirname(built(id))}')`,
+      };
+      const edited = new RolldownMagicString(code);
+      new Visitor({
+        MemberExpression({ object, property, start, end }) {
+          const value = object.type === 'MetaProperty' && placed[code.slice(property.start, property.end)];
+          if (value) edited.overwrite(start, end, value);
+        },
+        NewExpression: ({ arguments: [path, base] }) => {
+          if (path?.type !== 'Literal' || code.slice(base?.start, base?.end) !== 'import.meta.url') return;
+          const source = join(dirname(id), String(path.value));
+          if (!source.endsWith('.ts')) return;
+          if (!entries.has(source)) this.emitFile({ type: 'chunk', id: source, fileName: built(source) });
+          edited.overwrite(path.end - "ts'".length, path.end, "js'");
+        },
+      }).visit(this.parse(code, { lang: 'ts' }));
+      return edited.toString();
+    },
+  },
+});
+
+/**
+ * An `import` of one of Node's modules evaluates all its exports, and some of these load other modules: `node:http` loads a whole
+ * HTTP client for its `WebSocket`. This replaces each by a module from which the unused exports are removed, which saves
+ * `check` 20 ms.
+ */
+const builtinModules: Plugin = {
+  name: 'builtin-modules',
+  resolveId: {
+    filter: { id: /^node:/ },
+    // One for each importer, so that it ties no chunks together.
+    handler: (id, importer, { kind }) => (kind === 'import-statement' ? `\0${id}?${importer}` : null),
+  },
+  load: {
+    filter: { id: /^\0node:/ },
+    handler(id) {
+      const name = id.slice(1, id.indexOf('?'));
+      const exported = Object.keys(process.getBuiltinModule(name) ?? {});
+      return [
+        `const builtin = /* @__PURE__ */ process.getBuiltinModule('${name}');`,
+        'const get = (name) => builtin[name];',
+        'export default builtin;',
+        ...exported.map(
+          (one) => `const $${one} = /* @__PURE__ */ get('${one}'); export { $${one} as ${one} };`,
+        ),
+      ].join('\n');
+    },
+  },
+};
+
+/** The licenses of the packages whose code is in the bundle. */
+function writeLicenses(modules: readonly string[], file: string): void {
+  const folders = new Set(
+    modules.flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []),
+  );
+  const texts = [...folders].toSorted().map((folder) => {
+    const { name, version, license } = JSON.parse(
+      readFileSync(join(folder, 'package.json'), 'utf8'),
+    ) as Record<string, string>;
+    const [text] = globSync('{LICEN[SC]E,licen[sc]e}*', { cwd: folder });
+    return `${name} ${version} (${license})\n\n${text === undefined ? '' : readFileSync(join(folder, text), 'utf8')}`;
+  });
+  if (texts.length > 0) writeFileSync(file, texts.join(`\n${'-'.repeat(80)}\n\n`));
+}
+
+const [selected] = process.argv.slice(2);
+if (selected !== 'labrys')
+  await build({ folder: join(root, 'checkers'), sources: 'src', entries: [], assets: [] });
+if (selected !== 'knossos-js') {
+  await build({
+    folder: root,
+    sources: '.',
+    entries: ['harness/cli/main.ts', 'docker/{products,protocols}/*/system.ts', 'nemesis/scenarios/*.ts'],
+    assets: [
+      '{harness,docker}/**/{*.{pl,sh,c,h,css,js,js.txt},Dockerfile,.dockerignore}',
+      // `labrys init` copies them.
+      '{harness/cli/templates/*,harness/kit/example}/*.{ts,mjs}',
+    ],
+  });
+  const polyfill = await rolldown({
+    input: 'core-js/proposals/explicit-resource-management',
+    cwd: root,
+    platform: 'node',
+  });
+  await polyfill.write({ file: join(root, 'dist/node-22.cjs'), format: 'cjs' });
+  execaSync(process.execPath, ['--conditions=@labrys/source', join(root, 'scripts/schemas.ts')], {
+    stdio: 'inherit',
+  });
+}

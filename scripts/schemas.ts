@@ -1,0 +1,89 @@
+/**
+ * Writes the JSON Schemas of the files that Labrys reads and writes into `dist/schemas`. Their structure comes from the schemas that
+ * check these files, and their descriptions from the doc comments, which the compiler finds.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { toJsonSchemaDefs, type JsonSchema } from '@valibot/to-json-schema';
+import { API, type Symbol as TypeScriptSymbol, type Type } from 'typescript/unstable/sync';
+import type { Schema } from '../harness/support/schema.ts';
+
+const root = join(import.meta.dirname, '..');
+const FILES = {
+  plan: 'Plan',
+  result: 'Result',
+  errors: 'ErrorsResult',
+  trend: 'TrendLine',
+  config: 'Config',
+};
+/** Each schema that these export becomes a definition of the same name. */
+const MODULES = [
+  'harness/plan/plan.ts',
+  'harness/record/result.ts',
+  'harness/record/verdict.ts',
+  'harness/judge/write-errors.ts',
+  'harness/cli/errors-result.ts',
+  'harness/report/nights/trend.ts',
+  'harness/plan/config-schema.ts',
+];
+
+const api = new API({ cwd: root });
+const tsconfig = join(root, 'tsconfig.json');
+const { program, checker } = api.updateSnapshot({ openProjects: [tsconfig] }).getProject(tsconfig)!;
+
+const schemas: Record<string, Schema<unknown>> = {};
+const symbols = new Map<string, TypeScriptSymbol>();
+for (const path of MODULES.map((module) => join(root, module))) {
+  const module = checker.getSymbolAtLocation(program.getSourceFile(path)!)!;
+  for (const [name, value] of Object.entries((await import(path)) as Record<string, object>)) {
+    if (!Object.hasOwn(value, '~standard')) continue;
+    schemas[name] = value as Schema<unknown>;
+    symbols.set(name, checker.getMemberInModuleExports(module, name)!);
+  }
+}
+const definitions = toJsonSchemaDefs(schemas, {
+  typeMode: 'output',
+  // JSON has no other numbers, and JSON Schema no functions.
+  ignoreActions: ['finite', 'check'],
+  overrideRef: ({ referenceId }) => `#/definitions/${referenceId}`,
+});
+for (const [name, symbol] of symbols) {
+  const type = checker.getTypeArguments(checker.getTypeOfSymbol(symbol) as never)[1]!;
+  // The schema of an interface has no comment of its own.
+  const original = type.getAliasSymbol() ?? type.getSymbol();
+  describe(definitions[name]!, type, commentOf(original?.name === name ? original : symbol));
+}
+api.close();
+
+mkdirSync(join(root, 'dist/schemas'), { recursive: true });
+for (const [file, name] of Object.entries(FILES)) {
+  const used = [...referencesIn(definitions[name]!)].map((one) => [one, definitions[one]] as const);
+  const schema = {
+    $schema: 'http://json-schema.org/draft-07/schema#',
+    ...definitions[name],
+    definitions: Object.fromEntries(used),
+  };
+  writeFileSync(join(root, `dist/schemas/${file}.json`), JSON.stringify(schema, null, 2));
+}
+
+/** Add a description to a schema, and to its fields those of their type. */
+function describe(schema: JsonSchema, type: Type, description?: string): void {
+  if (description !== undefined) schema.description = description;
+  const present = checker.getNonNullableType(type)!;
+  if (schema.items) describe(schema.items as JsonSchema, checker.getTypeArguments(present as never)[0]!);
+  for (const [name, field] of Object.entries(schema.properties ?? {})) {
+    const symbol = checker.getPropertyOfType(present, name)!;
+    describe(field as JsonSchema, checker.getTypeOfSymbol(symbol)!, commentOf(symbol));
+  }
+}
+
+function commentOf(symbol: TypeScriptSymbol): string | undefined {
+  return symbol.getDocumentationComment(checker) || undefined;
+}
+
+/** The names of the definitions that a schema needs, directly or not. */
+function referencesIn(schema: JsonSchema, found = new Set<string>()): ReadonlySet<string> {
+  for (const [, name = ''] of JSON.stringify(schema).matchAll(/"#\/definitions\/(\w+)"/g))
+    if (!found.has(name)) referencesIn(definitions[name]!, found.add(name));
+  return found;
+}
