@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { operationsOf, withRejectedWrite } from '../harness/judge/counterexample.ts';
-import { comparisonOf } from '../harness/report/comparison.ts';
-import { figure } from '../harness/report/figure/figure.ts';
-import { barText, layOut } from '../harness/report/figure/frame.ts';
+import { comparisonOf } from '../harness/report/counterexample/comparison.ts';
+import { figure } from '../harness/report/counterexample/figure/figure.ts';
+import { barText, layOut } from '../harness/report/counterexample/figure/frame.ts';
 import { render } from '../harness/report/html.ts';
-import { proofOf, type Proof } from '../harness/report/proof.ts';
+import { proofOf, type Proof } from '../harness/report/counterexample/proof.ts';
 import { describePicture, picturesOf, type Picture } from './anomaly-pictures.ts';
 
 const pictures = picturesOf(

@@ -5,9 +5,9 @@ import type { Result } from '../record/result.ts';
 import { displayPath } from '../support/source-location.ts';
 import { headline } from './headline.ts';
 import { render, trusted, type Content, type Html } from './html.ts';
-import { proofOf } from './proof.ts';
+import { proofOf } from './counterexample/proof.ts';
 import { element } from './svg.ts';
-import { textFigure } from './text-figure.ts';
+import { textFigure } from './counterexample/text-figure.ts';
 import { nameOfSystem, startOf } from './format.ts';
 
 /** A run with its verdict. */

@@ -11,11 +11,11 @@ import {
   type SampleName,
   type SampleRun,
 } from './testing/runs.ts';
-import { replay, type SequentialSpec } from './replay.ts';
+import { replay, type SequentialSpec } from './counterexample/replay.ts';
 import { reportPage } from './page.ts';
 import { verdictBlock } from './terminal.ts';
 import { renderRun } from './report.ts';
-import { sequentialSpecOf } from './sequential-specs.ts';
+import { sequentialSpecOf } from './counterexample/sequential-specs.ts';
 import { NO_PROOF } from './verdict-sentence.ts';
 
 const pages = new Map<SampleName, Promise<string>>();

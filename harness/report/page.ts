@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { explorerScript } from './explorer/embed.ts';
 import { headline } from './headline.ts';
 import { html } from './html.ts';
-import { proofOf } from './proof.ts';
+import { proofOf } from './counterexample/proof.ts';
 import type { RunFiles } from './run-files.ts';
 import { checks } from './sections/checks.ts';
 import { environment } from './sections/environment.ts';

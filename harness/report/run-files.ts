@@ -7,10 +7,10 @@ import { readPlan, readValid } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Result } from '../record/result.ts';
 import { parse } from '../support/schema.ts';
-import type { Message } from './message-trace.ts';
-import { readTrace } from './read-messages.ts';
-import type { NodeState } from './node-states.ts';
-import { readNodeLogs, type LogEntry } from './node-logs.ts';
+import type { Message } from './nodes/message-trace.ts';
+import { readTrace } from './nodes/read-messages.ts';
+import type { NodeState } from './nodes/states.ts';
+import { readNodeLogs, type LogEntry } from './nodes/logs.ts';
 
 /** The files of a run's folder that the report needs. All but `plan` and `result` may be missing. */
 export interface RunFiles {

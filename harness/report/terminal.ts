@@ -6,10 +6,10 @@ import { leaves } from '../record/leaves.ts';
 import { consistencyModels } from './consistency/models.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
-import { proofOf } from './proof.ts';
-import { nodeReports } from './node-reports.ts';
+import { proofOf } from './counterexample/proof.ts';
+import { nodeReports } from './nodes/reports.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
-import { textFigure, type TextStyle } from './text-figure.ts';
+import { textFigure, type TextStyle } from './counterexample/text-figure.ts';
 import { shrinkCommand } from './shrink-command.ts';
 import {
   truncate,

@@ -1,7 +1,7 @@
 import type { Verdict } from 'knossos-js';
 import { describeExtent, escapeControls } from 'knossos-js/results';
 import type { FaultInterval, Result } from '../record/result.ts';
-import { proofOf, type Proof } from './proof.ts';
+import { proofOf, type Proof } from './counterexample/proof.ts';
 import { leaves } from '../record/leaves.ts';
 import { capitalise, violationExtent } from './headline.ts';
 import { formatKey, formatName, formatDuration, formatValue, plural } from './format.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { checkTrace, type TraceEvent, type Verdict } from 'knossos-js';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
-import { readLogLines, type RawLogs } from '../report/node-logs.ts';
+import { readLogLines, type RawLogs } from '../report/nodes/logs.ts';
 import type { LoggedEvent } from '../system.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { checkPrintedReports } from './printed-reports.ts';

@@ -7,7 +7,7 @@ import { contradictionRecorder, NodeReports, type Contradiction } from '../drive
 import { messageOf } from '../drive/timeout.ts';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
-import type { RawLine } from '../report/node-logs.ts';
+import type { RawLine } from '../report/nodes/logs.ts';
 import type { NodeReport, System } from '../system.ts';
 
 type Format = NonNullable<System['printedReports']>;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
 import { simulateTest } from '../../harness/run/simulate.ts';
-import { readTrace } from '../../harness/report/read-messages.ts';
+import { readTrace } from '../../harness/report/nodes/read-messages.ts';
 
 test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
   '%s: the recorded value of a node is what it answers to reads, and its answers to writes follow messages of peers',

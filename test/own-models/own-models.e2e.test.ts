@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { runTest } from '../../harness/in-tests/cluster.ts';
-import { proofOf } from '../../harness/report/proof.ts';
-import { textFigure } from '../../harness/report/text-figure.ts';
+import { proofOf } from '../../harness/report/counterexample/proof.ts';
+import { textFigure } from '../../harness/report/counterexample/text-figure.ts';
 
 const results = mkdtempSync(join(tmpdir(), 'labrys-own-models-'));
 afterAll(() => rmSync(results, { recursive: true }));

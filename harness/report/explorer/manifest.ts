@@ -1,5 +1,5 @@
 import type { Token } from '../palette.ts';
-import type { NodeInterval } from '../node-intervals.ts';
+import type { NodeInterval } from '../nodes/intervals.ts';
 
 /** The data of the explorer except the operations themselves. Times are in seconds since the run began. */
 export interface Manifest {

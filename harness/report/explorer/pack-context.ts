@@ -1,7 +1,7 @@
-import { lowerBound } from '../lower-bound.ts';
-import type { Message } from '../message-trace.ts';
-import type { LogEntry } from '../node-logs.ts';
-import type { NodeState } from '../node-states.ts';
+import { lowerBound } from '../../support/lower-bound.ts';
+import type { Message } from '../nodes/message-trace.ts';
+import type { LogEntry } from '../nodes/logs.ts';
+import type { NodeState } from '../nodes/states.ts';
 import { CLIENTS } from '../../runtime.ts';
 import { formatKey, formatName } from '../format.ts';
 import { packMessages } from './pack-messages.ts';

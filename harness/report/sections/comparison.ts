@@ -1,4 +1,4 @@
-import type { Comparison } from '../comparison.ts';
+import type { Comparison } from '../counterexample/comparison.ts';
 import { html, type Html } from '../html.ts';
 import { scroll } from './scroll.ts';
 

@@ -1,15 +1,15 @@
 import type { Precedence } from 'knossos-js';
 import type { ShownOperation, Result } from '../../record/result.ts';
-import { cycleFigure } from '../figure/cycle.ts';
-import { figure } from '../figure/figure.ts';
+import { cycleFigure } from '../counterexample/figure/cycle.ts';
+import { figure } from '../counterexample/figure/figure.ts';
 import { leaves } from '../../record/leaves.ts';
 import { capitalise } from '../headline.ts';
 import { html, type Html } from '../html.ts';
-import type { Proof } from '../proof.ts';
+import type { Proof } from '../counterexample/proof.ts';
 import type { RunFiles } from '../run-files.ts';
-import { conclusion, proofSteps } from '../proof-steps.ts';
-import { surroundings } from '../surroundings.ts';
-import { comparisonOf } from '../comparison.ts';
+import { conclusion, proofSteps } from '../counterexample/proof-steps.ts';
+import { surroundings } from '../counterexample/surroundings.ts';
+import { comparisonOf } from '../counterexample/comparison.ts';
 import { comparisonTable } from './comparison.ts';
 import { stepList } from './steps.ts';
 import {

@@ -1,6 +1,6 @@
 import { formatTime, plural } from '../format.ts';
 import { html, type Html } from '../html.ts';
-import type { ProofStep } from '../surroundings.ts';
+import type { ProofStep } from '../counterexample/surroundings.ts';
 
 /** Of a longer row of events, this many remain visible at each end. */
 const AT_EACH_END = 3;

@@ -1,4 +1,4 @@
-import { lowerBound } from '../../lower-bound.ts';
+import { lowerBound } from '../../../support/lower-bound.ts';
 import { clientOf } from './format-operation.ts';
 import type { Run } from './load.ts';
 

@@ -1,4 +1,4 @@
-import { lowerBound } from '../../lower-bound.ts';
+import { lowerBound } from '../../../support/lower-bound.ts';
 import type { LogLine } from '../manifest.ts';
 import { createElement } from './dom.ts';
 import type { Run } from './load.ts';

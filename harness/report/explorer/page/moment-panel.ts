@@ -1,5 +1,5 @@
 import { formatCount, formatDuration } from '../../format.ts';
-import { lowerBound } from '../../lower-bound.ts';
+import { lowerBound } from '../../../support/lower-bound.ts';
 import type { LogLine } from '../manifest.ts';
 import { button, createElement } from './dom.ts';
 import { formatMicros, formatOperation, keyOf, valueOf } from './format-operation.ts';

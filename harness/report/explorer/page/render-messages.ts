@@ -1,6 +1,6 @@
 import type { Token } from '../../palette.ts';
 import { formatCount } from '../../format.ts';
-import { lowerBound } from '../../lower-bound.ts';
+import { lowerBound } from '../../../support/lower-bound.ts';
 import type { Run } from './load.ts';
 import { font, MONO, within, x, type Scene } from './scene.ts';
 

@@ -1,5 +1,5 @@
 import { intervalTokens } from '../../palette.ts';
-import { shortLabels } from '../../node-intervals.ts';
+import { shortLabels } from '../../nodes/intervals.ts';
 import { font, nameRow, within, x, type Scene } from './scene.ts';
 
 /** The height of a bar without and with messages between the rows. */

@@ -1,4 +1,4 @@
-import { tickStep } from '../../tick-step.ts';
+import { tickStep } from './tick-step.ts';
 import { fitted, font, MONO, nameRow, within, x, type Scene } from './scene.ts';
 
 /** The time axis, and faults as vertical bands with labels. */

@@ -1,4 +1,4 @@
-import { lowerBound } from '../../lower-bound.ts';
+import { lowerBound } from '../../../support/lower-bound.ts';
 import type { Run } from './load.ts';
 
 /** The whole run divided into equal bins. Used if there are too many visible operations to count them for each frame. */

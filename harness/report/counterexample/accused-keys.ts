@@ -1,0 +1,24 @@
+import type { Anomaly } from 'knossos-js';
+import type { ShownOperation } from '../../record/result.ts';
+import { formatKey, microOperationsOf } from '../format.ts';
+
+/**
+ * The keys that an anomaly is about, formatted. If it names none, as a cycle does, those on which its transactions conflict: one
+ * changes the key, and another reads or changes it.
+ */
+export function accusedKeys(
+  { key }: Anomaly,
+  operations: readonly Pick<ShownOperation, 'input' | 'output'>[],
+): readonly string[] {
+  if (key !== undefined) return [formatKey(key)];
+  const steps = operations.flatMap(({ input, output }, by) =>
+    (microOperationsOf(input) ?? microOperationsOf(output) ?? []).map(([f, of]) => ({
+      by,
+      f,
+      key: formatKey(String(of)),
+    })),
+  );
+  return [...Map.groupBy(steps, (step) => step.key)].flatMap(([name, ofKey]) =>
+    ofKey.some(({ f }) => f !== 'r') && new Set(ofKey.map(({ by }) => by)).size > 1 ? name : [],
+  );
+}

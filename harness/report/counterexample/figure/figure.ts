@@ -1,0 +1,59 @@
+import { html, type Html } from '../../html.ts';
+import { colour } from '../../palette.ts';
+import type { Proof } from '../proof.ts';
+import { element, hatch, picture } from '../../svg.ts';
+import { bar } from './bar.ts';
+import { band } from './band.ts';
+import { layOut, type Size } from './frame.ts';
+import { gap } from './gap.ts';
+import { HOLD, holdBar } from './hold.ts';
+import { lanes } from './lane.ts';
+import { possibleStates } from './possible.ts';
+import { ticks } from './ticks.ts';
+
+/**
+ * The counterexample as a timing diagram. Each client has a lane, operations are bars from call to return, faults are bands
+ * behind them, and the last row has the object's possible states. The impossible operation is red.
+ *
+ * ```
+ *                  ┌ partition n1 | n2 n3 ───────────────────┐
+ *   client 33  ▬write 14▬                                    │
+ *   client 24      │       ▬write 15 ok▬                     │
+ *   client 5       │                   ◀─196 ms─▶ ▬read → 14▬
+ *   x can be   14          ▒14 or 15▒   only 15        ✗
+ * ```
+ */
+export function figure(proof: Proof, screen: 'wide' | 'narrow'): Html {
+  const frame = layOut(proof, screen);
+  const { size } = frame;
+  const { operations, counterexample, object, holds } = proof;
+  // Holds are below the possible states, if there are any.
+  const holdsAt = frame.bottom + (object === undefined ? 26 : size === 'wide' ? 58 : 74);
+  const height = holdsAt + holds.length * HOLD;
+  return picture(
+    frame.right + 14,
+    height,
+    `${operations.length} operations that no order explains. ${counterexample.anomaly.explanation}`,
+    element('defs', {}, hatch(`hatch-${size}`, 6, colour('faint')), arrow(size)),
+    counterexample.faults.map((fault, i) => band(fault, i, proof, frame)),
+    lanes(proof, frame),
+    operations.map((operation) => bar(operation, proof, frame)),
+    gap(proof, frame),
+    ticks(proof, frame),
+    possibleStates(proof, frame),
+    holds.map((hold, i) => holdBar(hold, holdsAt + i * HOLD, frame)),
+  );
+}
+
+function arrow(size: Size): Html {
+  return html`<marker
+    id="arrow-${size}"
+    viewBox="0 0 8 8"
+    refX="7"
+    refY="4"
+    markerWidth="7"
+    markerHeight="7"
+    orient="auto-start-reverse"
+    ><path d="M0 0L8 4L0 8z" fill="${colour('bad')}"
+  /></marker>`;
+}

@@ -1,0 +1,173 @@
+import { piecewiseAxis, type WidthDemand, type PiecewiseAxis } from './piecewise-axis.ts';
+import { replyOf, type Proof } from '../proof.ts';
+import type { ShownOperation } from '../../../record/result.ts';
+import { formatInvocation, formatKey, formatName, revealsState, formatDuration } from '../../format.ts';
+
+/**
+ * `narrow` is for phones: each operation has a row, with its text above its bar. `rows` is the same for wide screens, if the texts do
+ * not fit side by side.
+ */
+export type Size = 'wide' | 'rows' | 'narrow';
+
+/** The layout of the figure, in pixels. */
+export interface Frame {
+  readonly size: Size;
+  readonly left: number;
+  readonly right: number;
+  readonly axis: PiecewiseAxis;
+  /** The top of each operation's bar. Those of a client are in one lane, unless each has a row. */
+  readonly top: ReadonlyMap<ShownOperation, number>;
+  /** The height of bars. */
+  readonly bar: number;
+  /** The position of the time axis below the lanes. */
+  readonly bottom: number;
+}
+
+export const FAULT = 23;
+/** Upper estimates of the width of a character. Text cannot be measured outside a browser. */
+export const MONO = 7.7;
+export const SANS = 7;
+/** With a longer text in a bar, each operation gets a row. */
+const CHARACTERS = 44;
+/** The left and the right end of the time axis. */
+const ENDS = { wide: [136, 986], rows: [10, 890], narrow: [10, 350] } as const;
+/** A figure is scaled down to the page's width, but by no more than this. */
+const MOST_SCALED = 1.2;
+/** The height of a line of text in a row. */
+export const LINE = 17;
+
+export function layOut(proof: Proof, size: Size): Frame {
+  const { operations, counterexample } = proof;
+  const wide = size === 'wide';
+  const [left, right] = ENDS[size];
+  const unanswered = operations.some((operation) => operation.return === undefined);
+  const times = timesOf(operations);
+  const [first, last] = [Math.min(...times), Math.max(...times)];
+  const edges = counterexample.faults
+    .flatMap(({ from, to }) => [from, to ?? Infinity])
+    .filter((time) => time > first && time < last);
+  const axis = piecewiseAxis(
+    [...times, ...edges],
+    demands(proof, times, size),
+    left + (wide ? 26 : 4),
+    right - (wide ? (unanswered ? 116 : 78) : 12),
+  );
+  const hasLongText = operations.some((operation) => barText(operation, proof).length > CHARACTERS);
+  if (wide && (hasLongText || axis.end + 26 > right * MOST_SCALED)) return layOut(proof, 'rows');
+  const start = 14 + counterexample.faults.length * FAULT;
+  const { top, bottom } = wide ? lanes(proof, start) : rows(proof, start, size);
+  return {
+    size,
+    left,
+    right: Math.max(right, axis.end + (wide ? 26 : 12)),
+    axis,
+    top,
+    bar: wide ? 25 : 14,
+    bottom,
+  };
+}
+
+type Rows = Pick<Frame, 'top' | 'bottom'>;
+
+/** One lane for each client. */
+function lanes({ operations }: Proof, start: number): Rows {
+  const pitch = 44;
+  const clients = [...new Set(operations.map(({ process }) => process))];
+  return {
+    top: new Map(
+      operations.map((operation) => [operation, start + 14 + clients.indexOf(operation.process) * pitch]),
+    ),
+    bottom: start + clients.length * pitch + 6,
+  };
+}
+
+/** One row for each operation, so that any number of them fits on a phone. */
+function rows(proof: Proof, start: number, size: Size): Rows {
+  const top = new Map<ShownOperation, number>();
+  let bottom = start;
+  for (const operation of proof.operations) {
+    const y = bottom + rowText(operation, proof, size).length * LINE + 9;
+    top.set(operation, y);
+    bottom = y + 23;
+  }
+  return { top, bottom };
+}
+
+/** An operation's text above its bar, in lines. The first has less room, because it begins with the client's name. */
+export function rowText(operation: ShownOperation, proof: Proof, size: Size): readonly string[] {
+  const width = ENDS[size][1] - ENDS[size][0];
+  const room = Math.floor(width / MONO);
+  const firstRoom = Math.floor((width - clientWidth(operation)) / MONO);
+  return barText(operation, proof)
+    .split(' ')
+    .reduce<readonly string[]>(
+      (lines, word) => {
+        const last = lines.at(-1) as string;
+        const fits = last.length + 1 + word.length <= (lines.length === 1 ? firstRoom : room);
+        return fits ? [...lines.slice(0, -1), `${last} ${word}`.trimStart()] : [...lines, word];
+      },
+      [''],
+    );
+}
+
+/** The width of the client's name and node at the beginning of a row. */
+export function clientWidth(operation: ShownOperation): number {
+  return (`client ${operation.process}`.length + nodeText([operation]).length + 2) * SANS;
+}
+
+/** `via n4`. */
+export function nodeText(operations: readonly ShownOperation[]): string {
+  const nodes = [...new Set(operations.flatMap(({ node }) => node ?? []))];
+  return nodes.length === 0 ? '' : `via ${nodes.map((node) => formatName(node, 14)).join(', ')}`;
+}
+
+/** The distinct times of all calls and returns, sorted. */
+export function timesOf(operations: readonly ShownOperation[]): number[] {
+  const times = operations.flatMap(({ call, return: end }) => (end === undefined ? [call] : [call, end]));
+  return [...new Set(times)].toSorted((a, b) => a - b);
+}
+
+/** The width that the labels of bars, ticks and the gap need. In rows, bars have none. */
+function demands(proof: Proof, times: readonly number[], size: Size): WidthDemand[] {
+  const { operations, contradicted, decimals } = proof;
+  const bars = operations.flatMap((operation) =>
+    operation.return === undefined || size !== 'wide'
+      ? []
+      : [
+          {
+            from: operation.call,
+            to: operation.return,
+            width: barText(operation, proof).length * MONO + 18,
+          },
+        ],
+  );
+  const label = (decimals + 4) * SANS + 8;
+  // With many times, labels of ticks that do not fit are omitted instead.
+  const labels =
+    times.length > { wide: 16, rows: 8, narrow: 4 }[size]
+      ? []
+      : times.slice(1).map((to, i) => ({ from: times[i] as number, to, width: label }));
+  const gap = contradicted && {
+    from: contradicted.from,
+    to: contradicted.to,
+    width: gapText(proof).length * SANS + 52,
+  };
+  return [...bars, ...labels, ...(gap ? [gap] : [])];
+}
+
+/** `read → 14`, `write 15 ok`, `cas 3 → 4 refused`. With its key, `x: read → 14`, if other operations have another. */
+export function barText(operation: ShownOperation, proof: Proof): string {
+  const separator = revealsState(operation) && operation.f !== 'cas' ? ' → ' : ' ';
+  const hasOthers = operation.key !== undefined && proof.operations.some(({ key }) => key !== operation.key);
+  const key = hasOthers ? `${formatKey(operation.key)}: ` : '';
+  return `${key}${formatInvocation(operation)}${separator}${replyOf(proof, operation)}`;
+}
+
+/** `196 ms later`, `12 ms before that write`. */
+export function gapText({ contradicted }: Proof): string {
+  if (contradicted === undefined) return '';
+  const duration = formatDuration(contradicted.to - contradicted.from);
+  return contradicted.relation === 'later'
+    ? `${duration} later`
+    : `${duration} before that ${formatName(contradicted.operation.f, 12)}`;
+}

@@ -1,0 +1,43 @@
+import type { ShownOperation } from '../../../record/result.ts';
+import { html, type Html } from '../../html.ts';
+import { colour } from '../../palette.ts';
+import type { Proof } from '../proof.ts';
+import { element, line, monospace, text } from '../../svg.ts';
+import { clientWidth, LINE, nodeText, rowText, type Frame } from './frame.ts';
+
+const strong = { 'font-size': 12.5, 'font-weight': 600, fill: colour('text') };
+
+/** The clients' lines, with their names and nodes. On phones, a line for each operation, below its text. */
+export function lanes(proof: Proof, frame: Frame): readonly Html[] {
+  const { operations } = proof;
+  if (frame.size !== 'wide') return operations.map((operation) => row(operation, proof, frame));
+  return [...Map.groupBy(operations, ({ process }) => process).values()].map((own) => lane(own, frame));
+}
+
+function lane(own: readonly ShownOperation[], { left, right, top, bar }: Frame): Html {
+  const [first] = own as [ShownOperation];
+  const y = top.get(first) as number;
+  const end = { 'text-anchor': 'end' };
+  return html`${rule(left, right, y + bar / 2)}${text(left - 14, y + 10, `client ${first.process}`, { ...strong, ...end })}${text(left - 14, y + 25, nodeText(own), { ...end, 'font-size': 11, fill: colour('muted') })}`;
+}
+
+function row(operation: ShownOperation, proof: Proof, { size, left, right, top, bar }: Frame): Html {
+  const y = top.get(operation) as number;
+  const lines = rowText(operation, proof, size);
+  const fill = colour(operation === proof.impossible ? 'bad' : 'text');
+  const client = [element('tspan', strong, `client ${operation.process}`), ` ${nodeText([operation])}`];
+  const first = y - 9 - (lines.length - 1) * LINE;
+  return html`${rule(left, right, y + bar / 2)}${text(left, first, client, { fill: colour('muted') })}${lines.map(
+    (content, i) =>
+      text(i === 0 ? left + clientWidth(operation) : left, first + i * LINE, content, {
+        'font-family': monospace,
+        'font-size': 12.5,
+        'font-weight': 600,
+        fill,
+      }),
+  )}`;
+}
+
+function rule(left: number, right: number, y: number): Html {
+  return line(left, y, right, y, { stroke: colour('line') });
+}

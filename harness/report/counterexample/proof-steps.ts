@@ -1,0 +1,159 @@
+import type { Mark } from 'knossos-js';
+import { printJson } from 'knossos-js/results';
+import type { ShownOperation } from '../../record/result.ts';
+import { html, type Html } from '../html.ts';
+import { replyOf, type Proof } from './proof.ts';
+import { omitsWrites } from './sequential-specs.ts';
+import { surroundings, type ProofStep } from './surroundings.ts';
+import {
+  formatInvocation,
+  formatKey,
+  formatTime,
+  formatName,
+  revealsState,
+  plural,
+  formatDuration,
+} from '../format.ts';
+
+/** The most characters for possible states. */
+const STATES = 160;
+
+export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
+  return [
+    ...surroundings(proof, marks),
+    ...givenStates(proof),
+    ...proof.operations.map((operation) => stepOf(operation, proof)),
+  ].toSorted((a, b) => a.at - b.at);
+}
+
+/** The sentence below the steps. */
+export function conclusion({ operations, counterexample, object }: Proof, sentence: string): Html {
+  const { anomaly, omitted } = counterexample;
+  const { explanation } = anomaly;
+  const length = omitted === undefined ? operations.length : anomaly.operations.length;
+  const subject = length === 1 ? 'This operation shows' : `These ${plural(length, 'operation')} show`;
+  // Not every anomaly is about the order of operations: a transaction may stay in doubt, say.
+  const claim =
+    anomaly.since !== undefined
+      ? `From these states, ${length === 1 ? 'this response is impossible' : `no order of these ${plural(length, 'operation')} explains all responses`}, whichever other operations took effect.`
+      : object !== undefined && length > 1
+        ? `No order of these ${plural(length, 'operation')} explains all responses.`
+        : `${subject} the anomaly “${formatName(anomaly.kind, 80)}”.`;
+  return html`${omitted !== undefined && `${omitted} `}${claim}${!sentence.includes(explanation) && ` ${explanation}`}`;
+}
+
+/** The states that follow from operations which are not shown. */
+function givenStates({ object, stateChanges }: Proof): ProofStep[] {
+  return stateChanges.flatMap(({ from, states, count, cause }, i) =>
+    cause !== undefined || object === undefined
+      ? []
+      : {
+          at: from,
+          isUntimed: true,
+          text: html`${i === 0 ? 'At first' : 'After other operations,'} ${object.subject} can be
+          ${object.formatStates(states, STATES, count)}.`,
+        },
+  );
+}
+
+function stepOf(operation: ShownOperation, proof: Proof): ProofStep {
+  if (operation === proof.impossible)
+    return {
+      at: operation.return ?? operation.call,
+      text: html`${response(operation, proof)}${origin(operation, proof)}.${delay(proof)}`,
+      kind: 'impossible',
+    };
+  if (operation.outcome === 'info' || operation.return === undefined)
+    return {
+      at: operation.call,
+      text: html`Client ${operation.process} invokes ${invocation(operation)}${on(operation)} and gets no
+      answer. It may take effect at any later time.${newStates(operation, proof)}`,
+    };
+  return {
+    at: operation.return,
+    text: html`${response(operation, proof)}.${newStates(operation, proof)}`,
+  };
+}
+
+/** `Client 24 gets ok for write 15 to x246 from n5` */
+function response(operation: ShownOperation, proof: Proof): Html {
+  const reply = replyOf(proof, operation);
+  const node = operation.node === undefined ? '' : html` from <b>${formatName(operation.node)}</b>`;
+  return operation.f === 'read' && (operation.input ?? null) === null
+    ? html`Client ${operation.process} reads${key(operation)}${node} and gets <b>${reply}</b>`
+    : html`Client ${operation.process} gets <b>${reply}</b> for ${invocation(operation)}${node}`;
+}
+
+/** Names the operation that wrote the returned value. */
+function origin(operation: ShownOperation, { operations, decimals, counterexample }: Proof): Html | '' {
+  // Nothing is known about what the operations of any other model write.
+  if (counterexample.anomaly.since !== undefined) return '';
+  const returned = printJson(operation.output);
+  const source = operations.find((other) => other !== operation && printJson(writtenBy(other)) === returned);
+  if (returned === '' || !revealsState(operation)) return '';
+  if (source === undefined)
+    return operation.f === 'read' && typeof operation.output !== 'object' && !omitsWrites(operations)
+      ? html`, which none of these operations wrote`
+      : '';
+  if (operation.return !== undefined && source.call > operation.return)
+    return html`, ${formatDuration(source.call - operation.return)} before client ${source.process} began
+    ${invocation(source)}`;
+  if (source.return === undefined)
+    return html`, the value of client ${source.process}’s unanswered ${formatName(source.f)}`;
+  return html`, the value of client ${source.process}’s ${formatName(source.f)} that
+  ${source.outcome === 'fail' ? 'failed' : 'completed'} at ${formatTime(source.return, decimals)}`;
+}
+
+/** The value that an operation writes: of a compare-and-set, the new one, unless it was refused. */
+function writtenBy({ f, input, output }: ShownOperation): unknown {
+  if (f !== 'cas' || !Array.isArray(input)) return input;
+  return output === false ? undefined : (input as readonly unknown[])[1];
+}
+
+/** The time between the contradicted operation's return and the impossible operation's call. */
+function delay({ contradicted }: Proof): Html | '' {
+  if (contradicted?.relation !== 'later') return '';
+  const { process } = contradicted.operation;
+  return html` It was invoked ${formatDuration(contradicted.to - contradicted.from)} after client ${process}’s
+  ${invocation(contradicted.operation)} had completed.`;
+}
+
+/** The possible states of the object after this step, if the step changed them. */
+function newStates(operation: ShownOperation, { object, stateChanges, steps }: Proof): Html | '' {
+  const returned = stateChanges.findIndex(
+    ({ cause }) => cause?.operation === operation && cause.edge === 'return',
+  );
+  const i = returned < 0 ? stateChanges.findIndex(({ cause }) => cause?.operation === operation) : returned;
+  const now = stateChanges[i];
+  if (object === undefined || now === undefined) return '';
+  const step = steps.find((one) => returned >= 0 && one.operation === operation && one.before !== one.after);
+  const inWords = (state: string): string => object.formatStates([state], STATES).replace(/^only /, '');
+  const change = now.change ?? (step && `${inWords(step.before)} → ${inWords(step.after)}`);
+  const changed = change === undefined ? '' : html` Change: <code>${formatName(change, STATES)}</code>.`;
+  const before = stateChanges.findLast(({ cause }, j) => j < i && cause?.operation !== operation);
+  if (
+    before !== undefined &&
+    [...before.states].toSorted().join('\n') === [...now.states].toSorted().join('\n')
+  )
+    return changed;
+  const limit = now.count === undefined ? 40 : 60;
+  return html`${changed} From now on ${object.subject} can be
+  ${object.formatStates(now.states, limit, now.count)}.`;
+}
+
+/** `write 15 to x246`, `cas 3 → 4 on x246`. */
+function invocation(operation: ShownOperation): Html {
+  if (operation.key === undefined) return html`<code>${formatInvocation(operation)}</code>`;
+  const preposition = operation.f === 'write' ? 'to' : operation.input === undefined ? '' : 'on';
+  return html`<code
+    >${[formatInvocation(operation), preposition, formatKey(operation.key)].filter(Boolean).join(' ')}</code
+  >`;
+}
+
+function key(operation: ShownOperation): Html | '' {
+  return operation.key === undefined ? '' : html` <code>${formatKey(operation.key)}</code>`;
+}
+
+function on(operation: ShownOperation): Html | '' {
+  return operation.node === undefined ? '' : html` on <b>${formatName(operation.node)}</b>`;
+}

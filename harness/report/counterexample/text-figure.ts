@@ -1,0 +1,230 @@
+import { escapeControls } from 'knossos-js/results';
+import type { ShownOperation } from '../../record/result.ts';
+import { replyOf, type Proof } from './proof.ts';
+import type { StateChange } from './replay.ts';
+import { formatFault } from '../verdict-sentence.ts';
+import { formatInvocation, formatTime, formatName } from '../format.ts';
+
+/** The style of a part of the figure. The terminal maps it to a colour. */
+export type TextStyle = 'plain' | 'quiet' | 'operation' | 'fault' | 'good' | 'bad' | 'worst';
+
+/** A part of a line that has one style. */
+export interface StyledText {
+  readonly text: string;
+  readonly style: TextStyle;
+}
+
+/**
+ * The counterexample as text. Time runs downwards; each client has a column; the last column has the object's possible states.
+ *
+ * ```
+ *     time    client 33 → n4     client 24 → n5     client 5 → n1       x246 can be
+ *    9.383    write 14 ok                                               only 14
+ *   10.200    ░░ partition n1 | n2 n3 n4 n5 ░░░░░░░░░░░░░░░░░░░
+ *   12.138                       ┌ write 15                             14 or 15
+ *   12.147                       └ ok                                   only 15
+ *   12.343                                          ┌ read              only 15
+ *   12.345                                          └ 14  ✗
+ * ```
+ *
+ * If the columns do not fit into `width`, each line names its client instead.
+ */
+export function textFigure(proof: Proof, width: number): StyledText[][] {
+  const rows = rowsOf(proof);
+  const columns = columnsOf(proof, rows);
+  const lead = 10 + proof.decimals - 3;
+  const body = columns.reduce((sum, column) => sum + column.width, 0);
+  const rest = width - lead - 4 - body;
+  // The states of a model may be long. Lines have more room for them than columns.
+  const longest = Math.max(...rows.map((row) => formatStates(proof, row, Infinity).length));
+  const wide = rest >= (proof.object ? Math.max(24, Math.min(longest, 40)) : 0);
+  const { omitted } = proof.counterexample;
+  return [
+    ...(wide ? inColumns(proof, rows, columns, lead, rest) : inLines(proof, rows, lead, width)),
+    ...(omitted === undefined
+      ? []
+      : [[{ text: `${' '.repeat(lead + 2)}${escapeControls(omitted)}`, style: 'quiet' } as const]]),
+  ];
+}
+
+interface Row {
+  readonly at: number;
+  readonly operation?: ShownOperation;
+  readonly text: string;
+  readonly style: TextStyle;
+  /** A fault's row spans all columns. */
+  readonly fault?: boolean;
+  /** The object's possible states after this row. */
+  readonly states?: StateChange | undefined;
+}
+
+interface Column {
+  readonly process: number;
+  readonly title: string;
+  readonly width: number;
+}
+
+function rowsOf(proof: Proof): Row[] {
+  const { operations, impossible, contradicted, counterexample } = proof;
+  const rows: Row[] = counterexample.faults.flatMap((fault): Row[] => [
+    { at: fault.from, text: formatFault(fault), style: 'fault', fault: true },
+    ...(fault.to !== undefined && fault.to < (impossible.return ?? impossible.call)
+      ? [
+          {
+            at: fault.to,
+            text: `${formatFault(fault)} healed`,
+            style: 'fault',
+            fault: true,
+          } as const,
+        ]
+      : []),
+  ]);
+  for (const [i, states] of proof.stateChanges.entries())
+    if (states.cause === undefined)
+      rows.push({ at: states.from, text: i === 0 ? 'before' : 'other operations', style: 'quiet', states });
+  for (const operation of operations) {
+    const style: TextStyle =
+      operation === impossible ? 'bad' : operation.outcome === 'info' ? 'fault' : 'operation';
+    const invocation = formatInvocation(operation);
+    const reply = replyOf(proof, operation);
+    const statesAfter = (edge: 'call' | 'return') =>
+      proof.stateChanges.find(({ cause }) => cause?.operation === operation && cause.edge === edge);
+    if (operation.return === undefined || operation.outcome === 'info') {
+      rows.push({
+        at: operation.call,
+        operation,
+        text: `┌ ${invocation}, no answer`,
+        style,
+        states: statesAfter('call'),
+      });
+    } else if (
+      operation !== impossible &&
+      operation !== contradicted?.operation &&
+      !isConcurrent(operation, proof)
+    ) {
+      rows.push({
+        at: operation.call,
+        operation,
+        text: `${invocation} ${/^(ok|refused|failed)$/.test(reply) ? reply : `→ ${reply}`}`,
+        style,
+        states: statesAfter('return'),
+      });
+    } else {
+      rows.push({
+        at: operation.call,
+        operation,
+        text: `┌ ${invocation}`,
+        style,
+        states: statesAfter('call'),
+      });
+      const isImpossible = operation === impossible;
+      rows.push({
+        at: operation.return,
+        operation,
+        text: isImpossible ? `└ ${reply}  ✗` : `└ ${reply}`,
+        style: isImpossible ? 'worst' : style,
+        states: isImpossible ? undefined : statesAfter('return'),
+      });
+    }
+  }
+  return rows.toSorted((a, b) => a.at - b.at);
+}
+
+/** Whether it overlaps another operation of the counterexample. */
+function isConcurrent(operation: ShownOperation, { operations }: Proof): boolean {
+  const end = operation.return ?? Infinity;
+  return operations.some(
+    (other) =>
+      other !== operation &&
+      other.call <= end &&
+      (other.outcome === 'info' || (other.return ?? Infinity) >= operation.call),
+  );
+}
+
+/** The possible states after a row. Those of a model, which are counted, may fill the `room`. */
+function formatStates({ object }: Proof, { states: now }: Row, room: number): string {
+  if (now === undefined || object === undefined) return '';
+  return object.formatStates(now.states, now.count === undefined ? 22 : room, now.count);
+}
+
+/** What the operation of a row changed, as a line below it. */
+function changeLine({ states }: Row, indent: number, room: number): StyledText[][] {
+  if (states?.change === undefined) return [];
+  return [
+    [{ text: `${' '.repeat(indent)}  changes ${formatName(states.change, room - 10)}`, style: 'quiet' }],
+  ];
+}
+
+/** A row that only has states has no time. */
+function timeOf({ at, fault, operation }: Row, { decimals }: Proof, lead: number): string {
+  return (fault || operation ? formatTime(at, decimals) : '').padStart(lead);
+}
+
+function columnsOf({ operations }: Proof, rows: readonly Row[]): Column[] {
+  const processes = [...new Set(operations.map(({ process }) => process))];
+  return processes.map((process) => {
+    const node = operations.find((operation) => operation.process === process)?.node;
+    const title = node === undefined ? `client ${process}` : `client ${process} → ${formatName(node, 24)}`;
+    const longest = Math.max(
+      ...rows.map((row) => (row.operation?.process === process ? row.text.length : 0)),
+    );
+    return { process, title, width: Math.max(title.length, longest) + 4 };
+  });
+}
+
+function inColumns(
+  proof: Proof,
+  rows: readonly Row[],
+  columns: readonly Column[],
+  lead: number,
+  room: number,
+): StyledText[][] {
+  const gap = '    ';
+  const body = columns.reduce((sum, column) => sum + column.width, 0);
+  const title = proof.object === undefined ? '' : `${proof.object.subject} can be`;
+  const head: StyledText[] = [
+    { text: 'time'.padStart(lead) + gap, style: 'plain' },
+    ...columns.map((column): StyledText => ({ text: column.title.padEnd(column.width), style: 'plain' })),
+    { text: title, style: 'quiet' },
+  ];
+  const lines = rows.flatMap((row): StyledText[][] => {
+    const time: StyledText = { text: timeOf(row, proof, lead) + gap, style: 'plain' };
+    if (row.fault) return [[time, { text: `░░ ${row.text} `.padEnd(body - 4, '░'), style: 'fault' }]];
+    const column = columns.findIndex(({ process }) => process === row.operation?.process);
+    const indent = columns.slice(0, Math.max(0, column)).reduce((sum, { width }) => sum + width, 0);
+    const blank: StyledText = { text: ' '.repeat(indent), style: 'plain' };
+    const text: StyledText = { text: row.text.padEnd(body - indent), style: row.style };
+    const states = formatStates(proof, row, room);
+    return [
+      [time, blank, text, { text: states, style: states.startsWith('only') ? 'good' : 'quiet' }],
+      ...changeLine(row, time.text.length + indent, body - indent + room),
+    ];
+  });
+  return [head, ...lines];
+}
+
+function inLines(proof: Proof, rows: readonly Row[], lead: number, width: number): StyledText[][] {
+  return rows.flatMap((row): StyledText[][] => {
+    const time: StyledText = { text: `${timeOf(row, proof, lead)}  `, style: 'plain' };
+    if (row.fault) return [[time, { text: `░░ ${row.text}`, style: 'fault' }]];
+    const { process, node } = row.operation ?? {};
+    const via = node === undefined ? '' : ` → ${formatName(node, 24)}`;
+    const client = process === undefined ? '' : `client ${process}${via}  `;
+    const start = `  (${proof.object?.subject}: `;
+    const indent = time.text.length + client.length;
+    const states = formatStates(
+      proof,
+      row,
+      Math.max(22, width - indent - row.text.length - start.length - 1),
+    );
+    return [
+      [
+        time,
+        { text: client, style: 'quiet' },
+        { text: row.text, style: row.style },
+        { text: states === '' ? '' : `${start}${states})`, style: 'quiet' },
+      ],
+      ...changeLine(row, indent, width - indent),
+    ];
+  });
+}

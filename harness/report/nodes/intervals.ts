@@ -1,0 +1,98 @@
+import type { Mark } from 'knossos-js';
+import type { RecordedFault } from '../../record/recorded-faults.ts';
+
+/** A node's role or state during an interval. Times are in seconds since the run began. */
+export interface NodeInterval {
+  readonly node: string;
+  /**
+   * `deposed`: the node still reports that it leads, although another node leads in a later term. `down` and `paused` are
+   * faults; `died` is a crash that no fault caused.
+   */
+  readonly kind: 'leader' | 'deposed' | 'role' | 'down' | 'paused' | 'died';
+  /** `leader · term 4`. */
+  readonly label: string;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** All intervals of all nodes. Open ones end at `until`. */
+export function nodeIntervals(
+  marks: readonly Mark[],
+  faults: readonly RecordedFault[],
+  until: number,
+): NodeInterval[] {
+  const impaired = faults
+    .filter(({ tookEffect }) => tookEffect)
+    .flatMap((fault): NodeInterval[] => {
+      const kind = fault.leaves === 'dead' ? 'down' : fault.leaves === 'paused' ? 'paused' : undefined;
+      if (kind === undefined) return [];
+      return fault.nodes.map((node) => ({
+        node,
+        kind,
+        label: kind,
+        from: fault.from,
+        to: fault.to ?? until,
+      }));
+    });
+  const died = marks
+    .filter(({ name }) => name === 'crash')
+    .flatMap(({ nodes = [], time }) =>
+      nodes.map((node): NodeInterval => ({ node, kind: 'died', label: 'died', from: time / 1e9, to: until })),
+    );
+  return [...rolesOf(marks, until).flatMap(splitAtDeposition), ...impaired, ...died];
+}
+
+/** The label and its shorter forms, longest first: `leader · term 4`, `term 4`, `4`. */
+export function shortLabels(label: string): readonly string[] {
+  const [term, number] = /term (\d+)$/.exec(label) ?? [];
+  return [label, ...(term !== undefined && number !== undefined ? [term, number] : [])];
+}
+
+interface Role extends NodeInterval {
+  readonly term?: number;
+}
+
+/** Splits a leader's interval at the time at which another node begins to lead in a later term. */
+function splitAtDeposition({ term, ...interval }: Role, _: number, all: readonly Role[]): NodeInterval[] {
+  const later = all.filter((other) => other.kind === 'leader' && (other.term ?? 0) > (term ?? Infinity));
+  const since = Math.min(...later.filter(({ node }) => node !== interval.node).map(({ from }) => from));
+  if (interval.kind !== 'leader' || !(since < interval.to)) return [interval];
+  const label = `still acts as leader of term ${term}`;
+  const deposed: NodeInterval = { ...interval, kind: 'deposed', label, from: Math.max(since, interval.from) };
+  return since <= interval.from ? [deposed] : [{ ...interval, to: since }, deposed];
+}
+
+/** A role lasts until the node reports another one. */
+function rolesOf(marks: readonly Mark[], until: number): Role[] {
+  const intervals: Role[] = [];
+  const open = new Map<string, { role: string; label: string; from: number; term?: number }>();
+  const close = (node: string, to: number) => {
+    const last = open.get(node);
+    open.delete(node);
+    if (last !== undefined && last.role !== 'other')
+      intervals.push({
+        node,
+        kind: last.role === 'leader' ? 'leader' : 'role',
+        label: last.label,
+        from: last.from,
+        to,
+        ...(last.term !== undefined && { term: last.term }),
+      });
+  };
+  for (const { name, nodes = [], time, details } of marks) {
+    const role = details?.['role'];
+    if (name !== 'role' || typeof role !== 'string') continue;
+    const term = details?.['term'];
+    for (const node of nodes) {
+      close(node, time / 1e9);
+      open.set(node, {
+        role,
+        label: typeof term === 'number' ? `${role} · term ${term}` : role,
+        from: time / 1e9,
+        ...(typeof term === 'number' && { term }),
+      });
+    }
+  }
+  for (const node of open.keys()) close(node, until);
+  return intervals;
+}

@@ -1,0 +1,131 @@
+import { existsSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { escapeControls } from 'knossos-js/results';
+import { requireRegularFiles } from '../../support/regular-files.ts';
+
+/** A line of a node's log. */
+export interface LogEntry {
+  readonly node: string;
+  /** The latest time at which it can have been written, in seconds since the run began. */
+  readonly at: number;
+  readonly text: string;
+}
+
+/** A line as it was written. */
+export interface RawLine extends LogEntry {
+  readonly stream: 'stdout' | 'stderr';
+  /**
+   * False if it has no end, includes the freed middle of the log, or was seen unfinished: then it may have been begun by a process
+   * that was killed, and ended by the next one.
+   */
+  readonly isWhole: boolean;
+}
+
+export interface RawLogs {
+  readonly lines: readonly RawLine[];
+  /** False if a log is too large, or if its middle has been freed. */
+  readonly isComplete: boolean;
+}
+
+/** Larger logs are not read. They are in the run's folder. */
+const MOST_BYTES = 64 * 2 ** 20;
+/** The longest line, in characters. */
+const LONGEST = 300;
+
+/** The lines of all nodes' logs in order of time. Logs without recorded times are left out. */
+export async function readNodeLogs(folder: string, nodes: readonly string[]): Promise<readonly LogEntry[]> {
+  const { lines } = await readLogLines(folder, nodes);
+  return lines.map(({ node, at, text }) => ({ node, at, text: formatLine(text.slice(0, 4 * LONGEST)) }));
+}
+
+/** The same lines as they were written. */
+export async function readLogLines(folder: string, nodes: readonly string[]): Promise<RawLogs> {
+  const logs = (await Promise.all(nodes.map((node) => logsOf(join(folder, 'nodes', node), node)))).flat();
+  const lines = logs.flatMap((log) => log ?? []).toSorted((a, b) => a.at - b.at);
+  return { lines, isComplete: !logs.includes(undefined) && !lines.some(({ text }) => text.includes('\0\0')) };
+}
+
+/** The lengths of a node's logs at a time, in bytes. See `harness/record/log-times.ts`. */
+interface LogLengths {
+  readonly time: number;
+  readonly stdout: number;
+  readonly stderr: number;
+}
+
+/** The lines of each stream, or `undefined` for one that is too large. */
+async function logsOf(folder: string, node: string): Promise<(readonly RawLine[] | undefined)[]> {
+  if (!existsSync(folder)) return [];
+  requireRegularFiles(folder);
+  const lengths = await lengthsOf(join(folder, 'times.jsonl'));
+  if (lengths.length === 0) return [];
+  const streams = (['stdout', 'stderr'] as const).map(async (stream) => {
+    const path = join(folder, `${stream}.log`);
+    const size = await stat(path).then(
+      (file) => file.size,
+      () => 0,
+    );
+    if (size > MOST_BYTES) return undefined;
+    if (size === 0) return [];
+    return linesOf(
+      await readFile(path),
+      { node, stream },
+      lengths.map((line) => ({ time: line.time, length: line[stream] })),
+    );
+  });
+  return await Promise.all(streams);
+}
+
+async function lengthsOf(path: string): Promise<readonly LogLengths[]> {
+  const text = await readFile(path, 'utf8').catch(() => '');
+  return text.split('\n').flatMap((line): LogLengths[] => {
+    try {
+      const lengths = JSON.parse(line) as LogLengths;
+      return [lengths.time, lengths.stdout, lengths.stderr].every(Number.isFinite) ? [lengths] : [];
+    } catch {
+      return [];
+    }
+  });
+}
+
+function linesOf(
+  bytes: Buffer,
+  source: Pick<RawLine, 'node' | 'stream'>,
+  lengths: readonly { readonly time: number; readonly length: number }[],
+): readonly RawLine[] {
+  const lines: RawLine[] = [];
+  let next = 0;
+  /** When the log first had this length, in seconds. The lengths of successive calls must not decrease. */
+  const timeOf = (length: number): number => {
+    while (next < lengths.length - 1 && (lengths[next] as { length: number }).length < length) next++;
+    return (lengths[next] as { time: number }).time / 1e9;
+  };
+  // Later lines were written after the run, at an unknown time.
+  const timed = Math.min(bytes.length, lengths.at(-1)?.length ?? 0);
+  for (let start = 0; start < timed;) {
+    const newline = bytes.indexOf(0x0a, start);
+    const end = newline < 0 ? bytes.length : newline + 1;
+    const [begun, at] = [timeOf(start + 1), timeOf(end)];
+    const text = bytes.toString('utf8', start, end).trimEnd();
+    const isWhole = newline >= 0 && begun === at && !text.includes('\0\0');
+    if (text !== '') lines.push({ ...source, at, text, isWhole });
+    start = end;
+  }
+  return lines;
+}
+
+/** Nodes on the kit log JSON objects, which are shown as `leader term 4: took over`. Other lines are only escaped. */
+function formatLine(text: string): string {
+  let message = text;
+  try {
+    const { node, role, term, log, error } = JSON.parse(text) as Readonly<Record<string, unknown>>;
+    if (typeof node === 'string' && (typeof role === 'string' || typeof log === 'string'))
+      message = [role, typeof term === 'number' && `term ${term}:`, log, error]
+        .filter((part) => typeof part === 'string')
+        .join(' ')
+        .replace(/:$/, '');
+  } catch {
+    // Not JSON.
+  }
+  return escapeControls(message).slice(0, LONGEST);
+}

@@ -1,0 +1,37 @@
+import { readMessageLog } from '../../record/message-log.ts';
+import { traceMessages, type Message } from './message-trace.ts';
+import { traceStates, type NodeState } from './states.ts';
+
+/**
+ * The messages of a run, in the order in which they were sent, and the states of its nodes. A simulated run records whole
+ * messages; real nodes report events, from which messages are put together.
+ */
+export function readTrace(folder: string): {
+  readonly messages: readonly Message[];
+  readonly states: readonly NodeState[];
+} {
+  const all = lines(readMessageLog(folder));
+  const messages = [...all.filter(isMessage), ...traceMessages(all)].toSorted((a, b) => a.sent - b.sent);
+  return { messages, states: traceStates(all) };
+}
+
+function isMessage(line: object): line is Message {
+  const { from, to, name, sent } = line as Partial<Message>;
+  return [from, to, name].every((part) => typeof part === 'string') && Number.isFinite(sent);
+}
+
+function lines(content: Buffer): readonly object[] {
+  // No run writes more, and a string cannot be much longer.
+  return content
+    .toString('utf8', 0, 2 ** 28)
+    .split('\n')
+    .flatMap((line): object[] => {
+      try {
+        const found: unknown = JSON.parse(line);
+        return typeof found === 'object' && found !== null ? [found] : [];
+      } catch {
+        // An incomplete line. The other messages can still be shown.
+        return [];
+      }
+    });
+}

@@ -1,0 +1,60 @@
+import type { StateEvent } from '../../system.ts';
+import { roundsOf } from './message-trace.ts';
+
+/** A part of a node's state, and the interval in which it held. Times are in nanoseconds since the run began. */
+export interface NodeState {
+  readonly node: string;
+  readonly kind: Exclude<StateEvent[0], 'start'>;
+  readonly key: string;
+  readonly text: string;
+  readonly from: number;
+  to: number;
+}
+
+/**
+ * The states that nodes reported in the lines of `messages.jsonl`, each node's in order of time. A state ends with the next
+ * one of its kind and key, or with the last answer of the node's process: what a node did after that is unknown.
+ */
+export function traceStates(lines: readonly object[]): readonly NodeState[] {
+  const states: NodeState[] = [];
+  const nodes = new Map<string, { readonly current: Map<string, NodeState>; until: number }>();
+  const endAll = (node: string): void => {
+    const { current, until = 0 } = nodes.get(node) ?? {};
+    for (const state of current?.values() ?? []) state.to = Math.max(state.from, until);
+    current?.clear();
+  };
+  for (const { node, at, events, toRunTime } of roundsOf(lines)) {
+    const known = nodes.get(node) ?? { current: new Map<string, NodeState>(), until: 0 };
+    nodes.set(node, known);
+    for (const [kind, key, text, nodeTime] of (events as readonly unknown[]).filter(isStateEvent)) {
+      if (kind === 'start') {
+        endAll(node);
+        continue;
+      }
+      const id = `${kind} ${key}`;
+      const before = known.current.get(id);
+      if (before?.text === text) continue;
+      const from = Math.max(toRunTime(nodeTime), before?.from ?? 0);
+      if (before) before.to = from;
+      known.current.delete(id);
+      if (text === null) continue;
+      const state = { node, kind, key, text, from, to: from };
+      known.current.set(id, state);
+      states.push(state);
+    }
+    known.until = toRunTime(at);
+  }
+  for (const node of nodes.keys()) endAll(node);
+  return states;
+}
+
+function isStateEvent(event: unknown): event is StateEvent {
+  if (!Array.isArray(event)) return false;
+  const [kind, key, text, at] = event as unknown[];
+  return (
+    ['start', 'role', 'term', 'log', 'value'].includes(kind as string) &&
+    typeof key === 'string' &&
+    (text === null || typeof text === 'string') &&
+    Number.isFinite(at)
+  );
+}

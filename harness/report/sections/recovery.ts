@@ -1,0 +1,93 @@
+import type { History } from 'knossos-js';
+import type { RecordedFault } from '../../record/recorded-faults.ts';
+import { lowerBound } from '../../support/lower-bound.ts';
+
+/** A fault's effect on throughput. Throughput is in `ok` operations per second, times are in seconds. */
+export interface Recovery {
+  /** Throughput before the fault, while no fault was active. `undefined` if there was no such period. */
+  readonly before: number | undefined;
+  readonly lowest: number;
+  /** From the injection until throughput recovered, if that was before the heal: the duration of a failover. */
+  readonly failover?: number;
+  /** From the heal until throughput reached {@link RECOVERED} of its earlier value. */
+  readonly seconds?: number;
+  /** Why {@link seconds} is absent. */
+  readonly reason?: string;
+}
+
+const RECOVERED = 0.8;
+/** The length of the period in which {@link Recovery.before} is measured. */
+const LOOK_BACK = 5;
+const WINDOW = 0.5;
+const STEP = 0.05;
+
+/** @param loadEnds when the load ended, in seconds, if that was before the last operation. */
+export function recoveries(
+  history: History,
+  faults: readonly RecordedFault[],
+  loadEnds = Infinity,
+): Recovery[] {
+  const ends = okEnds(history);
+  const last = Math.min(loadEnds, ends.at(-1) ?? 0);
+  return faults.map((fault): Recovery => {
+    const others = faults.filter((other) => other !== fault);
+    const calmFrom = Math.max(
+      0,
+      fault.from - LOOK_BACK,
+      ...others.map(({ to, from }) => (from < fault.from ? (to ?? fault.from) : 0)),
+    );
+    const calm = fault.from - calmFrom;
+    const before = calm >= 1 ? rate(ends, calmFrom, fault.from) : undefined;
+    // Slow systems need a longer window. Otherwise the time between two operations would count as an outage.
+    const window = Math.max(WINDOW, before ? 20 / before : 0);
+    const until = fault.to ?? last;
+    const lowest = lowestRate(ends, fault.from, until, window);
+    if (before === undefined) return { before, lowest, reason: 'no fault-free period before it' };
+    if (before === 0) return { before, lowest, reason: 'no operation succeeded before it' };
+    if (fault.to === undefined) return { before, lowest, reason: 'never healed' };
+    const next = Math.min(
+      Infinity,
+      ...others.filter(({ from }) => from > fault.from).map(({ from }) => from),
+    );
+    const enough = RECOVERED * before;
+    const failover = lastBelow(ends, fault.from, fault.to, window, enough);
+    const during = failover < fault.to - fault.from ? { failover } : {};
+    for (let t = fault.to; t + window <= last; t += STEP) {
+      if (t > next) return { before, lowest, reason: 'not before the next fault' };
+      if (rate(ends, t, t + window) >= enough) return { before, lowest, seconds: t - fault.to, ...during };
+    }
+    if (last - fault.to < window) return { before, lowest, reason: 'the load ended with the fault' };
+    return {
+      before,
+      lowest,
+      reason: `not within the remaining ${Math.max(0, last - fault.to).toFixed(1)} s`,
+    };
+  });
+}
+
+/** The sorted return times of all `ok` operations, in seconds. */
+function okEnds(history: History): Float64Array {
+  const ends = new Float64Array(history.length);
+  let n = 0;
+  for (let i = 0; i < history.length; i++)
+    if (history.outcome[i] === 0) ends[n++] = (history.returnTime[i] as number) / 1e9;
+  return ends.subarray(0, n).toSorted();
+}
+
+function rate(ends: Float64Array, from: number, to: number): number {
+  const countBefore = (time: number) => lowerBound(0, ends.length, (i) => (ends[i] as number) < time);
+  return (countBefore(to) - countBefore(from)) / (to - from);
+}
+
+function lowestRate(ends: Float64Array, from: number, to: number, window: number): number {
+  let lowest = rate(ends, from, Math.max(to, from + window));
+  for (let t = from; t + window <= to; t += STEP) lowest = Math.min(lowest, rate(ends, t, t + window));
+  return lowest;
+}
+
+/** The time from `from` until throughput was last below `enough`, at most `to - from`. */
+function lastBelow(ends: Float64Array, from: number, to: number, window: number, enough: number): number {
+  for (let t = to - window; t >= from; t -= STEP)
+    if (rate(ends, t, t + window) < enough) return t + window - from;
+  return 0;
+}
