@@ -5,9 +5,9 @@
  */
 import { strict as assert } from 'node:assert';
 import type { Verdict } from 'knossos-js';
-import { checkCausal } from '../checkers/src/transactions/causal/causal.ts';
+import { checkCausal } from '../checkers/src/causal/causal.ts';
 import type { Transactions } from '../checkers/src/transactions/columns.ts';
-import { checkSessions } from '../checkers/src/transactions/sessions/sessions.ts';
+import { checkSessions } from '../checkers/src/sessions/sessions.ts';
 import { simulate, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { measure } from './measure.ts';
 

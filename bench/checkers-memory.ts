@@ -8,9 +8,9 @@
 import { strict as assert } from 'node:assert';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { checkCausal } from '../checkers/src/transactions/causal/causal.ts';
+import { checkCausal } from '../checkers/src/causal/causal.ts';
 import type { Transactions } from '../checkers/src/transactions/columns.ts';
-import { checkListAppend } from '../checkers/src/transactions/list-append.ts';
+import { checkListAppend } from '../checkers/src/transactions/lists/list-append.ts';
 import { simulate, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 
 const million = { transactions: 1e6, seed: 1 } as const;

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { linearizable, models, type History, type Verdict } from 'knossos-js';
 import { containerHistory, type ContainerLoad } from '../checkers/src/testing/container-history.ts';
 import { fromSimulation, simulatedTransactions } from '../checkers/src/testing/transaction-history.ts';
-import { checkRwRegister } from '../checkers/src/transactions/rw-register.ts';
+import { checkRwRegister } from '../checkers/src/transactions/registers/rw-register.ts';
 import type { Level } from '../checkers/src/transactions/levels.ts';
 
 const { values, positionals } = parseArgs({

@@ -11,9 +11,9 @@
 import { strict as assert } from 'node:assert';
 import type { Verdict } from 'knossos-js';
 import type { Transactions } from '../checkers/src/transactions/columns.ts';
-import { checkListAppend } from '../checkers/src/transactions/list-append.ts';
-import { checkRwRegister } from '../checkers/src/transactions/rw-register.ts';
-import { checkSequential } from '../checkers/src/transactions/sequential/sequential.ts';
+import { checkListAppend } from '../checkers/src/transactions/lists/list-append.ts';
+import { checkRwRegister } from '../checkers/src/transactions/registers/rw-register.ts';
+import { checkSequential } from '../checkers/src/sequential/sequential.ts';
 import { simulate, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { measure } from './measure.ts';
 

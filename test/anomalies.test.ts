@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { RT, RW, SO, WR, WW } from '../checkers/src/transactions/graph.ts';
-import { nameCycle } from '../checkers/src/transactions/cycles.ts';
+import { RT, RW, SO, WR, WW } from '../checkers/src/transactions/graph/graph.ts';
+import { nameCycle } from '../checkers/src/transactions/graph/cycles.ts';
 import { kindsInSources } from './anomaly-kinds.ts';
 import { folderOf, describePicture, picturesOf, type DescribedAnomaly } from './anomaly-pictures.ts';
 
@@ -63,12 +63,12 @@ test('the functions that create anomalies are found, and the kinds that cannot b
   );
   expect(elsewhere).toEqual([
     // The violated axiom.
-    'checkers/src/transactions/causal/causal.ts: first.kind',
+    'checkers/src/causal/causal.ts: first.kind',
     // Copied from another finding.
     'checkers/src/transactions/findings.ts: kind',
     // The name of a circle.
-    'checkers/src/transactions/list-append.ts: anomaly.name',
-    'checkers/src/transactions/register-cycles.ts: cycle.name',
+    'checkers/src/transactions/lists/list-append.ts: anomaly.name',
+    'checkers/src/transactions/registers/register-cycles.ts: cycle.name',
   ]);
 });
 

@@ -15,10 +15,11 @@ export interface AnomalyKinds {
 /** The file with the function that most checkers create their anomalies with. */
 const MAKERS = 'checkers/src/verdict-from.ts';
 
-/** `bank` for `checkers/src/counts/bank/bank.ts`, and `transactions` or `linearizable` for the checkers that have no folder of their own. */
+/** `bank` for `checkers/src/invariants/bank/bank.ts`, and `transactions` or `linearizable` for the checkers that have no folder of their own. */
 function checkerOf(file: string): string {
   const [, group = '', name = '', isFolder] = /^\w+\/(?:src\/)?(\w+)\/([\w-]+)(\/)?/.exec(file) ?? [];
-  return group === 'rules' || (isFolder && group !== 'linearizable') ? name : group;
+  const isPartOfGroup = group === 'linearizable' || ['lists', 'registers', 'graph'].includes(name);
+  return group === 'rules' || (isFolder && !isPartOfGroup) ? name : group;
 }
 
 /**
@@ -28,7 +29,7 @@ function checkerOf(file: string): string {
  */
 export function kindsInSources(folder: string): AnomalyKinds {
   const sources = globSync(
-    '{checkers/src/{linearizable,transactions,registers,counts},workloads/rules}/**/*.ts',
+    '{checkers/src/{linearizable,transactions,causal,sessions,sequential,registers,invariants},workloads/rules}/**/*.ts',
     { cwd: folder },
   )
     .filter((file) => !/test|\/models\//.test(file))

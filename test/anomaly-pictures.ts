@@ -9,7 +9,7 @@ import {
   type Checker,
   type History,
 } from '../checkers/src/index.ts';
-import { bank } from '../checkers/src/counts/bank/bank.ts';
+import { bank } from '../checkers/src/invariants/bank/bank.ts';
 import { historyFromPicture } from '../checkers/src/testing/history-from-picture.ts';
 import { models } from '../checkers/src/linearizable/models/named.ts';
 import { anomalySentence } from '../harness/judge/anomaly-sentence.ts';

@@ -10,14 +10,14 @@ import { unlimited, runs } from './linearizable/testing/reference-comparison.ts'
 import { appendList, casRegister } from './linearizable/models/index.ts';
 import { anyHistory } from './history/table.ts';
 import { tabulate } from './history/tabulate.ts';
-import { checkListAppend } from './transactions/list-append.ts';
-import { checkRwRegister } from './transactions/rw-register.ts';
+import { checkListAppend } from './transactions/lists/list-append.ts';
+import { checkRwRegister } from './transactions/registers/rw-register.ts';
 import { implies, LEVELS } from './transactions/levels.ts';
 import { transactionsOf } from './transactions/from-history.ts';
 import type { Transactions } from './transactions/columns.ts';
-import { GUARANTEES, checkSessions } from './transactions/sessions/sessions.ts';
-import { checkCausal } from './transactions/causal/causal.ts';
-import { checkSequential } from './transactions/sequential/sequential.ts';
+import { GUARANTEES, checkSessions } from './sessions/sessions.ts';
+import { checkCausal } from './causal/causal.ts';
+import { checkSequential } from './sequential/sequential.ts';
 
 type Answers = Readonly<Record<string, Verdict['valid']>>;
 

@@ -19,18 +19,18 @@ export {
   type RegularOptions,
 } from './registers/regular/regular.ts';
 export { staleness, type StalenessOptions } from './registers/staleness/staleness.ts';
-export { bank, type BankOptions } from './counts/bank/bank.ts';
-export { convergence, type ConvergenceOptions } from './counts/convergence/convergence.ts';
-export { counterBounds } from './counts/counter-bounds/counter-bounds.ts';
-export { log } from './counts/log/log.ts';
+export { bank, type BankOptions } from './invariants/bank/bank.ts';
+export { convergence, type ConvergenceOptions } from './invariants/convergence/convergence.ts';
+export { counterBounds } from './invariants/counter-bounds/counter-bounds.ts';
+export { log } from './invariants/log/log.ts';
 export { longFork } from './transactions/long-fork/long-fork.ts';
-export { totalQueue, type TotalQueueOptions } from './counts/total-queue/total-queue.ts';
-export { uniqueIds } from './counts/unique-ids/unique-ids.ts';
-export { timestamps } from './counts/unique-ids/timestamps.ts';
-export { redelivery, type RedeliveryOptions } from './counts/total-queue/redelivery.ts';
+export { totalQueue, type TotalQueueOptions } from './invariants/total-queue/total-queue.ts';
+export { uniqueIds } from './invariants/unique-ids/unique-ids.ts';
+export { timestamps } from './invariants/unique-ids/timestamps.ts';
+export { redelivery, type RedeliveryOptions } from './invariants/total-queue/redelivery.ts';
 export { checkTrace } from './trace/check-trace.ts';
 export type { Specification, TraceEvent } from './trace/specification.ts';
-export { setFull, type SetFullOptions } from './counts/set-full/set-full.ts';
+export { setFull, type SetFullOptions } from './invariants/set-full/set-full.ts';
 export { readHistory, type Format, type ReadOptions } from './history/format/read-history.ts';
 export type { Semantics } from './history/format/semantics.ts';
 export { checkers, type NamedOptions } from './named-checkers.ts';
@@ -39,17 +39,12 @@ export { registerMap } from './registers/map/register-map.ts';
 export type { MicroOperation, TransactionOperations } from './transactions/from-history.ts';
 export { consistencyMap, implies, levelNamed, LEVELS } from './transactions/levels.ts';
 export type { Consistency, Level, Proof } from './transactions/levels.ts';
-export { listAppend, type TransactionOptions } from './transactions/list-append.ts';
-export { rwRegister } from './transactions/rw-register.ts';
+export { listAppend, type TransactionOptions } from './transactions/lists/list-append.ts';
+export { rwRegister } from './transactions/registers/rw-register.ts';
 export type { TransactionVerdict } from './transactions/verdict.ts';
-export { causal, type CausalLevel, type CausalOptions } from './transactions/causal/causal.ts';
-export {
-  GUARANTEES,
-  sessions,
-  type Guarantee,
-  type SessionOptions,
-} from './transactions/sessions/sessions.ts';
-export { sequential } from './transactions/sequential/sequential.ts';
+export { causal, type CausalLevel, type CausalOptions } from './causal/causal.ts';
+export { GUARANTEES, sessions, type Guarantee, type SessionOptions } from './sessions/sessions.ts';
+export { sequential } from './sequential/sequential.ts';
 export { linearizableKeys } from './transactions/linearizable-keys.ts';
 export { predicates } from './transactions/predicates/predicates.ts';
 export type { Predicate, RowStep } from './transactions/predicates/steps.ts';

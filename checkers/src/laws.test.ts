@@ -11,14 +11,14 @@ import { linearizable } from './linearizable/linearizable.ts';
 import { unlimited, runs } from './linearizable/testing/reference-comparison.ts';
 import { anyHistory } from './history/table.ts';
 import { casRegister } from './linearizable/models/index.ts';
-import { checkListAppend } from './transactions/list-append.ts';
-import { checkRwRegister } from './transactions/rw-register.ts';
+import { checkListAppend } from './transactions/lists/list-append.ts';
+import { checkRwRegister } from './transactions/registers/rw-register.ts';
 import { LEVELS, type Consistency } from './transactions/levels.ts';
 import { transactionsOf } from './transactions/from-history.ts';
 import type { Transactions } from './transactions/columns.ts';
-import { checkSessions, GUARANTEES } from './transactions/sessions/sessions.ts';
-import { checkCausal } from './transactions/causal/causal.ts';
-import { checkSequential } from './transactions/sequential/sequential.ts';
+import { checkSessions, GUARANTEES } from './sessions/sessions.ts';
+import { checkCausal } from './causal/causal.ts';
+import { checkSequential } from './sequential/sequential.ts';
 
 const context: CheckContext = unlimited();
 

@@ -8,11 +8,11 @@ import {
   type AddedOperation,
   type Row,
 } from './testing/mutations.ts';
-import { bank } from './counts/bank/bank.ts';
-import { causal } from './transactions/causal/causal.ts';
+import { bank } from './invariants/bank/bank.ts';
+import { causal } from './causal/causal.ts';
 import type { Checker } from './checker.ts';
-import { convergence } from './counts/convergence/convergence.ts';
-import { counterBounds } from './counts/counter-bounds/counter-bounds.ts';
+import { convergence } from './invariants/convergence/convergence.ts';
+import { counterBounds } from './invariants/counter-bounds/counter-bounds.ts';
 import { containerHistory } from './testing/container-history.ts';
 import { growingHistory } from './testing/growing-history.ts';
 import { growingSetHistory } from './testing/growing-set-history.ts';
@@ -26,14 +26,14 @@ import { longFork } from './transactions/long-fork/long-fork.ts';
 import type { Model } from './model.ts';
 import * as models from './linearizable/models/index.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
-import { sequential } from './transactions/sequential/sequential.ts';
-import { sessions } from './transactions/sessions/sessions.ts';
-import { setFull } from './counts/set-full/set-full.ts';
+import { sequential } from './sequential/sequential.ts';
+import { sessions } from './sessions/sessions.ts';
+import { setFull } from './invariants/set-full/set-full.ts';
 import { staleness } from './registers/staleness/staleness.ts';
-import { totalQueue } from './counts/total-queue/total-queue.ts';
-import { listAppend } from './transactions/list-append.ts';
-import { rwRegister } from './transactions/rw-register.ts';
-import { uniqueIds } from './counts/unique-ids/unique-ids.ts';
+import { totalQueue } from './invariants/total-queue/total-queue.ts';
+import { listAppend } from './transactions/lists/list-append.ts';
+import { rwRegister } from './transactions/registers/rw-register.ts';
+import { uniqueIds } from './invariants/unique-ids/unique-ids.ts';
 
 const registers =
   (crashed: number) =>

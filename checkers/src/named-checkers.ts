@@ -1,27 +1,27 @@
 import type { Checker } from './checker.ts';
 import { OTHER_CHECKERS } from './checker-names.ts';
-import { bank } from './counts/bank/bank.ts';
-import { causal } from './transactions/causal/causal.ts';
-import { convergence } from './counts/convergence/convergence.ts';
-import { counterBounds } from './counts/counter-bounds/counter-bounds.ts';
+import { bank } from './invariants/bank/bank.ts';
+import { causal } from './causal/causal.ts';
+import { convergence } from './invariants/convergence/convergence.ts';
+import { counterBounds } from './invariants/counter-bounds/counter-bounds.ts';
 import { linearizable, type LinearizableOptions } from './linearizable/linearizable.ts';
-import { log } from './counts/log/log.ts';
+import { log } from './invariants/log/log.ts';
 import { longFork } from './transactions/long-fork/long-fork.ts';
 import { models } from './linearizable/models/named.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
-import { sequential } from './transactions/sequential/sequential.ts';
-import { GUARANTEES, sessions } from './transactions/sessions/sessions.ts';
-import { setFull } from './counts/set-full/set-full.ts';
+import { sequential } from './sequential/sequential.ts';
+import { GUARANTEES, sessions } from './sessions/sessions.ts';
+import { setFull } from './invariants/set-full/set-full.ts';
 import { staleness, type StalenessOptions } from './registers/staleness/staleness.ts';
-import { totalQueue } from './counts/total-queue/total-queue.ts';
-import { listAppend, type TransactionOptions } from './transactions/list-append.ts';
+import { totalQueue } from './invariants/total-queue/total-queue.ts';
+import { listAppend, type TransactionOptions } from './transactions/lists/list-append.ts';
 import { requirementOf } from './transactions/levels.ts';
-import { rwRegister } from './transactions/rw-register.ts';
+import { rwRegister } from './transactions/registers/rw-register.ts';
 import { linearizableKeys } from './transactions/linearizable-keys.ts';
 import { predicates } from './transactions/predicates/predicates.ts';
-import { redelivery } from './counts/total-queue/redelivery.ts';
-import { timestamps } from './counts/unique-ids/timestamps.ts';
-import { uniqueIds } from './counts/unique-ids/unique-ids.ts';
+import { redelivery } from './invariants/total-queue/redelivery.ts';
+import { timestamps } from './invariants/unique-ids/timestamps.ts';
+import { uniqueIds } from './invariants/unique-ids/unique-ids.ts';
 
 /** Options from a command line. Each checker uses those that it knows. */
 export interface NamedOptions

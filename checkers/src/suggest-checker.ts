@@ -1,5 +1,5 @@
 import type { History } from './history.ts';
-import { isLogTransaction } from './counts/log/log-steps.ts';
+import { isLogTransaction } from './invariants/log/log-steps.ts';
 import { decode } from './history/values.ts';
 import { contentsOf } from './transactions/from-history.ts';
 

@@ -1,7 +1,7 @@
-import { balancesOf } from './counts/bank/balances.ts';
+import { balancesOf } from './invariants/bank/balances.ts';
 import type { Checker, Verdict, CheckContext } from './checker.ts';
 import type { History, Operation } from './history.ts';
-import { answersLogSteps, isLogTransaction, logSteps } from './counts/log/log-steps.ts';
+import { answersLogSteps, isLogTransaction, logSteps } from './invariants/log/log-steps.ts';
 import { valueReturned } from './linearizable/models/counter.ts';
 import { print } from './linearizable/models/print.ts';
 import { withOriginalIds } from './restrict-to.ts';

@@ -1,12 +1,12 @@
 import type { Verdict, CheckContext } from '../checker.ts';
-import { checkCausal } from '../transactions/causal/causal.ts';
-import { checkSequential } from '../transactions/sequential/sequential.ts';
-import { checkSessions } from '../transactions/sessions/sessions.ts';
+import { checkCausal } from '../causal/causal.ts';
+import { checkSequential } from '../sequential/sequential.ts';
+import { checkSessions } from '../sessions/sessions.ts';
 import { APPEND, type Transactions } from '../transactions/columns.ts';
 import type { Level } from '../transactions/levels.ts';
 import { checkLinearizableKeys } from '../transactions/linearizable-keys.ts';
-import { checkListAppend } from '../transactions/list-append.ts';
-import { checkRwRegister } from '../transactions/rw-register.ts';
+import { checkListAppend } from '../transactions/lists/list-append.ts';
+import { checkRwRegister } from '../transactions/registers/rw-register.ts';
 import { UsageError } from './errors.ts';
 
 /** The checkers for files of transactions. */

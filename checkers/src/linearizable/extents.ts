@@ -1,11 +1,11 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
-import { counterBounds } from '../counts/counter-bounds/counter-bounds.ts';
+import { counterBounds } from '../invariants/counter-bounds/counter-bounds.ts';
 import { extent, withExampleOfLoss } from '../extent.ts';
 import type { History, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
 import { regularRegister } from '../registers/regular/regular.ts';
-import { setFull } from '../counts/set-full/set-full.ts';
-import { totalQueue } from '../counts/total-queue/total-queue.ts';
+import { setFull } from '../invariants/set-full/set-full.ts';
+import { totalQueue } from '../invariants/total-queue/total-queue.ts';
 
 /** How many operations a violation affects, and how many keys. */
 export function withExtents<Ops extends Operations>(

@@ -3,8 +3,8 @@ import { fromSimulation, simulatedTransactions } from '../testing/transaction-hi
 import type { SimulatedTransaction } from '../testing/transaction-history.ts';
 import { findVerdictError } from '../testing/evidence/verdict.ts';
 import { serializableByForce } from './testing/brute-force.ts';
-import { checkListAppend } from './list-append.ts';
-import { checkRwRegister } from './rw-register.ts';
+import { checkListAppend } from './lists/list-append.ts';
+import { checkRwRegister } from './registers/rw-register.ts';
 
 /**
  * Each kind of cycle, closed by data alone, by session order, or by real time. A transaction is described by

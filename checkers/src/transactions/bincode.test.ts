@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readBincode } from './bincode.ts';
 import { looksLikeTransactions, readTransactions } from './read-transactions.ts';
-import { checkRwRegister } from './rw-register.ts';
+import { checkRwRegister } from './registers/rw-register.ts';
 
 type Step = readonly [f: 'r' | 'w', key: number, value: number, success?: boolean];
 

@@ -4,7 +4,7 @@ import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, HistoryEvent } from '../history.ts';
 import { regularRegister } from '../registers/regular/regular.ts';
 import { print } from '../linearizable/models/print.ts';
-import { setFull } from '../counts/set-full/set-full.ts';
+import { setFull } from '../invariants/set-full/set-full.ts';
 import { tabulate } from '../history/tabulate.ts';
 import type { Transactions } from './columns.ts';
 import type { Findings } from './findings.ts';

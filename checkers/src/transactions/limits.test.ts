@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { CheckContext, Verdict } from '../checker.ts';
 import { simulate } from '../testing/transaction-history.ts';
-import { checkRwRegister } from './rw-register.ts';
-import { checkSessions } from './sessions/sessions.ts';
-import { checkCausal } from './causal/causal.ts';
+import { checkRwRegister } from './registers/rw-register.ts';
+import { checkSessions } from '../sessions/sessions.ts';
+import { checkCausal } from '../causal/causal.ts';
 
 const registers = simulate({ kind: 'register', transactions: 30_000, clients: 10, seed: 1 });
 

@@ -6,7 +6,7 @@ import { hasLegalOrder, historiesOf, verdictOn } from '../testing/drawn-historie
 import { historyFromPicture } from '../testing/history-from-picture.ts';
 import type { MicroOperation } from './from-history.ts';
 import { linearizableKeys } from './linearizable-keys.ts';
-import { listAppend } from './list-append.ts';
+import { listAppend } from './lists/list-append.ts';
 
 type Lists = Readonly<Record<string, readonly unknown[]>>;
 

@@ -6,8 +6,8 @@ import { examplesOf, verdictFrom } from '../verdict-from.ts';
 import { TransactionsBuilder } from './builder.ts';
 import { APPEND, isRequirement, LIST, OPEN, READ, WRITE, type Transactions } from './columns.ts';
 import { transactionsOf } from './from-history.ts';
-import { checkListAppend, type TransactionOptions } from './list-append.ts';
-import { checkRwRegister } from './rw-register.ts';
+import { checkListAppend, type TransactionOptions } from './lists/list-append.ts';
+import { checkRwRegister } from './registers/rw-register.ts';
 import { hasLists, NO_READS } from './verdict.ts';
 
 /**

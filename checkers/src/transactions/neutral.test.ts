@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readHistory } from '../history/format/read-history.ts';
 import { unlimited } from '../linearizable/testing/reference-comparison.ts';
-import { checkSessions } from './sessions/sessions.ts';
+import { checkSessions } from '../sessions/sessions.ts';
 import { simulatedTransactions } from '../testing/transaction-history.ts';
-import { checkListAppend } from './list-append.ts';
+import { checkListAppend } from './lists/list-append.ts';
 import { readNeutralTransactions } from './neutral.ts';
 
 test('positions may be nanoseconds since 1970, and their order is the same as that of small ones', () => {

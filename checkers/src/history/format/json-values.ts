@@ -4,7 +4,7 @@ import { parseJsonAt, type Torn } from './lines.ts';
 import { MalformedHistory, jsonErrorPosition } from './malformed.ts';
 import { MAX_NESTING, NESTING_LIMIT } from './nesting.ts';
 import { decodeText } from './decode-text.ts';
-import { piecesOf, TEXT_BYTES_MAX, type Source } from './source.ts';
+import { piecesOfSource, TEXT_BYTES_MAX, type Source } from './source.ts';
 
 export interface JsonValue extends Position {
   readonly value: unknown;
@@ -74,7 +74,7 @@ const [OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x5b, 0x5d, 0x7b, 0x7d];
 function* textsOf(source: Source): Generator<string> {
   if (typeof source === 'string') return yield source;
   let [bytes, length] = [new Uint8Array(), 0];
-  for (const piece of piecesOf(source)) {
+  for (const piece of piecesOfSource(source)) {
     if (length + piece.length > bytes.length) bytes = resized(bytes, 2 * (length + piece.length));
     bytes.set(piece, length);
     const last = piece.findLastIndex((byte) => byte < 0x80);

@@ -62,7 +62,7 @@ function readInWindows<Ops extends Operations>(
 
   /** Adds the events before a position, and removes the rows that have no others. */
   const addBefore = (end: number): boolean => {
-    const events = inOrder(
+    const events = eventsByPosition(
       positions.subarray(0, 2 * length),
       (event) => rows[WIDTH * (event >> 1) + PROCESS],
     );
@@ -178,7 +178,7 @@ function wrongField([p, f, k, , , t, i, e]: readonly unknown[]): readonly [strin
  * returns, so that operations that touch count as concurrent, except those of one process, if `processOf` tells it. A bucket sort: linear if the
  * positions are spread evenly.
  */
-export function inOrder(positions: Float64Array, processOf?: (event: number) => number): Int32Array {
+export function eventsByPosition(positions: Float64Array, processOf?: (event: number) => number): Int32Array {
   let [least, most] = [Infinity, -Infinity];
   for (let i = 0; i < positions.length; i++) {
     if (positions[i] < least) least = positions[i];

@@ -9,7 +9,7 @@ import { etcdSteps, isEtcdOperation, isEtcdRequest, type PorcupineOperation, typ
 import { eachJsonValue, type JsonValue } from './json-values.ts';
 import type { ReadHistory } from './jsonl.ts';
 import { MalformedHistory } from './malformed.ts';
-import { inOrder } from './neutral.ts';
+import { eventsByPosition } from './neutral.ts';
 import { LineScanner } from './line-scanner.ts';
 import { hasShortLine, type Source } from './source.ts';
 
@@ -138,7 +138,7 @@ class Steps<Ops extends Operations> {
 
   finish(file: string): ReturnType<typeof Clients.prototype.finish<Ops>> {
     const [builder, rows, times, clients] = [this.#builder, this.#rows, this.#times, new Clients()];
-    const events = inOrder(times.subarray(0, 2 * this.length));
+    const events = eventsByPosition(times.subarray(0, 2 * this.length));
     const start = this.#origin ? times[events[0]] : 0;
     /** A client has one operation at a time. Others that it has at the same time count as those of further clients. */
     const lanes = this.#clients.entries.map((): number[] => []);

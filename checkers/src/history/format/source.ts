@@ -89,7 +89,7 @@ export function* blocksOf(source: Source): Generator<Block> {
     bytes[length] = 0;
     return { bytes, view, length };
   };
-  for (const piece of piecesOf(source)) {
+  for (const piece of piecesOfSource(source)) {
     const filled = rest + piece.length;
     if (filled > LINE_BYTES_MAX)
       throw new MalformedHistory({ file: 'history', line: 1, column: 1 }, 'lines of less than 128 MiB');
@@ -112,7 +112,7 @@ export function* blocksOf(source: Source): Generator<Block> {
   if (rest > 0) yield block(rest);
 }
 
-export function* piecesOf(source: Source): Generator<Uint8Array> {
+export function* piecesOfSource(source: Source): Generator<Uint8Array> {
   if (isPieces(source)) return yield* source;
   const bytes = typeof source === 'string' ? new TextEncoder().encode(source) : source;
   for (let from = 0; from < bytes.length; from += BLOCK_BYTES) yield bytes.subarray(from, from + BLOCK_BYTES);

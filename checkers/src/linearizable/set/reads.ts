@@ -39,7 +39,7 @@ export function judgeReads(operations: SetOperations): Judgement {
   const positions = positionsIn(operations, chain);
   if (positions.late >= 0)
     return illegal(() => withAdds(operations, pathTo(positions.late, positions.determinedBy)));
-  return { valid: true, order: () => inOrder(positions) };
+  return { valid: true, order: () => rowsByPosition(positions) };
 }
 
 interface Chain {
@@ -196,6 +196,6 @@ function withAdds(
   return [...all];
 }
 
-function inOrder({ time, rank, rows }: Positions): number[] {
+function rowsByPosition({ time, rank, rows }: Positions): number[] {
   return rows.toSorted((a, b) => time[a] - time[b] || rank[a] - rank[b]);
 }

@@ -7,15 +7,15 @@ import {
   type SimulatedTransaction,
 } from '../../testing/transaction-history.ts';
 import { runs } from '../testing/reference-comparison.ts';
-import { checkListAppend } from '../../transactions/list-append.ts';
-import { checkRwRegister } from '../../transactions/rw-register.ts';
+import { checkListAppend } from '../../transactions/lists/list-append.ts';
+import { checkRwRegister } from '../../transactions/registers/rw-register.ts';
 import { LEVELS } from '../../transactions/levels.ts';
 import type { Transactions } from '../../transactions/columns.ts';
 import { findVerdictError } from '../../testing/evidence/verdict.ts';
 import { verify } from './verify.ts';
-import { checkCausal } from '../../transactions/causal/causal.ts';
-import { checkSequential } from '../../transactions/sequential/sequential.ts';
-import { checkSessions, GUARANTEES } from '../../transactions/sessions/sessions.ts';
+import { checkCausal } from '../../causal/causal.ts';
+import { checkSequential } from '../../sequential/sequential.ts';
+import { checkSessions, GUARANTEES } from '../../sessions/sessions.ts';
 
 /**
  * All checkers whose verdicts `findVerdictError` can check, except for linearizability, whose own tests verify every

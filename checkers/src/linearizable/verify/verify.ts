@@ -1,4 +1,4 @@
-import { asRegisters } from '../../transactions/initial-writes.ts';
+import { asRegisters } from '../../transactions/registers/initial-writes.ts';
 import type { Verdict } from '../../checker.ts';
 import type { AnyHistory, History, Operations } from '../../history.ts';
 import { historyOf } from '../../history/tabulate.ts';
@@ -6,7 +6,7 @@ import type { Model } from '../../model.ts';
 import { LEVELS, requirementOf, type Requirement, type Family } from '../../transactions/levels.ts';
 import { type Transactions, FAIL } from '../../transactions/columns.ts';
 import { findLinearizationError } from './linearization.ts';
-import { readNilAsEmpty } from '../../transactions/list-append.ts';
+import { readNilAsEmpty } from '../../transactions/lists/list-append.ts';
 import { anyHistory } from '../../history/table.ts';
 import { replay, respects } from '../../transactions/replay.ts';
 import { transactionsOf } from '../../transactions/from-history.ts';

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { causal } from '../../transactions/causal/causal.ts';
+import { causal } from '../../causal/causal.ts';
 import type { Checker, Verdict } from '../../checker.ts';
-import { convergence } from '../../counts/convergence/convergence.ts';
+import { convergence } from '../../invariants/convergence/convergence.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { registerHistory } from '../../testing/register-history.ts';
 import type { History } from '../../history.ts';
 import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkers } from '../../named-checkers.ts';
-import { GUARANTEES, sessions } from '../../transactions/sessions/sessions.ts';
+import { GUARANTEES, sessions } from '../../sessions/sessions.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { anyHistory } from '../../history/table.ts';
 import { inferredMap } from './inferred.ts';

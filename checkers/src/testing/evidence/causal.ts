@@ -1,5 +1,5 @@
 import type { Anomaly } from '../../checker.ts';
-import type { CausalLevel } from '../../transactions/causal/causal.ts';
+import type { CausalLevel } from '../../causal/causal.ts';
 import { causality, externalReads, wrote, type Causality } from './causality.ts';
 import { counterexampleOf, type Counterexample } from './counterexample.ts';
 import { phenomena } from './phenomena.ts';

@@ -1,5 +1,5 @@
 import type { Anomaly } from '../../checker.ts';
-import type { Guarantee } from '../../transactions/sessions/sessions.ts';
+import type { Guarantee } from '../../sessions/sessions.ts';
 import { withoutReads } from './causal.ts';
 import { causality, externalReads, wrote, type Causality } from './causality.ts';
 import { counterexampleOf } from './counterexample.ts';

@@ -1,6 +1,6 @@
-import type { CausalLevel } from '../../transactions/causal/causal.ts';
+import type { CausalLevel } from '../../causal/causal.ts';
 import type { Verdict } from '../../checker.ts';
-import { GUARANTEES, type Guarantee } from '../../transactions/sessions/sessions.ts';
+import { GUARANTEES, type Guarantee } from '../../sessions/sessions.ts';
 import type { Transactions } from '../../transactions/columns.ts';
 import { requirementFor, verify } from '../../linearizable/verify/verify.ts';
 import { findCausalityError } from './causal.ts';

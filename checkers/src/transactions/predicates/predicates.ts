@@ -10,8 +10,8 @@ import { extentOfExamples } from '../../extent.ts';
 import { TransactionsBuilder } from '../builder.ts';
 import { FAIL, INFO, OK, type Transactions } from '../columns.ts';
 import { implies, LEVELS, type Consistency, type Level } from '../levels.ts';
-import type { TransactionOptions } from '../list-append.ts';
-import { checkRwRegister } from '../rw-register.ts';
+import type { TransactionOptions } from '../lists/list-append.ts';
+import { checkRwRegister } from '../registers/rw-register.ts';
 import { NO_READS, summary, type TransactionVerdict } from '../verdict.ts';
 import {
   describePredicate,

@@ -1,0 +1,134 @@
+import type { CausalBase } from '../base.ts';
+import { blocksOf, clocksOf } from '../clocks.ts';
+import { type OrderConstraints, noConstraints, addConstraint } from '../commit-order.ts';
+import { forEachVisibleWrite, writesBySession } from '../writes-by-session.ts';
+import type { Budget } from '../../tools/budget.ts';
+import { INITIAL_WRITER } from '../../transactions/registers/register-reads.ts';
+import type { IncrementalOrder } from './incremental-order.ts';
+import { SkippedWrites } from './skipped-writes.ts';
+
+/**
+ * # Causal convergence (CCv) by incremental ordering
+ *
+ * CCv holds if one total order of all transactions extends causality and explains every read: among the
+ * writes to x in the reader's causal past, the read returns the last one. The search starts from an order
+ * close to that of the calls, and examines each read of x by R from T1:
+ *
+ * ```
+ *   … T1(x) … T2(x) … T3(x) … R …        valid, unless T2 or T3 is in R's causal past: then it must precede T1
+ * ```
+ *
+ * Usually there is no write between T1 and R, or none in R's causal past. The part of that past which lies
+ * between T1 and R takes a short backward walk from R. Each write that must precede T1 adds an edge. The
+ * segments between T1 and such writes are then sorted again, and only the transactions that moved are
+ * examined again, until there are no new edges (the order explains every read) or the edges form a cycle (no
+ * order does). Without vector clocks, this is nearly linear for any number of sessions, if reads are not very
+ * stale.
+ */
+export type Arbitration =
+  | { readonly holds: true }
+  /** A read of the initial value although a write was in the reader's causal past. */
+  | { readonly holds: false; readonly stale: { readonly micro: number; readonly skipped: number } }
+  /** The constraints from reads form a cycle with session order and reads-from. */
+  | { readonly holds: false; readonly constraints: OrderConstraints }
+  | { readonly holds: 'unknown' };
+
+const MAX_ROUNDS = 100;
+/** Average number of visits per transaction above which vector clocks are cheaper. */
+const MAX_VISITS_PER_TRANSACTION = 100;
+
+/** `ordering` must contain all transactions. It is modified. */
+export function arbitrate(base: CausalBase, ordering: IncrementalOrder): Arbitration {
+  const { order, rank } = ordering;
+  const skippedWrites = new SkippedWrites(base, ordering);
+  const constraints = noConstraints();
+  let stale: { micro: number; skipped: number } | undefined;
+  let outOfOrder: Segment[] = [];
+  const onSkipped = (micro: number, source: number, skipped: number): void => {
+    if (source === INITIAL_WRITER) {
+      stale ??= { micro, skipped };
+      return;
+    }
+    addConstraint(constraints, skipped, source, micro);
+    ordering.require(skipped, source);
+    outOfOrder.push({ from: rank[source], to: rank[skipped] });
+  };
+  skippedWrites.checkAll(order, onSkipped);
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    if (stale) return { holds: false, stale };
+    if (outOfOrder.length === 0) return { holds: true };
+    if (skippedWrites.visited > MAX_VISITS_PER_TRANSACTION * order.length) break;
+    const segments = mergeOverlapping(outOfOrder);
+    outOfOrder = [];
+    for (const { from, to } of segments) {
+      if (!ordering.reorder(from, to)) return { holds: false, constraints };
+      skippedWrites.reordered(order.subarray(from, to + 1));
+    }
+    for (const t of affectedTransactions(base, order, segments)) skippedWrites.checkTransaction(t, onSkipped);
+  }
+  return { holds: 'unknown' };
+}
+
+/** Positions `from` to `to` of an order, both inclusive. */
+interface Segment {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Merges overlapping segments and sorts them. */
+function mergeOverlapping(segments: readonly Segment[]): Segment[] {
+  const merged: { from: number; to: number }[] = [];
+  for (const { from, to } of segments.toSorted((a, b) => a.from - b.from)) {
+    const last = merged.at(-1);
+    if (last && from <= last.to) last.to = Math.max(last.to, to);
+    else merged.push({ from, to });
+  }
+  return merged;
+}
+
+/** The transactions in these segments, and those that read from them. */
+function affectedTransactions(
+  base: CausalBase,
+  order: Int32Array,
+  segments: readonly Segment[],
+): readonly number[] {
+  const transactions: number[] = [];
+  const isAdded = new Uint8Array(base.txns.length);
+  const add = (t: number): void => {
+    if (isAdded[t]) return;
+    isAdded[t] = 1;
+    transactions.push(t);
+  };
+  for (const { from, to } of segments)
+    for (let i = from; i <= to; i++) {
+      const t = order[i];
+      add(t);
+      for (let r = base.readersStart[t]; r < base.readersStart[t + 1]; r++) add(base.readers[r]);
+    }
+  return transactions;
+}
+
+/**
+ * All constraints from reads, found with vector clocks. Used if reads are so stale that backward walks would
+ * take longer. The caller checks the constraints for cycles.
+ */
+export function arbitrateByClocks(
+  base: CausalBase,
+  order: Int32Array,
+  clockBytes: number,
+  budget: Budget,
+): Exclude<Arbitration, { holds: 'unknown' | true }> {
+  const constraints = noConstraints();
+  const writes = writesBySession(base);
+  let stale: { micro: number; skipped: number } | undefined;
+  let room: Int32Array | undefined;
+  for (const block of blocksOf(base, clockBytes)) {
+    const clocks = clocksOf(base, order, block, budget, room);
+    room = clocks.row;
+    forEachVisibleWrite(base, writes, clocks, budget, (_, micro, from, skipped) => {
+      if (from >= 0) addConstraint(constraints, skipped, from, micro);
+      else stale ??= { micro, skipped };
+    });
+  }
+  return stale ? { holds: false, stale } : { holds: false, constraints };
+}

@@ -1,0 +1,82 @@
+import { WRITE } from '../../transactions/columns.ts';
+import type { Transactions } from '../../transactions/columns.ts';
+import { INITIAL_WRITER } from '../../transactions/registers/register-reads.ts';
+import type { CausalBase } from '../base.ts';
+
+/** For each key, the transactions that wrote it, in the current order of transactions. */
+export class WritersByKey {
+  /** Writers of key `k` are `writer[start[k]] … writer[start[k + 1] − 1]`. */
+  readonly writer: Int32Array;
+  readonly #start: Int32Array;
+  readonly #txns: Transactions;
+  readonly #rank: Int32Array;
+  /** For each version, the index of its writer in {@link writer}. */
+  readonly #slot: Int32Array;
+  /** For each key, the next index to fill while a segment is sorted. */
+  readonly #nextSlot: Int32Array;
+  readonly #stamps: Int32Array;
+  #stamp = 0;
+
+  constructor({ txns }: CausalBase, rank: Int32Array, order: Int32Array) {
+    const keys = txns.keys.length;
+    this.#txns = txns;
+    this.#rank = rank;
+    this.#start = new Int32Array(keys + 1);
+    this.#slot = new Int32Array(txns.versions);
+    this.#nextSlot = new Int32Array(keys);
+    this.#stamps = new Int32Array(keys);
+    for (let i = 0; i < order.length; i++) {
+      this.#forEachWrite(order[i], (key, _, final) => {
+        if (final) this.#start[key + 1]++;
+      });
+    }
+    for (let k = 0; k < keys; k++) this.#start[k + 1] += this.#start[k];
+    this.writer = new Int32Array(this.#start[keys]);
+    this.#nextSlot.set(this.#start.subarray(0, keys));
+    this.#fill(order);
+  }
+
+  /** The writers of a read's key between the transaction that it read from (`source`) and the reader. */
+  between(source: number, micro: number, readerRank: number): { readonly from: number; readonly to: number } {
+    const k = this.#txns.key[micro];
+    const from = source === INITIAL_WRITER ? this.#start[k] : this.#slot[this.#txns.value[micro]] + 1;
+    const end = this.#start[k + 1];
+    let to = from;
+    while (to < end && this.#rank[this.writer[to]] < readerRank) to++;
+    return { from, to };
+  }
+
+  /** Must be called after a segment was sorted again, with its new order. */
+  sort(segment: Int32Array): void {
+    const stamp = ++this.#stamp;
+    for (let i = 0; i < segment.length; i++)
+      this.#forEachWrite(segment[i], (key, version) => {
+        const slot = this.#slot[version];
+        if (this.#stamps[key] !== stamp || slot < this.#nextSlot[key]) this.#nextSlot[key] = slot;
+        this.#stamps[key] = stamp;
+      });
+    this.#fill(segment);
+  }
+
+  #fill(sequence: Int32Array): void {
+    for (let i = 0; i < sequence.length; i++) {
+      const t = sequence[i];
+      this.#forEachWrite(t, (key, version, final) => {
+        if (final) this.writer[this.#nextSlot[key]++] = t;
+        this.#slot[version] = this.#nextSlot[key] - 1;
+      });
+    }
+  }
+
+  /** Visits a transaction's writes, the last one first. `final` marks the last write to each key. */
+  #forEachWrite(t: number, visit: (key: number, version: number, final: boolean) => void): void {
+    const { start, kind, key, value } = this.#txns;
+    const end = start[t + 1];
+    for (let m = end - 1; m >= start[t]; m--) {
+      if (kind[m] !== WRITE) continue;
+      let final = true;
+      for (let i = m + 1; i < end && final; i++) final = kind[i] !== WRITE || key[i] !== key[m];
+      visit(key[m], value[m], final);
+    }
+  }
+}

@@ -1,0 +1,249 @@
+import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../checker.ts';
+import { atLeast, extent, extentOfExamples } from '../extent.ts';
+import { extentsOfSessions } from '../sessions/sessions.ts';
+import { READ, WRITE, type Transactions } from '../transactions/columns.ts';
+import { extentsOfTransactions } from '../transactions/extents.ts';
+import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
+import { transactionsOf } from '../transactions/from-history.ts';
+import { SO, WR, WW } from '../transactions/graph/graph.ts';
+import { internalAnomalies } from '../transactions/internal.ts';
+import { judgeRegisters } from '../transactions/registers/initial-writes.ts';
+import { HAS_LISTS, hasLists, NO_READS } from '../transactions/verdict.ts';
+import { registerReads, sourceOf, type RegisterReads } from '../transactions/registers/register-reads.ts';
+import { writersOf, type Writers } from '../transactions/writers.ts';
+import { readAtomicAxioms, readCommittedAxioms, type Axioms } from './axiomatic.ts';
+import { arbitrate, arbitrateByClocks } from './arbitration/arbitration.ts';
+import { IncrementalOrder } from './arbitration/incremental-order.ts';
+import { causalBase, topologicalOrder, type CausalBase } from './base.ts';
+import { clocksOf } from './clocks.ts';
+import { orderCycle, type CausalStep } from './commit-order.ts';
+import { describeCycle, describeStale, describeWeak } from './explain.ts';
+import { causalMemory } from './memory.ts';
+import { weakViolations } from './weak.ts';
+import { writesBySession } from './writes-by-session.ts';
+import { Budget, withinBudget, whyUnknown } from '../tools/budget.ts';
+import { verdictFrom } from '../verdict-from.ts';
+import { defineChecker } from '../supported-operations.ts';
+
+/**
+ * Causal consistency models, and two weaker levels with the same kind of decision procedure:
+ *
+ * - `read committed`, `read atomic`: axioms about reads (Biswas & Enea);
+ * - `CC`: each transaction's causal past has an order that explains its reads; the orders may differ;
+ * - `CCv`: one total order explains all reads (causal convergence; Biswas & Enea, Plume and AWDIT call this
+ *   causal consistency);
+ * - `CM`: causal memory; each session has one order that explains all of its reads.
+ *
+ * CCv and CM each imply CC. Neither implies the other.
+ */
+export type CausalLevel = 'read committed' | 'read atomic' | 'CC' | 'CCv' | 'CM';
+
+export interface CausalOptions {
+  readonly level?: CausalLevel;
+  /**
+   * Maximum size of the vector clocks in memory, in bytes. If they do not fit, they are computed in several
+   * passes.
+   */
+  readonly clockBytes?: number;
+}
+
+/**
+ * Checks reads and writes with unique values, single or in transactions, against a causal level. Needs no
+ * times.
+ */
+export function causal(options: CausalOptions = {}): Checker {
+  return defineChecker({
+    name: `causal ${options.level ?? 'CCv'}`,
+    operations: 'causal',
+    isSafety: true,
+    check: (history, context) => checkCausal(transactionsOf(history), options, context),
+  });
+}
+
+export function checkCausal(
+  txns: Transactions,
+  options: CausalOptions = {},
+  context?: CheckContext,
+): Verdict {
+  const verdict = judgeRegisters(txns, (registers) => checkRegisters(registers, options, context), context);
+  const impliesSessions = options.level !== 'read committed' && options.level !== 'read atomic';
+  return verdict.valid === false && impliesSessions
+    ? { ...verdict, ...extentsOfSessions(txns, context) }
+    : verdict;
+}
+
+function checkRegisters(
+  txns: Transactions,
+  options: CausalOptions,
+  context: CheckContext | undefined,
+): Verdict {
+  const budget = new Budget(context);
+  return withinBudget(
+    () => checkWithin(txns, options, budget),
+    (reached) =>
+      verdictFrom(`causal ${options.level ?? 'CCv'}`, {
+        reason: whyUnknown(reached),
+        facts: { transactions: txns.length, sessions: txns.processes.length },
+      }),
+  );
+}
+
+/** {@link checkCausal} as a part of another check, for registers whose initial values are not written again. */
+export function checkWithin(txns: Transactions, options: CausalOptions, budget: Budget): Verdict {
+  const level = options.level ?? 'CCv';
+  const findings = new Findings();
+  const writers = writersOf(txns);
+  const reads = registerReads(txns, writers, findings);
+  if (level === 'read committed') addRepeatedReads(txns, writers, reads);
+  if (!reads.isInternallyConsistent) internalAnomalies(txns, findings);
+  const facts = { transactions: txns.length, sessions: txns.processes.length, reads: reads.reads };
+  const verdict = (
+    anomalies: readonly Anomaly[],
+    reason?: string,
+    extents: readonly Extent[] = extentOfExamples(anomalies, txns.length, 'operations'),
+  ): Verdict =>
+    verdictFrom(`causal ${level}`, {
+      anomalies,
+      reason,
+      disproves: [level],
+      extents,
+      facts: { ...facts, ...findings.counts },
+    });
+  if (hasLists(txns)) return verdict([], HAS_LISTS);
+  if (reads.reads === 0) return verdict([], NO_READS);
+  const forbidden = findings.found.filter(
+    ({ class: kind }) => level !== 'read committed' || kind !== 'fractured',
+  );
+  if (forbidden.length > 0)
+    return verdict(
+      findingsAsAnomalies(txns, { found: forbidden }).map((each) => ({ ...each, forbiddenBy: undefined })),
+      undefined,
+      extentsOfTransactions(txns, findings, level === 'read committed' ? level : 'serializable'),
+    );
+  const base = causalBase(txns, reads);
+  const found = judge(base, reads.reads, level, options.clockBytes ?? 256e6, budget);
+  if (found) return verdict([found.anomaly], undefined, found.extents);
+  if (reads.ambiguous > 0)
+    return verdict(
+      [],
+      `${reads.ambiguous} reads returned values that more than one operation wrote, so their source is unknown; make written values unique`,
+    );
+  return verdict([]);
+}
+
+/** The first violation of a level, and how much is affected, if that can be counted. */
+interface Violation {
+  readonly anomaly: Anomaly;
+  readonly extents?: readonly Extent[];
+}
+
+/**
+ * Adds the sources of repeated reads, which may differ from those of the first reads. The same value again is
+ * a new read, too: meanwhile the transaction may have observed the write that replaced it.
+ */
+function addRepeatedReads(txns: Transactions, writers: Writers, reads: RegisterReads): void {
+  const { start, kind, key, value } = txns;
+  for (const m of reads.rereads) reads.source[m] = sourceOf(txns, writers, m);
+  const last = new Int32Array(txns.keys.length).fill(-1);
+  for (let t = 0; t < txns.length; t++)
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (kind[m] !== READ && kind[m] !== WRITE) continue;
+      const before = last[key[m]];
+      last[key[m]] = m;
+      const isRepeated = before >= start[t] && kind[before] === READ && kind[m] === READ;
+      if (isRepeated && value[before] === value[m]) reads.source[m] = reads.source[before];
+    }
+}
+
+/** The first violation of a level, if there is one. */
+function judge(
+  base: CausalBase,
+  reads: number,
+  level: CausalLevel,
+  clockBytes: number,
+  budget: Budget,
+): Violation | undefined {
+  const ordering = new IncrementalOrder(base);
+  if (ordering.order.length < base.members.length)
+    return {
+      anomaly: describeCycle(base, 'CyclicCO', orderCycle(base, undefined, WR) as CausalStep[]),
+    };
+  if (level === 'read committed')
+    return byAxioms(base, readCommittedAxioms(base), 'non-monotonic read', reads);
+  if (level === 'read atomic') return byAxioms(base, readAtomicAxioms(base), 'fractured read', reads);
+  const order = ordering.order.slice();
+  // CCv implies CC, and most histories satisfy CCv, so check it first.
+  if (level !== 'CM') {
+    const converging = convergence(base, ordering, order, clockBytes, budget);
+    if (converging === undefined || level === 'CCv' || converging.anomaly.kind === 'WriteCOInitRead')
+      return converging;
+    return weak(base, order, budget);
+  }
+  const stale = convergence(base, ordering, order, clockBytes, budget);
+  if (stale?.anomaly.kind === 'WriteCOInitRead') return stale;
+  const memory = causalMemory(base, writesBySession(base), budget);
+  if (memory.holds) return undefined;
+  const { first, clients, isComplete } = memory;
+  const violated = extent(
+    clients,
+    new Set(base.txns.processes).size,
+    'clients',
+    'read values that no single order explains',
+  );
+  return {
+    anomaly: first.steps
+      ? describeCycle(base, first.kind, first.steps, first.session, first.constraints)
+      : describeStale(
+          base,
+          first.kind,
+          { micro: first.micro as number, skipped: first.skipped as number },
+          first.constraints,
+        ),
+    extents: isComplete ? violated : atLeast(violated),
+  };
+}
+
+function weak(base: CausalBase, order: Int32Array, budget: Budget): Violation | undefined {
+  const clocks = clocksOf(base, order, { first: 0, width: base.sessions }, budget);
+  const found = weakViolations(base, writesBySession(base), clocks, budget);
+  if (!found) return undefined;
+  const affected = extent(
+    found.readers,
+    base.members.length,
+    'operations',
+    'read values that contradict each other',
+  );
+  return {
+    anomaly: describeWeak(base, found.first),
+    extents: found.isComplete ? affected : atLeast(affected),
+  };
+}
+
+function byAxioms(base: CausalBase, axioms: Axioms, kind: string, reads: number): Violation | undefined {
+  const stale = axioms.stale[0];
+  if (stale) {
+    const outdated = new Set(axioms.stale.map(({ micro }) => micro)).size;
+    const affected = extent(outdated, reads, 'reads', 'missed a write that the transaction depended on');
+    const isAll = topologicalOrder(base, axioms.constraints.edges).length === base.members.length;
+    return { anomaly: describeStale(base, kind, stale), extents: isAll ? affected : atLeast(affected) };
+  }
+  const cycle = orderCycle(base, axioms.constraints, WW | WR | SO);
+  return cycle && { anomaly: describeCycle(base, kind, cycle) };
+}
+
+/** A violation of causal convergence, if there is one. */
+function convergence(
+  base: CausalBase,
+  ordering: IncrementalOrder,
+  order: Int32Array,
+  clockBytes: number,
+  budget: Budget,
+): Violation | undefined {
+  const arbitration = arbitrate(base, ordering);
+  const found =
+    arbitration.holds === 'unknown' ? arbitrateByClocks(base, order, clockBytes, budget) : arbitration;
+  if (found.holds === true) return undefined;
+  if ('stale' in found) return { anomaly: describeStale(base, 'WriteCOInitRead', found.stale) };
+  const cycle = orderCycle(base, found.constraints, WW);
+  return cycle && { anomaly: describeCycle(base, 'CyclicCF', cycle) };
+}

@@ -1,0 +1,140 @@
+import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
+import { type Transactions, READ } from '../transactions/columns.ts';
+import { type CausalBase, causalBase, topologicalOrder } from './base.ts';
+import type { Anomaly } from '../checker.ts';
+import { WR } from '../transactions/graph/graph.ts';
+import { orderCycle, type CausalStep } from './commit-order.ts';
+import { describeCycle, describeStale } from './explain.ts';
+import { sessionViolation } from './memory.ts';
+import { writesBySession } from './writes-by-session.ts';
+import type { Budget } from '../tools/budget.ts';
+
+/**
+ * PRAM (Lipton & Sandberg 1988): for each process, one order explains its reads and contains all writes in
+ * the session order of their processes. The algorithm is that of causal memory, but the reads of other
+ * processes are ignored.
+ */
+export function pramViolation(base: CausalBase, budget: Budget): Anomaly | undefined {
+  const scratch = new Int32Array(base.txns.length).fill(-1);
+  for (let session = 0; session < base.sessions; session++) {
+    // A session without reads of other sessions satisfies PRAM.
+    if (!readsOfOthers(base, session)) continue;
+    const found = violationOf(session, base, scratch, budget);
+    if (found) return found;
+  }
+  return undefined;
+}
+
+function readsOfOthers({ txns, source, members, sessionStart }: CausalBase, session: number): boolean {
+  for (let i = sessionStart[session]; i < sessionStart[session + 1]; i++) {
+    const t = members[i];
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+      if (txns.kind[m] === READ && source[m] !== NOT_EXTERNAL) return true;
+  }
+  return false;
+}
+
+function violationOf(
+  session: number,
+  whole: CausalBase,
+  scratch: Int32Array,
+  budget: Budget,
+): Anomaly | undefined {
+  const { base, session: self } = sessionPast(session, whole, scratch);
+  // The session reads a value that it writes only later.
+  if (topologicalOrder(base).length < base.members.length)
+    return describeCycle(base, 'PRAM', orderCycle(base, undefined, WR) as CausalStep[], self);
+  const found = sessionViolation(base, writesBySession(base), self, budget);
+  if (!found) return undefined;
+  return found.steps
+    ? describeCycle(base, 'PRAM', found.steps, self, found.constraints)
+    : describeStale(
+        base,
+        'PRAM',
+        { micro: found.micro as number, skipped: found.skipped as number },
+        found.constraints,
+      );
+}
+
+/** One session, with those parts of the other sessions that it observed. */
+interface SessionPast {
+  readonly base: CausalBase;
+  /** The session's number in {@link base}. */
+  readonly session: number;
+}
+
+/**
+ * The part of a history that one session observed by its own reads: every other session up to the last
+ * transaction read from it. All later transactions can be ordered after it, so they impose no constraints.
+ * The check of a session then costs as much as its past, not as much as the history. With hundreds of crashed
+ * clients that reduces hours to seconds.
+ *
+ * `index` is a scratch array with −1 for every transaction, before and after.
+ */
+function sessionPast(session: number, whole: CausalBase, index: Int32Array): SessionPast {
+  const { txns, source, members, sessionStart, position } = whole;
+  const own = members.subarray(sessionStart[session], sessionStart[session + 1]);
+  const past: number[] = [];
+  const add = (last: number): void => {
+    const begin = sessionStart[txns.process[last]];
+    for (let i = begin + position[last]; i >= begin; i--) {
+      const t = members[i];
+      if (index[t] >= 0) return;
+      index[t] = 0;
+      past.push(t);
+    }
+  };
+  for (const t of own) {
+    add(t);
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++) if (source[m] >= 0) add(source[m]);
+  }
+  const selected = Int32Array.from(past).sort();
+  selected.forEach((t, i) => (index[t] = i));
+  const { transactions, micros } = selectTransactions(txns, selected);
+  const sources = micros.map((m) => {
+    const from = source[m];
+    return from >= 0 ? index[from] : from;
+  });
+  // In PRAM, the reads of other sessions do not matter.
+  for (let t = 0; t < selected.length; t++)
+    if (transactions.process[t] !== session)
+      sources.fill(NOT_EXTERNAL, transactions.start[t], transactions.start[t + 1]);
+  const happened = new Uint8Array(selected.length).fill(1);
+  const base = causalBase(transactions, { source: sources, committed: happened });
+  const sessionInPast = base.txns.process[index[own[0]]];
+  for (const t of selected) index[t] = -1;
+  return { base, session: sessionInPast };
+}
+
+/** Copies the columns of these transactions, and returns the original numbers of their micro-operations. */
+function selectTransactions(
+  txns: Transactions,
+  rows: Int32Array,
+): { transactions: Transactions; micros: Int32Array } {
+  const start = new Int32Array(rows.length + 1);
+  const steps: number[] = [];
+  rows.forEach((t, i) => {
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++) steps.push(m);
+    start[i + 1] = steps.length;
+  });
+  const micros = Int32Array.from(steps);
+  const of = (column: Int32Array | Uint8Array, rowsToCopy = rows): Int32Array =>
+    rowsToCopy.map((position) => column[position]);
+  return {
+    micros,
+    transactions: {
+      ...txns,
+      length: rows.length,
+      process: of(txns.process),
+      outcome: Uint8Array.from(of(txns.outcome)),
+      call: of(txns.call),
+      return: of(txns.return),
+      operation: of(txns.operation),
+      start,
+      kind: Uint8Array.from(of(txns.kind, micros)),
+      key: of(txns.key, micros),
+      value: of(txns.value, micros),
+      size: of(txns.size, micros),
+    },
+  };
+}

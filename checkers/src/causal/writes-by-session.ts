@@ -1,0 +1,111 @@
+import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
+import type { CausalBase } from './base.ts';
+import type { Clocks } from './clocks.ts';
+import type { Budget } from '../tools/budget.ts';
+import { WRITE } from '../transactions/columns.ts';
+import { grouped } from '../tools/groups.ts';
+
+/**
+ * The writers of each key, grouped by session and in session order:
+ *
+ * ```
+ *   key x │ session 0: t3 t9 t11 │ session 4: t5 │ session 7: t2 t6 │
+ * ```
+ *
+ * A group holds the writes of one session to one key. The last write to x by session 4 before a given
+ * position is found by a search in one group.
+ */
+export interface WritesBySession {
+  /** Groups of key `k` are `keyStart[k] … keyStart[k + 1] − 1`. */
+  readonly keyStart: Int32Array;
+  /** Group `g` belongs to a session and holds `writer[groupStart[g]] … writer[groupStart[g + 1] − 1]`. */
+  readonly session: Int32Array;
+  readonly groupStart: Int32Array;
+  readonly writer: Int32Array;
+}
+
+export function writesBySession(base: CausalBase): WritesBySession {
+  const { txns, members } = base;
+  const { start, kind, key, process } = txns;
+  const keys = txns.keys.length;
+  // `members` is sorted by session, so each key's writers are too.
+  const { start: count, members: writer } = grouped(keys, (add) => {
+    const last = new Int32Array(keys).fill(-1);
+    for (const t of members)
+      for (let m = start[t]; m < start[t + 1]; m++)
+        if (kind[m] === WRITE && last[key[m]] !== t) add(key[m], (last[key[m]] = t));
+  });
+  const keyStart = new Int32Array(keys + 1);
+  const session: number[] = [];
+  const groupStart: number[] = [];
+  for (let k = 0; k < keys; k++) {
+    keyStart[k] = session.length;
+    for (let i = count[k]; i < count[k + 1]; i++) {
+      const s = process[writer[i]];
+      if (i > count[k] && session.at(-1) === s) continue;
+      session.push(s);
+      groupStart.push(i);
+    }
+  }
+  keyStart[keys] = session.length;
+  groupStart.push(writer.length);
+  return {
+    keyStart,
+    session: Int32Array.from(session),
+    groupStart: Int32Array.from(groupStart),
+    writer,
+  };
+}
+
+/**
+ * Calls `visit` for every read and session, with the last transaction of that session that wrote the key and
+ * happens before the reader. Omitted if the read returned that write, or one that it happens before. These
+ * are the skipped writes that causality does not already place before the returned one.
+ *
+ * Readers are visited session by session. Clocks only grow along a session, so each group of writers is
+ * scanned once per session, for any number of reads. O(reads · sessions + writes · sessions).
+ */
+export function forEachVisibleWrite(
+  base: CausalBase,
+  writes: WritesBySession,
+  clocks: Clocks,
+  budget: Budget,
+  visit: (reader: number, micro: number, source: number, skipped: number) => void,
+): void {
+  const { txns, source, position, members } = base;
+  const { start, key, process } = txns;
+  const { keyStart, session, groupStart, writer } = writes;
+  const { first, width, row } = clocks;
+  const groups = session.length;
+  const at = new Int32Array(groups);
+  const walkedBy = new Int32Array(groups).fill(-1);
+  for (let i = 0; i < members.length; i++) {
+    const t = members[i];
+    const reading = process[t];
+    budget.step(width);
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const from = source[m];
+      if (from === NOT_EXTERNAL) continue;
+      const k = key[m];
+      for (let g = keyStart[k]; g < keyStart[k + 1]; g++) {
+        const s = session[g] - first;
+        if (s < 0 || s >= width) continue;
+        const limit = row[t * width + s];
+        // All of these writes happen before the source. Most sessions end here.
+        if (limit <= (from >= 0 ? row[from * width + s] : 0)) continue;
+        if (walkedBy[g] !== reading) {
+          walkedBy[g] = reading;
+          at[g] = groupStart[g];
+        }
+        const end = groupStart[g + 1];
+        let w = at[g];
+        while (w < end && position[writer[w]] < limit) w++;
+        at[g] = w;
+        if (w === groupStart[g]) continue;
+        const skipped = writer[w - 1];
+        if (skipped === from) continue;
+        if (from < 0 || row[from * width + s] <= position[skipped]) visit(t, m, from, skipped);
+      }
+    }
+  }
+}

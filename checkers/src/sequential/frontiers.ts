@@ -1,0 +1,94 @@
+import type { Budget } from '../tools/budget.ts';
+import { INFO, INITIAL, isRequirement, OK, READ, WRITE, type Transactions } from '../transactions/columns.ts';
+
+/**
+ * The number of operations that each session has executed, and the resulting values of the registers:
+ *
+ * ```
+ *   p0  w1 ── r2 ─┊─ w3        frontier (2, 1), x = 2
+ *   p1  w2 ───────┊─ r1
+ * ```
+ */
+interface Frontier {
+  readonly at: Int32Array;
+  readonly values: Int32Array;
+  /** The frontier that it was reached from, and the operations executed since. */
+  readonly previous: Frontier | undefined;
+  readonly executed: readonly number[];
+}
+
+/**
+ * Operations that must be executed in this order. An operation of unknown outcome need not take effect, and may do so after later
+ * ones of its process. It forms a session of its own, which can start when `count` operations of its process have been executed.
+ */
+interface Session {
+  readonly members: number[];
+  readonly after?: { readonly session: number; readonly count: number };
+}
+
+/**
+ * Tries all interleavings of the processes, and enters no frontier twice. Returns an order that explains all reads, `false` if there
+ * is none, or `undefined` if the budget is exceeded. Exponential in the number of processes.
+ */
+export function searchFrontiers(txns: Transactions, budget: Budget): number[] | false | undefined {
+  const { start, kind, key, value, outcome, process } = txns;
+  const sessions = Array.from(txns.processes, (): Session => ({ members: [] }));
+  for (let t = 0; t < txns.length; t++) {
+    const { members } = sessions[process[t]];
+    if (outcome[t] === OK) members.push(t);
+    if (outcome[t] === INFO)
+      sessions.push({ members: [t], after: { session: process[t], count: members.length } });
+  }
+  /** The next operation of a session, if all its reads would be right now. */
+  const nextOf = ({ at, values }: Frontier, s: number): number | undefined => {
+    const { members, after } = sessions[s];
+    if (at[s] === members.length || (after && at[after.session] < after.count)) return undefined;
+    const t = members[at[s]];
+    const written = new Map<number, number>();
+    for (let m = start[t]; m < start[t + 1]; m++)
+      if (kind[m] === WRITE) written.set(key[m], value[m]);
+      else if (
+        (kind[m] === READ || isRequirement(txns, m)) &&
+        (written.get(key[m]) ?? values[key[m]]) !== value[m]
+      )
+        return undefined;
+    return t;
+  };
+  const empty = {
+    at: new Int32Array(sessions.length),
+    values: new Int32Array(txns.keys.length).fill(INITIAL),
+  };
+  const visited = new Set<string>();
+  /** A frontier, and the session whose next operation leads on from it. */
+  const stack: [previous?: Frontier, session?: number][] = [[]];
+  for (let move = stack.pop(); move; move = stack.pop()) {
+    if (budget.isExceeded(visited.size * (300 + 8 * (sessions.length + txns.keys.length)))) return undefined;
+    const [previous, chosen] = move;
+    const [at, values] = [(previous ?? empty).at.slice(), (previous ?? empty).values.slice()];
+    const executed: number[] = [];
+    const frontier = { at, values, previous, executed };
+    const execute = (s: number): void => {
+      const t = sessions[s].members[at[s]++];
+      executed.push(t);
+      for (let m = start[t]; m < start[t + 1]; m++) if (kind[m] === WRITE) values[key[m]] = value[m];
+    };
+    if (chosen !== undefined) execute(chosen);
+    // A legal read affects no other process, so it needs no choice.
+    const onlyReads = (t: number | undefined): boolean =>
+      t !== undefined && !kind.subarray(start[t], start[t + 1]).includes(WRITE);
+    for (const s of sessions.keys()) while (onlyReads(nextOf(frontier, s))) execute(s);
+    if (sessions.every(({ members, after }, s) => after || at[s] === members.length))
+      return orderOf(frontier);
+    if (visited.size === visited.add(`${at.join()};${values.join()}`).size) continue;
+    for (let s = sessions.length - 1; s >= 0; s--)
+      if (nextOf(frontier, s) !== undefined) stack.push([frontier, s]);
+  }
+  return false;
+}
+
+function orderOf(last: Frontier): number[] {
+  const parts: (readonly number[])[] = [];
+  for (let frontier: Frontier | undefined = last; frontier; frontier = frontier.previous)
+    parts.push(frontier.executed);
+  return parts.reverse().flat();
+}

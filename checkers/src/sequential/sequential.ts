@@ -1,0 +1,130 @@
+import { asRegisters } from '../transactions/registers/initial-writes.ts';
+import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
+import { extentsOfSessions } from '../sessions/sessions.ts';
+import type { Transactions } from '../transactions/columns.ts';
+import { transactionsOf } from '../transactions/from-history.ts';
+import { checkListAppend } from '../transactions/lists/list-append.ts';
+import { checkRwRegister } from '../transactions/registers/rw-register.ts';
+import { hasLists } from '../transactions/verdict.ts';
+import { defineChecker } from '../supported-operations.ts';
+import { verdictFrom } from '../verdict-from.ts';
+import { count } from '../phrases.ts';
+import { Budget, whyUnknown } from '../tools/budget.ts';
+import { closedParts } from '../transactions/registers/sub-history.ts';
+import { describeAll } from '../transactions/anomaly-phrases.ts';
+import { extentOfExamples } from '../extent.ts';
+import { searchFrontiers } from './frontiers.ts';
+import { minimise } from '../tools/minimise.ts';
+
+/**
+ * Checks reads, writes and compare-and-sets of registers for sequential consistency (Lamport, 1979): some
+ * order of all operations that respects the order of each process explains every read. Unlike linearizability
+ * it ignores real time, and it is not local: all keys must be checked together.
+ *
+ * It is the same as strong session serializability of one-step transactions, which {@link checkRwRegister} decides, with an order or a
+ * counterexample. Where that gives up, as it may if registers are deleted, {@link searchFrontiers} goes on. NP-complete.
+ */
+export function sequential(): Checker {
+  return defineChecker({
+    name: 'sequential',
+    operations: 'sequential',
+    isSafety: true,
+    check: (history, context) => checkSequential(transactionsOf(history), context),
+  });
+}
+
+export function checkSequential(
+  recorded: Transactions,
+  context?: CheckContext,
+): Verdict & { readonly order?: readonly number[] } {
+  const areLists = hasLists(recorded);
+  // Half of the time is left for the interleavings.
+  const first =
+    context && !areLists ? { ...context, deadline: (context.now() + context.deadline) / 2 } : context;
+  const verdict = (areLists ? checkListAppend : checkRwRegister)(
+    recorded,
+    { level: 'strong session serializable' },
+    first,
+  );
+  const isDecided = verdict.valid !== 'unknown' || areLists;
+  const {
+    valid,
+    reason,
+    anomalies,
+    extents = [],
+    order,
+  } = isDecided ? verdict : byFrontiers(recorded, context);
+  return {
+    ...verdictFrom('sequential', {
+      anomalies: valid === false ? anomalies.map((each) => withSequentialWording(each, recorded)) : [],
+      reason,
+      extents: extents.map((each) => ({ ...each, of: 'operations' })),
+      ...(valid === false && extentsOfSessions(recorded, context)),
+      facts: {
+        operations: recorded.length,
+        processes: recorded.processes.length,
+        algorithm: isDecided ? 'version order' : 'frontiers: no version order was found',
+      },
+    }),
+    ...(order && { order }),
+  };
+}
+
+/** Longer histories are not minimised, because that takes longer than the check. */
+const MINIMISED_MAX = 400;
+/** The memory for checking a part while a violation is minimised. */
+const MINIMISING_BYTES = 1e7;
+/** Up to this number of operations are described one by one. */
+const DESCRIBED_MAX = 12;
+
+function byFrontiers(
+  recorded: Transactions,
+  context: CheckContext | undefined,
+): Verdict & { readonly order?: readonly number[] } {
+  const txns = asRegisters(recorded);
+  const limits = context ?? { deadline: Infinity, now: () => 0, memoryBytes: 512e6 };
+  const budget = new Budget(limits);
+  const order = searchFrontiers(txns, budget);
+  if (order) return { ...verdictFrom('sequential', {}), order: order.map((t) => txns.operation[t]) };
+  const advice = 'more time or memory, or a workload that writes every value once';
+  if (order === undefined)
+    return verdictFrom('sequential', { reason: whyUnknown({ ...budget.reached(), advice }) });
+  const partOf = closedParts(recorded);
+  const failing = (part: readonly number[]): readonly number[] | undefined =>
+    searchFrontiers(asRegisters(partOf(part)), new Budget({ ...limits, memoryBytes: MINIMISING_BYTES })) ===
+    false
+      ? part
+      : undefined;
+  const { members } = minimise(
+    Array.from(txns.operation.keys()),
+    failing,
+    () => txns.length > MINIMISED_MAX || budget.isOver(),
+  );
+  const anomalies = [
+    {
+      kind: 'not sequential',
+      operations: members.map((t) => txns.operation[t]),
+      explanation: `${members.length <= DESCRIBED_MAX ? `${describeAll(txns, members)}. ` : ''}In every interleaving of the processes, some read returns a different value.`,
+    },
+  ];
+  return verdictFrom('sequential', {
+    anomalies,
+    extents: extentOfExamples(anomalies, txns.length, 'operations'),
+  });
+}
+
+function withSequentialWording(anomaly: Anomaly, { processes }: Transactions): Anomaly {
+  const reworded = (text: string): string =>
+    text.replace('strong session serializable', 'sequentially consistent');
+  return {
+    ...anomaly,
+    explanation: reworded(anomaly.explanation),
+    ...(anomaly.summary !== undefined && { summary: reworded(anomaly.summary) }),
+    // Without a certain cycle, Adya's name says nothing.
+    ...(!anomaly.cycle &&
+      /^(G2|not sequential)/.test(anomaly.kind) && {
+        kind: 'not sequential',
+        summary: `No single order of all operations explains the reads of ${count(processes.length, 'client')}.`,
+      }),
+  };
+}

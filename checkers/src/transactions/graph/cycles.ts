@@ -1,0 +1,338 @@
+import { components, type Components } from './components.ts';
+import { addEdge, graphOf, emptyEdges, RT, RW, SO, JUNCTION, WR, WW, type Edges } from './graph.ts';
+import { FAMILIES, type AnomalyClass, type Family, type Requirement } from '../levels.ts';
+import { createSearch, shortestCycle, type EdgeBudget, type Cycle, shortestPath } from './shortest-cycle.ts';
+
+/**
+ * # Cycles of dependencies
+ *
+ * A history satisfies a level if its dependency graph contains no cycle of a forbidden shape:
+ *
+ * ```
+ *   G0                ww ww …                        the writes of two transactions interleave
+ *   G1c               ww wr …                        information flows in a cycle
+ *   G-single          ww wr … and one rw             read skew, lost update: a transaction saw half of another
+ *   G-nonadjacent     several rw, no two adjacent    long fork: two readers disagree on which write was first
+ *   G2                any                            write skew and all others
+ * ```
+ *
+ * Snapshot isolation forbids cycles without two adjacent rw edges, which is not a property of a subgraph.
+ * Therefore each transaction is split into two nodes, its start (when it read) and its commit (when its
+ * writes became visible). ww and wr edges lead from a commit to a start, rw edges from a start to a commit,
+ * so two adjacent rw edges form no path. Each class then takes one linear search for components (Cerone &
+ * Gotsman 2018 prove the characterisation).
+ *
+ * The `-process` and `-realtime` variants need an edge of session order or real time.
+ */
+export interface CycleAnomaly extends Requirement {
+  readonly name: string;
+  readonly steps: readonly Step[];
+}
+
+/** An edge of a cycle, between two transactions. */
+export interface Step {
+  readonly from: number;
+  readonly to: number;
+  readonly label: number;
+}
+
+/**
+ * The dependency graph of a history. Nodes below `transactions` are transactions, the others are junctions.
+ */
+export interface Dependencies {
+  readonly transactions: number;
+  /** Junctions from this node on belong to real time. Earlier ones combine anti-dependencies. */
+  readonly firstRealTimeJunction: number;
+  readonly nodes: number;
+  readonly edges: Edges;
+}
+
+export interface CycleReport {
+  readonly anomalies: readonly CycleAnomaly[];
+  /**
+   * Whether there is a cycle of each class. `undefined` if the budget was used up before this was decided.
+   */
+  readonly exists: ReadonlyMap<`${Family} ${AnomalyClass}`, boolean | undefined>;
+  /** An order of the transactions that respects all edges, if there is no cycle. */
+  readonly order: Int32Array | undefined;
+  /**
+   * The number of cycles without common transactions that a level with this requirement forbids: at least so many
+   * transactions are in the wrong. The transactions on cycles are far more, because one that read old data forms cycles
+   * with all that came since.
+   */
+  readonly countDisjoint: (requirement: Requirement) => number;
+  /** The number of transactions in the largest component, and the number of components. */
+  readonly largest: number;
+  readonly count: number;
+}
+
+export const FAMILY_LABELS: Readonly<Record<Family, number>> = { data: 0, process: SO, realtime: SO | RT };
+/** The number of example cycles of each class. */
+const MAX_EXAMPLES = 4;
+/**
+ * The number of edges that the search for example cycles may visit. The existence of a cycle is decided
+ * without this budget.
+ */
+const EXAMPLE_BUDGET = 30_000_000;
+/** The number of edges that the search for cycles without common transactions may visit. */
+const DISJOINT_BUDGET = 30_000_000;
+
+export function findCycles(dependencies: Dependencies): CycleReport {
+  const { edges, nodes, transactions } = dependencies;
+  const budget = { edges: EXAMPLE_BUDGET };
+  const parts = components(graphOf(nodes, edges));
+  const exists = new Map<`${Family} ${AnomalyClass}`, boolean | undefined>();
+  if (parts.count === 0) {
+    const order = parts.order.filter((v) => v < transactions).toReversed();
+    return { anomalies: [], exists, order, countDisjoint: () => 0, largest: 0, count: 0 };
+  }
+  const cyclic = restrictToCycles(dependencies, parts);
+  const anomalies: CycleAnomaly[] = [];
+  for (const family of FAMILIES) anomalies.push(...findInFamily(cyclic, family, exists, budget));
+  const countDisjoint = (requirement: Requirement): number => countDisjointCycles(cyclic, requirement);
+  return { anomalies, exists, order: undefined, countDisjoint, ...sizes(parts, transactions) };
+}
+
+function sizes(parts: Components, transactions: number): { largest: number; count: number } {
+  let largest = 0;
+  for (let c = 0; c < parts.count; c++) {
+    const members = parts.nodes.subarray(parts.start[c], parts.start[c + 1]).filter((v) => v < transactions);
+    largest = Math.max(largest, members.length);
+  }
+  return { largest, count: parts.count };
+}
+
+/** The part of the graph that lies on cycles, with renumbered nodes. */
+interface CyclicPart extends Dependencies {
+  readonly original: Int32Array;
+}
+
+function restrictToCycles(dependencies: Dependencies, parts: Components): CyclicPart {
+  const { edges, transactions, firstRealTimeJunction } = dependencies;
+  const original = parts.nodes.toSorted();
+  const renumbered = new Int32Array(dependencies.nodes).fill(-1);
+  for (let i = 0; i < original.length; i++) renumbered[original[i]] = i;
+  const kept = emptyEdges(original.length * 4 + 16);
+  for (let e = 0; e < edges.length; e++) {
+    const from = edges.from[e];
+    const to = edges.to[e];
+    if (parts.of[from] === -1 || parts.of[from] !== parts.of[to]) continue;
+    addEdge(kept, renumbered[from], renumbered[to], edges.label[e]);
+  }
+  const countBelow = (limit: number): number => original.reduce((sum, v) => sum + (v < limit ? 1 : 0), 0);
+  return {
+    transactions: countBelow(transactions),
+    firstRealTimeJunction: countBelow(firstRealTimeJunction),
+    nodes: original.length,
+    edges: kept,
+    original,
+  };
+}
+
+function findInFamily(
+  cyclic: CyclicPart,
+  family: Family,
+  exists: Map<`${Family} ${AnomalyClass}`, boolean | undefined>,
+  budget: EdgeBudget,
+): CycleAnomaly[] {
+  const extra = FAMILY_LABELS[family];
+  const weaker = FAMILIES.slice(0, FAMILIES.indexOf(family));
+  const isKnown = (kind: AnomalyClass): boolean =>
+    weaker.some((other) => exists.get(`${other} ${kind}`) === true);
+  const anomalies: CycleAnomaly[] = [];
+  const search = (kind: AnomalyClass, labels: number, through: number): void => {
+    const result = searchComponents(
+      cyclic.edges,
+      cyclic.nodes,
+      labels | extra,
+      through,
+      budget,
+      isKnown(kind),
+    );
+    exists.set(`${family} ${kind}`, result.exists);
+    anomalies.push(...result.cycles.map((cycle) => nameCycle(stepsOf(cyclic, cycle, (v) => v))));
+  };
+  search('dirty write', WW, WW);
+  search('dirty read', WW | WR, WR);
+  const split = splitTransactions(cyclic);
+  const forks = searchComponents(
+    split,
+    cyclic.nodes * 2,
+    (0xff & ~(SO | RT)) | extra,
+    RW,
+    budget,
+    isKnown('fork'),
+  );
+  exists.set(`${family} fork`, forks.exists);
+  anomalies.push(...forks.cycles.map((cycle) => nameCycle(stepsOf(cyclic, cycle, (v) => v >> 1))));
+  exists.set(`${family} single`, hasSingleAntiDependency(cyclic, family, exists, anomalies, extra, budget));
+  search('any', WW | WR | RW, RW);
+  return distinct(anomalies);
+}
+
+/** Finds the components of the edges with these labels, and a shortest cycle of each. */
+function searchComponents(
+  edges: Edges,
+  nodes: number,
+  labels: number,
+  through: number,
+  budget: EdgeBudget,
+  withoutExamples: boolean,
+): { exists: boolean; cycles: Cycle[] } {
+  const graph = graphOf(nodes, edges, labels | JUNCTION);
+  const parts = components(graph);
+  const cycles: Cycle[] = [];
+  if (!withoutExamples) {
+    const search = createSearch(nodes);
+    // Each existing class gets one example, even if the budget is used up.
+    const own = { edges: Math.max(budget.edges, 2_000_000) };
+    for (let c = 0; c < parts.count && cycles.length < MAX_EXAMPLES; c++) {
+      const members = parts.nodes.subarray(parts.start[c], parts.start[c + 1]);
+      const { cycle } = shortestCycle(graph, parts.of, members, through, own, search);
+      if (cycle) cycles.push(cycle);
+    }
+    budget.edges = Math.min(budget.edges, own.edges);
+  }
+  return { exists: parts.count > 0, cycles };
+}
+
+/**
+ * The number of cycles without common transactions, as many as are found within the budget. Each edge is tried once: if it
+ * is on no cycle now, it is on none after others were removed.
+ */
+function countDisjointCycles(cyclic: CyclicPart, { family, class: forbidden }: Requirement): number {
+  // Whether a cycle has a single rw edge is not a property of a subgraph. Those without any are counted.
+  const data =
+    forbidden === 'dirty write' ? WW : forbidden === 'fork' || forbidden === 'any' ? WW | WR | RW : WW | WR;
+  const isSplit = forbidden === 'fork';
+  const edges = isSplit ? splitTransactions(cyclic) : cyclic.edges;
+  const nodes = isSplit ? cyclic.nodes * 2 : cyclic.nodes;
+  const graph = graphOf(nodes, edges, data | FAMILY_LABELS[family] | JUNCTION);
+  const component = components(graph).of;
+  const budget = { edges: DISJOINT_BUDGET };
+  const search = createSearch(nodes);
+  let count = 0;
+  for (let v = 0; v < nodes && budget.edges > 0; v++) {
+    if (component[v] === -1) continue;
+    const { cycle } = shortestCycle(graph, component, [v], data, budget, search);
+    if (!cycle) continue;
+    count++;
+    for (const node of cycle.nodes) {
+      const t = isSplit ? node >> 1 : node;
+      // Cycles may share junctions, which have higher numbers.
+      if (t >= cyclic.transactions) continue;
+      if (isSplit) component[2 * t] = component[2 * t + 1] = -1;
+      else component[t] = -1;
+    }
+  }
+  return count;
+}
+
+/**
+ * Whether there is a cycle with exactly one rw edge. The dirty classes imply one, and without a long fork
+ * there is none. Otherwise, if no cycle with a single rw edge is known yet, every rw edge has to be tried.
+ */
+function hasSingleAntiDependency(
+  cyclic: CyclicPart,
+  family: Family,
+  exists: Map<`${Family} ${AnomalyClass}`, boolean | undefined>,
+  anomalies: CycleAnomaly[],
+  extra: number,
+  budget: EdgeBudget,
+): boolean | undefined {
+  if (exists.get(`${family} dirty read`)) return true;
+  if (exists.get(`${family} fork`) === false) return false;
+  if (FAMILIES.some((weaker) => exists.get(`${weaker} single`))) return true;
+  if (anomalies.some((anomaly) => anomaly.class === 'single')) return true;
+  const forward = graphOf(cyclic.nodes, cyclic.edges, (WW | WR | JUNCTION | extra) & 0xff);
+  const anti = graphOf(cyclic.nodes, cyclic.edges, RW);
+  const everywhere = new Int32Array(cyclic.nodes);
+  const search = createSearch(cyclic.nodes);
+  // An rw edge a → b such that b leads back to a without another one.
+  for (let a = 0; a < cyclic.transactions; a++)
+    for (let e = anti.start[a]; e < anti.start[a + 1]; e++) {
+      const back = shortestPath(forward, everywhere, anti.to[e], a, Infinity, budget, search);
+      if (!back && budget.edges <= 0) return undefined;
+      if (!back) continue;
+      const cycle = {
+        nodes: [a, ...back.nodes.slice(0, -1)],
+        label: [RW, ...back.label],
+        length: back.length + 1,
+      };
+      anomalies.push(nameCycle(stepsOf(cyclic, cycle, (v) => v)));
+      return true;
+    }
+  return false;
+}
+
+/**
+ * Splits each transaction `v` into node `2v`, its reads, and node `2v + 1`, its commit. Junctions keep only
+ * the first node.
+ */
+function splitTransactions(
+  cyclic: Pick<Dependencies, 'edges' | 'transactions' | 'firstRealTimeJunction'>,
+): Edges {
+  const { edges, transactions, firstRealTimeJunction } = cyclic;
+  const split = emptyEdges(edges.length + transactions + 16);
+  const isTransaction = (v: number): boolean => v < transactions;
+  for (let v = 0; v < transactions; v++) addEdge(split, 2 * v, 2 * v + 1, JUNCTION);
+  for (let e = 0; e < edges.length; e++) {
+    const from = edges.from[e];
+    const to = edges.to[e];
+    const label = edges.label[e];
+    const combinesReaders = label === JUNCTION && !isTransaction(from) && from < firstRealTimeJunction;
+    const start = label === RW || !isTransaction(from) ? 2 * from : 2 * from + 1;
+    const end = isTransaction(to) && (label === RW || combinesReaders) ? 2 * to + 1 : 2 * to;
+    addEdge(split, start, end, label);
+  }
+  return split;
+}
+
+/** The edges between transactions. A path through a junction becomes one edge. */
+function stepsOf(cyclic: CyclicPart, cycle: Cycle, transactionOf: (node: number) => number): Step[] {
+  const steps: Step[] = [];
+  const { nodes, label } = cycle;
+  let first = 0;
+  while (first < nodes.length && transactionOf(nodes[first]) >= cyclic.transactions) first++;
+  let at = transactionOf(nodes[first]);
+  let pending = 0;
+  for (let i = 0; i < nodes.length; i++) {
+    const index = (first + i) % nodes.length;
+    const next = transactionOf(nodes[(index + 1) % nodes.length]);
+    if (label[index] !== JUNCTION) pending = label[index];
+    if (next >= cyclic.transactions || next === at) continue;
+    steps.push({ from: cyclic.original[at], to: cyclic.original[next], label: pending });
+    at = next;
+  }
+  return startAtSmallest(steps);
+}
+
+function startAtSmallest(steps: Step[]): Step[] {
+  const smallest = Math.min(...steps.map((step) => step.from));
+  const at = steps.findIndex((step) => step.from === smallest);
+  return [...steps.slice(at), ...steps.slice(0, at)];
+}
+
+/** Names a cycle by the labels of its edges. */
+export function nameCycle(steps: readonly Step[]): CycleAnomaly {
+  const labels = steps.map((step) => step.label);
+  const antiDependencies = labels.filter((label) => label === RW).length;
+  const adjacent = labels.some((label, i) => label === RW && labels[(i + 1) % labels.length] === RW);
+  const [name, kind]: [string, AnomalyClass] =
+    antiDependencies === 0
+      ? labels.includes(WR)
+        ? ['G1c', 'dirty read']
+        : ['G0', 'dirty write']
+      : antiDependencies === 1
+        ? ['G-single-item', 'single']
+        : adjacent
+          ? ['G2-item', 'any']
+          : ['G-nonadjacent-item', 'fork'];
+  const family: Family = labels.includes(RT) ? 'realtime' : labels.includes(SO) ? 'process' : 'data';
+  return { name: family === 'data' ? name : `${name}-${family}`, family, class: kind, steps };
+}
+
+function distinct(anomalies: readonly CycleAnomaly[]): CycleAnomaly[] {
+  const named = new Map(anomalies.map((anomaly) => [JSON.stringify(anomaly.steps), anomaly]));
+  return [...named.values()];
+}

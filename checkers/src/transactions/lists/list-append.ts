@@ -1,0 +1,318 @@
+import type { Anomaly, CheckContext, Checker } from '../../checker.ts';
+import { INITIAL, LIST, OK, READ, type Transactions } from '../columns.ts';
+import { findCycles, type CycleReport, type Dependencies, type Step } from '../graph/cycles.ts';
+import { extentsOfTransactions, withExtentsOfSteps } from '../extents.ts';
+import { graphOf, RT, SO } from '../graph/graph.ts';
+import { components } from '../graph/components.ts';
+import { explainCycle, listReason, precedences, witnessesOf } from '../graph/explain.ts';
+import { partialViews } from './atomic-reads.ts';
+import { transactionsOf } from '../from-history.ts';
+import { internalAnomalies } from '../internal.ts';
+import {
+  consistencyMap,
+  FAMILIES,
+  requirementOf,
+  weakestForbidding,
+  type Consistency,
+  type Requirement,
+  type Level,
+  LEVELS,
+} from '../levels.ts';
+import { requirementsOf, Findings, findingsAsAnomalies } from '../findings.ts';
+import { listAnomalies } from './list-anomalies.ts';
+import { listEdges } from './list-edges.ts';
+import { listOrderOf, type ListOrder } from './list-order.ts';
+import { ordersOfUnreadAppends } from './order-unread-appends.ts';
+import { addRealTimeEdges, addSessionEdges } from '../graph/order-edges.ts';
+import { replay } from '../replay.ts';
+import { NO_READS, verdictOf, type TransactionVerdict } from '../verdict.ts';
+import { writersOf, type Writers } from '../writers.ts';
+import { defineChecker } from '../../supported-operations.ts';
+import { Budget, withinBudget } from '../../tools/budget.ts';
+
+export interface TransactionOptions {
+  /**
+   * The level to check. The consistency map covers all others as well. Default: strict serializable for
+   * lists, serializable for registers.
+   */
+  readonly level?: Level;
+}
+
+/**
+ * Checks transactions that append to lists and read whole lists, as Elle does (Kingsbury & Alvaro, VLDB
+ * 2020).
+ *
+ * A list contains its own history, so the order of versions, and with it every dependency, is read instead of
+ * inferred. Every anomaly is certain. If there is none, an order of the transactions that was replayed proves
+ * serializability. Linear in the history, except for the search for example cycles, which has a budget.
+ */
+export function listAppend(options: TransactionOptions = {}): Checker {
+  const level = options.level ?? 'strict serializable';
+  return defineChecker({
+    name: `list-append ${level}`,
+    operations: 'list-append',
+    isSafety: true,
+    check: (history, context) =>
+      withExtentsOfSteps(
+        checkListAppend(transactionsOf(history, 'lists'), { level }, context),
+        history,
+        'lists',
+        level,
+        context,
+      ),
+  });
+}
+
+export function checkListAppend(
+  transactions: Transactions,
+  options: TransactionOptions = {},
+  context?: CheckContext,
+): TransactionVerdict {
+  const txns = readNilAsEmpty(transactions);
+  const level = options.level ?? 'strict serializable';
+  if (readsAnything(txns)) return judge(txns, level, new Budget(context));
+  return verdictOf(`list-append ${level}`, txns, level, {
+    levels: consistencyMap([], []),
+    anomalies: [],
+    facts: {},
+    extents: [],
+    reason: NO_READS,
+  });
+}
+
+function judge(txns: Transactions, level: Level, budget: Budget): TransactionVerdict {
+  const findings = new Findings();
+  const writers = writersOf(txns);
+  const order = listOrderOf(txns, writers);
+
+  listAnomalies(txns, writers, order, findings);
+  internalAnomalies(txns, findings);
+
+  const dependencies = dependenciesOf(txns, writers, order);
+  const report = findCycles(dependencies);
+  const acyclic = report.order ?? orderIgnoringRealTime(report, dependencies);
+  const witness = acyclic?.filter((t) => order.committed[t]);
+  const hasNoFindings = findings.found.length === 0;
+  const replayError = witness && hasNoFindings ? replay(txns, witness) : 'anomalies';
+  const views = report.count > 0 ? partialViews(txns, writers, order) : [];
+  const violated: Requirement[] = [
+    ...requirementsOf(findings),
+    ...cycleRequirements(report),
+    ...views.map((view) => view.violated),
+  ];
+  const known = {
+    replayed: replayError === undefined,
+    hasNoFindings,
+    timed: txns.timed,
+    partial: dependencies.partial,
+    ambiguous: writers.ambiguities > 0,
+    incompatible: hasIncompatibleOrders(findings),
+  };
+  const proven = provenLevels(report, known);
+  if (known.partial && report.count > 0 && !known.ambiguous && !known.incompatible)
+    proven.push(...provenByOrders(txns, writers, order, dependencies, { violated, proven, level }, budget));
+  const levels = consistencyMap(violated, proven);
+  return verdictOf(`list-append ${level}`, txns, level, {
+    levels,
+    anomalies: [
+      ...anomaliesOf(txns, writers, order, findings, report),
+      // Stronger levels show them as cycles.
+      ...views.flatMap(({ anomaly }) => (anomaly.forbiddenBy === level ? anomaly : [])),
+    ],
+    facts: {
+      ...findings.counts,
+      dependencies: dependencies.certain,
+      ...(report.count > 0 && { 'cyclic components': report.count, 'largest component': report.largest }),
+    },
+    extents: extentsOfTransactions(txns, findings, level, report.countDisjoint(requirementOf(level))),
+    reason: reasonForUnknown(txns, writers, findings, level, levels),
+    order: replayError === undefined ? witness : undefined,
+  });
+}
+
+interface ListDependencies extends Dependencies {
+  /** The number of dependencies that follow from the lists. */
+  readonly certain: number;
+  readonly partial: boolean;
+}
+
+/** All dependencies: those that follow from the lists, and the orders of sessions and of real time. */
+function dependenciesOf(txns: Transactions, writers: Writers, order: ListOrder): ListDependencies {
+  const { edges, nodes: firstRealTimeJunction, partial } = listEdges(txns, writers, order);
+  const certain = edges.length;
+  addSessionEdges(edges, txns, order.committed);
+  const nodes = txns.timed
+    ? addRealTimeEdges(edges, txns, order.committed, firstRealTimeJunction)
+    : firstRealTimeJunction;
+  return { transactions: txns.length, firstRealTimeJunction, nodes, edges, certain, partial };
+}
+
+/** The number of transactions above which orders are tried only for the requested level. */
+const MAX_FOR_WHOLE_MAP = 100_000;
+
+/**
+ * Levels that are proven by an order of the appends that no transaction read. Tries orders until no level is
+ * unknown, or until a limit is exceeded.
+ */
+function provenByOrders(
+  txns: Transactions,
+  writers: Writers,
+  order: ListOrder,
+  dependencies: ListDependencies,
+  { violated, proven, level }: { violated: Requirement[]; proven: readonly Level[]; level: Level },
+  budget: Budget,
+): Level[] {
+  const found: Level[] = [];
+  const isDone = (): boolean => {
+    const levels = consistencyMap(violated, [...proven, ...found]);
+    if (levels[level] === 'unknown') return false;
+    budget.startExtraBudget();
+    return txns.length > MAX_FOR_WHOLE_MAP || !Object.values(levels).includes('unknown');
+  };
+  if (isDone()) return found;
+  return withinBudget(
+    () => {
+      for (const complete of ordersOfUnreadAppends(txns, writers, order, dependencies, budget)) {
+        const report = findCycles(dependenciesOf(complete.txns, writers, complete.order));
+        found.push(...levelsWithoutCycles(report, txns.timed));
+        if (isDone()) break;
+      }
+      return found;
+    },
+    () => found,
+  );
+}
+
+/**
+ * If only real time, or only real time and sessions, close cycles: an order that respects all other
+ * dependencies.
+ */
+function orderIgnoringRealTime(
+  report: CycleReport,
+  { nodes, edges, transactions }: Pick<Dependencies, 'nodes' | 'edges' | 'transactions'>,
+): Int32Array | undefined {
+  const kept = (['process', 'data'] as const).find((family) => report.exists.get(`${family} any`) === false);
+  if (kept === undefined) return undefined;
+  const mask = 0xff & ~RT & (kept === 'data' ? ~SO : 0xff);
+  return components(graphOf(nodes, edges, mask))
+    .order.filter((v) => v < transactions)
+    .toReversed();
+}
+
+/** Some systems return nil instead of an empty list for a key without any appends. */
+export function readNilAsEmpty(txns: Transactions): Transactions {
+  if (!txns.kind.includes(READ)) return txns;
+  const kind = txns.kind.slice();
+  const value = txns.value.slice();
+  for (let m = 0; m < kind.length; m++) {
+    if (kind[m] !== READ || value[m] !== INITIAL) continue;
+    kind[m] = LIST;
+    value[m] = 0;
+  }
+  return { ...txns, kind, value };
+}
+
+function readsAnything(txns: Transactions): boolean {
+  for (let t = 0; t < txns.length; t++)
+    if (txns.outcome[t] === OK)
+      for (let m = txns.start[t]; m < txns.start[t + 1]; m++) if (txns.kind[m] === LIST) return true;
+  return false;
+}
+
+/** The requirements that the cycles of a report violate. */
+export function cycleRequirements(report: CycleReport): Requirement[] {
+  const violated: Requirement[] = [];
+  for (const [cell, exists] of report.exists) {
+    const family = FAMILIES.find((name) => cell.startsWith(`${name} `)) as Requirement['family'];
+    if (exists) violated.push({ family, class: cell.slice(family.length + 1) as Requirement['class'] });
+  }
+  return violated;
+}
+
+/**
+ * The levels that the cycles prove. Without any cycle, the replayed order proves the strongest level whose
+ * edges were included. Otherwise each class without a cycle is proven.
+ *
+ * Whether there is a cycle at all does not depend on the order of unread appends. The shape of a cycle may
+ * depend on it, so the classes are proven only if every version has a known position. If lists contradict
+ * each other, no position is certain: the longest list may close no cycle while the order of another one
+ * does.
+ */
+function provenLevels(
+  report: CycleReport,
+  known: {
+    replayed: boolean;
+    hasNoFindings: boolean;
+    timed: boolean;
+    partial: boolean;
+    ambiguous: boolean;
+    incompatible: boolean;
+  },
+): Level[] {
+  if (known.ambiguous || known.incompatible) return [];
+  if (report.count === 0) {
+    // A history with other anomalies cannot be replayed. The absence of cycles still proves the levels that
+    // those anomalies do not refute.
+    if (!known.replayed && known.hasNoFindings) return [];
+    return ['strong session serializable', ...(known.timed ? (['strict serializable'] as const) : [])];
+  }
+  const levels = levelsWithoutCycles(report, known.timed);
+  return known.partial ? levels.filter((level) => requirementOf(level).class === 'any') : levels;
+}
+
+/** The levels whose forbidden cycles do not exist, if the order of all appends is known. */
+function levelsWithoutCycles(report: CycleReport, timed: boolean): Level[] {
+  return LEVELS.filter((level) => {
+    const { family, class: forbidden } = requirementOf(level);
+    // Anomalies without a cycle of their own class refute the levels between read committed and parallel snapshot isolation.
+    const cycles = ['lost update', 'non-monotonic', 'fractured'].includes(forbidden)
+      ? 'dirty read'
+      : forbidden;
+    return (timed || family !== 'realtime') && report.exists.get(`${family} ${cycles}`) === false;
+  });
+}
+
+function anomaliesOf(
+  txns: Transactions,
+  writers: Writers,
+  order: ListOrder,
+  findings: Findings,
+  report: CycleReport,
+): Anomaly[] {
+  const operations = (members: readonly number[]): number[] => members.map((t) => txns.operation[t]);
+  const reason = (step: Step): string => listReason(txns, writers, order, step);
+  return [
+    ...findingsAsAnomalies(txns, findings),
+    ...report.anomalies.map((anomaly) => ({
+      kind: anomaly.name,
+      forbiddenBy: weakestForbidding(anomaly),
+      operations: operations([
+        ...anomaly.steps.map((step) => step.from),
+        ...witnessesOf(txns, order, anomaly.steps),
+      ]),
+      explanation: explainCycle(txns, anomaly, reason),
+      cycle: precedences(txns, anomaly, reason),
+    })),
+  ];
+}
+
+/** Whether lists were read that require contradictory orders of appends. */
+function hasIncompatibleOrders({ counts }: Findings): boolean {
+  return counts['incompatible order'] !== undefined;
+}
+
+function reasonForUnknown(
+  txns: Transactions,
+  writers: Writers,
+  findings: Findings,
+  level: Level,
+  levels: Consistency,
+): string {
+  if (writers.ambiguities > 0)
+    return `${writers.ambiguities} elements were appended to the same key by more than one transaction, so the source of a read is unknown; make elements unique`;
+  if (hasIncompatibleOrders(findings))
+    return 'some reads of a list contradict each other, so the order of its appends is unknown; check read committed, which forbids that';
+  if (!txns.timed && level !== 'serializable' && levels['strong session serializable'] === 'proven')
+    return 'the history has no times, so real-time order cannot be checked; it is strong session serializable';
+  return 'some appends were never read, so their order is unknown and may hide a cycle; read every key at the end';
+}

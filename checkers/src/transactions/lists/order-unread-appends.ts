@@ -1,0 +1,159 @@
+import { components } from '../graph/components.ts';
+import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE, type Transactions } from '../columns.ts';
+import { Findings } from '../findings.ts';
+import { graphOf, JUNCTION, WR, WW, type Edges } from '../graph/graph.ts';
+import { FAMILIES } from '../levels.ts';
+import { sizeWithoutOwn } from './list-edges.ts';
+import type { ListOrder } from './list-order.ts';
+import { analyseRegisters } from '../registers/register-versions.ts';
+import { schedule } from '../registers/schedule/schedule.ts';
+import type { Writers } from '../writers.ts';
+import type { Budget } from '../../tools/budget.ts';
+import { FAMILY_LABELS } from '../graph/cycles.ts';
+
+/**
+ * # Appends that no transaction read
+ *
+ * The reads of a list show the order of its appends, except for those after the longest list that was read:
+ *
+ * ```
+ *   x   a x 1   a x 2   r x → [1 2]   a x 3   a x 4        3 and 4 in either order
+ * ```
+ *
+ * A history satisfies a level if any order of them does. Levels without cycles are proven without such an
+ * order. Weaker levels allow some cycles, and whether a cycle has an allowed shape may depend on the order. So
+ * a few orders are tried, and each one that closes no forbidden cycle is a proof:
+ *
+ * - for read committed, an order that agrees with what was written and read. It always exists if the
+ *   dependencies that are certain allow this level;
+ * - for snapshot isolation, the order in which a store with snapshots could have committed the transactions.
+ */
+
+/** A history in which every append that took effect has a known position. */
+export interface CompleteLists {
+  readonly txns: Transactions;
+  readonly order: ListOrder;
+}
+
+/** The orders to try, for the strongest family first. */
+export function* ordersOfUnreadAppends(
+  txns: Transactions,
+  writers: Writers,
+  order: ListOrder,
+  dependencies: { readonly nodes: number; readonly edges: Edges },
+  budget: Budget,
+): Generator<CompleteLists> {
+  const families = FAMILIES.slice(0, txns.timed ? 3 : 2).toReversed();
+  const registers = asRegisters(txns, writers, order);
+  const findings = new Findings();
+  const analysis = analyseRegisters(registers, findings);
+  for (const family of findings.classes.size === 0 ? families : []) {
+    const { explains, order: moves } = schedule(
+      { ...analysis, family, snapshot: true },
+      budget,
+      MAX_CONFLICTS,
+    );
+    if (explains !== true) continue;
+    const commits = moves.filter((move) => move % 2 === 1).map((move) => move >> 1);
+    yield withUnreadAppends(txns, order, commits);
+    break;
+  }
+  for (const family of families) {
+    const { nodes, edges } = dependencies;
+    const sorted = components(graphOf(nodes, edges, WW | WR | FAMILY_LABELS[family] | JUNCTION));
+    if (sorted.count > 0 && family !== 'data') continue;
+    const sequence = sorted.order.filter((v) => v < txns.length).toReversed();
+    yield withUnreadAppends(txns, order, sequence);
+    break;
+  }
+}
+
+/** An order that is not found soon is seldom found later. */
+const MAX_CONFLICTS = 20_000;
+
+/**
+ * Adds the unread appends to the longest list of each key, in the given order of their transactions. Linear.
+ */
+function withUnreadAppends(txns: Transactions, order: ListOrder, sequence: Int32Array): CompleteLists {
+  const { start, kind, key, value } = txns;
+  const added = Array.from(txns.keys, (): number[] => []);
+  for (const t of sequence) {
+    if (!order.committed[t]) continue;
+    for (let m = start[t]; m < start[t + 1]; m++)
+      if (kind[m] === APPEND && order.position[value[m]] === -1) added[key[m]].push(value[m]);
+  }
+  const length = added.reduce(
+    (sum, versions, k) => sum + (versions.length > 0 ? versions.length + order.size[k] : 0),
+    txns.elements.length,
+  );
+  const elements = new Int32Array(length);
+  elements.set(txns.elements);
+  const lists = { start: order.start.slice(), size: order.size.slice(), position: order.position.slice() };
+  let end = txns.elements.length;
+  for (const [k, versions] of added.entries()) {
+    if (versions.length === 0) continue;
+    const size = order.size[k];
+    const from = order.start[k];
+    elements.copyWithin(end, from, from + size);
+    lists.start[k] = end;
+    lists.size[k] = size + versions.length;
+    for (const [i, v] of versions.entries()) {
+      elements[end + size + i] = v;
+      lists.position[v] = size + i;
+    }
+    end += size + versions.length;
+  }
+  return { txns: { ...txns, elements }, order: { ...order, ...lists } };
+}
+
+/**
+ * The same transactions on registers that hold the last element of each list. An append whose position is
+ * known reads the element before it and replaces it: a store with snapshots does not let two concurrent
+ * transactions append to the same list. Other appends only write. Linear.
+ */
+function asRegisters(txns: Transactions, writers: Writers, order: ListOrder): Transactions {
+  const { length, start, kind, key, value, elements } = txns;
+  const steps = { kind: [] as number[], key: [] as number[], value: [] as number[] };
+  const add = (stepKind: number, k: number, v: number): void => {
+    steps.kind.push(stepKind);
+    steps.key.push(k);
+    steps.value.push(v);
+  };
+  const newStart = new Int32Array(length + 1);
+  const outcome = new Uint8Array(length);
+  const process = txns.process.slice();
+  const processes = [...txns.processes];
+  for (let t = 0; t < length; t++) {
+    const [from, to] = [start[t], start[t + 1]];
+    newStart[t] = steps.kind.length;
+    outcome[t] = order.committed[t] ? OK : FAIL;
+    if (!order.committed[t]) continue;
+    // A transaction of unknown outcome may take effect after the next ones of its session.
+    if (txns.outcome[t] === INFO) process[t] = processes.push(-1 - t) - 1;
+    const accessed = new Set<number>();
+    for (let m = from; m < to; m++) {
+      const k = key[m];
+      if (accessed.has(k) || (kind[m] !== LIST && kind[m] !== APPEND)) continue;
+      accessed.add(k);
+      const position = kind[m] === APPEND ? order.position[value[m]] : -1;
+      const size = kind[m] === LIST ? sizeWithoutOwn(txns, writers, m, t) : position;
+      const list = kind[m] === LIST ? value[m] : order.start[k];
+      if (size >= 0) add(READ, k, size === 0 ? INITIAL : elements[list + size - 1]);
+      let last = to - 1;
+      while (last >= m && (kind[last] !== APPEND || key[last] !== k)) last--;
+      if (last >= m) add(WRITE, k, value[last]);
+    }
+  }
+  newStart[length] = steps.kind.length;
+  return {
+    ...txns,
+    process,
+    processes,
+    outcome,
+    start: newStart,
+    kind: Uint8Array.from(steps.kind),
+    key: Int32Array.from(steps.key),
+    value: Int32Array.from(steps.value),
+    size: new Int32Array(steps.kind.length),
+  };
+}

@@ -1,0 +1,47 @@
+import { OPEN } from '../columns.ts';
+import type { Transactions } from '../columns.ts';
+import type { RegisterVersions } from './register-versions.ts';
+import type { Writers } from '../writers.ts';
+
+/**
+ * The real-time order of the versions of one key (Gibbons & Korach 1997). All accesses to one chain of
+ * versions precede all accesses to the next. So if an operation on chain u returned before an operation on
+ * chain v was called, u precedes v:
+ *
+ * ```
+ *   u   ├──┤                        firstReturn(u)
+ *   v            ├───┤   ├──┤       lastCall(v)        firstReturn(u) < lastCall(v)  ⇒  u before v
+ * ```
+ */
+export interface ChainTimes {
+  /** The position of the first return and of the last call on each chain, with the transactions. */
+  readonly firstReturn: Int32Array;
+  readonly lastCall: Int32Array;
+  readonly firstToReturn: Int32Array;
+  readonly lastToCall: Int32Array;
+}
+
+export function chainTimesOf(txns: Transactions, writers: Writers, versions: RegisterVersions): ChainTimes {
+  const { chainOf, readers, readersStart } = versions;
+  const firstReturn = new Int32Array(versions.chains).fill(OPEN);
+  const lastCall = new Int32Array(versions.chains).fill(-1);
+  const firstToReturn = new Int32Array(versions.chains).fill(-1);
+  const lastToCall = new Int32Array(versions.chains).fill(-1);
+  const addAccess = (c: number, t: number): void => {
+    if (txns.return[t] < firstReturn[c]) {
+      firstReturn[c] = txns.return[t];
+      firstToReturn[c] = t;
+    }
+    if (txns.call[t] > lastCall[c]) {
+      lastCall[c] = txns.call[t];
+      lastToCall[c] = t;
+    }
+  };
+  for (let v = 0; v < txns.versions; v++) {
+    const c = chainOf[v];
+    if (c < 0) continue;
+    addAccess(c, writers.of[v]);
+    for (let r = readersStart[v]; r < readersStart[v + 1]; r++) addAccess(c, readers[r]);
+  }
+  return { firstReturn, lastCall, firstToReturn, lastToCall };
+}

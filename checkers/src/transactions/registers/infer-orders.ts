@@ -1,0 +1,125 @@
+import { OPEN } from '../columns.ts';
+import { addEdge, graphOf, RW, WW, type Graph } from '../graph/graph.ts';
+import type { Dependencies } from '../graph/cycles.ts';
+import type { RegisterAnalysis } from './register-versions.ts';
+import { keyName, nameOf, valueName } from '../anomaly-phrases.ts';
+import { chainTimesOf } from './chain-times.ts';
+
+/** One chain of versions of a key preceded another. */
+export interface InferredOrder {
+  readonly key: number;
+  /** The chains of versions. */
+  readonly first: number;
+  readonly second: number;
+  readonly reason: string;
+  /** Whether this follows from real time. */
+  readonly isRealTime: boolean;
+}
+
+/**
+ * Orders chains of versions that have only one possible order, because of real time or because the other
+ * order would close a cycle, and adds the resulting dependencies. Repeats until nothing changes or no order
+ * is possible. At least cubic: intended for counterexamples of a few dozen transactions.
+ */
+export function inferOrders(
+  analysis: RegisterAnalysis,
+  dependencies: Dependencies,
+  realTime: boolean,
+): InferredOrder[] {
+  const inferred = realTime ? realTimeOrders(analysis) : [];
+  for (const each of inferred) addOrder(analysis, dependencies, each.first, each.second);
+  const undecided = pairsOf(analysis).filter(
+    ([u, v]) =>
+      !inferred.some(({ first, second }) => (first === u && second === v) || (first === v && second === u)),
+  );
+  for (let changed = true; changed;) {
+    changed = false;
+    for (const [i, [u, v, key]] of undecided.entries()) {
+      const graph = graphOf(dependencies.nodes, dependencies.edges);
+      const forward = !closesCycle(analysis, graph, u, v);
+      const backward = !closesCycle(analysis, graph, v, u);
+      if (forward && backward) continue;
+      const [first, second] = forward || !backward ? [u, v] : [v, u];
+      inferred.push({
+        key,
+        first,
+        second,
+        reason: 'the other order would close a cycle as well',
+        isRealTime: false,
+      });
+      addOrder(analysis, dependencies, first, second);
+      if (!forward && !backward) return inferred;
+      undecided.splice(i, 1);
+      changed = true;
+      break;
+    }
+  }
+  return inferred;
+}
+
+/** All pairs of chains of the same key. */
+function pairsOf({ txns, versions }: RegisterAnalysis): [u: number, v: number, key: number][] {
+  const pairs: [number, number, number][] = [];
+  for (let key = 0; key < txns.keys.length; key++)
+    for (let i = versions.keyStart[key]; i < versions.keyStart[key + 1]; i++)
+      for (let j = i + 1; j < versions.keyStart[key + 1]; j++)
+        pairs.push([versions.chain[i], versions.chain[j], key]);
+  return pairs;
+}
+
+function realTimeOrders(analysis: RegisterAnalysis): InferredOrder[] {
+  const { txns, writers, versions } = analysis;
+  const { firstReturn, lastCall, firstToReturn, lastToCall } = chainTimesOf(txns, writers, versions);
+  return pairsOf(analysis).flatMap(([a, b, key]) =>
+    [
+      [a, b],
+      [b, a],
+    ].flatMap(([first, second]): InferredOrder[] => {
+      const u = first;
+      const v = second;
+      if (firstReturn[u] === OPEN || firstReturn[u] >= lastCall[v]) return [];
+      const reason = `${nameOf(txns, firstToReturn[u])} had returned from the one before ${nameOf(txns, lastToCall[v])} accessed the other`;
+      return [{ key, first: u, second: v, reason, isRealTime: true }];
+    }),
+  );
+}
+
+/**
+ * Adds the dependencies of "chain `u` before chain `v`": the writer of the last version of `u`, and all its
+ * readers, precede the writer of the first version of `v`.
+ */
+function addOrder({ writers, versions }: RegisterAnalysis, { edges }: Dependencies, u: number, v: number) {
+  const next = writers.of[versions.head[v]];
+  const last = versions.tail[u];
+  addEdge(edges, writers.of[last], next, WW);
+  for (const reader of readersOf(versions, last)) addEdge(edges, reader, next, RW);
+}
+
+function readersOf(versions: RegisterAnalysis['versions'], v: number): Int32Array {
+  return versions.readers.subarray(versions.readersStart[v], versions.readersStart[v + 1]);
+}
+
+/** Whether a dependency of "`u` before `v`" would close a cycle. */
+function closesCycle({ writers, versions }: RegisterAnalysis, graph: Graph, u: number, v: number): boolean {
+  const next = writers.of[versions.head[v]];
+  const last = versions.tail[u];
+  const reachable = reachableFrom(graph, next);
+  return [writers.of[last], ...readersOf(versions, last)].some((t) => t !== next && reachable.has(t));
+}
+
+function reachableFrom(graph: Graph, from: number): ReadonlySet<number> {
+  const reachable = new Set([from]);
+  for (const v of reachable)
+    for (let e = graph.start[v]; e < graph.start[v + 1]; e++) reachable.add(graph.to[e]);
+  return reachable;
+}
+
+/** `x held 1 before 2: …`. */
+export function describeOrder(
+  { txns, versions }: RegisterAnalysis,
+  { key, first, second, reason }: InferredOrder,
+): string {
+  const last = valueName(txns, versions.tail[first]);
+  const next = valueName(txns, versions.head[second]);
+  return `${keyName(txns, key)} held ${last} before ${next}: ${reason}`;
+}

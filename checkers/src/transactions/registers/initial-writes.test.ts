@@ -1,0 +1,167 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { checkCausal } from '../../causal/causal.ts';
+import { causalByForce } from '../../causal/testing/brute-force.ts';
+import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { checkSequential } from '../../sequential/sequential.ts';
+import { checkSessions } from '../../sessions/sessions.ts';
+import { TransactionsBuilder } from '../builder.ts';
+import { INFO, INITIAL, OK, READ, WRITE, type Transactions } from '../columns.ts';
+import { asRegisters } from './initial-writes.ts';
+import { checkRwRegister } from './rw-register.ts';
+import { serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';
+
+const context = { deadline: Infinity, now: () => 0, memoryBytes: 1e9 };
+
+type Step = readonly ['r' | 'w', key: string, value: number | null];
+
+interface Row {
+  readonly process: number;
+  readonly isKnown: boolean;
+  readonly steps: readonly Step[];
+}
+
+/** Transactions on registers that are often written their initial value. Other values are unique. */
+function histories(stepsMax: number): fc.Arbitrary<Transactions> {
+  const step = fc.tuple(
+    fc.constantFrom('r' as const, 'w' as const, 'w' as const),
+    fc.constantFrom('x', 'x', 'y'),
+    fc.constantFrom(null, null, 1, 2),
+  );
+  const row = fc.record({
+    process: fc.nat(2),
+    isKnown: fc.constantFrom(true, true, true, false),
+    steps: fc.array(step, { minLength: 1, maxLength: stepsMax }),
+    length: fc.nat(3),
+  });
+  return fc.array(row, { minLength: 2, maxLength: 5 }).map((rows) => {
+    const builder = new TransactionsBuilder();
+    const written = new Set<string>();
+    const lastReturn = new Map<number, number>();
+    for (const [id, { process, isKnown, steps, length }] of rows.entries()) {
+      const call = Math.max(id * 4, (lastReturn.get(process) ?? -1) + 1);
+      const returned = call + 1 + length * 4;
+      lastReturn.set(process, returned);
+      builder.begin(id, process, isKnown ? OK : INFO, call, isKnown ? returned : undefined);
+      for (const [f, key, value] of steps as Row['steps'])
+        if (f === 'r') {
+          if (isKnown) builder.read(key, value);
+          else builder.unread(key);
+        } else {
+          const isNew = value === null || !written.has(`${key}${value}`);
+          written.add(`${key}${value}`);
+          builder.write(key, isNew ? value : 100 + written.size + id);
+          written.add(`${key}${100 + written.size + id}`);
+        }
+    }
+    return builder.finish();
+  });
+}
+
+test('isolation levels with registers that hold their initial value again', () => {
+  let decided = 0;
+  let all = 0;
+  fc.assert(
+    fc.property(histories(2), (txns) => {
+      const registers = asRegisters(txns);
+      const expected = {
+        serializable: serializableByForce(registers, 'nothing'),
+        'strong session serializable': serializableByForce(registers, 'sessions'),
+        'strict serializable': serializableByForce(registers, 'real time'),
+        'snapshot isolation': snapshotIsolatedByForce(registers, 'nothing'),
+      } as const;
+      for (const [level, isValid] of Object.entries(expected)) {
+        const verdict = checkRwRegister(txns, { level: level as keyof typeof expected }, context);
+        all++;
+        if (verdict.valid !== 'unknown') decided++;
+        expect([level, verdict.valid]).toBeOneOf([
+          [level, isValid],
+          [level, 'unknown'],
+        ]);
+        for (const [other, isOther] of Object.entries(expected))
+          expect([other, verdict.levels[other as keyof typeof expected]]).toBeOneOf([
+            [other, isOther ? 'proven' : 'refuted'],
+            [other, 'unknown'],
+          ]);
+      }
+    }),
+    { numRuns: runs(400) },
+  );
+  expect(decided / all).toBeGreaterThan(0.5);
+});
+
+/** The history with every possible source of each read of the initial value. */
+function withEverySource(txns: Transactions): Transactions[] {
+  const values = [...txns.versionValue];
+  const keys = [...txns.versionKey];
+  const value = txns.value.slice();
+  const sources = new Map<number, number[]>();
+  for (let m = 0; m < value.length; m++)
+    if (txns.kind[m] === WRITE && values[value[m]] === null) {
+      const k = txns.key[m];
+      value[m] = values.push(`null ${m}`) - 1;
+      keys.push(k);
+      sources.set(k, [...(sources.get(k) ?? []), value[m]]);
+    }
+  let all = [value];
+  for (let m = 0; m < value.length; m++)
+    if (txns.kind[m] === READ && txns.value[m] === INITIAL)
+      all = all.flatMap((each) =>
+        [INITIAL, ...(sources.get(txns.key[m]) ?? [])].map((source) => each.with(m, source)),
+      );
+  return all.map((each) => ({
+    ...txns,
+    value: each,
+    versions: values.length,
+    versionKey: Int32Array.from(keys),
+    versionValue: values,
+  }));
+}
+
+test('causal levels, sequential consistency and session guarantees with such registers', () => {
+  fc.assert(
+    fc.property(histories(1), (txns) => {
+      fc.pre(!txns.outcome.includes(INFO) && txns.kind.includes(READ));
+      const sources = withEverySource(txns);
+      for (const level of ['CC', 'CCv', 'CM'] as const) {
+        const isValid = sources.some((each) => causalByForce(each)[level]);
+        expect([level, checkCausal(txns, { level }, context).valid]).toBeOneOf([
+          [level, isValid],
+          [level, 'unknown'],
+        ]);
+      }
+      expect(checkSequential(txns, context).valid).toBe(serializableByForce(asRegisters(txns), 'sessions'));
+      // Without such writes, the checker has its own tests.
+      const verdicts = sources.map((each) => checkSessions(each, {}, context).valid);
+      const expected = verdicts.includes(true)
+        ? true
+        : verdicts.every((valid) => valid === false)
+          ? false
+          : 'unknown';
+      expect(checkSessions(txns, {}, context).valid).toBeOneOf([expected, 'unknown']);
+    }),
+    { numRuns: runs(400) },
+  );
+});
+
+test('a register may hold lists, and a list that was never written is a violation', () => {
+  const verdicts = (written: readonly unknown[], read: readonly unknown[]): unknown[] => {
+    const builder = new TransactionsBuilder();
+    builder.begin(0, 0, OK, 0, 1);
+    builder.write('x', written);
+    builder.begin(1, 0, OK, 2, 3);
+    builder.list('x', read);
+    const txns = builder.finish();
+    return [
+      checkRwRegister(txns, {}, context),
+      checkCausal(txns, {}, context),
+      checkSessions(txns, {}, context),
+      checkSequential(txns, context),
+    ].map(({ valid }) => valid);
+  };
+  for (const list of [[], [1], [1, [2]], [{ b: 1, a: 2 }]]) {
+    expect(verdicts(list, structuredClone(list))).toEqual([true, true, true, true]);
+    expect(verdicts(list, [9])).toEqual([false, false, false, false]);
+  }
+  expect(verdicts([{ b: 1, a: 2 }], [{ a: 2, b: 1 }])).toEqual([true, true, true, true]);
+});

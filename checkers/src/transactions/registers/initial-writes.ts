@@ -1,0 +1,311 @@
+import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
+import { mapKey } from '../../history/values.ts';
+import { APPEND, FAIL, INITIAL, LIST, OPEN, READ, WRITE } from '../columns.ts';
+import type { Transactions } from '../columns.ts';
+import { implies, LEVELS } from '../levels.ts';
+import type { Consistency, Level } from '../levels.ts';
+import { outOfTime, summary } from '../verdict.ts';
+
+/**
+ * # Registers that hold their initial value again
+ *
+ * ```
+ *   w x 1 ── w x nil ── r x → nil        the second write, or the initial value?
+ * ```
+ *
+ * Checkers of registers identify the source of a read by its value. A deleted key has its initial value again,
+ * so a read of it has several possible sources. Each write of the initial value gets a version of its own, and
+ * the checker judges the history with the most recent write as the source of each read. If that is a violation,
+ * the anomaly names the reads that it depends on, and only their other sources are tried. The history is valid
+ * if it is with some sources, and a violation if it is one with all of them.
+ */
+export function judgeRegisters<V extends Verdict>(
+  txns: Transactions,
+  judge: (txns: Transactions) => V,
+  context: CheckContext | undefined,
+  level?: Level,
+): V {
+  const registers = listsAsValues(txns);
+  const { history, reads } = separateInitialWrites(registers);
+  if (reads.length === 0) return judge(history);
+  const readsOf = new Map<number, number[]>();
+  for (const [i, { transaction }] of reads.entries()) {
+    const id = txns.operation[transaction];
+    readsOf.set(id, [...(readsOf.get(id) ?? []), i]);
+  }
+  const conflictOf = (anomaly: Anomaly): readonly number[] =>
+    anomaly.operations.flatMap((id) => readsOf.get(id) ?? []);
+  const attempts = Math.min(MAX_ATTEMPTS, Math.max(4, Math.floor(MAX_STEPS / (txns.kind.length + 1))));
+  const stack: Attempt[] = [{ sources: reads.map(() => 0), fixed: new Set() }];
+  const refuted: { readonly verdict: V; readonly anomaly: Anomaly }[] = [];
+  let undecided: V | undefined;
+  for (let tried = 0; ; tried++) {
+    const attempt = stack.pop();
+    if (!attempt) break;
+    if (tried > 0 && (tried >= attempts || outOfTime(context))) {
+      undecided = undefined;
+      return unknown((refuted[0] as { verdict: V }).verdict, reads.length);
+    }
+    const verdict = judge(withSources(history, reads, attempt.sources));
+    if (verdict.valid === true) return certainPart(verdict, conflictOf);
+    const evidence = verdict.valid === false ? evidenceOf(verdict) : [];
+    const [anomaly] = evidence.toSorted((a, b) => conflictOf(a).length - conflictOf(b).length);
+    if (!anomaly) {
+      undecided ??= verdict;
+      continue;
+    }
+    const conflict = conflictOf(anomaly);
+    if (conflict.length === 0) return certainPart(verdict, conflictOf);
+    refuted.push({ verdict, anomaly });
+    const fixed = new Set(attempt.fixed);
+    for (const read of conflict) {
+      if (fixed.has(read)) continue;
+      fixed.add(read);
+      const { sources, hasMore } = reads[read];
+      if (hasMore) undecided ??= verdict;
+      for (let other = sources.length - 1; other >= 0; other--)
+        if (other !== attempt.sources[read])
+          stack.push({ sources: attempt.sources.with(read, other), fixed: new Set(fixed) });
+    }
+  }
+  if (undecided) return unknown(undecided, reads.length);
+  return refutedByAll(refuted, level);
+}
+
+interface Attempt {
+  /** For each read, the index of its source. */
+  readonly sources: readonly number[];
+  /** Reads whose source does not change in further attempts. */
+  readonly fixed: ReadonlySet<number>;
+}
+
+/** A read that returned the initial value of a register to which it was also written. */
+interface InitialRead {
+  readonly transaction: number;
+  readonly step: number;
+  /** The versions that it may have read, the most likely first. */
+  readonly sources: readonly number[];
+  /** Whether there are more sources than are tried. */
+  readonly hasMore: boolean;
+}
+
+const MAX_ATTEMPTS = 300;
+/** The number of steps that are judged over all attempts, at least four of them. */
+const MAX_STEPS = 2_000_000;
+/** The number of sources that are tried for a read: writes before it, and concurrent or later ones. */
+const MAX_SOURCES = 16;
+
+/** Gives each write of the initial value a version of its own, and finds the reads that may have seen it. */
+function separateInitialWrites(txns: Transactions): {
+  readonly history: Transactions;
+  readonly reads: readonly InitialRead[];
+} {
+  const { start, kind, key, value, outcome, versionValue } = txns;
+  if (!versionValue.includes(null)) return { history: txns, reads: [] };
+  const values = [...versionValue];
+  const keys: number[] = [...txns.versionKey];
+  const separated = value.slice();
+  const writes = new Map<number, { readonly transaction: number; readonly version: number }[]>();
+  for (let t = 0; t < txns.length; t++)
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (kind[m] !== WRITE || versionValue[value[m]] !== null) continue;
+      const k = key[m];
+      const version = values.push(Symbol('initial')) - 1;
+      keys.push(k);
+      separated[m] = version;
+      // Assuming that an aborted write was read never makes a history valid.
+      if (outcome[t] === FAIL) continue;
+      const known = writes.get(k);
+      if (known) known.push({ transaction: t, version });
+      else writes.set(k, [{ transaction: t, version }]);
+    }
+  if (writes.size === 0) return { history: txns, reads: [] };
+  const position = (t: number): number => txns.call[t];
+  for (const each of writes.values()) each.sort((a, b) => position(a.transaction) - position(b.transaction));
+  const reads: InitialRead[] = [];
+  for (let t = 0; t < txns.length; t++)
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const candidates = kind[m] === READ && value[m] === INITIAL ? writes.get(key[m]) : undefined;
+      if (!candidates) continue;
+      const own = lastWriteBefore(txns, t, m);
+      if (own >= 0) {
+        // After another own write, nothing explains the read.
+        if (versionValue[value[own]] === null) separated[m] = separated[own];
+        continue;
+      }
+      const returned = txns.return[t] === OPEN ? Infinity : txns.return[t];
+      const others = candidates.filter(({ transaction }) => transaction !== t);
+      const later = others.findIndex(({ transaction }) => position(transaction) > returned);
+      const past = others.slice(0, later < 0 ? undefined : later).toReversed();
+      const future = later < 0 ? [] : others.slice(later);
+      const sources = [
+        ...past.slice(0, MAX_SOURCES).map(({ version }) => version),
+        INITIAL,
+        ...future.slice(0, MAX_SOURCES).map(({ version }) => version),
+      ];
+      reads.push({ transaction: t, step: m, sources, hasMore: sources.length < others.length + 1 });
+    }
+  return {
+    history: {
+      ...txns,
+      value: separated,
+      versions: values.length,
+      versionKey: Int32Array.from(keys),
+      versionValue: values,
+    },
+    reads,
+  };
+}
+
+/**
+ * The same history for checkers that execute it on a store: a write of the initial value restores the initial
+ * version.
+ */
+export function asRegisters(txns: Transactions): Transactions {
+  const registers = listsAsValues(txns);
+  const { kind, value, versionValue } = registers;
+  if (!versionValue.includes(null)) return registers;
+  return {
+    ...registers,
+    value: value.map((v, m) => (kind[m] === WRITE && versionValue[v] === null ? INITIAL : v)),
+  };
+}
+
+/** The last write of a transaction to the key of a step, before that step, or −1. */
+function lastWriteBefore({ start, kind, key }: Transactions, t: number, m: number): number {
+  for (let before = m - 1; before >= start[t]; before--)
+    if (key[before] === key[m] && kind[before] === WRITE) return before;
+  return -1;
+}
+
+function withSources(
+  txns: Transactions,
+  reads: readonly InitialRead[],
+  chosen: readonly number[],
+): Transactions {
+  const value = txns.value.slice();
+  for (const [i, { step, sources }] of reads.entries()) value[step] = sources[chosen[i]];
+  return { ...txns, value };
+}
+
+/** The anomalies that make a verdict `false`. */
+function evidenceOf({ parts = [], anomalies }: Verdict): readonly Anomaly[] {
+  const violated = parts.filter(({ valid }) => valid === false);
+  return (violated.length > 0 ? violated.flatMap((part) => part.anomalies) : anomalies).filter(
+    ({ kind }) => !kind.endsWith('(inferred)'),
+  );
+}
+
+/** Removes from a verdict what depends on the assumed sources of reads. */
+function certainPart<V extends Verdict>(verdict: V, conflictOf: (anomaly: Anomaly) => readonly number[]): V {
+  const anomalies = verdict.anomalies.filter((anomaly) => conflictOf(anomaly).length === 0);
+  const allowed = verdict.allowed?.filter((anomaly) => conflictOf(anomaly).length === 0);
+  return withLevels({ ...verdict, anomalies, ...(allowed && { allowed }) }, (levels) => (name) => {
+    const isCertain = [...anomalies, ...(allowed ?? [])].some(
+      ({ forbiddenBy }) => forbiddenBy !== undefined && implies(name, forbiddenBy as Level),
+    );
+    return levels[name] === 'refuted' && !isCertain ? 'unknown' : levels[name];
+  });
+}
+
+/** The verdict after all sources were tried. Each of them contradicts some operations; together they prove it. */
+function refutedByAll<V extends Verdict>(
+  refuted: readonly { readonly verdict: V; readonly anomaly: Anomaly }[],
+  level: Level | undefined,
+): V {
+  const [{ verdict, anomaly }] = refuted as [{ verdict: V; anomaly: Anomaly }];
+  const { cycle: _, ...rest } = anomaly;
+  const { parts: __, allowed: ___, disproves, ...others } = verdict;
+  const combined: Anomaly = {
+    ...rest,
+    operations: [...new Set(refuted.flatMap((each) => each.anomaly.operations))].toSorted((a, b) => a - b),
+    explanation: `${anomaly.explanation} The initial value was also written later, but no other source explains these reads either.`,
+  };
+  const common = disproves?.filter((model) =>
+    refuted.every((each) => each.verdict.disproves?.includes(model) === true),
+  );
+  const whole = { ...others, ...(common && { disproves: common }), anomalies: [combined] } as unknown as V;
+  return withLevels(whole, () => (name) => {
+    if (level !== undefined && implies(name, level)) return 'refuted';
+    const isProven = refuted.some((each) => levelsOf(each.verdict)?.[name] === 'proven');
+    return isProven ? 'proven' : 'unknown';
+  });
+}
+
+function unknown<V extends Verdict>(verdict: V, reads: number): V {
+  const { parts: _, disproves: __, allowed: ___, ...others } = verdict;
+  const undecided = {
+    ...others,
+    valid: 'unknown',
+    reason: `${reads} reads returned the initial value, which was also written later, so their source is unknown; write unique values`,
+    anomalies: [],
+  } as unknown as V;
+  return withLevels(undecided, (levels) => (name) => (levels[name] === 'proven' ? 'proven' : 'unknown'));
+}
+
+function levelsOf(verdict: Verdict): Consistency | undefined {
+  return (verdict as { readonly levels?: Consistency }).levels;
+}
+
+/** Changes the results for all isolation levels, if the verdict has any. */
+function withLevels<V extends Verdict>(
+  verdict: V,
+  change: (levels: Consistency) => (level: Level) => Consistency[Level],
+): V {
+  const before = levelsOf(verdict);
+  if (!before) return verdict;
+  const levels = Object.fromEntries(LEVELS.map((name) => [name, change(before)(name)])) as Consistency;
+  const { proven: _, refuted: __, ...facts } = verdict.facts;
+  const disproves = LEVELS.filter((name) => levels[name] === 'refuted');
+  const { disproves: ___, ...rest } = verdict;
+  return {
+    ...rest,
+    ...(disproves.length > 0 && { disproves }),
+    facts: { ...facts, ...summary(levels) },
+    levels,
+  } as unknown as V;
+}
+
+/**
+ * Registers may hold lists. Whether a key is a list follows from its writes: if nothing was ever appended to
+ * it, a list that was read is the value of a register. An empty one is the initial value of a key that was not
+ * written either.
+ */
+function listsAsValues(txns: Transactions): Transactions {
+  if (!txns.kind.includes(LIST)) return txns;
+  const keysWith = (kind: number): ReadonlySet<number> =>
+    new Set(txns.key.filter((_, m) => txns.kind[m] === kind));
+  const appended = keysWith(APPEND);
+  const written = keysWith(WRITE);
+  if (txns.keys.every((_, k) => appended.has(k))) return txns;
+  const values = [...txns.versionValue];
+  const keys: number[] = [...txns.versionKey];
+  const versions = new Map<string, number>();
+  const nameOf = (k: number, list: unknown): string => `${k} ${String(mapKey(list))}`;
+  for (const [v, content] of values.entries())
+    if (Array.isArray(content)) versions.set(nameOf(keys[v], content), v);
+  const [kind, value, size] = [txns.kind.slice(), txns.value.slice(), txns.size.slice()];
+  for (let m = 0; m < kind.length; m++) {
+    const k = txns.key[m];
+    if (kind[m] !== LIST || appended.has(k)) continue;
+    const from = txns.value[m];
+    const list = Array.from(txns.elements.subarray(from, from + txns.size[m]), (v) => txns.versionValue[v]);
+    const name = nameOf(k, list);
+    let version = list.length === 0 && !written.has(k) ? INITIAL : versions.get(name);
+    if (version === undefined) {
+      version = values.push(list) - 1;
+      keys.push(k);
+      versions.set(name, version);
+    }
+    [kind[m], value[m], size[m]] = [READ, version, 0];
+  }
+  return {
+    ...txns,
+    kind,
+    value,
+    size,
+    versions: values.length,
+    versionKey: Int32Array.from(keys),
+    versionValue: values,
+  };
+}

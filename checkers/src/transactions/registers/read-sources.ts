@@ -1,0 +1,121 @@
+import { FAIL, INITIAL, OK, READ, UNREAD, WRITE } from '../columns.ts';
+import type { Transactions } from '../columns.ts';
+import { estimatedPositions } from '../estimated-order.ts';
+import { lastWriteTo } from './register-reads.ts';
+import type { Writers } from '../writers.ts';
+
+/**
+ * # Reads with several possible sources
+ *
+ * If several transactions wrote a value, a read of it does not tell which of them it saw. Each of their writes
+ * gets a version of its own here, and each such read a list of the versions that it may have returned. With one
+ * of them chosen for each read, the history is one whose values are unique.
+ */
+export interface ReadSources {
+  /** The history with separate versions. The reads have no valid version yet: see {@link withSources}. */
+  readonly txns: Transactions;
+  /** The reads in estimated order of their transactions. */
+  readonly reads: readonly AmbiguousRead[];
+}
+
+export interface AmbiguousRead {
+  readonly transaction: number;
+  /** This read, and later ones of the same transaction that returned the same version. */
+  readonly steps: readonly number[];
+  /** The versions that it may have returned, the most likely first, and their writers. */
+  readonly versions: readonly number[];
+  readonly writers: readonly number[];
+  /** Transactions that show why it cannot have returned other versions. */
+  readonly witnesses?: readonly number[];
+}
+
+interface FinalWrite {
+  readonly transaction: number;
+  readonly version: number;
+}
+
+export function readSources(txns: Transactions, writers: Writers): ReadSources {
+  const { start, kind, key, value, outcome } = txns;
+  const versionKey = [...txns.versionKey];
+  const versionValue = [...txns.versionValue];
+  const separated = value.slice();
+  const finalWrites = new Map<number, FinalWrite[]>();
+  for (let t = 0; t < txns.length; t++)
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const v = value[m];
+      if (kind[m] !== WRITE || !writers.ambiguous[v]) continue;
+      const version = versionValue.push(Symbol('repeated')) - 1;
+      versionKey.push(key[m]);
+      separated[m] = version;
+      if (outcome[t] === FAIL || lastWriteTo(txns, t, key[m]) !== m) continue;
+      const known = finalWrites.get(v);
+      if (known) known.push({ transaction: t, version });
+      else finalWrites.set(v, [{ transaction: t, version }]);
+    }
+  const reads: AmbiguousRead[] = [];
+  const position = estimatedMoments(txns);
+  for (let t = 0; t < txns.length; t++) {
+    if (outcome[t] !== OK) continue;
+    const first = new Map<number, number[]>();
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const k = key[m];
+      const v = value[m];
+      if (kind[m] === UNREAD) continue;
+      if (kind[m] === WRITE) {
+        first.set(k, [m]);
+        continue;
+      }
+      const before = first.get(k);
+      const last = before?.[0];
+      if (before && last !== undefined && value[last] === v) {
+        if (kind[last] === READ) before.push(m);
+        else separated[m] = separated[last];
+        continue;
+      }
+      if (kind[m] !== READ || v === INITIAL || !writers.ambiguous[v]) continue;
+      const steps = [m];
+      first.set(k, steps);
+      const distance = ({ transaction }: FinalWrite): number => {
+        const gap = position[t] - position[transaction];
+        // A version written later is an unlikely source.
+        return gap >= 0 ? gap : txns.length * 4 - gap;
+      };
+      const candidates = (finalWrites.get(v) ?? [])
+        .filter(({ transaction }) => transaction !== t)
+        .toSorted((a, b) => distance(a) - distance(b));
+      reads.push({
+        transaction: t,
+        steps,
+        versions: candidates.map(({ version }) => version),
+        writers: candidates.map(({ transaction }) => transaction),
+      });
+    }
+  }
+  return {
+    txns: {
+      ...txns,
+      value: separated,
+      versions: versionValue.length,
+      versionKey: Int32Array.from(versionKey),
+      versionValue,
+    },
+    reads: reads.toSorted((a, b) => position[a.transaction] - position[b.transaction]),
+  };
+}
+
+/** The history in which each read returned the version with the chosen index. */
+export function withSources({ txns, reads }: ReadSources, chosen: readonly number[]): Transactions {
+  const value = txns.value.slice();
+  for (const [i, { steps, versions }] of reads.entries())
+    for (const m of steps) value[m] = versions[chosen[i]];
+  return { ...txns, value };
+}
+
+/** Estimates when each transaction took effect: in the middle between its call and its return. */
+function estimatedMoments(txns: Transactions): ArrayLike<number> {
+  if (!txns.timed) return estimatedPositions(txns);
+  return Float64Array.from(txns.call, (call, t) => {
+    const returned = txns.return[t];
+    return returned > 4 * txns.length ? call : (call + returned) / 2;
+  });
+}

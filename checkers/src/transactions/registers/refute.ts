@@ -1,0 +1,89 @@
+import type { Anomaly } from '../../checker.ts';
+import { findCycles, type Step } from '../graph/cycles.ts';
+import { explainCycle, precedences, registerReason } from '../graph/explain.ts';
+import { Findings } from '../findings.ts';
+import { inferOrders, describeOrder } from './infer-orders.ts';
+import type { Level } from '../levels.ts';
+import { minimalCore, type OrderRequirement } from './minimal-core.ts';
+import { closedSubHistoryOf } from './sub-history.ts';
+import { certainDependencies } from './register-cycles.ts';
+import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts';
+import { describeAll, nameOf } from '../anomaly-phrases.ts';
+import type { Budget } from '../../tools/budget.ts';
+
+/** The number of transactions above which no cycle is searched for, as that takes cubic time. */
+const MAX_FOR_CYCLE = 40;
+
+/**
+ * Creates an anomaly from a set of transactions without any valid order, made as small as possible. It is
+ * named by its cycle if the order of all versions is certain, and by the requirement otherwise.
+ */
+export function refute(
+  analysis: RegisterAnalysis,
+  requirement: OrderRequirement,
+  core: readonly number[],
+  level: Level,
+  budget: Budget,
+): Anomaly {
+  const minimal = minimalCore(analysis, requirement, core, budget);
+  const members = (minimal.length > 0 ? minimal : core).toSorted((a, b) => a - b);
+  const { txns } = analysis;
+  return {
+    operations: members.map((t) => txns.operation[t]),
+    forbiddenBy: level,
+    ...((members.length <= MAX_FOR_CYCLE && explainByCycle(analysis, requirement, members)) ||
+      explainByMembers(analysis, requirement, members, level)),
+  };
+}
+
+type Explanation = Pick<Anomaly, 'kind' | 'explanation' | 'summary' | 'cycle'>;
+
+/**
+ * Explains the anomaly by the cycle that remains when all chains of versions are in their only possible
+ * order.
+ */
+function explainByCycle(
+  analysis: RegisterAnalysis,
+  requirement: OrderRequirement,
+  members: readonly number[],
+): Explanation | undefined {
+  const { txns, writers } = analysis;
+  const subAnalysis = analyseRegisters(closedSubHistoryOf(txns, members, writers), new Findings());
+  const dependencies = certainDependencies(subAnalysis, requirement.family);
+  const inferred = inferOrders(subAnalysis, dependencies, requirement.family === 'realtime');
+  const cycle = findCycles(dependencies).anomalies.find(
+    (anomaly) => !requirement.snapshot || anomaly.class !== 'any',
+  );
+  if (!cycle) return undefined;
+  const original = (t: number): number => members[t];
+  const steps = cycle.steps.map((step) => ({ ...step, from: original(step.from), to: original(step.to) }));
+  const reason = (step: Step): string => registerReason(txns, writers, step);
+  const explanation = explainCycle(txns, { ...cycle, steps }, reason);
+  const orderSentences = inferred.map((order) => `${describeOrder(subAnalysis, order)}.`);
+  // An order that was inferred because the other one is impossible does not give the cycle a certain shape.
+  const isCertain = inferred.every((order) => order.isRealTime) && !cycle.class.startsWith('dirty');
+  return {
+    kind: isCertain ? cycle.name : kindOf(requirement),
+    explanation: [explanation, ...orderSentences].join(' '),
+    ...(orderSentences.length > 0 && {
+      summary: `Each of ${steps.map(({ from }) => nameOf(txns, from)).join(', ')} would have to come before the next, and the last before the first.`,
+    }),
+    ...(orderSentences.length === 0 && { cycle: precedences(txns, { ...cycle, steps }, reason) }),
+  };
+}
+
+/** The kind of an anomaly without a certain cycle: every order of versions violates the requirement. */
+function kindOf({ family, snapshot }: OrderRequirement): string {
+  return `${snapshot ? 'G-SI' : 'G2-item'}${family === 'data' ? '' : `-${family}`}`;
+}
+
+export function explainByMembers(
+  { txns }: Pick<RegisterAnalysis, 'txns'>,
+  requirement: OrderRequirement,
+  members: readonly number[],
+  level: Level,
+): Explanation {
+  const names = members.map((t) => nameOf(txns, t)).join(', ');
+  const summary = `However the writes of each key are ordered, some of ${names} would have to come before itself, so this is not ${level}.`;
+  return { kind: kindOf(requirement), explanation: `${describeAll(txns, members)}. ${summary}`, summary };
+}

@@ -1,0 +1,104 @@
+import { OPEN, WRITE, type Transactions } from '../../columns.ts';
+import { sortByPosition } from '../../estimated-order.ts';
+import type { RegisterVersions } from '../register-versions.ts';
+import type { Writers } from '../../writers.ts';
+import { chainTimesOf, type ChainTimes } from '../chain-times.ts';
+
+/**
+ * Finds chains of versions that real time orders before others (see {@link chainTimesOf}). The chains of each key
+ * are sorted by their first return, with a cursor at the first one that has not begun.
+ */
+export class RealTimeChainOrder {
+  readonly #txns: Transactions;
+  readonly #versions: RegisterVersions;
+  readonly #writers: Writers;
+  readonly #hasBegun: Uint8Array;
+  readonly #times: ChainTimes;
+  readonly #byEnd: Int32Array;
+  readonly #rank: Int32Array;
+  readonly #cursor: Int32Array;
+
+  constructor(txns: Transactions, writers: Writers, versions: RegisterVersions, hasBegun: Uint8Array) {
+    this.#txns = txns;
+    this.#versions = versions;
+    this.#writers = writers;
+    this.#hasBegun = hasBegun;
+    this.#times = chainTimesOf(txns, writers, versions);
+    this.#cursor = versions.keyStart.slice(0, txns.keys.length);
+    this.#byEnd = byEnd(this.#times.firstReturn, txns, versions);
+    this.#rank = new Int32Array(versions.chains);
+    for (let i = 0; i < this.#byEnd.length; i++) this.#rank[this.#byEnd[i]] = i;
+  }
+
+  /**
+   * If transaction `t` would begin a chain, but another chain must begin first: the transaction that begins
+   * that one, and the two transactions that show their order.
+   */
+  before(t: number): { readonly begins: number; readonly witnesses: readonly number[] } | undefined {
+    const { start, kind, key, value } = this.#txns;
+    const { chainOf, head } = this.#versions;
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (kind[m] !== WRITE) continue;
+      const v = value[m];
+      const own = chainOf[v];
+      if (own < 0 || head[own] !== v) continue;
+      const chain = this.#firstExcept(own, key[m]);
+      const begins = chain < 0 ? t : this.#writerOf(chain);
+      if (begins === t) continue;
+      // One returned from the first chain before the other was called on the second.
+      return {
+        begins,
+        witnesses: [this.#times.firstToReturn[chain], this.#times.lastToCall[own]],
+      };
+    }
+    return undefined;
+  }
+
+  #writerOf(chain: number): number {
+    return this.#writers.of[this.#versions.head[chain]];
+  }
+
+  /** Called when a transaction is undone: the chains that it began must begin again. */
+  undo(t: number): void {
+    const { start, kind, key, value } = this.#txns;
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (kind[m] !== WRITE) continue;
+      const chain = this.#versions.chainOf[value[m]];
+      if (chain < 0) continue;
+      const k = key[m];
+      this.#cursor[k] = Math.min(this.#cursor[k], this.#rank[chain]);
+    }
+  }
+
+  #firstExcept(own: number, k: number): number {
+    const end = this.#versions.keyStart[k + 1];
+    let index = this.#nextNotBegun(this.#cursor[k], end);
+    this.#cursor[k] = index;
+    if (index < end && this.#byEnd[index] === own) index = this.#nextNotBegun(index + 1, end);
+    if (index >= end) return -1;
+    const first = this.#byEnd[index];
+    return this.#times.firstReturn[first] < this.#times.lastCall[own] ? first : -1;
+  }
+
+  #nextNotBegun(from: number, end: number): number {
+    let index = from;
+    while (index < end && this.#hasBegun[this.#writerOf(this.#byEnd[index])] === 1) index++;
+    return index;
+  }
+}
+
+/** The chains of each key by first return. Those without any return are last. */
+function byEnd(
+  ends: Int32Array,
+  { versionKey }: Transactions,
+  { keyStart, head, chains }: RegisterVersions,
+): Int32Array {
+  const sorted = new Int32Array(chains);
+  const next = keyStart.slice();
+  const add = (c: number): void => {
+    sorted[next[versionKey[head[c]]]++] = c;
+  };
+  for (const c of sortByPosition(ends, new Uint8Array(chains).fill(1))) add(c);
+  for (let c = 0; c < chains; c++) if (ends[c] === OPEN) add(c);
+  return sorted;
+}

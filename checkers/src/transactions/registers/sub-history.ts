@@ -1,0 +1,75 @@
+import { INITIAL, OPEN, READ, WRITE, type Transactions, FAIL, isRequirement } from '../columns.ts';
+import { TransactionsBuilder } from '../builder.ts';
+import type { Writers } from '../writers.ts';
+
+/**
+ * Extracts some register transactions as a history of their own. A read of a version for which `isExplained` is
+ * false becomes a read of unknown result.
+ */
+function subHistoryOf(
+  txns: Transactions,
+  members: readonly number[],
+  isExplained: (version: number, key: number) => boolean,
+): Transactions {
+  const builder = new TransactionsBuilder();
+  for (const t of members.toSorted((a, b) => a - b)) {
+    const returned = txns.return[t];
+    builder.begin(
+      txns.operation[t],
+      txns.processes[txns.process[t]],
+      txns.outcome[t],
+      ...(txns.timed ? [txns.call[t], returned === OPEN ? undefined : returned] : []),
+    );
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++) {
+      const key = txns.keys[txns.key[m]];
+      const v = txns.value[m];
+      if (txns.kind[m] === WRITE) builder.write(key, txns.versionValue[v]);
+      else if (txns.kind[m] === READ && isExplained(v, txns.key[m]))
+        builder.read(key, txns.versionValue[v] ?? null);
+      else if (isRequirement(txns, m) && isExplained(v, txns.key[m]))
+        builder.require(key, txns.versionValue[v] ?? null);
+      else builder.unread(key);
+    }
+  }
+  return builder.finish();
+}
+
+/** The same, without what reads reveal about versions that an excluded transaction wrote. */
+export function closedSubHistoryOf(
+  txns: Transactions,
+  members: readonly number[],
+  writers: Writers,
+): Transactions {
+  const included = new Set(members);
+  return subHistoryOf(txns, members, (v) => v === INITIAL || included.has(writers.of[v]));
+}
+
+/** The same for values that repeat: a read counts only if the part contains every transaction that wrote its value. */
+export function closedParts(txns: Transactions): (members: readonly number[]) => Transactions {
+  const writers = writersOfVersions(txns);
+  return (members) => {
+    const included = new Set(members);
+    const hasWriters = (v: number): boolean => writers.get(v)?.every((t) => included.has(t)) ?? false;
+    // The initial value may have been written again.
+    const deleted = new Set(
+      [...writers.keys()]
+        .filter((v) => txns.versionValue[v] === null && !hasWriters(v))
+        .map((v) => txns.versionKey[v]),
+    );
+    return subHistoryOf(txns, members, (v, k) => (v === INITIAL ? !deleted.has(k) : hasWriters(v)));
+  };
+}
+
+/** The transactions that wrote each version, failed ones excepted. */
+export function writersOfVersions(txns: Transactions): ReadonlyMap<number, number[]> {
+  const { length, start, kind, value, outcome } = txns;
+  const writers = new Map<number, number[]>();
+  for (let t = 0; t < length; t++)
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (kind[m] !== WRITE || outcome[t] === FAIL) continue;
+      const known = writers.get(value[m]);
+      if (known) known.push(t);
+      else writers.set(value[m], [t]);
+    }
+  return writers;
+}
