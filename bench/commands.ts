@@ -2,7 +2,7 @@
 import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TrendLine } from '../harness/report/nights/trend.ts';
+import type { TrendLine } from '../harness/report/trend/trend.ts';
 
 /** Run a command. Returns its exit code, its stdout and stderr together, and the processor time of all that it starts, in seconds. */
 export function timeCommand(

@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { addToTrend } from '../harness/report/nights/trend.ts';
-import { madeNights } from '../harness/report/testing/nights.ts';
+import { addToTrend } from '../harness/report/trend/trend.ts';
+import { madeNights } from '../harness/nightly/testing/nights.ts';
 
 const bin = join(import.meta.dirname, '../harness/cli/bin.js');
 const test = 'raft --runtime sim --time 1s --rate 100';

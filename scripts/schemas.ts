@@ -23,7 +23,7 @@ const MODULES = [
   'harness/record/verdict.ts',
   'harness/judge/write-errors.ts',
   'harness/cli/errors-result.ts',
-  'harness/report/nights/trend.ts',
+  'harness/report/trend/trend.ts',
   'harness/plan/config-schema.ts',
 ];
 

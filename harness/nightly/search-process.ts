@@ -1,7 +1,7 @@
 /** The program of a process that runs one simulated test after another. See `Searchers` in search.ts. */
 import type { Mark } from 'knossos-js';
 import { injectedFaults, recordedFaults } from '../record/recorded-faults.ts';
-import { signaturesOf } from '../report/nights/signature.ts';
+import { signaturesOf } from '../report/trend/signature.ts';
 import { simulateSwarm, type SwarmTest } from '../run/simulate.ts';
 import type { SearchRequest, Tried } from './search.ts';
 

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { RunVerdict } from '../record/result.ts';
-import type { Searched } from '../report/nights/trend.ts';
+import type { Searched } from '../report/trend/trend.ts';
 import { jointVerdict, recordedOf } from '../plan/divide-swarm.ts';
 import type { TestOptions } from '../cli/test-command.ts';
 import { startNode } from './run-test.ts';

@@ -7,11 +7,11 @@ import { executablePath, noChromium, ReusedPages, unlessChromium } from './testi
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { comparePage } from './compare/compare.ts';
 import { sampleNames, sampleRuns, writeRun } from './testing/runs.ts';
-import { addToTrend } from './nights/trend.ts';
-import { madeNights } from './testing/nights.ts';
+import { addToTrend } from './trend/trend.ts';
+import { madeNights } from '../nightly/testing/nights.ts';
 import { renderRun } from './report.ts';
 import { readRun } from './run-files.ts';
-import { renderResults } from './results-page.ts';
+import { renderResults } from '../nightly/overview/overview.ts';
 
 const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 

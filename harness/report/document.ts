@@ -7,7 +7,7 @@ import { html, render, trusted, type Content, type Html } from './html.ts';
 import { hex, paletteCss } from './palette.ts';
 import { sha256 } from '../support/sha256.ts';
 
-const follow = readFileSync(new URL('./serve/follow.js', import.meta.url), 'utf8');
+const follow = readFileSync(new URL('../nightly/serve/follow.js', import.meta.url), 'utf8');
 const style = paletteCss() + readFileSync(new URL('./style.css', import.meta.url), 'utf8');
 
 export interface DocumentOptions {

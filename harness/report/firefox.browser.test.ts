@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { launchFirefox, noFirefox, unlessFirefox, type Firefox } from './testing/firefox.ts';
 import { sampleRuns, writeRun } from './testing/runs.ts';
 import { renderRun } from './report.ts';
-import { renderResults } from './results-page.ts';
-import { serveResults } from './serve/server.ts';
+import { renderResults } from '../nightly/overview/overview.ts';
+import { serveResults } from '../nightly/serve/server.ts';
 
 describe.skipIf(noFirefox)(`in Firefox${unlessFirefox}`, () => {
   let firefox: Firefox;

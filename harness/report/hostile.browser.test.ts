@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executablePath, noChromium, ReusedPages, unlessChromium } from './testing/chromium.ts';
 import { sampleRuns, staleRead, writeRun, type SampleRun } from './testing/runs.ts';
 import { renderRun } from './report.ts';
-import { serveResults } from './serve/server.ts';
+import { serveResults } from '../nightly/serve/server.ts';
 
 const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 

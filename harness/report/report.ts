@@ -4,9 +4,9 @@ import type { ReadHistory } from 'knossos-js';
 import { reportPage } from './page.ts';
 import { replaceFile } from './replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
-import { factsOf, regressionOf, SHRUNK } from './nights/regression.ts';
-import { sinceWhen } from './nights/since.ts';
-import { isFolderName, readTrend, trendLine, type TrendLine } from './nights/trend.ts';
+import { factsOf, regressionOf, SHRUNK } from './trend/regression.ts';
+import { sinceWhen } from './trend/since.ts';
+import { isFolderName, readTrend, trendLine, type TrendLine } from './trend/trend.ts';
 
 /**
  * Writes the report of a run, `index.html`, from the files in its folder. Returns the report's path.

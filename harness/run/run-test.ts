@@ -19,11 +19,10 @@ import type { Result } from '../record/result.ts';
 import { shiftTimes } from '../record/shift-times.ts';
 import { openRunLog, type Log } from '../record/run-log.ts';
 import { caseOfRun, junitXml } from '../report/junit.ts';
-import { moveOldLines } from '../report/nights/old-lines.ts';
-import { recordVerdict, TREND, trendLine, type TrendLine } from '../report/nights/trend.ts';
+import { recordVerdict, TREND, trendLine, type TrendLine } from '../report/trend/trend.ts';
 import { replaceFile } from '../report/replace-file.ts';
 import { renderRun } from '../report/report.ts';
-import { renderResults } from '../report/results-page.ts';
+import { updateOverview } from '../nightly/overview/overview.ts';
 import type { Interrupts } from '../cli/interrupt.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import type { KeepData } from '../cli/test-command.ts';
@@ -251,7 +250,6 @@ export function record(
   } catch (error) {
     view.print(`${join(results, TREND)} cannot be written: ${writeFailure(error)}`);
   }
-  if (process.env[NIGHT_VARIABLE] === undefined) moveOldLines(results);
 }
 
 /** Write the report and update the overview. Errors are reported, as those of {@link record}. */
@@ -263,7 +261,8 @@ export async function writeReport(
   try {
     await replaceFile(join(folder, 'junit.xml'), junitXml([caseOfRun(run, folder)]));
     await renderRun(folder, run.read);
-    if (process.env[NIGHT_VARIABLE] === undefined) await renderResults(dirname(folder));
+    if (process.env[NIGHT_VARIABLE] === undefined)
+      await updateOverview(dirname(folder), (line) => view.print(line));
   } catch (error) {
     view.print(`The report could not be written: ${(error as Error).message}`);
     view.print(`The verdict is not affected. Try again with \`npx labrys report ${folder}\`.`);

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Searched } from '../../harness/report/nights/trend.ts';
+import type { Searched } from '../../harness/report/trend/trend.ts';
 import { scratch, start } from './labrys.ts';
 
 const correct = 'raft --runtime sim --time 4s --rate 100';

@@ -11,8 +11,8 @@ import {
 import { dirname, join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { trendLine } from '../../harness/report/nights/trend.ts';
-import { serveResults } from '../../harness/report/serve/server.ts';
+import { trendLine } from '../../harness/report/trend/trend.ts';
+import { serveResults } from '../../harness/nightly/serve/server.ts';
 import { sampleNames, sampleRuns, type SampleRun } from '../../harness/report/testing/runs.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
 

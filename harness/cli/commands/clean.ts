@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { shortenLogs } from '../../provision/log-limit.ts';
-import { isFolderName } from '../../report/nights/trend.ts';
+import { isFolderName } from '../../report/trend/trend.ts';
 import type { Leftover } from '../../runtime.ts';
 import { readConfig } from '../../plan/load-config.ts';
 import { allMaintenance } from '../../plan/select-runtime.ts';

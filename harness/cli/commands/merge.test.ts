@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import type { RunVerdict } from '../../record/result.ts';
-import { nightFile, type NightPlan } from '../../report/nights/night-plan.ts';
-import { addToTrend, readTrend, trendLine } from '../../report/nights/trend.ts';
+import { nightFile, type NightPlan } from '../../nightly/campaign/night-plan.ts';
+import { addToTrend, readTrend, trendLine } from '../../report/trend/trend.ts';
 import * as samples from '../../report/testing/runs.ts';
 import { merge } from './merge.ts';
 

@@ -2,12 +2,12 @@ import { constants, cpSync, existsSync, lstatSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { UsageError, writeFailure } from '../../errors.ts';
-import { joinNights, readNightPlans, type NightPlan } from '../../report/nights/night-plan.ts';
-import { NIGHTS } from '../../report/nights/old-lines.ts';
-import { isFolderName, isNight, readTrend, type TrendLine } from '../../report/nights/trend.ts';
-import { KeptRuns, parseKeep } from '../../nightly/keep.ts';
-import { NightRecord } from '../../nightly/night-record.ts';
-import { endNight, NightReports, type EndOptions } from '../../nightly/publish.ts';
+import { joinNights, readNightPlans, type NightPlan } from '../../nightly/campaign/night-plan.ts';
+import { NIGHTS } from '../../nightly/keep/old-lines.ts';
+import { isFolderName, isNight, readTrend, type TrendLine } from '../../report/trend/trend.ts';
+import { KeptRuns, parseKeep } from '../../nightly/keep/kept-runs.ts';
+import { NightRecord } from '../../nightly/campaign/night-record.ts';
+import { endNight, NightReports, type EndOptions } from '../../nightly/reports/night-reports.ts';
 import { withNotifications, type Notify } from '../../nightly/notify/notify.ts';
 
 /** A results folder of one shard. */

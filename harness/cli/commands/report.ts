@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
 import { renderRun } from '../../report/report.ts';
-import { renderResults } from '../../report/results-page.ts';
+import { renderResults } from '../../nightly/overview/overview.ts';
 
 /**
  * `labrys report`: render the reports of recorded runs. Verdicts are not changed. A run whose files are invalid

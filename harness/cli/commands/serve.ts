@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '../../errors.ts';
-import { serveResults } from '../../report/serve/server.ts';
+import { serveResults } from '../../nightly/serve/server.ts';
 import { interrupts } from '../interrupt.ts';
 import { parseInteger } from '../../plan/options.ts';
 

@@ -1,6 +1,6 @@
 /** The texts that all notifications share. */
 import { plural } from '../../report/format.ts';
-import type { Fact } from '../../report/nights/regression.ts';
+import type { Fact } from '../../report/trend/regression.ts';
 import type { Notice } from './notices.ts';
 
 /** In the order of the messages. */

@@ -1,9 +1,8 @@
 import type { Config } from '../../config.ts';
 import { formatName, plural } from '../../report/format.ts';
-import type { SignatureState } from '../../report/nights/signature-states.ts';
-import { isAccepted } from '../../report/nights/known.ts';
-import { nightLabel } from '../../report/nights/labels.ts';
-import { campaignOf, ranLast, type Campaign, type Night } from '../../report/nights/nights.ts';
+import type { SignatureState } from '../../report/trend/signature-states.ts';
+import { isAccepted } from '../campaign/known-violations.ts';
+import { campaignOf, ranLast, type Campaign, type Night } from '../campaign/campaign.ts';
 import {
   factsOf,
   rangeOf,
@@ -11,9 +10,9 @@ import {
   reproduceOf,
   SHRUNK,
   type Fact,
-} from '../../report/nights/regression.ts';
-import { covers } from '../../report/nights/signature.ts';
-import type { TrendLine } from '../../report/nights/trend.ts';
+} from '../../report/trend/regression.ts';
+import { covers } from '../../report/trend/signature.ts';
+import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
 
 /** What people are told about one signature. All texts are single lines without control characters, but are not escaped. */
 export interface Notice {

@@ -3,7 +3,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { formatName } from '../format.ts';
 import { html, type Html } from '../html.ts';
 import type { RunFiles } from '../run-files.ts';
-import { firstDifference } from './first-difference.ts';
+import { firstDifference } from '../../nightly/origin/first-difference.ts';
 
 /** Whether the tested code differs between two runs, and in the simulation where that first took effect. */
 export function code(a: RunFiles, b: RunFiles): Html {

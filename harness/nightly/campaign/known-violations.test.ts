@@ -1,0 +1,89 @@
+import { expect, test } from 'vitest';
+import type { KnownViolation } from '../../config.ts';
+import * as samples from '../../report/testing/runs.ts';
+import { isKnown, type KnownStatus } from './known-violations.ts';
+import type { NightPlan } from './night-plan.ts';
+import { campaignOf, type Change } from './campaign.ts';
+import { signaturesOf } from '../../report/trend/signature.ts';
+import { headlineOf } from '../overview/summary.ts';
+import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
+
+const base = trendLine(samples.staleRead().plan, samples.staleRead().result);
+const entry: KnownViolation = { signature: 'kv/set/lost', reason: 'by design', until: '2026-10-20' };
+const nightName = (n: number) => `2026-10-${String(n).padStart(2, '0')}T02-00-00`;
+
+/**
+ * Nights of one test, one word for each. Each letter is a run: `p` passed, `l` showed the known violation, `n` another one, `b`
+ * both, `c` could not run. Capital letters are repetitions of the last seed that showed it.
+ */
+function campaign(words: string, known: readonly KnownViolation[] = [entry]) {
+  const shown: Readonly<Record<string, readonly string[]>> = {
+    l: ['kv/set/lost/insert'],
+    n: ['kv/set/unexpected'],
+    b: ['kv/set/lost/insert', 'kv/set/unexpected'],
+  };
+  const planOf = (n: number): NightPlan => ({
+    format: 'labrys/night@1',
+    night: nightName(n),
+    tests: [{ test: 'mine', shard: 1 }],
+    known,
+  });
+  let seed = 0;
+  const nights = words.split(' ');
+  const lines = nights.flatMap((runs, i) =>
+    [...runs].map((letter, n): TrendLine => {
+      const signatures = shown[letter.toLowerCase()] ?? [];
+      if (signatures.some((one) => one.includes('lost'))) seed = 100 * i + n;
+      const verdict = signatures.length > 0 ? 'violation' : /p/i.test(letter) ? 'pass' : 'could-not-run';
+      const line: TrendLine = {
+        ...base,
+        run: `r${i}-${n}`,
+        night: nightName(i + 1),
+        test: 'mine',
+        seed: letter === letter.toUpperCase() ? seed : 100 * i + n,
+        verdict,
+        signatures,
+      };
+      return { ...line, known: isKnown(line, planOf(i + 1)) };
+    }),
+  );
+  return campaignOf(lines, planOf(nights.length));
+}
+
+test.each<readonly [nights: string, change: Change['kind'] | undefined, state: KnownStatus['state']]>([
+  ['p p', undefined, 'not run'],
+  ['p l', 'known', 'shown'],
+  ['p b', 'new', 'shown'],
+  ['l n', 'new', 'absent'],
+  ['l p', undefined, 'absent'],
+  // Whatever happens on other nights, it is fixed only if its seed passes three times.
+  ['l p p p p', undefined, 'absent'],
+  ['l pPP', undefined, 'absent'],
+  ['l pPPP', 'fixed', 'fixed'],
+  ['l pPPP p', undefined, 'fixed'],
+  // Two of three runs showed it, so three passes may be chance.
+  ['l p l pPPP', undefined, 'absent'],
+  ['l p l pPPP pPPP', 'fixed', 'fixed'],
+  ['l pPPC', 'could-not-run', 'absent'],
+  ['l pPPN', 'new', 'fixed'],
+  ['l b l b', 'still', 'shown'],
+  ['l pPPL', 'known', 'shown'],
+  [Array(21).fill('l').join(' '), 'new', 'expired'],
+])('after the nights %s, the change is %s and the known violation is %s', (nights, change, state) => {
+  const { tests, known } = campaign(nights);
+  expect([tests[0]?.change?.kind, known[0]?.state]).toEqual([change, state]);
+});
+
+test('the headline asks to remove the entry of a fixed violation', () => {
+  expect(headlineOf(campaign('l l')).text).toBe('No new violation, 1 known violation');
+  expect(headlineOf(campaign('l pPPP')).text).toBe('1 known violation fixed: remove its entry');
+});
+
+test('a signature does not depend on the seed, and tells violations with faults from those without', () => {
+  const { plan, result } = samples.staleRead();
+  const [signature = ''] = signaturesOf(plan, result);
+  expect(signature).toMatch(/^toykv\/register\/linearizable\//);
+  expect(signaturesOf({ ...plan, seed: 1 }, result)).toEqual([signature]);
+  expect(signaturesOf({ ...plan, faults: [] }, result)[0]).toContain('/register without faults/');
+  expect(signaturesOf(plan, samples.pass().result)).toEqual([]);
+});

@@ -1,0 +1,51 @@
+import type { KnownViolation } from '../../config.ts';
+import type { SignatureState } from '../../report/trend/signature-states.ts';
+import type { NightPlan } from './night-plan.ts';
+import { covers } from '../../report/trend/signature.ts';
+import type { TrendLine } from '../../report/trend/trend.ts';
+
+export interface KnownStatus {
+  readonly entry: KnownViolation;
+  /**
+   * - `shown`: found in the last night, and accepted.
+   * - `expired`: found in the last night, and no longer accepted.
+   * - `absent`: not found, which may be chance.
+   * - `fixed`: each of its signatures is fixed, see {@link SignatureState}. The entry should be removed.
+   * - `not run`: no test of the last night has ever shown it.
+   */
+  readonly state: 'shown' | 'expired' | 'absent' | 'fixed' | 'not run';
+}
+
+/** Whether a day, `2026-12-31`, is over when a night begins. */
+const isOver = (day: string, night: string): boolean => night.slice(0, 10) > day;
+
+/** Whether all violations of a run are listed as known, and none of these entries has expired. */
+export function isKnown({ signatures = [] }: TrendLine, { known, night }: NightPlan): boolean {
+  const valid = known.filter(({ until }) => !isOver(until, night));
+  return (
+    signatures.length > 0 && signatures.every((found) => valid.some((violation) => covers(violation, found)))
+  );
+}
+
+/** Whether the last night has shown a signature, and accepts it. */
+export const isAccepted = (known: readonly KnownStatus[], signature: string): boolean =>
+  known.some(({ entry, state }) => state === 'shown' && covers(entry, signature));
+
+/** The state of each known violation after the night of `plan`. */
+export function knownStatus(
+  { known, night }: NightPlan,
+  lines: readonly TrendLine[],
+  states: readonly SignatureState[],
+): KnownStatus[] {
+  const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
+  return known.map((entry) => {
+    const shown = lines.filter(({ signatures }) => signatures?.some((found) => covers(entry, found)));
+    const stateOf = (): KnownStatus['state'] => {
+      if (shown.some((line) => line.night === night)) return isOver(entry.until, night) ? 'expired' : 'shown';
+      if (!shown.some(({ test, bug }) => bug === undefined && tonight.has(test))) return 'not run';
+      const open = states.flatMap((one) => (covers(entry, one.signature) ? one.open : []));
+      return open.some(({ test }) => tonight.has(test)) ? 'absent' : 'fixed';
+    };
+    return { entry, state: stateOf() };
+  });
+}

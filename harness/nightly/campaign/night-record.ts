@@ -1,0 +1,155 @@
+import {
+  appendFileSync,
+  readdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { writeFailure } from '../../errors.ts';
+import { isAlive, thisHarness } from '../../provision/docker/engine/owner.ts';
+import { isKnown } from './known-violations.ts';
+import { nightFile, readNightPlans, type NightPlan } from './night-plan.ts';
+import { campaignOf, type Campaign } from './campaign.ts';
+import { moveOldLines } from '../keep/old-lines.ts';
+import {
+  addToTrend,
+  latestOfEachRun,
+  readTrend,
+  TREND,
+  trendLine,
+  type TrendLine,
+} from '../../report/trend/trend.ts';
+import { readVerdict } from '../../report/run-files.ts';
+
+/** While tests run, the night's file is this much longer than necessary. With a full disk, the reports need that room. */
+const RESERVED_BYTES = 2 ** 19;
+
+/**
+ * The plan of a night and its lines in `trend.jsonl`. What cannot be written, because the disk is full for example, is kept in
+ * memory and written later, if possible. So the night's reports are complete in any case.
+ */
+export class NightRecord {
+  readonly results: string;
+  readonly plan: NightPlan;
+  readonly #print: (line: string) => void;
+  #unwritten: readonly TrendLine[] = [];
+
+  private constructor(results: string, plan: NightPlan, print: (line: string) => void) {
+    this.results = results;
+    this.plan = plan;
+    this.#print = print;
+  }
+
+  /**
+   * Begin a night: write its plan, and make what killed nights have found part of it.
+   *
+   * @param name its name, if no other night has it. Otherwise a number is appended.
+   */
+  static async begin(
+    results: string,
+    name: string,
+    planned: Omit<NightPlan, 'format' | 'night' | 'owner'>,
+    print: (line: string) => void,
+  ): Promise<NightRecord> {
+    const others = await readNightPlans(results);
+    moveOldLines(results);
+    const names = new Set([...readTrend(results), ...others].map(({ night }) => night));
+    for (let number = 1; ; number++) {
+      const night = number === 1 ? name : `${name}-${number}`;
+      if (names.has(night)) continue;
+      const plan: NightPlan = { format: 'labrys/night@1', night, owner: thisHarness(), ...planned };
+      try {
+        writeFileSync(join(results, nightFile(night)), textOf(plan), { flag: 'wx' });
+      } catch (error) {
+        // Another one began in the same second.
+        if ((error as NodeJS.ErrnoException).code === 'EEXIST') continue;
+        print(`${join(results, nightFile(night))} cannot be written: ${writeFailure(error)}`);
+      }
+      const record = new NightRecord(results, plan, print);
+      await record.takeOver();
+      if (!others.some(isRunning))
+        for (const other of others) rmSync(join(results, nightFile(other.night)), { force: true });
+      return record;
+    }
+  }
+
+  /** One line for each run. */
+  read(): readonly TrendLine[] {
+    return latestOfEachRun([...readTrend(this.results), ...this.#unwritten]);
+  }
+
+  /** This night and the earlier ones, without those that run at the same time. */
+  async campaign(): Promise<Campaign> {
+    const others = new Set((await readNightPlans(this.results)).map(({ night }) => night));
+    const lines = this.read().filter(({ night }) => night === this.plan.night || !others.has(night));
+    return campaignOf(lines, this.plan);
+  }
+
+  add(...lines: readonly TrendLine[]): void {
+    const all = [...this.#unwritten, ...lines];
+    try {
+      addToTrend(this.results, ...all);
+      this.#unwritten = [];
+    } catch (error) {
+      if (this.#unwritten.length === 0)
+        this.#print(`${join(this.results, TREND)} cannot be written: ${writeFailure(error)}`);
+      this.#unwritten = all;
+    }
+  }
+
+  /** Reserve room for the last reports. */
+  reserve(): void {
+    const path = join(this.results, nightFile(this.plan.night));
+    try {
+      const { blocks, bsize } = statfsSync(this.results);
+      const wanted = Math.min(RESERVED_BYTES, Math.floor((blocks * bsize) / 5));
+      appendFileSync(path, ' '.repeat(Math.max(0, wanted - statSync(path).size)));
+    } catch {
+      // The disk is full already.
+    }
+  }
+
+  /** Make the reserved room available. */
+  release(): void {
+    try {
+      truncateSync(join(this.results, nightFile(this.plan.night)), Buffer.byteLength(textOf(this.plan)));
+    } catch {
+      // It could not be written.
+    }
+  }
+
+  /**
+   * Make the results of nights that were killed part of this one: violations that no night has reported, and runs that ended
+   * after their night.
+   */
+  async takeOver(): Promise<void> {
+    const [lines, plans] = [this.read(), await readNightPlans(this.results)];
+    const running = new Set([this.plan, ...plans.filter(isRunning)].map(({ night }) => night));
+    const nights = new Set([...lines, ...plans].map(({ night }) => night));
+    const listed = new Set(lines.map(({ run }) => run));
+    const orphans = lines.filter(({ unreported, night }) => unreported && !running.has(night));
+    for (const folder of readdirSync(this.results).toSorted()) {
+      if (listed.has(folder)) continue;
+      const run = await readVerdict(join(this.results, folder)).catch(() => undefined);
+      const night = run?.plan.night?.name;
+      // Without the trend, it would be an old run.
+      if (run !== undefined && night !== undefined && nights.has(night) && !running.has(night))
+        orphans.push(trendLine(run.plan, run.result));
+    }
+    if (orphans.length > 0) this.add(...orphans.map((line) => ({ ...line, night: this.plan.night })));
+  }
+
+  /** Note that the violations of this night have been reported. */
+  end(): void {
+    const lines = this.read();
+    const reported = lines.filter(({ night, unreported }) => unreported && night === this.plan.night);
+    if (reported.length > 0)
+      this.add(...reported.map((line) => ({ ...line, unreported: false, known: isKnown(line, this.plan) })));
+  }
+}
+
+const isRunning = ({ owner }: NightPlan): boolean => isAlive(owner, false);
+const textOf = (plan: NightPlan): string => `${JSON.stringify(plan, null, 2)}\n`;

@@ -1,0 +1,165 @@
+import { existsSync, lstatSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseBytes } from '../../support/bytes.ts';
+import { UsageError } from '../../errors.ts';
+import { readPlan } from '../../plan/files.ts';
+import { formatCount, startOf } from '../../report/format.ts';
+import { readNightPlans } from '../campaign/night-plan.ts';
+import { regressionOf } from '../../report/trend/regression.ts';
+import { isFolderName, type TrendLine } from '../../report/trend/trend.ts';
+import type { NightRecord } from '../campaign/night-record.ts';
+
+const DAY_MS = 86_400_000;
+
+/** The limits of `--keep`. A folder is removed if it exceeds any of them. */
+export interface Limits {
+  readonly runs?: number;
+  readonly days?: number;
+  readonly bytes?: number;
+}
+
+/** Parse `20`, `30d`, `5GB`, or several of them with commas. Throws a {@link UsageError} for anything else. */
+export function parseKeep(text: string): Limits {
+  const limits: Record<string, number> = {};
+  for (const part of text.split(',')) {
+    const [, number, days] = /^(\d{1,7})(d?)$/.exec(part) ?? [];
+    const name = number === undefined ? 'bytes' : days ? 'days' : 'runs';
+    const value = number === undefined ? parseBytes(part) : Number(number);
+    if (value === undefined || name in limits)
+      throw new UsageError(
+        `--keep ${text}: should be a number of runs, of days or of bytes, each at most once`,
+        {
+          hint: 'Examples: 20, 30d, 5GB, or 200,30d,5GB.',
+        },
+      );
+    limits[name] = value;
+  }
+  return limits;
+}
+
+/** Removes the folders of runs beyond the limits, oldest first. Their lines in `trend.jsonl` remain. */
+export class KeptRuns {
+  readonly #record: NightRecord;
+  readonly #limits: Limits;
+  readonly #print: (line: string) => void;
+  /** The bytes of each run that has ended. */
+  readonly #sizes = new Map<string, number>();
+  readonly #printed = new Set<string>();
+
+  constructor(record: NightRecord, limits: Limits, print: (line: string) => void) {
+    this.#record = record;
+    this.#limits = limits;
+    this.#print = print;
+  }
+
+  /** @param ended the runs of this night whose processes have ended. */
+  async makeRoom(ended: ReadonlySet<string>, now: number = Date.now()): Promise<void> {
+    const { results, plan } = this.#record;
+    const { runs: most = Infinity, days = Infinity, bytes = Infinity } = this.#limits;
+    // Only nights that run at the same time have a plan.
+    const nights = new Set((await readNightPlans(results)).map(({ night }) => night));
+    const lines = this.#record.read();
+    const folders = new Set(
+      readdirSync(results, { withFileTypes: true }).flatMap((one) => (one.isDirectory() ? one.name : [])),
+    );
+    const has = (run: string, file: string): boolean => existsSync(join(results, run, file));
+    const ageOf = (run: string): number => now - Date.parse(startOf(run) ?? '');
+    const isQuiet = (run: string): boolean =>
+      now - (lstatSync(join(results, run), { throwIfNoEntry: false })?.mtimeMs ?? now) > DAY_MS;
+    // A run writes its report last. Without one it is in progress, unless nothing has happened for a day.
+    const hasEnded = ({ run, night }: TrendLine): boolean =>
+      ended.has(run) ||
+      ((night === plan.night || !nights.has(night)) && (has(run, 'index.html') || isQuiet(run)));
+    const runs = lines.filter(
+      (line) =>
+        folders.has(line.run) && isFolderName(line.run) && has(line.run, 'plan.json') && hasEnded(line),
+    );
+    const needed = evidenceOf(
+      runs.filter(({ run }) => has(run, 'result.json')),
+      plan.night,
+      lines,
+    );
+    const sizeOf = (run: string): number => (bytes === Infinity ? 0 : this.#sizeOf(run));
+    let total = runs.reduce((sum, { run }) => sum + sizeOf(run), 0);
+    const others = runs.filter(({ run }) => !needed.has(run));
+    for (const [i, { run }] of others.entries())
+      if (others.length - i > most || ageOf(run) > days * DAY_MS || total > bytes)
+        total -= this.#remove(run) ? sizeOf(run) : 0;
+    if (total > bytes)
+      this.#printOnce(
+        'bytes',
+        `--keep: the runs that must stay take ${formatCount(Math.ceil(total / 1e6))} MB, more than the limit`,
+      );
+  }
+
+  #sizeOf(run: string): number {
+    if (!this.#sizes.has(run)) this.#sizes.set(run, bytesOf(join(this.#record.results, run)));
+    return this.#sizes.get(run) as number;
+  }
+
+  #remove(run: string): boolean {
+    const problem = removeRun(this.#record.results, run);
+    if (problem !== undefined) this.#printOnce(run, `--keep: ${problem}`);
+    return problem === undefined;
+  }
+
+  #printOnce(key: string, line: string): void {
+    if (!this.#printed.has(key)) this.#print(line);
+    this.#printed.add(key);
+  }
+}
+
+/** Remove the folder of a run. Returns a sentence with the reason if that fails. */
+export function removeRun(results: string, run: string): string | undefined {
+  const folder = join(results, run);
+  try {
+    // The name is from a file. `labrys merge` may have appended a number.
+    const named = readPlan(folder).run;
+    if (run !== named && run.replace(/-\d+$/, '') !== named)
+      throw new Error('its plan is that of another run');
+    // If this process is killed, the rest is no evidence any more, and the next night recognises and removes it.
+    const names = ['result.json', ...readdirSync(folder).filter((name) => name !== 'plan.json'), '.'];
+    for (const name of names) rmSync(join(folder, name), { recursive: true, force: true });
+    return undefined;
+  } catch (error) {
+    return `${folder} is not removed: ${(error as Error).message}`;
+  }
+}
+
+/**
+ * The runs that stay whatever the limits are: the first and the last of each signature, the two between which a test's last
+ * violation began, and the first of each result tonight that is not an expected pass, to which the night's reports link.
+ *
+ * @param runs those whose folders are complete, in order.
+ * @param lines also those without a folder.
+ */
+export function evidenceOf(runs: readonly TrendLine[], tonight: string, lines = runs): ReadonlySet<string> {
+  const kept = new Map<string, string>();
+  const keepFirst = (key: string, run: string): void => void kept.set(key, kept.get(key) ?? run);
+  for (const { run, night, test, bug, verdict, shrunk, signatures = [] } of runs) {
+    if (night === tonight && (verdict !== 'pass' || bug !== undefined))
+      keepFirst(`tonight ${test} ${verdict} ${signatures.join()} ${shrunk?.size}`, run);
+    if (verdict !== 'violation') continue;
+    // A seeded bug has the same signature as a real one, and must not take its place.
+    for (const signature of signatures.length > 0 ? signatures : [test]) {
+      keepFirst(`first ${bug} ${signature}`, run);
+      kept.set(`last ${bug} ${signature}`, run);
+    }
+  }
+  const failed = runs.filter(({ verdict, bug }) => verdict === 'violation' && bug === undefined);
+  const origins = [...new Map(failed.map((line) => [line.test, line])).values()].flatMap(
+    (line) => regressionOf(lines, line) ?? [],
+  );
+  return new Set([...kept.values(), ...origins.flatMap((one) => [one.passed.run, one.failed.run])]);
+}
+
+/** The room that a file or folder takes on the disk. Links are not followed, and what cannot be read counts as nothing. */
+function bytesOf(path: string): number {
+  try {
+    const about = lstatSync(path);
+    const inside = about.isDirectory() ? readdirSync(path) : [];
+    return inside.reduce((sum, name) => sum + bytesOf(join(path, name)), about.blocks * 512);
+  } catch {
+    return 0;
+  }
+}

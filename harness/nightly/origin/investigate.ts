@@ -1,0 +1,127 @@
+import { cpSync, existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { printDuration } from '../../plan/parse.ts';
+import { registerRun } from '../../provision/run-registry.ts';
+import { isSameSimulation } from '../../report/compare/code.ts';
+import { firstDifference } from './first-difference.ts';
+import { formatCount, formatName, plural } from '../../report/format.ts';
+import { hashOf, rangeOf, SHRUNK, type Regression } from '../../report/trend/regression.ts';
+import { isFolderName, type TrendLine } from '../../report/trend/trend.ts';
+import { readRun, readVerdict, type RunFiles } from '../../report/run-files.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
+import { git, projectOf } from '../../plan/commit.ts';
+import { isPath } from '../../plan/plugins.ts';
+import { labrys, runTest, type TestRequest } from '../run-test.ts';
+
+interface Investigation extends Pick<TestRequest, 'results' | 'interrupts'> {
+  /** A run of this night with a violation. */
+  readonly line: TrendLine;
+  readonly regression: Regression | undefined;
+  /** The time limit for shrinking. 0: do not shrink. */
+  readonly shrinkMs: number;
+}
+
+/** Fields for the run's line in the trend. */
+type Found = Pick<TrendLine, 'commits' | 'difference' | 'shrunk'>;
+
+const MOST_COMMITS = 10;
+
+/**
+ * Look for the origin of a violation: list the commits since its test passed. In the simulation, also compare the run with the
+ * same one before these commits, and shrink it. Yields each result when it is known, and omits what cannot be determined.
+ */
+export async function* investigate(request: Investigation): AsyncGenerator<Found> {
+  const { results, line, regression, interrupts, shrinkMs } = request;
+  const { plan } = await readVerdict(join(results, line.run));
+  const range = regression && rangeOf(regression);
+  const log = range && git(projectOf(plan.system), 'log', '--format=%h %s (%an)', range, '--');
+  if (log) {
+    const all = log.split('\n').map((commit) => formatName(commit, 120));
+    const more = all.length > MOST_COMMITS ? [`and ${formatCount(all.length - MOST_COMMITS)} more`] : [];
+    yield { commits: [...all.slice(0, MOST_COMMITS), ...more] };
+  }
+  if (plan.runtime !== 'sim') return;
+  await using scratch = await registerRun({ run: 'labrys-nightly', folders: [] });
+  const difference =
+    regression && (await compare(request, regression.passed, scratch.folder).catch(() => undefined));
+  if (difference !== undefined) yield { difference };
+  if (shrinkMs > 0 && !interrupts.stop.aborted) yield await shrink(request, scratch.folder);
+}
+
+/** Compare a run with one of the same plan on the code that passed. */
+async function compare(
+  request: Investigation,
+  passed: TrendLine,
+  scratch: string,
+): Promise<string | undefined> {
+  const { results, line } = request;
+  const now = await readRun(join(results, line.run));
+  const kept = isFolderName(passed.run)
+    ? await readVerdict(join(results, passed.run)).catch(() => undefined)
+    : undefined;
+  const isKept = kept !== undefined && isSameSimulation(kept.plan, now.plan);
+  if (!isKept && passed.commit === line.commit) return undefined;
+  const before = isKept
+    ? await readRun(join(results, passed.run))
+    : await runAt(hashOf(passed), now, request, scratch);
+  if (before?.history === undefined || before.result.verdict === 'could-not-run') return undefined;
+  const outcome = { pass: 'passes', undecided: 'is undecided', violation: 'shows a violation, too' }[
+    before.result.verdict
+  ];
+  const code = isKept ? `In run ${passed.run}` : `At commit ${hashOf(passed)}`;
+  const events = firstDifference(before, now, ['before', 'now']) ?? 'All events are the same.';
+  return `${code} it ${outcome}. ${events}`;
+}
+
+/**
+ * Repeat a simulated run with the system's files of an earlier commit, and the packages that are installed now. `undefined` if
+ * the repository does not have the commit, or if the system does not run from a checkout alone.
+ */
+async function runAt(
+  commit: string | undefined,
+  { plan }: RunFiles,
+  { interrupts }: Investigation,
+  scratch: string,
+): Promise<RunFiles | undefined> {
+  const top = git(projectOf(plan.system), 'rev-parse', '--show-toplevel');
+  if (commit === undefined || top === undefined || !isPath(plan.system)) return undefined;
+  // The commit's name is from a file. Only code that has become part of this branch may be executed.
+  if (git(top, 'merge-base', '--is-ancestor', commit, 'HEAD') === undefined) return undefined;
+  const [tree, results] = [join(scratch, 'tree'), join(scratch, 'before')];
+  git(top, 'clone', '--quiet', '--shared', '--no-checkout', '.', tree);
+  if (git(tree, 'checkout', '--quiet', commit) === undefined) return undefined;
+  const system = relative(top, realpathSync(plan.system));
+  if (system.startsWith('..') || !existsSync(join(tree, system))) return undefined;
+  for (let folder = system; folder !== '.';) {
+    folder = dirname(folder);
+    const packages = join(folder, 'node_modules');
+    if (existsSync(join(top, packages)) && !existsSync(join(tree, packages)))
+      symlinkSync(join(top, packages), join(tree, packages));
+  }
+  mkdirSync(results);
+  const words = [join(tree, system), ...argumentsOf(plan.reproduce).slice(4)];
+  const ended = await runTest({ words, seed: plan.seed, results, interrupts });
+  return ended.verdict === undefined || interrupts.stop.aborted
+    ? undefined
+    : readRun(join(results, ended.run));
+}
+
+/** The smallest run is kept in the folder of the original one, so that both are copied and removed together. */
+async function shrink(
+  { results, line, interrupts, shrinkMs }: Investigation,
+  scratch: string,
+): Promise<Found> {
+  const [folder, small] = [join(results, line.run), join(scratch, SHRUNK)];
+  const options = ['--budget', printDuration(shrinkMs), '--results', small, '--json', '--quiet'];
+  const { result } = await labrys({ interrupts }, ['shrink', folder, ...options]);
+  if (result?.verdict !== 'violation') return {};
+  try {
+    cpSync(join(small, result.run), join(folder, SHRUNK), { recursive: true });
+  } catch {
+    // The disk is full. The command still repeats the small run.
+    rmSync(join(folder, SHRUNK), { recursive: true, force: true });
+  }
+  const { plan } = await readVerdict(join(small, result.run));
+  const size = `${plural(plan.faults.length, 'fault')} and ${plural(result.metrics.operations, 'operation')}`;
+  return { shrunk: { size, sentence: result.sentence, reproduce: plan.reproduce } };
+}

@@ -1,0 +1,110 @@
+import { html, type Html } from '../../report/html.ts';
+import type { Tone } from '../../report/headline.ts';
+import { colour } from '../../report/palette.ts';
+import { scroll } from '../../report/sections/scroll.ts';
+import { element, picture, px } from '../../report/svg.ts';
+import { formatCount, plural, formatDuration } from '../../report/format.ts';
+import { linkTo, reportOf, rowOf } from './link.ts';
+import { NIGHTS } from '../keep/old-lines.ts';
+import type { Campaign, Night, Test } from '../campaign/campaign.ts';
+import { changeLabel, detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';
+import { nightLabel } from '../../report/trend/trend.ts';
+
+/** All tests, with a square for each night: green for the expected result, otherwise coloured and with a symbol. */
+export function allTests({ tests, nights }: Campaign, folders: ReadonlySet<string>): Html | '' {
+  const latest = nights.slice(-NIGHTS);
+  // Those that have not run for longer are no longer in the list of tests.
+  const shown = tests.filter((test) => latest.includes((test.nights.at(-1) as Night).night));
+  if (shown.length === 0) return '';
+  return html`<section class="card" id="tests">
+    <h2>
+      Tests
+      <small>${plural(shown.length, 'test')} · each square opens a night, the newest at the right</small>
+    </h2>
+    ${scroll(
+      'Tests',
+      html`<table class="tbl broad stack">
+        <thead>
+          <tr>
+            <th>Test</th>
+            <th>Tonight</th>
+            <th>${plural(latest.length, 'night')}</th>
+            <th class="num">Operations</th>
+            <th class="num">ops/s</th>
+            <th class="num">p99 latency</th>
+          </tr>
+        </thead>
+        <tbody>
+          ${shown.map((test) => row(test, latest, folders))}
+        </tbody>
+      </table>`,
+    )}
+  </section>`;
+}
+
+function row(test: Test, nights: readonly string[], folders: ReadonlySet<string>): Html {
+  const last = test.nights.at(-1) as Night;
+  const { worst } = last;
+  const { tone, label } = tonightLabel(test, nights);
+  const latencies = test.nights.slice(-NIGHTS).map((night) => night.worst.p99Ms);
+  return html`<tr ${filterData(worst, last.outcome)}>
+    <td>
+      ${linkTo(worst, folders, html`<b>${subjectOf(worst)}</b>`)}<br /><small class="quiet"
+        >${detailOf(worst)}</small
+      >
+    </td>
+    <td><span class="pill ${tone}">${label}</span></td>
+    <td>${squares(test, nights, folders)}</td>
+    <td class="num">${formatCount(worst.operations)}</td>
+    <td class="num">${formatCount(worst.operationsPerSecond)}</td>
+    <td class="num">
+      ${latencies.length > 1 && sparkline(latencies, `p99 latency by night, last ${formatDuration(worst.p99Ms / 1000)}`)}
+      ${formatDuration(worst.p99Ms / 1000)}
+    </td>
+  </tr>`;
+}
+
+/** The result of the last night, or when the test ran last. */
+function tonightLabel(
+  test: Test,
+  nights: readonly string[],
+): { readonly tone: Tone | ''; readonly label: string } {
+  const last = test.nights.at(-1) as Night;
+  const ago = nights.length - 1 - nights.indexOf(last.night);
+  if (ago > 0) return { tone: '', label: `last run ${plural(ago, 'night')} ago` };
+  return changeLabel(test) ?? outcomeLabels[last.outcome];
+}
+
+function squares(test: Test, nights: readonly string[], folders: ReadonlySet<string>): Html {
+  const byName = new Map(test.nights.map((night) => [night.night, night]));
+  return html`<div class="squares">${nights.map((name) => square(byName.get(name), folders))}</div>`;
+}
+
+/** A link to the report of the run that decides the night, or to its row among the runs if its folder is gone. */
+function square(night: Night | undefined, folders: ReadonlySet<string>): Html {
+  if (night === undefined) return html`<i></i>`;
+  const { glyph, tone, label } = outcomeLabels[night.outcome];
+  const href = reportOf(night.worst, folders) ?? `#${rowOf(night.worst)}`;
+  const title = `${nightLabel(night.night)}: ${label}`;
+  // The title would not be the name of a link that has text.
+  return tone === 'good'
+    ? html`<a href="${href}" title="${title}"></a>`
+    : html`<a href="${href}" title="${title}" aria-label="${title}" class="${tone}">${glyph}</a>`;
+}
+
+/** A line chart from 0 to the largest value, with a dot at the last. */
+function sparkline(values: readonly number[], label: string): Html {
+  const [width, height] = [84, 18];
+  const largest = Math.max(...values, Number.MIN_VALUE);
+  const x = (i: number) => 2 + (i / (values.length - 1)) * (width - 6);
+  const y = (value: number) => height - 3 - (value / largest) * (height - 8);
+  const d = values.map((value, i) => `${i === 0 ? 'M' : 'L'}${px(x(i))} ${px(y(value))}`).join('');
+  const last = { cx: x(values.length - 1), cy: y(values.at(-1) as number) };
+  return picture(
+    width,
+    height,
+    label,
+    element('path', { d, fill: 'none', stroke: colour('muted'), 'stroke-width': 1.6 }),
+    element('circle', { ...last, r: 2.6, fill: colour('accent') }),
+  );
+}

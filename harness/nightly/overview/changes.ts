@@ -1,0 +1,56 @@
+import { html, type Html } from '../../report/html.ts';
+import { scroll } from '../../report/sections/scroll.ts';
+import { formatName } from '../../report/format.ts';
+import type { Campaign, Night, Test } from '../campaign/campaign.ts';
+import { changeLabel, detailOf, subjectOf } from '../reports/labels.ts';
+import { linkTo } from './link.ts';
+import { SHRUNK } from '../../report/trend/regression.ts';
+import { isFolderName, nightLabel, type TrendLine } from '../../report/trend/trend.ts';
+import { noteOf, sentenceOf } from '../reports/sentences.ts';
+
+/** The tests whose result changed since the last night, and those that still fail. */
+export function changes(campaign: Campaign, folders: ReadonlySet<string>): Html | '' {
+  const { tests, nights, known } = campaign;
+  const changed = tests.filter(({ change }) => change !== undefined);
+  const previous = nights.at(-2);
+  const notes = known.flatMap((status) => noteOf(status) ?? []);
+  if (changed.length + notes.length === 0) return '';
+  return html`<section class="card" id="changed">
+    <h2>${previous === undefined ? 'Unexpected results' : html`Changes since ${nightLabel(previous)}`}</h2>
+    ${scroll(
+      'Changes',
+      html`<table class="tbl broad stack">
+        <tbody>
+          ${notes.map(
+            ({ label, tone, text }) =>
+              html`<tr>
+                <td><span class="pill ${tone}">${label}</span></td>
+                <td colspan="3">${formatName(text, 400)}</td>
+              </tr>`,
+          )}
+          ${changed.map((test) => row(test, campaign, folders))}
+        </tbody>
+      </table>`,
+    )}
+  </section>`;
+}
+
+function row(test: Test, campaign: Campaign, folders: ReadonlySet<string>): Html {
+  const { worst } = test.nights.at(-1) as Night;
+  const { label, tone } = changeLabel(test) ?? { label: '', tone: 'good' };
+  return html`<tr>
+    <td><span class="pill ${tone}">${label}</span></td>
+    <td>
+      ${linkTo(worst, folders, html`<b>${subjectOf(worst)}</b>`)}
+      <small class="quiet">${detailOf(worst)}</small>
+    </td>
+    <td>${formatName(sentenceOf(test, campaign), 400)}${smallRun(worst, folders)}</td>
+    <td class="mono right">seed ${String(worst.seed)}</td>
+  </tr>`;
+}
+
+function smallRun({ run, shrunk }: TrendLine, folders: ReadonlySet<string>): Html | '' {
+  if (shrunk === undefined || !isFolderName(run) || !folders.has(run)) return '';
+  return html`<br /><a href="./${run}/${SHRUNK}/index.html">Shrunk to ${formatName(shrunk.size, 60)}</a>:
+    ${formatName(shrunk.sentence, 300)}`;
+}

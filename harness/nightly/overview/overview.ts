@@ -1,0 +1,137 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { html, type Html } from '../../report/html.ts';
+import { allTests } from './all-tests.ts';
+import { changes } from './changes.ts';
+import { readNightPlans } from '../campaign/night-plan.ts';
+import { lastNightOf, type Campaign } from '../campaign/campaign.ts';
+import { runList } from './run-list.ts';
+import { headlineOf, nightSummary } from './summary.ts';
+import { nightLabel, readTrend, trendLine, type TrendLine } from '../../report/trend/trend.ts';
+import { writeFromTrend } from '../reports/write-from-trend.ts';
+import { readVerdict } from '../../report/run-files.ts';
+import { brand, themeChoice } from '../../report/sections/header.ts';
+import { progressLinks } from '../serve/progress-links.ts';
+import type { RunInProgress } from '../serve/runs-in-progress.ts';
+import { renderDocument } from '../../report/document.ts';
+import { moveOldLines } from '../keep/old-lines.ts';
+import { writeFailure } from '../../errors.ts';
+
+const scripts = [
+  new URL('./filter.js', import.meta.url),
+  new URL('./squares.js', import.meta.url),
+  new URL('./select-runs.js', import.meta.url),
+];
+/** Each script is wrapped in a block, so that their names do not conflict. */
+const resultsScript: string = scripts.map((url) => `{\n${readFileSync(url, 'utf8')}}\n`).join('');
+
+/**
+ * Writes `index.html` of a results folder: the last night's summary and changes, every test over the nights, and the runs.
+ * Returns the page's path. Invalid files are skipped and listed. `trend.jsonl` has the runs whose folders were
+ * deleted.
+ */
+export function renderResults(results: string): Promise<string> {
+  return writeFromTrend(results, 'index.html', () => resultsPage(results));
+}
+
+/**
+ * For commands that have added runs to a results folder: moves old lines out of the trend, and writes the overview. A failure is
+ * printed, because it affects no verdict.
+ */
+export async function updateOverview(results: string, print: (line: string) => void): Promise<void> {
+  moveOldLines(results);
+  await renderResults(results).catch((error: unknown) =>
+    print(`${join(results, 'index.html')} cannot be written: ${writeFailure(error)}`),
+  );
+}
+
+/** The HTML document that {@link renderResults} writes. With runs in progress, it links to them and reloads itself. */
+export async function resultsPage(
+  results: string,
+  inProgress: readonly RunInProgress[] = [],
+): Promise<string> {
+  const problems: string[] = [];
+  const onProblem = (problem: string): void => void problems.push(problem);
+  const plans = await readNightPlans(results);
+  const trend = readTrend(results, onProblem);
+  // A run in progress has no verdict yet, and a killed one never gets one.
+  const folders = new Set(
+    (await readdir(results, { withFileTypes: true }))
+      .filter((entry) => entry.isDirectory() && existsSync(join(results, entry.name, 'result.json')))
+      .map(({ name }) => name),
+  );
+  const listed = new Set(trend.map(({ run }) => run));
+  const unlisted = await linesOf(
+    results,
+    [...folders].filter((name) => !listed.has(name)),
+    onProblem,
+  );
+  const lines = [...unlisted, ...trend];
+  return pageOf(lines, folders, lastNightOf(lines, plans), inProgress, problems);
+}
+
+/** The lines that the trend would have for these folders, oldest first. */
+async function linesOf(
+  results: string,
+  folders: readonly string[],
+  onProblem: (problem: string) => void,
+): Promise<readonly TrendLine[]> {
+  const runs = await Promise.all(
+    folders.map(async (folder) => {
+      const verdict = await readVerdict(join(results, folder)).catch((error: Error) =>
+        onProblem(error.message),
+      );
+      return verdict ? [{ folder, ...verdict }] : [];
+    }),
+  );
+  return runs
+    .flat()
+    .toSorted((a, b) => (a.plan.run < b.plan.run ? -1 : 1))
+    .map(({ folder, plan, result }) => ({ ...trendLine(plan, result), run: folder }));
+}
+
+function pageOf(
+  lines: readonly TrendLine[],
+  folders: ReadonlySet<string>,
+  campaign: Campaign,
+  inProgress: readonly RunInProgress[],
+  problems: readonly string[],
+): string {
+  const { text, tone } = headlineOf(campaign);
+  const sections = [
+    ['tonight', 'Tonight'],
+    ['tests', 'Tests'],
+    ['runs', 'Runs'],
+  ] as const;
+  return renderDocument(
+    {
+      title: `Labrys: ${text}`,
+      description: text,
+      verdict: ({ good: 'pass', bad: 'violation', warn: 'undecided' } as const)[tone],
+      script: resultsScript,
+      ...(inProgress.length > 0 && { reloadSeconds: 5 }),
+    },
+    html`<header class="top">
+        ${brand}<span class="crumb">results<i>/</i>${nightLabel(campaign.nights.at(-1) ?? 'no runs')}</span>
+        <nav aria-label="This page">${sections.map(([id, name]) => html`<a href="#${id}">${name}</a>`)}</nav>
+        ${themeChoice}
+      </header>
+      <main class="wrap">
+        ${progressLinks(inProgress)} ${nightSummary(campaign)} ${changes(campaign, folders)}
+        ${allTests(campaign, folders)} ${lines.length > 0 && runList(lines, campaign, folders)}
+        ${invalidFiles(problems)}
+      </main>`,
+  );
+}
+
+/** Files that were edited or are incomplete, so that their runs are missing on the page. */
+function invalidFiles(problems: readonly string[]): Html | false {
+  return (
+    problems.length > 0 &&
+    html`<section class="card" id="invalid">
+      <h2>Ignored <small>these files are invalid; all others are shown</small></h2>
+      ${problems.toSorted().map((problem) => html`<p class="mono">${problem}</p>`)}
+    </section>`
+  );
+}

@@ -1,0 +1,106 @@
+import { formatCount, formatName, plural, startOf } from '../../report/format.ts';
+import { html, type Html } from '../../report/html.ts';
+import { scroll } from '../../report/sections/scroll.ts';
+import { NO_PROOF } from '../../report/verdict-sentence.ts';
+import { detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';
+import { linkTo, reportOf, rowOf } from './link.ts';
+import { outcomeOf, type Campaign, type Night, type Outcome } from '../campaign/campaign.ts';
+import { NIGHTS, RECENT_LINES } from '../keep/old-lines.ts';
+import { reproduceOf } from '../../report/trend/regression.ts';
+import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
+
+interface Listed {
+  readonly line: TrendLine;
+  readonly outcome: Outcome;
+}
+
+/** The order of the runs of one day. */
+const ORDER: readonly Outcome[] = [
+  'violation',
+  'missed',
+  'could-not-run',
+  'undecided',
+  'known',
+  'found',
+  'pass',
+];
+
+/**
+ * The runs by day, newest first, and those of a day with unexpected results first. Of more than {@link RECENT_LINES} runs, the older
+ * ones are listed only if they have a folder or a square leads to them.
+ */
+export function runList(lines: readonly TrendLine[], campaign: Campaign, folders: ReadonlySet<string>): Html {
+  const nights = campaign.tests.flatMap((test) => test.nights);
+  const latest = new Set(campaign.nights.slice(-NIGHTS));
+  const linked = new Set(nights.filter(({ night }) => latest.has(night)).map(({ worst }) => worst.run));
+  // These lines know whether the last night accepts a violation.
+  const ofNights = new Map(
+    nights.flatMap((night) => night.runs.map((line) => [line.run, listed(line, night)] as const)),
+  );
+  const day = ({ line }: Listed): string => line.night.slice(0, 10);
+  const runs = lines
+    .filter(({ run }, i) => i >= lines.length - RECENT_LINES || folders.has(run) || linked.has(run))
+    .map((line) => ofNights.get(line.run) ?? listed(line))
+    .toReversed()
+    .toSorted((a, b) =>
+      day(a) === day(b) ? ORDER.indexOf(a.outcome) - ORDER.indexOf(b.outcome) : day(a) < day(b) ? 1 : -1,
+    );
+  return html`<section class="card" id="runs">
+    <h2>
+      Runs
+      <small>${plural(runs.length, 'run')} · the newest day first, with its unexpected results on top</small>
+    </h2>
+    ${scroll(
+      'Runs',
+      html`<table class="tbl broad stack">
+        <thead>
+          <tr>
+            <th>Verdict</th>
+            <th>Test</th>
+            <th>Result</th>
+            <th class="num">Operations</th>
+            <th class="num">Seed</th>
+            <th class="num">Began</th>
+          </tr>
+        </thead>
+        <tbody>
+          ${runs.map((run) => row(run, folders))}
+        </tbody>
+      </table>`,
+    )}
+    <p class="empty">Old runs without a folder are not listed. trend.jsonl and trend-old.jsonl have them.</p>
+  </section>`;
+}
+
+/** A run with a seeded bug has missed it only if no other seed of its night has found it. */
+function listed(line: TrendLine, night?: Night): Listed {
+  const isMiss = line.verdict !== 'violation' && night?.outcome === 'found';
+  return { line, outcome: isMiss ? line.verdict : outcomeOf(line) };
+}
+
+function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
+  const { glyph, tone, label } = outcomeLabels[outcome];
+  const { run, signatures = [] } = line;
+  const hasReport = reportOf(line, folders) !== undefined;
+  const cells = [
+    html`<td><span class="${tone}">${glyph} ${label}</span></td>`,
+    html`<td>${linkTo(line, folders, subjectOf(line))} <small>${detailOf(line)}</small></td>`,
+    html`<td>
+      ${[
+        formatName(line.sentence.replace(NO_PROOF, '').trim(), 240),
+        signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
+        !hasReport && html`<small>No report here. To repeat it:</small><code>${reproduceOf(line)}</code>`,
+      ]}
+    </td>`,
+    html`<td class="num">${formatCount(line.operations)}</td>`,
+    html`<td class="num">${line.seed}</td>`,
+    html`<td class="num" data-label="began">
+      ${nightLabel(startOf(run) === undefined ? line.night : run)}
+    </td>`,
+  ];
+  const night = html`data-night="${nightLabel(line.night)}"`;
+  const attributes = [html`id="${rowOf(line)}" `, filterData(line, outcome), ' ', night];
+  return html`<tr ${attributes} ${hasReport && html`data-run="${run}"`}>
+    ${cells}
+  </tr>`;
+}

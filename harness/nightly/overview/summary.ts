@@ -1,0 +1,119 @@
+import type { Tone } from '../../report/headline.ts';
+import { html, type Html } from '../../report/html.ts';
+import { formatCount, formatName, plural } from '../../report/format.ts';
+import {
+  isFresh,
+  ranLast,
+  type Campaign,
+  type Night,
+  type Outcome,
+  type Test,
+} from '../campaign/campaign.ts';
+import { subjectOf } from '../reports/labels.ts';
+
+/** The headline of the last night, and the number of tests with each result. */
+export function nightSummary(campaign: Campaign): Html {
+  const { text, tone, detail } = headlineOf(campaign);
+  const nights = lastNights(campaign);
+  const total = (outcome: Outcome) => nights.filter((night) => night.outcome === outcome).length;
+  // A shard may have been killed.
+  const notRun = total('could-not-run') + campaign.missing.length;
+  const seededBugs = total('found') + total('missed');
+  const figures: readonly (readonly [figure: string, label: string, tone: Tone | ''])[] = [
+    [formatCount(total('violation')), 'violations', total('violation') > 0 ? 'bad' : ''],
+    [formatCount(total('undecided')), 'undecided', total('undecided') > 0 ? 'warn' : ''],
+    [formatCount(notRun), 'did not run', notRun > 0 ? 'warn' : ''],
+    ...(total('known') > 0 ? [[formatCount(total('known')), 'known', 'warn'] as const] : []),
+    [formatCount(total('pass')), 'passed', total('pass') > 0 ? 'good' : ''],
+    ...(seededBugs === 0
+      ? []
+      : [
+          [
+            `${total('found')}/${seededBugs}`,
+            'seeded bugs found',
+            total('missed') > 0 ? 'bad' : 'good',
+          ] as const,
+        ]),
+  ];
+  return html`<section class="card tonight ${tone}" id="tonight">
+    <div>
+      <h1>${text}</h1>
+      ${detail !== undefined && html`<p class="quiet">${detail}</p>`}
+    </div>
+    <dl class="figures">
+      ${figures.map(
+        ([figure, label, colour]) =>
+          html`<div>
+            <dt>${label}</dt>
+            <dd class="${colour}">${figure}</dd>
+          </div>`,
+      )}
+    </dl>
+  </section>`;
+}
+
+interface Headline {
+  readonly text: string;
+  readonly tone: Tone;
+  /** The sentence of the first violation, or a hint. */
+  readonly detail?: string;
+}
+
+/** The end of the headline if nothing needs attention. */
+export const EXPECTED = 'had the expected result';
+
+/** One sentence about the most urgent change of the last night. */
+export function headlineOf(campaign: Campaign): Headline {
+  const { tests, known, missing } = campaign;
+  const changed = (kind: string) => tests.filter(({ change }) => change?.kind === kind);
+  const [fresh, missed, still] = [
+    tests.filter(({ change }) => isFresh(change)),
+    changed('missed'),
+    changed('still'),
+  ];
+  const counts = ['new', 'returned'].flatMap((kind) =>
+    changed(kind).length === 0 ? [] : [plural(changed(kind).length, `${kind} violation`)],
+  );
+  if (fresh.length > 0) return failure(counts.join(', '), fresh);
+  if (missed.length > 0) return failure(`${plural(missed.length, 'seeded bug')} missed`, missed);
+  const repaired = known.filter(({ state }) => state === 'fixed');
+  if (repaired.length > 0)
+    return {
+      text: `${plural(repaired.length, 'known violation')} fixed: remove ${repaired.length === 1 ? 'its entry' : 'their entries'}`,
+      tone: 'bad',
+      detail: repaired.map(({ entry }) => formatName(entry.signature, 200)).join('; '),
+    };
+  if (still.length > 0)
+    return failure(`No new violation, ${plural(still.length, 'unfixed violation')}`, still);
+  const ran = lastNights(campaign).length + missing.length;
+  if (ran === 0) return { text: 'No runs yet', tone: 'warn', detail: '“labrys test” starts one.' };
+  const undecided = changed('undecided').length + changed('could-not-run').length + missing.length;
+  if (undecided > 0)
+    return {
+      text: `No violation, but ${formatCount(undecided)} of ${plural(ran, 'test')} ${undecided === 1 ? 'has' : 'have'} no verdict`,
+      tone: 'warn',
+    };
+  const accepted = changed('known').length;
+  if (accepted > 0) return { text: `No new violation, ${plural(accepted, 'known violation')}`, tone: 'good' };
+  const good = Object.entries({ fixed: 'fixed', 'not seen': 'not seen, but not yet fixed' })
+    .filter(([kind]) => changed(kind).length > 0)
+    .map(
+      ([kind, what]) =>
+        `${failure(`${plural(changed(kind).length, 'violation')} ${what}`, changed(kind)).text}. `,
+    )
+    .join('');
+  return {
+    text: `${good}${ran === 1 ? `The only test ${EXPECTED}` : `All ${formatCount(ran)} tests ${EXPECTED}`}`,
+    tone: 'good',
+  };
+}
+
+/** Names the test if there is only one. */
+function failure(text: string, tests: readonly Test[]): Headline {
+  const { worst } = (tests[0] as Test).nights.at(-1) as Night;
+  const subject = tests.length === 1 ? `: ${subjectOf(worst)}` : '';
+  return { text: `${text}${subject}`, tone: 'bad', detail: formatName(worst.sentence, 300) };
+}
+
+const lastNights = (campaign: Campaign): readonly Night[] =>
+  ranLast(campaign).map(({ nights }) => nights.at(-1) as Night);

@@ -1,0 +1,90 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { attachment, caseName, caseOfRun, type TestCase } from '../../report/junit.ts';
+import { readVerdict } from '../../report/run-files.ts';
+import { systemName } from '../../report/format.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
+import { ranLast, type Campaign, type Night, type Test } from '../campaign/campaign.ts';
+import { reproduceOf } from '../../report/trend/regression.ts';
+import { noteOf, sentenceOf } from './sentences.ts';
+
+/**
+ * The tests of the last night as test cases, one for each test, whatever its number of seeds. Tests that were planned and have
+ * not run are errors.
+ */
+export async function casesOfNight(results: string, campaign: Campaign): Promise<readonly TestCase[]> {
+  const cases = await Promise.all(ranLast(campaign).map((test) => caseOf(results, test, campaign)));
+  const fixed = campaign.known.filter(({ state }) => state === 'fixed');
+  return [
+    ...cases,
+    ...campaign.missing.map((test) => notRun(test, campaign)),
+    ...fixed.map((status): TestCase => {
+      const message = noteOf(status)?.text ?? '';
+      return {
+        system: 'known violations',
+        name: status.entry.signature,
+        seconds: 0,
+        problem: { element: 'failure', type: 'fixed', message },
+      };
+    }),
+  ];
+}
+
+function notRun(test: string, { tests }: Campaign): TestCase {
+  const message = 'The night ended before this test had run.';
+  const earlier = tests.find((one) => one.test === test)?.nights.at(-1)?.worst.system;
+  return {
+    system: systemName(earlier ?? argumentsOf(caseName(test))[0] ?? ''),
+    name: caseName(test),
+    seconds: 0,
+    problem: { element: 'error', type: 'not-run', message },
+  };
+}
+
+async function caseOf(results: string, test: Test, campaign: Campaign): Promise<TestCase> {
+  const { worst, outcome, runs } = test.nights.at(-1) as Night;
+  const { signatures = [], replays } = worst;
+  const sentence = sentenceOf(test, campaign);
+  const common = {
+    system: systemName(worst.system),
+    name: caseName(test.test),
+    seconds: runs.reduce((sum, { seconds }) => sum + seconds, 0),
+    run: worst.run,
+    properties: {
+      verdict: worst.verdict,
+      seed: worst.seed,
+      operations: worst.operations,
+      reproduce: reproduceOf(worst),
+      commit: worst.commit,
+      version: worst.version,
+      signature: signatures.join('; ') || undefined,
+      replays: replays && `${replays.violations} of ${replays.of}`,
+    },
+    ...(existsSync(join(results, worst.run)) && {
+      report: attachment(join(results, worst.run, 'index.html')),
+    }),
+  };
+  switch (outcome) {
+    case 'pass':
+    case 'found':
+      return common;
+    case 'missed': {
+      const message = `the seeded bug ${worst.bug ?? ''} was not found`;
+      return { ...common, problem: { element: 'failure', type: 'missed', message, details: worst.sentence } };
+    }
+    case 'known':
+      return { ...common, problem: { element: 'skipped', type: 'known', message: sentence } };
+    case 'violation':
+    case 'undecided':
+    case 'could-not-run': {
+      const folder = join(results, worst.run);
+      const run = await readVerdict(folder).catch(() => undefined);
+      const element = outcome === 'violation' ? 'failure' : 'error';
+      const problem = run && caseOfRun(run, folder).problem;
+      return {
+        ...common,
+        problem: { element, type: outcome, ...problem, message: sentence },
+      };
+    }
+  }
+}

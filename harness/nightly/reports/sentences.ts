@@ -1,0 +1,76 @@
+import type { KnownViolation } from '../../config.ts';
+import type { Tone } from '../../report/headline.ts';
+import { NO_PROOF } from '../../report/verdict-sentence.ts';
+import type { KnownStatus } from '../campaign/known-violations.ts';
+import type { Campaign, Night, Test } from '../campaign/campaign.ts';
+import { sinceWhen } from '../../report/trend/since.ts';
+import { covers } from '../../report/trend/signature.ts';
+import { nightLabel, type Searched } from '../../report/trend/trend.ts';
+import { formatCount, formatDuration, plural } from '../../report/format.ts';
+
+/** A test's command line without `npx labrys test`. */
+export const shortName = (test: string): string => test.replace(/^npx labrys test /, '');
+
+/** `1,204 simulated tests, 6 h 4 min in all: 3 with a violation, 14 undecided.` */
+export function describeSearch({ tests, seconds, violations, undecided, failed }: Searched): string {
+  const outcomes = [
+    violations === 0 ? 'no violation' : `${formatCount(violations)} with a violation`,
+    ...(undecided > 0 ? [`${formatCount(undecided)} undecided`] : []),
+    ...(failed > 0 ? [`${formatCount(failed)} could not run`] : []),
+  ];
+  return `${plural(tests, 'simulated test')}, ${formatDuration(seconds)} in all: ${outcomes.join(', ')}.`;
+}
+
+/** What happened in a test's last night, in one or two sentences. */
+export function sentenceOf({ change, nights }: Test, { known }: Campaign): string {
+  const { worst, night, runs, searched } = nights.at(-1) as Night;
+  if (change?.kind === 'slower') return change.what;
+  if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
+  if (change?.kind === 'not seen')
+    return 'An earlier violation did not appear. It counts as fixed when its seed has passed more often.';
+  const sentence = worst.sentence.replace(NO_PROOF, '').trim();
+  const entries = known.flatMap(({ entry }) =>
+    worst.signatures?.some((signature) => covers(entry, signature)) ? [entry] : [],
+  );
+  if (change?.kind === 'known' && entries.length > 0)
+    return [...new Set(entries.map(reasonOf)), sentence].join(' ');
+  const violations = runs.filter(({ verdict }) => verdict === 'violation').length;
+  const since = sinceWhen(nights.map((each) => each.worst));
+  return [
+    sentence,
+    ...(since === undefined || change === undefined ? [] : [since]),
+    ...(worst.replays === undefined
+      ? []
+      : [`Repeated with the same seed, ${worst.replays.violations} of ${worst.replays.of} runs showed it.`]),
+    ...(searched
+      ? [describeSearch(searched)]
+      : violations > 0 && runs.length > 1
+        ? [`${violations} of ${runs.length} seeds showed a violation.`]
+        : []),
+    ...entries.map(({ until }) => `It was listed as known until ${until}.`),
+  ].join(' ');
+}
+
+const reasonOf = ({ reason, issue, until }: KnownViolation): string =>
+  `Known until ${until}: ${reason}${issue === undefined ? '' : ` (${issue})`}.`;
+
+/** A note on an entry of the known violations that is not needed, or no longer valid. */
+export function noteOf({
+  entry: { signature, until },
+  state,
+}: KnownStatus): { readonly label: string; readonly tone: Tone; readonly text: string } | undefined {
+  switch (state) {
+    case 'fixed':
+      return {
+        label: 'remove entry',
+        tone: 'bad',
+        text: `${signature} is fixed: the seed that had shown it passes each time. Remove it from \`known\` in the configuration.`,
+      };
+    case 'expired':
+      return { label: 'expired', tone: 'bad', text: `${signature} was known until ${until}.` };
+    case 'absent':
+      return { label: 'not seen', tone: 'warn', text: `${signature}, which is known, did not appear.` };
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,36 @@
+import { UsageError } from '../../errors.ts';
+
+export interface Shard {
+  readonly number: number;
+  readonly of: number;
+}
+
+/** Parse `2/4`. */
+export function parseShard(text: string): Shard {
+  const [, number = 0, of = 0] = (/^(\d{1,4})\/(\d{1,4})$/.exec(text) ?? []).map(Number);
+  if (number < 1 || number > of)
+    throw new UsageError(`--shard ${text}: should be the number of a part and the number of parts, like 2/4`);
+  return { number, of };
+}
+
+/**
+ * Divide tests into parts of similar duration: each one, the longest first, goes to the part that has the least to do. The
+ * result depends only on the arguments, so that parallel jobs with the same `trend.jsonl` agree.
+ *
+ * @returns the part of each test, from 1.
+ */
+export function assignShards(
+  tests: readonly string[],
+  secondsOf: (test: string) => number,
+  of: number,
+): ReadonlyMap<string, number> {
+  const load = Array.from({ length: of }, () => 0);
+  const sorted = tests.toSorted((a, b) => secondsOf(b) - secondsOf(a) || (a < b ? -1 : 1));
+  return new Map(
+    sorted.map((test) => {
+      const part = load.indexOf(Math.min(...load));
+      load[part]! += secondsOf(test);
+      return [test, part + 1];
+    }),
+  );
+}

@@ -1,0 +1,104 @@
+import { createReadStream, type ReadStream } from 'node:fs';
+import { open, realpath, stat } from 'node:fs/promises';
+import { basename, dirname, join, sep } from 'node:path';
+import { comparePage } from '../../report/compare/compare.ts';
+import { policyIn } from '../../report/document.ts';
+import { reportPage, reportPolicy } from '../../report/page.ts';
+import { resultsPage } from '../overview/overview.ts';
+import { readRun } from '../../report/run-files.ts';
+import { progressPage } from './progress-page.ts';
+import { runsInProgress } from './runs-in-progress.ts';
+
+/** An HTTP response. The default status is 200, the default type HTML. */
+export interface HttpResponse {
+  readonly status?: number;
+  readonly type?: string;
+  readonly location?: string;
+  /** The content security policy. Default: the one that the body contains, or else one that allows nothing. */
+  readonly policy?: string;
+  readonly body: string | ReadStream;
+}
+
+/** Every part of a path must match, so that no path leads out of the results folder. */
+const NAME = /^\w[\w.-]*$/;
+
+/**
+ * | path | response |
+ * |---|---|
+ * | `/` | all results |
+ * | `/<run>/` | the run's report, or its progress while it has no verdict |
+ * | `/<run>/<file>` | a file of the run's folder |
+ * | `/compare/<run>/<run>` | two runs side by side |
+ */
+export async function routes(results: string, url: string): Promise<HttpResponse> {
+  // Otherwise `new URL` would take the name after two slashes for a host.
+  const path = new URL(url.replace(/^\/+/, '/'), 'http://127.0.0.1').pathname;
+  const names = path.split('/').filter((part) => part !== '');
+  if (!names.every((part) => NAME.test(part))) return notFound(path);
+  const [first, second, third] = names;
+  if (first === undefined || path === '/index.html')
+    return { body: await resultsPage(results, await runsInProgress(results)) };
+  if (first === 'compare' && second !== undefined && third !== undefined)
+    return compared(results, second, third);
+  const folder = join(results, first);
+  if (names.length === 1) return file(results, folder, path);
+  if (names.length === 2 && second === 'index.html' && !(await exists(join(folder, 'result.json'))))
+    return (await exists(join(folder, 'plan.json'))) ? { body: await progressPage(folder) } : notFound(path);
+  return file(results, join(folder, ...names.slice(1)), path);
+}
+
+async function compared(results: string, a: string, b: string): Promise<HttpResponse> {
+  const [one, other] = await Promise.all([readRun(join(results, a)), readRun(join(results, b))]);
+  return { body: comparePage(one, other, [`/${a}/index.html`, `/${b}/index.html`]) };
+}
+
+/** For pages without a script, of any version. */
+const STYLE_ONLY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:";
+
+/**
+ * Only reports are served as HTML. All other files, such as the nodes' data, are served as plain text. A run may
+ * come from elsewhere, so the scripts in its report are not trusted: the policy allows only those of this
+ * version, and a report with others is rendered again.
+ */
+async function file(results: string, path: string, urlPath: string): Promise<HttpResponse> {
+  const [root, real] = await Promise.all([realpath(results), realpath(path).catch(() => undefined)]);
+  // A symbolic link in a node's data may lead out of the results folder.
+  if (real === undefined || !real.startsWith(root + sep)) return notFound(urlPath);
+  const stats = await stat(real);
+  if (stats.isDirectory())
+    return { status: 302, location: `${urlPath.replace(/\/*$/, '')}/index.html`, body: '' };
+  if (!stats.isFile()) return notFound(urlPath);
+  const isReport = /(^|\/)(index|compare-[\w.-]+)\.html$/.test(real) && !real.includes(`${sep}nodes${sep}`);
+  if (!isReport) return { type: 'text/plain; charset=utf-8', body: createReadStream(real) };
+  const folder = dirname(real);
+  if (basename(real) !== 'index.html' || !(await exists(join(folder, 'result.json'))))
+    return { policy: STYLE_ONLY, body: createReadStream(real) };
+  if (policyIn(await beginningOf(real)) === reportPolicy())
+    return { policy: reportPolicy(), body: createReadStream(real) };
+  return { body: reportPage(await readRun(folder)) };
+}
+
+async function beginningOf(path: string): Promise<string> {
+  const handle = await open(path);
+  try {
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(4096), 0, 4096, 0);
+    return buffer.toString('latin1', 0, bytesRead);
+  } finally {
+    await handle.close();
+  }
+}
+
+async function exists(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+function notFound(path: string): HttpResponse {
+  return {
+    status: 404,
+    type: 'text/plain; charset=utf-8',
+    body: `${JSON.stringify(path)} does not exist.\n`,
+  };
+}

@@ -1,0 +1,40 @@
+import { seeded } from '../../random.ts';
+import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
+import * as samples from '../../report/testing/runs.ts';
+
+const systems = ['raft', 'etcd', 'redis', 'zookeeper', 'gossip'];
+const workloads = ['register', 'set', 'list-append', 'lock'];
+
+/**
+ * The lines of consecutive nights, the last on 2026-12-20. Test 0 has a seeded bug. The violation of test 1 comes, goes and
+ * returns, that of test 2 is new in the last night, and test 3 is sometimes undecided. The others pass.
+ */
+export function madeNights(nights: number, tests: number): TrendLine[] {
+  const [passed, failed] = [samples.pass(), samples.staleRead()].map(({ plan, result }) =>
+    trendLine(plan, result),
+  ) as [TrendLine, TrendLine];
+  const random = seeded(1);
+  return Array.from({ length: nights * tests }, (_, i): TrendLine => {
+    const [ago, number] = [nights - 1 - Math.floor(i / tests), i % tests];
+    const timeAfter = (seconds: number): string =>
+      new Date(Date.UTC(2026, 11, 20 - ago, 2, 0, seconds)).toISOString().slice(0, 19).replaceAll(':', '-');
+    const [system = '', workload = ''] = [systems[number % 5], workloads[number % 4]];
+    const isViolation = [true, ago % 20 >= 8 && ago % 20 < 13, ago === 0][number] === true;
+    // With the same seed, three passes confirm a fix.
+    const seed = number === 1 ? 1 : random.below(1_000_000);
+    const test = `npx labrys test ${system} -w ${workload} --nemesis partition,kill --clients ${5 + number}${number === 0 ? ' --bug stale-read' : ''}`;
+    return {
+      ...(isViolation ? { ...failed, reproduce: `${test} --seed ${seed}` } : passed),
+      run: `${timeAfter(60 * number)}-${system}-${workload}-${seed}`,
+      night: timeAfter(0),
+      test,
+      system,
+      workload,
+      seed,
+      ...(number === 0 && { bug: 'stale-read' }),
+      signatures: isViolation ? [`${system}/${workload}/linearizable/stale read`] : [],
+      ...(number === 3 &&
+        ago % 9 === 4 && { verdict: 'undecided', sentence: 'Too few operations succeeded.' }),
+    };
+  });
+}
