@@ -11,7 +11,6 @@ import { execaSync } from 'execa';
 import { rolldown, RolldownMagicString, type Plugin } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { Visitor } from 'rolldown/utils';
-import products from '../docker/products/package.json' with { type: 'json' };
 
 const root = join(import.meta.dirname, '..');
 
@@ -54,9 +53,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       /^knossos-js/,
       'cpu-features',
       /\.node$/,
-      ...Object.keys({ ...manifestOf(folder).peerDependenciesMeta, ...products.dependencies }).map(
-        startingWith,
-      ),
+      ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
     plugins: [

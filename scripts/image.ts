@@ -3,7 +3,6 @@ import { copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import products from '../docker/products/package.json' with { type: 'json' };
 import manifest from '../package.json' with { type: 'json' };
 import { connect } from '../harness/provision/docker/engine/engine.ts';
 import { ensureImage } from '../harness/provision/docker/image/image.ts';
@@ -20,9 +19,8 @@ const npm = (...args: readonly string[]): Promise<unknown> =>
 try {
   await npm('pack', '--loglevel=error', './checkers', '.', '--pack-destination', packed);
   const packages = readdirSync(packed).map((file) => join(packed, file));
-  const optional = Object.keys(manifest.peerDependenciesMeta);
-  const clients = Object.entries({ ...manifest.devDependencies, ...products.dependencies })
-    .filter(([name]) => optional.includes(name) || name in products.dependencies)
+  const clients = Object.entries(manifest.devDependencies)
+    .filter(([name]) => name in manifest.peerDependenciesMeta)
     .map(([name, version]) => `${name}@${version}`);
   await npm(
     'install',
@@ -34,7 +32,7 @@ try {
     ...packages,
     ...clients,
   );
-  copyFileSync(join(root, 'docker/labrys/Dockerfile'), join(context, 'Dockerfile'));
+  copyFileSync(join(root, 'scripts/image.Dockerfile'), join(context, 'Dockerfile'));
   const base = 'debian:bookworm-slim';
   const build = {
     context,

@@ -94,22 +94,23 @@ test('folders import only what their row allows', () => {
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
 });
 
-test('the systems under test import only what package.json exports to everybody, and each other', () => {
-  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-    readonly exports: Readonly<Record<string, null | string | { readonly '@labrys/source': string }>>;
-  };
-  const exported = new Set(
-    Object.values(exports).flatMap((target) =>
-      target === null || typeof target === 'string' ? [] : globSync(target['@labrys/source'], { cwd: root }),
-    ),
-  );
-  expect(exported).toContain('workloads/register.ts');
-  const isSystem = (path: string): boolean => home(path) === 'docker';
-  const broken = imports.filter(
-    ({ file, specifier, target }) =>
-      isSystem(file) && specifier.startsWith('.') && !isSystem(target!) && !exported.has(target!),
+test('the systems under test import `labrys` by name, as a user’s file does', () => {
+  // A catalog of bugs is a table for the tests, and not part of its system.
+  const own = imports.filter(({ file }) => file.startsWith('docker/') && !file.endsWith('/seeded-bugs.ts'));
+  expect(own.map(({ specifier }) => specifier)).toContain('labrys/workloads/register');
+  const broken = own.filter(
+    ({ specifier, target }) => specifier.startsWith('.') && !target?.startsWith('docker/'),
   );
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
+});
+
+test('the harness imports no system under test, not even in its tests', () => {
+  const importing = globSync('harness/**/*.ts', { cwd: root }).filter((file) =>
+    [...readFileSync(join(root, file), 'utf8').matchAll(/(?:from |import\()'(\.[^']+)'/g)].some(
+      ([, specifier = '']) => targetOf(file, specifier)?.startsWith('docker/'),
+    ),
+  );
+  expect(importing).toEqual([]);
 });
 
 test('there are no import cycles', () => {

@@ -1,7 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { BugCatalog } from '../docker/seeded-bugs.ts';
+import type { BugCatalog } from '../harness/kit/testing/bug-catalog.ts';
 import { bugCatalogs } from './calibration/bug-catalogs.ts';
 
 const root = join(import.meta.dirname, '..');

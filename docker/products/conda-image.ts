@@ -7,7 +7,7 @@ import {
   type SystemOption,
   UsageError,
   usesImages,
-} from '../../harness/index.ts';
+} from 'labrys';
 import { debianImage, type Image } from './debian-image.ts';
 
 /** The versions of a product that conda-forge has. */

@@ -1,4 +1,4 @@
-import type { Recipe, SystemOption } from '../../harness/index.ts';
+import type { Recipe, SystemOption } from 'labrys';
 
 export type Image = Required<Pick<Recipe, 'image' | 'build'>>;
 

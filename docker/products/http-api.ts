@@ -6,7 +6,7 @@ import {
   type Node,
   NotApplied,
   type SystemContext,
-} from '../../harness/index.ts';
+} from 'labrys';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 1_000;

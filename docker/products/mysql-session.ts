@@ -7,7 +7,7 @@ import {
   type Settings,
   parseAddress,
   type SystemContext,
-} from '../../harness/index.ts';
+} from 'labrys';
 import type { SqlDatabase } from './sql-clients.ts';
 import { type Row, type Session, sessionOf, untilAborted } from './sql-session.ts';
 

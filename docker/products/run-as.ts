@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { EnvironmentError, type Member, type Settings, usesImages } from '../../harness/index.ts';
+import { EnvironmentError, type Member, type Settings, usesImages } from 'labrys';
 
 /** Debian's packages of the servers that run as these users. They create the user. */
 const packages = { mysql: 'mariadb-server galera-4 rsync', postgres: 'postgresql' };

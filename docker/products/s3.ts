@@ -1,13 +1,7 @@
 import { createHash, createHmac } from 'node:crypto';
-import {
-  type ClientBinding,
-  clientsOn,
-  deadline,
-  type Node,
-  type SystemContext,
-} from '../../harness/index.ts';
-import register from '../../workloads/register.ts';
-import set from '../../workloads/set.ts';
+import { type ClientBinding, clientsOn, deadline, type Node, type SystemContext } from 'labrys';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
 import { eventually, HttpApi, type HttpProduct } from './http-api.ts';
 
 /** The bucket, the region and the access key of all clients. Garage requires this form of a key. */

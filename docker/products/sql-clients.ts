@@ -1,13 +1,13 @@
 import type { MicroOperation } from 'knossos-js';
-import { type ClientBinding, clientsOn, type Connection } from '../../harness/index.ts';
-import bank, { INITIAL_BALANCE } from '../../workloads/bank.ts';
-import counter from '../../workloads/counter.ts';
-import listAppend from '../../workloads/list-append.ts';
-import predicates, { type PredicateStep } from '../../workloads/predicates.ts';
-import queue from '../../workloads/queue.ts';
-import register from '../../workloads/register.ts';
-import set from '../../workloads/set.ts';
-import uniqueIds from '../../workloads/unique-ids.ts';
+import { type ClientBinding, clientsOn, type Connection } from 'labrys';
+import bank, { INITIAL_BALANCE } from 'labrys/workloads/bank';
+import counter from 'labrys/workloads/counter';
+import listAppend from 'labrys/workloads/list-append';
+import predicates, { type PredicateStep } from 'labrys/workloads/predicates';
+import queue from 'labrys/workloads/queue';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import type { Query, Row } from './sql-session.ts';
 
 /** A database as the clients of one process see it. */

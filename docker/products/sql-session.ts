@@ -1,4 +1,4 @@
-import { NotApplied } from '../../harness/index.ts';
+import { NotApplied } from 'labrys';
 
 /** Attempts for a transaction that conflicts with others. If all fail, nothing was written. */
 const MAX_ATTEMPTS = 5;

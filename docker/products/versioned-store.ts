@@ -1,9 +1,9 @@
 import type { Key, MicroOperation } from 'knossos-js';
-import { clientsOn, NotApplied, type ClientBinding, type Connection } from '../../harness/index.ts';
-import bank, { INITIAL_BALANCE } from '../../workloads/bank.ts';
-import counter from '../../workloads/counter.ts';
-import listAppend from '../../workloads/list-append.ts';
-import register from '../../workloads/register.ts';
+import { clientsOn, NotApplied, type ClientBinding, type Connection } from 'labrys';
+import bank, { INITIAL_BALANCE } from 'labrys/workloads/bank';
+import counter from 'labrys/workloads/counter';
+import listAppend from 'labrys/workloads/list-append';
+import register from 'labrys/workloads/register';
 
 /**
  * A key-value store with conditional writes. Transactions use optimistic concurrency control: they read, compute the new

@@ -3,18 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { casRegister, linearizable, readJsonl, type Operations } from 'knossos-js';
 import { afterAll, expect, test } from 'vitest';
-import raft from '../../docker/protocols/raft/system.ts';
 import kill from '../../nemesis/kill.ts';
 import partition from '../../nemesis/partition.ts';
 import pause from '../../nemesis/pause.ts';
 import register from '../../workloads/register.ts';
 import { createPlan } from '../plan/create-plan.ts';
+import { loadSystem } from '../plan/plugins.ts';
 import { memoryRecorder } from '../record/recorder.ts';
 import type { Fault } from '../fault.ts';
 import type { Settings } from '../system.ts';
 import type { Workload } from '../workload.ts';
 import { drive } from './drive.ts';
 
+const raft = await loadSystem('raft');
 /** A complete run except for the check, with the real workload, faults and protocol. */
 const folder = mkdtempSync(join(tmpdir(), 'labrys-simulated-'));
 afterAll(() => rmSync(folder, { recursive: true }));

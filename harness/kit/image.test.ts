@@ -36,6 +36,17 @@ test('an image contains the files that the protocol imports from other folders, 
   }
 });
 
+test('an image contains what the protocol imports from `labrys`', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'labrys-image-'));
+  try {
+    writeFileSync(join(folder, 'mine.ts'), "export { NotApplied } from 'labrys';\n");
+    const paths = Object.keys(bundleFor(join(folder, 'mine.ts')).files);
+    expect(paths).toEqual(expect.arrayContaining(['harness/index.ts', 'harness/errors.ts']));
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
 test('an image contains the npm packages that the protocol imports, and their dependencies', () => {
   const { files } = bundleFor(join(example, 'primary-backup.ts'), ['pg']);
   const packages = Object.keys(files).filter((path) => path.startsWith('node_modules/'));

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
-import { findPackageJSON } from 'node:module';
+import { createRequire, findPackageJSON } from 'node:module';
 import { basename, dirname, join, posix, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { sourceOf } from '../support/resolve-packages.ts';
@@ -94,15 +94,14 @@ function filesOf(folder: string, imagePath: string): Record<string, string> {
   return files;
 }
 
-/** The files that `file` imports by relative paths, transitively, by their path inside the image. */
+/** The files that `file` imports by relative paths or from `labrys`, transitively, by their path inside the image. */
 function importsOf(
   file: string,
   imagePath: string,
   found: Record<string, string> = {},
 ): Record<string, string> {
   for (const [, specifier = ''] of readFileSync(file, 'utf8').matchAll(IMPORT)) {
-    const imported = sourceOf(specifier, pathToFileURL(file).href);
-    const [path, source] = [posix.join(posix.dirname(imagePath), imported), join(dirname(file), imported)];
+    const { path, source } = locate(specifier, file, imagePath);
     if (found[path] !== undefined || !existsSync(source)) continue;
     if (path.startsWith('..'))
       throw new Error(
@@ -112,6 +111,16 @@ function importsOf(
     importsOf(source, path, found);
   }
   return found;
+}
+
+/** An imported file's path inside the image, and its source on this machine. */
+function locate(specifier: string, importer: string, imagePath: string): { path: string; source: string } {
+  if (!specifier.startsWith('.')) {
+    const source = createRequire(import.meta.url).resolve(specifier);
+    return { path: relative(PACKAGE, source), source };
+  }
+  const imported = sourceOf(specifier, pathToFileURL(importer).href);
+  return { path: posix.join(posix.dirname(imagePath), imported), source: join(dirname(importer), imported) };
 }
 
 /** The modules of npm packages that are installed for `from`, and of their dependencies. */
@@ -142,6 +151,6 @@ function manifestOf(name: string, from: string): string {
   }
 }
 
-/** Imports of values by relative paths. */
-const IMPORT = /^(?:import|export)\b(?! type\b)[^'"`;]*['"](\.[^'"]+)['"]/gm;
+/** Imports of values by relative paths, or from `labrys`. */
+const IMPORT = /^(?:import|export)\b(?! type\b)[^'"`;]*['"](\.[^'"]+|labrys(?:\/[^'"]+)?)['"]/gm;
 const SKIPPED = new Set(['node_modules', 'results', 'fixtures', 'testing']);

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
-import etcd from '../../docker/products/etcd/system.ts';
 import type { Capability } from '../runtime.ts';
 import { supportedFaults } from './supported-faults.ts';
 import { allFaults } from './fault-support.ts';
+import { loadSystem } from './plugins.ts';
+
+const etcd = await loadSystem('etcd');
 
 const faults = await allFaults();
 const supportOn = async (

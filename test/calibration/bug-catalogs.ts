@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { BugCatalog, ProductCatalog } from '../../docker/seeded-bugs.ts';
+import type { BugCatalog, ProductCatalog } from '../../harness/kit/testing/bug-catalog.ts';
 import type { System } from '../../harness/system.ts';
 
 export const root = join(import.meta.dirname, '../..');

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Reproduction, Trial } from '../../docker/seeded-bugs.ts';
+import type { Reproduction, Trial } from '../../harness/kit/testing/bug-catalog.ts';
 import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
 import { quoted } from '../../harness/support/shell-words.ts';
 import type { Result } from '../../harness/record/result.ts';

@@ -1,4 +1,4 @@
-import { type Connection, HttpClient, type HttpRequest, NotApplied } from '../../../harness/index.ts';
+import { type Connection, HttpClient, type HttpRequest, NotApplied } from 'labrys';
 import type { VersionedStore } from '../versioned-store.ts';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */

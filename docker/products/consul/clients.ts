@@ -1,7 +1,7 @@
-import { clientsOn, NotApplied } from '../../../harness/index.ts';
-import queue from '../../../workloads/queue.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn, NotApplied } from 'labrys';
+import queue from 'labrys/workloads/queue';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import { bankOn, counterOn, listAppendOn, registerOn } from '../versioned-store.ts';
 import { ConsulApi, consulStore, encode, type StoredKey } from './api.ts';
 

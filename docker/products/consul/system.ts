@@ -1,11 +1,4 @@
-import {
-  type SystemContext,
-  deadline,
-  defineSystem,
-  type Leader,
-  type Member,
-  type Node,
-} from '../../../harness/index.ts';
+import { type SystemContext, deadline, defineSystem, type Leader, type Member, type Node } from 'labrys';
 import { debianImage } from '../debian-image.ts';
 import { ConsulApi } from './api.ts';
 import { clients } from './clients.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import set from '../../../workloads/set.ts';
 import { testInstalled } from '../testing/installed.ts';
-import { until } from '../testing/test-cluster.ts';
+import { until } from '../../../harness/provision/testing/test-cluster.ts';
 import system from './system.ts';
 
 testInstalled(

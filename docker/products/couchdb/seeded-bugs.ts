@@ -1,4 +1,4 @@
-import type { ProductCatalog } from '../../seeded-bugs.ts';
+import type { ProductCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
 
 const catalog: ProductCatalog = {
   flaws: {

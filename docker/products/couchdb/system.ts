@@ -1,12 +1,5 @@
-import {
-  clientsOn,
-  defineSystem,
-  type Member,
-  type Node,
-  NotApplied,
-  parseAddress,
-} from '../../../harness/index.ts';
-import set from '../../../workloads/set.ts';
+import { clientsOn, defineSystem, type Member, type Node, NotApplied, parseAddress } from 'labrys';
+import set from 'labrys/workloads/set';
 import { condaVersions } from '../conda-image.ts';
 import { askerOf, eventually, HttpApi, type HttpProduct } from '../http-api.ts';
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { AdminOperation, SystemContext, Node } from '../../../harness/index.ts';
+import type { AdminOperation, SystemContext, Node } from 'labrys';
 import { requestOnce, requestLines, encode } from './api.ts';
 
 const COMPACTION_TIMEOUT_MS = 8000;

@@ -1,11 +1,4 @@
-import {
-  deadline,
-  HttpClient,
-  type HttpRequest,
-  type Node,
-  NotApplied,
-  type SystemContext,
-} from '../../../harness/index.ts';
+import { deadline, HttpClient, type HttpRequest, type Node, NotApplied, type SystemContext } from 'labrys';
 
 /**
  * Enough for any live node: even while its processes are paused, the kernel accepts connections. A killed container no longer

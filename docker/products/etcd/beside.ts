@@ -1,4 +1,4 @@
-import type { Member, Recipe } from '../../../harness/index.ts';
+import type { Member, Recipe } from 'labrys';
 import { CONFIG, configOf, peerOf } from './config.ts';
 
 /** The ports of etcd, for a system that has a member of it on each node. */

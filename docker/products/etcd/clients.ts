@@ -1,7 +1,7 @@
-import { clientsOn, type Settings } from '../../../harness/index.ts';
-import register from '../../../workloads/register.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn, type Settings } from 'labrys';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import { bankOn, counterOn, listAppendOn } from '../versioned-store.ts';
 import { type EtcdApi, connectTo, decode, encode } from './api.ts';
 import { etcdStore } from './store.ts';

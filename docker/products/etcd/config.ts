@@ -1,4 +1,4 @@
-import type { Member } from '../../../harness/index.ts';
+import type { Member } from 'labrys';
 
 /**
  * The configuration is a file and not a list of flags, because it changes when the node rejoins the cluster.

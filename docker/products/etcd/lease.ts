@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Key } from 'knossos-js';
-import { clientsOn } from '../../../harness/index.ts';
-import lease from '../../../workloads/lease.ts';
+import { clientsOn } from 'labrys';
+import lease from 'labrys/workloads/lease';
 import { connectTo, decode, encode } from './api.ts';
 
 interface LeaseResponse {

@@ -1,4 +1,4 @@
-import type { Member, Membership, MembershipContext, Node, ClusterMember } from '../../../harness/index.ts';
+import type { Member, Membership, MembershipContext, Node, ClusterMember } from 'labrys';
 import { requestOnce } from './api.ts';
 import { CONFIG, configOf, peerUrl } from './config.ts';
 

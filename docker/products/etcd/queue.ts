@@ -1,6 +1,6 @@
 import type { Key } from 'knossos-js';
-import { clientsOn, NotApplied } from '../../../harness/index.ts';
-import queue from '../../../workloads/queue.ts';
+import { clientsOn, NotApplied } from 'labrys';
+import queue from 'labrys/workloads/queue';
 import { connectTo, decode, encode } from './api.ts';
 
 /** Attempts to dequeue an element that another client dequeues first. If all fail, nothing was dequeued. */

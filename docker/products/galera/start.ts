@@ -1,4 +1,4 @@
-import type { Member } from '../../../harness/index.ts';
+import type { Member } from 'labrys';
 
 /** Present if `galera-4` is installed. */
 export const PROVIDER = '/usr/lib/galera/libgalera_smm.so';

@@ -1,4 +1,4 @@
-import { defineSystem, type Node } from '../../../harness/index.ts';
+import { defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
 import { runAs } from '../run-as.ts';

@@ -1,11 +1,4 @@
-import {
-  defineSystem,
-  type Member,
-  type Node,
-  type Settings,
-  type SystemContext,
-  usesImages,
-} from '../../../harness/index.ts';
+import { defineSystem, type Member, type Node, type Settings, type SystemContext, usesImages } from 'labrys';
 import { condaVersions } from '../conda-image.ts';
 import { askerOf, eventually } from '../http-api.ts';
 import { S3, s3Clients, untilStored } from '../s3.ts';

@@ -1,4 +1,4 @@
-import type { Connection } from '../../../harness/index.ts';
+import type { Connection } from 'labrys';
 import { HttpApi, type HttpProduct } from '../http-api.ts';
 import { singleKeyStore, type VersionedStore } from '../versioned-store.ts';
 

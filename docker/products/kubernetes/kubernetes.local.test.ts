@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import lock from '../../../workloads/lock.ts';
 import { expectRegister, expectSet, testInstalled } from '../testing/installed.ts';
-import { until } from '../testing/test-cluster.ts';
+import { until } from '../../../harness/provision/testing/test-cluster.ts';
 import system from './system.ts';
 
 testInstalled(

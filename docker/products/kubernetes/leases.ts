@@ -1,6 +1,6 @@
 import type { Key } from 'knossos-js';
-import { clientsOn } from '../../../harness/index.ts';
-import lock from '../../../workloads/lock.ts';
+import { clientsOn } from 'labrys';
+import lock from 'labrys/workloads/lock';
 import { type ApiObject, Objects } from './api.ts';
 
 /** The components of Kubernetes use 15 s. */

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { clientsOn, defineSystem, type Node, parseAddress } from '../../../harness/index.ts';
-import set from '../../../workloads/set.ts';
+import { clientsOn, defineSystem, type Node, parseAddress } from 'labrys';
+import set from 'labrys/workloads/set';
 import { condaVersions } from '../conda-image.ts';
 import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
 import etcd from '../etcd/system.ts';

@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import type { Connection } from '../../../harness/index.ts';
+import type { Connection } from 'labrys';
 import { connectTo, encode } from '../etcd/api.ts';
 import etcdSystem from '../etcd/system.ts';
 import type { LockService, Locks, LockOptions } from './service.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Key } from 'knossos-js';
-import { type Connection, deadline, type Node, NotApplied } from '../../../harness/index.ts';
+import { type Connection, deadline, type Node, NotApplied } from 'labrys';
 import { serverConfig } from '../redis/config.ts';
 import { sendOnce, serverVersion, type Command, type Reply } from '../redis/connection.ts';
 import { versions } from '../redis/versions.ts';

@@ -1,4 +1,4 @@
-import type { ProductCatalog } from '../../seeded-bugs.ts';
+import type { ProductCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
 
 const workload = 'lock';
 /** A tenth of the holders stall for 2.5 s, as in a long garbage collection, and then continue. */

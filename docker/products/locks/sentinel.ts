@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Key } from 'knossos-js';
+import type { Connection } from 'labrys';
 import { sentinelStore } from '../redis/sentinel-store.ts';
 import redis from '../redis/system.ts';
 import { LOCK, UNLOCK, USE } from './scripts.ts';
 import type { LockService, Locks, LockOptions } from './service.ts';
-import type { Connection } from '../../../harness/index.ts';
 
 /** `SET NX PX` on a replicated primary. After a failover, the new primary may not know the latest locks. */
 export const sentinel: LockService = {

@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import type { Connection, System } from '../../../harness/index.ts';
+import type { Connection, System } from 'labrys';
 
 /**
  * The fencing token, if the service issues one, and the duration of the lease in ms, counted from the

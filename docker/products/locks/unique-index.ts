@@ -4,7 +4,7 @@ import { Agent, request } from 'node:http';
 import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Key } from 'knossos-js';
-import { type Connection, type Node, usesImages } from '../../../harness/index.ts';
+import { type Connection, type Node, usesImages } from 'labrys';
 import type { LockService, Locks, LockOptions } from './service.ts';
 import type { Request } from './unique-index/server.ts';
 

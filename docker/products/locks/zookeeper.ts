@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import { type Connection, deadline } from '../../../harness/index.ts';
+import { type Connection, deadline } from 'labrys';
 import { create, getChildren, remove, watchExistence } from '../zookeeper/requests.ts';
 import { ZooKeeperClient } from '../zookeeper/client.ts';
 import { Session } from '../zookeeper/session.ts';

@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import { type Connection, NotApplied } from '../../../harness/index.ts';
+import { type Connection, NotApplied } from 'labrys';
 import { slotOf } from '../../protocols/hashing/hash.ts';
 import { ring, type SlotMap } from '../../protocols/hashing/schemes.ts';
 import { MemcachedConnection } from './connection.ts';

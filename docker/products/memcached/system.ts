@@ -1,12 +1,5 @@
-import {
-  clientsOn,
-  deadline,
-  defineSystem,
-  type Node,
-  NotApplied,
-  type SystemContext,
-} from '../../../harness/index.ts';
-import register from '../../../workloads/register.ts';
+import { clientsOn, deadline, defineSystem, type Node, NotApplied, type SystemContext } from 'labrys';
+import register from 'labrys/workloads/register';
 import { debianVersions } from '../debian-image.ts';
 import { MemcachedConnection } from './connection.ts';
 import { Ring } from './ring.ts';

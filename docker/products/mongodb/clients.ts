@@ -1,11 +1,11 @@
 import type { Key, MicroOperation } from 'knossos-js';
-import { clientsOn } from '../../../harness/index.ts';
-import bank, { INITIAL_BALANCE } from '../../../workloads/bank.ts';
-import counter from '../../../workloads/counter.ts';
-import listAppend from '../../../workloads/list-append.ts';
-import register from '../../../workloads/register.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn } from 'labrys';
+import bank, { INITIAL_BALANCE } from 'labrys/workloads/bank';
+import counter from 'labrys/workloads/counter';
+import listAppend from 'labrys/workloads/list-append';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import { ReplicaSet } from './connection.ts';
 
 /** A document. Each object of a workload is one, so that linearizable reads are possible. */

@@ -1,4 +1,4 @@
-import type { Member } from '../../../harness/index.ts';
+import type { Member } from 'labrys';
 
 /** The folder of a member that was there from the beginning. */
 export const FIRST_FOLDER = 'db';

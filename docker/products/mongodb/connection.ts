@@ -1,11 +1,5 @@
 import type { ClientSession, Db, Document, MongoClient, MongoClientOptions } from 'mongodb';
-import {
-  type Connection,
-  deadline,
-  type Node,
-  NotApplied,
-  type SystemContext,
-} from '../../../harness/index.ts';
+import { type Connection, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
 import { untilAborted } from '../sql-session.ts';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { commandPath, missingCommand } from '../../../harness/index.ts';
+import { commandPath, missingCommand } from 'labrys';
 import { debianImage, type Image } from '../debian-image.ts';
 
 /** The C library and its parts, which the image has. */

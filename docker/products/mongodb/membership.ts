@@ -1,4 +1,4 @@
-import type { ClusterMember, Member, Membership, MembershipContext, Node } from '../../../harness/index.ts';
+import type { ClusterMember, Member, Membership, MembershipContext, Node } from 'labrys';
 import { filesOf } from './config.ts';
 import { commandOnce } from './connection.ts';
 

@@ -1,10 +1,4 @@
-import {
-  defineSystem,
-  type Leader,
-  type Node,
-  type SystemContext,
-  usesImages,
-} from '../../../harness/index.ts';
+import { defineSystem, type Leader, type Node, type SystemContext, usesImages } from 'labrys';
 import { clients } from './clients.ts';
 import { CONFIG, filesOf, FIRST_FOLDER } from './config.ts';
 import { commandOnce } from './connection.ts';

@@ -1,4 +1,4 @@
-import { type Member, parseAddress, type Settings } from '../../../harness/index.ts';
+import { type Member, parseAddress, type Settings } from 'labrys';
 
 /** `my.cnf`, and the statements that a server executes when it starts. */
 export function filesOf(

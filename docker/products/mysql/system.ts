@@ -1,4 +1,4 @@
-import { defineSystem, type Node, type SystemContext } from '../../../harness/index.ts';
+import { defineSystem, type Node, type SystemContext } from 'labrys';
 import { condaVersions } from '../conda-image.ts';
 import { eventually, leadersAmong } from '../http-api.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';

@@ -1,10 +1,10 @@
-import { clientsOn, NotApplied, type Connection } from '../../../harness/index.ts';
-import log from '../../../workloads/log.ts';
-import queue from '../../../workloads/queue.ts';
-import redelivery from '../../../workloads/redelivery.ts';
-import register from '../../../workloads/register.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn, NotApplied, type Connection } from 'labrys';
+import log from 'labrys/workloads/log';
+import queue from 'labrys/workloads/queue';
+import redelivery from 'labrys/workloads/redelivery';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import { Stream, type Delivery } from './connection.ts';
 
 /** Attempts of a compare-and-set while other clients write. If all fail, nothing was written. */

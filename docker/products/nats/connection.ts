@@ -1,6 +1,6 @@
 import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { NotApplied, type Settings } from '../../../harness/index.ts';
+import { NotApplied, type Settings } from 'labrys';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 500;

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { commandPath, type Settings, UsageError, usesImages } from '../../../harness/index.ts';
+import { commandPath, type Settings, UsageError, usesImages } from 'labrys';
 
 /** Versions before 2.10 do not start with a `sync_interval`. Throws a {@link UsageError} if the tested one is older. */
 export function requireSyncInterval({ options, runtime }: Settings): void {

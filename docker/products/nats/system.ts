@@ -1,4 +1,4 @@
-import { type SystemContext, deadline, defineSystem, type Node } from '../../../harness/index.ts';
+import { type SystemContext, deadline, defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { eventually } from '../http-api.ts';
 import { clients } from './clients.ts';

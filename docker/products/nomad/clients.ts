@@ -1,7 +1,7 @@
 import type { Key } from 'knossos-js';
-import { clientsOn } from '../../../harness/index.ts';
-import lock from '../../../workloads/lock.ts';
-import set from '../../../workloads/set.ts';
+import { clientsOn } from 'labrys';
+import lock from 'labrys/workloads/lock';
+import set from 'labrys/workloads/set';
 import { counterOn, registerOn } from '../versioned-store.ts';
 import { nomadStore, Variables } from './api.ts';
 

@@ -1,4 +1,4 @@
-import type { ProductCatalog } from '../../seeded-bugs.ts';
+import type { ProductCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
 
 /** A holder stalls for 25 s, and its lease ends after 20 s. */
 const STALLING = { workload: 'lock', time: '40s', clients: 12, with: { promise: 'fencing', stalls: '0.3' } };

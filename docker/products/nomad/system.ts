@@ -1,10 +1,4 @@
-import {
-  defineSystem,
-  type Member,
-  type Node,
-  parseAddress,
-  type SystemContext,
-} from '../../../harness/index.ts';
+import { defineSystem, type Member, type Node, parseAddress, type SystemContext } from 'labrys';
 import { condaVersions } from '../conda-image.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';
 import { NOMAD } from './api.ts';

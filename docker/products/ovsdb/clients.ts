@@ -1,8 +1,8 @@
 import type { Key } from 'knossos-js';
-import { clientsOn, NotApplied } from '../../../harness/index.ts';
-import counter from '../../../workloads/counter.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn, NotApplied } from 'labrys';
+import counter from 'labrys/workloads/counter';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import { bankOn, listAppendOn, registerOn } from '../versioned-store.ts';
 import { TransactionError } from './connection.ts';
 import { increment, named, ovsdbStore, OvsdbStore } from './store.ts';

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { NotApplied, parseAddress } from '../../../harness/index.ts';
+import { NotApplied, parseAddress } from 'labrys';
 import { splitObjects } from './split-objects.ts';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */

@@ -1,4 +1,4 @@
-import type { Connection } from '../../../harness/index.ts';
+import type { Connection } from 'labrys';
 import type { VersionedStore } from '../versioned-store.ts';
 import { OvsdbConnection, TransactionError, type Operation, type Result } from './connection.ts';
 

@@ -1,10 +1,4 @@
-import {
-  type SystemContext,
-  deadline,
-  defineSystem,
-  type Leader,
-  type Node,
-} from '../../../harness/index.ts';
+import { type SystemContext, deadline, defineSystem, type Leader, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { clients } from './clients.ts';
 import { OvsdbConnection, type Result } from './connection.ts';

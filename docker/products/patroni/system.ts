@@ -1,12 +1,5 @@
 import { join } from 'node:path';
-import {
-  type SystemContext,
-  deadline,
-  defineSystem,
-  type Member,
-  type Node,
-  type Settings,
-} from '../../../harness/index.ts';
+import { type SystemContext, deadline, defineSystem, type Member, type Node, type Settings } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { CONFIG, configOf as etcdConfigOf, peerOf } from '../etcd/config.ts';
 import { clientsOf, swarmWorkloads } from '../postgresql/clients.ts';

@@ -1,4 +1,4 @@
-import type { ClientBinding } from '../../../harness/index.ts';
+import type { ClientBinding } from 'labrys';
 import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
 import { Database } from './database.ts';
 

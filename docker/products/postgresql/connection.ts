@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import type { Client } from 'pg';
-import { NotApplied, parseAddress } from '../../../harness/index.ts';
+import { NotApplied, parseAddress } from 'labrys';
 import { type Row, type Session, sessionOf, untilAborted } from '../sql-session.ts';
 
 /**

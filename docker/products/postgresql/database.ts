@@ -1,4 +1,4 @@
-import { type Connection, type Node, NotApplied } from '../../../harness/index.ts';
+import { type Connection, type Node, NotApplied } from 'labrys';
 import type { SqlDatabase } from '../sql-clients.ts';
 import type { Query, Row, Session } from '../sql-session.ts';
 import { connectTo, type Isolation } from './connection.ts';

@@ -1,4 +1,4 @@
-import type { Member, Settings } from '../../../harness/index.ts';
+import type { Member, Settings } from 'labrys';
 import { runAs } from '../run-as.ts';
 
 export const startCommand = (self: Member, primary: Member, settings: Settings): readonly string[] =>

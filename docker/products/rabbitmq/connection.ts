@@ -1,5 +1,5 @@
 import type { ChannelModel, ConfirmChannel } from 'amqplib';
-import { NotApplied, type Settings } from '../../../harness/index.ts';
+import { NotApplied, type Settings } from 'labrys';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 500;

@@ -1,5 +1,5 @@
-import { clientsOn, defineSystem, type Member, type Node } from '../../../harness/index.ts';
-import queue from '../../../workloads/queue.ts';
+import { clientsOn, defineSystem, type Member, type Node } from 'labrys';
+import queue from 'labrys/workloads/queue';
 import { debianVersions } from '../debian-image.ts';
 import { connectTo, Queues } from './connection.ts';
 

@@ -1,4 +1,4 @@
-import type { Connection } from '../../../harness/index.ts';
+import type { Connection } from 'labrys';
 import { ConnectionPool } from '../redis/connection-pool.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import type { RedisStore } from '../redis/store.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Member } from '../../../harness/index.ts';
+import type { Member } from 'labrys';
 
 const SLOTS = 16384;
 

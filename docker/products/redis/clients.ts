@@ -1,12 +1,12 @@
 import type { Key, MicroOperation } from 'knossos-js';
-import { clientsOn, type ClientBinding, type Connection } from '../../../harness/index.ts';
-import bank, { INITIAL_BALANCE } from '../../../workloads/bank.ts';
-import counter from '../../../workloads/counter.ts';
-import listAppend from '../../../workloads/list-append.ts';
-import queue from '../../../workloads/queue.ts';
-import register from '../../../workloads/register.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn, type ClientBinding, type Connection } from 'labrys';
+import bank, { INITIAL_BALANCE } from 'labrys/workloads/bank';
+import counter from 'labrys/workloads/counter';
+import listAppend from 'labrys/workloads/list-append';
+import queue from 'labrys/workloads/queue';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import type { Command, Reply } from './connection.ts';
 import type { RedisStore } from './store.ts';
 

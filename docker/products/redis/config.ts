@@ -1,4 +1,4 @@
-import { type Member, type Settings, type System, UsageError } from '../../../harness/index.ts';
+import { type Member, type Settings, type System, UsageError } from 'labrys';
 import { SERVICE } from './sentinel-store.ts';
 
 /** The options of both systems that use replication: Redis with Sentinel, and Redis Cluster. */

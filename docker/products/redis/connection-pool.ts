@@ -1,4 +1,4 @@
-import { NotApplied } from '../../../harness/index.ts';
+import { NotApplied } from 'labrys';
 import { connectTo, type RedisConnection } from './connection.ts';
 
 /**

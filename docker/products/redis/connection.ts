@@ -1,4 +1,4 @@
-import { type SystemContext, deadline, type Node, NotApplied, parseAddress } from '../../../harness/index.ts';
+import { type SystemContext, deadline, type Node, NotApplied, parseAddress } from 'labrys';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 500;

@@ -1,4 +1,4 @@
-import type { SystemContext, Leader, Node } from '../../../harness/index.ts';
+import type { SystemContext, Leader, Node } from 'labrys';
 import { sendOnce, type Reply } from './connection.ts';
 
 /** The nodes whose server considers itself a primary. Nodes that do not answer are left out. */

@@ -1,5 +1,5 @@
 import { setImmediate as endOfTurn } from 'node:timers/promises';
-import { type Connection, NotApplied } from '../../../harness/index.ts';
+import { type Connection, NotApplied } from 'labrys';
 import type { RedisConnection } from './connection.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { RedisStore } from './store.ts';

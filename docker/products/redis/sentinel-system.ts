@@ -1,10 +1,4 @@
-import {
-  type Leader,
-  type SystemContext,
-  defineSystem,
-  type Node,
-  type System,
-} from '../../../harness/index.ts';
+import { type Leader, type SystemContext, defineSystem, type Node, type System } from 'labrys';
 import type { DebianVersions } from '../debian-image.ts';
 import { redisClients } from './clients.ts';
 import { replicationOptions, sentinelConfig, serverConfig } from './config.ts';

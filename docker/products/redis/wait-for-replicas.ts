@@ -1,4 +1,4 @@
-import type { Settings } from '../../../harness/index.ts';
+import type { Settings } from 'labrys';
 import type { RedisConnection } from './connection.ts';
 
 /** How long the replicas may take to acknowledge a write. */

@@ -1,4 +1,4 @@
-import { defineSystem, type Member, type Node, parseAddress, type Settings } from '../../../harness/index.ts';
+import { defineSystem, type Member, type Node, parseAddress, type Settings } from 'labrys';
 import { condaVersions } from '../conda-image.ts';
 import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';

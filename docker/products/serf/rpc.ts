@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { NotApplied, parseAddress } from '../../../harness/index.ts';
+import { NotApplied, parseAddress } from 'labrys';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 500;

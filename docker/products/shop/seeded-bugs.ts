@@ -1,4 +1,4 @@
-import type { ProductCatalog } from '../../seeded-bugs.ts';
+import type { ProductCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
 
 const workload = 'orders';
 const faults = { workload, nemesis: 'partition,kill,pause', time: '15s' };

@@ -1,4 +1,4 @@
-import type { Protocol } from '../../../harness/kit/index.ts';
+import type { Protocol } from 'labrys/kit';
 import type { OrderOperations, ServiceMessages } from '../../protocols/order-services/messages.ts';
 import { coordinationOf, shopNode } from '../../protocols/order-services/order-services.ts';
 import { PostgresDatabase } from './postgres-database.ts';

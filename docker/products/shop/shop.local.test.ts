@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { commandPath } from '../../../harness/index.ts';
 import { localRuntime } from '../../../harness/provision/local/local.ts';
 import orders from '../../../workloads/orders.ts';
-import { invocation, testCluster, until } from '../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../harness/provision/testing/test-cluster.ts';
 import system from './system.ts';
 
 const isMissing = !existsSync('/usr/lib/postgresql') || !commandPath('redis-server');

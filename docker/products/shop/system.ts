@@ -1,6 +1,6 @@
-import { defineSystem, type Member, type Node } from '../../../harness/index.ts';
-import orders from '../../../workloads/orders.ts';
-import { kitClient, kitSystem } from '../../../harness/kit/system.ts';
+import { defineSystem, type Member, type Node } from 'labrys';
+import orders from 'labrys/workloads/orders';
+import { kitClient, kitSystem } from 'labrys/kit/system';
 import orderServices from '../../protocols/order-services/system.ts';
 import postgresql from '../postgresql/system.ts';
 import { serverConfig } from '../redis/config.ts';

@@ -1,5 +1,5 @@
-import { clientsOn, defineSystem, type Node, parseAddress } from '../../../harness/index.ts';
-import set from '../../../workloads/set.ts';
+import { clientsOn, defineSystem, type Node, parseAddress } from 'labrys';
+import set from 'labrys/workloads/set';
 import { condaVersions } from '../conda-image.ts';
 import { askerOf, HttpApi } from '../http-api.ts';
 

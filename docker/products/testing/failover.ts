@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import register from '../../../workloads/register.ts';
-import { invocation, until, type TestCluster } from './test-cluster.ts';
+import { invocation, until, type TestCluster } from '../../../harness/provision/testing/test-cluster.ts';
 
 /**
  * Tests what a product with an elected leader does without it.

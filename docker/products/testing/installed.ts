@@ -3,7 +3,11 @@ import { commandPath, type System } from '../../../harness/index.ts';
 import { localRuntime } from '../../../harness/provision/local/local.ts';
 import register from '../../../workloads/register.ts';
 import set from '../../../workloads/set.ts';
-import { invocation, testCluster, type TestCluster } from './test-cluster.ts';
+import {
+  invocation,
+  testCluster,
+  type TestCluster,
+} from '../../../harness/provision/testing/test-cluster.ts';
 
 /** The argument of an operation on the key of one attempt. */
 export type CallWith = <Value = undefined>(value?: Value) => ReturnType<typeof invocation<Value>>;

@@ -1,12 +1,5 @@
-import {
-  clientsOn,
-  defineSystem,
-  type Member,
-  type Node,
-  type Settings,
-  type SystemContext,
-} from '../../../harness/index.ts';
-import set from '../../../workloads/set.ts';
+import { clientsOn, defineSystem, type Member, type Node, type Settings, type SystemContext } from 'labrys';
+import set from 'labrys/workloads/set';
 import { condaVersions } from '../conda-image.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';
 import { counterOn, registerOn } from '../versioned-store.ts';

@@ -1,4 +1,4 @@
-import { type Connection, NotApplied } from '../../../harness/index.ts';
+import { type Connection, NotApplied } from 'labrys';
 import { create, type NodeData, getChildren, getData, setData, sync } from './requests.ts';
 import { ZooKeeperError, Session } from './session.ts';
 

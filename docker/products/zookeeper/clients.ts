@@ -1,10 +1,10 @@
 import type { Key } from 'knossos-js';
-import { clientsOn } from '../../../harness/index.ts';
-import counter from '../../../workloads/counter.ts';
-import queue from '../../../workloads/queue.ts';
-import register from '../../../workloads/register.ts';
-import set from '../../../workloads/set.ts';
-import uniqueIds from '../../../workloads/unique-ids.ts';
+import { clientsOn } from 'labrys';
+import counter from 'labrys/workloads/counter';
+import queue from 'labrys/workloads/queue';
+import register from 'labrys/workloads/register';
+import set from 'labrys/workloads/set';
+import uniqueIds from 'labrys/workloads/unique-ids';
 import { create, remove, setData } from './requests.ts';
 import { ZooKeeperClient } from './client.ts';
 

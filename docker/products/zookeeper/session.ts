@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { NotApplied, parseAddress } from '../../../harness/index.ts';
+import { NotApplied, parseAddress } from 'labrys';
 import { splitFrames } from './frames.ts';
 import { Reader, Writer } from './jute.ts';
 

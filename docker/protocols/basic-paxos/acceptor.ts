@@ -1,4 +1,4 @@
-import type { Host, Key } from '../../../harness/kit/index.ts';
+import type { Host, Key } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import {
   isHigher,

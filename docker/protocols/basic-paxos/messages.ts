@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 
 /**
  * The messages between nodes. The names are those of “Paxos Made Simple” (Lamport 2001). Each key is one

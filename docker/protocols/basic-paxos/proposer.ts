@@ -1,4 +1,4 @@
-import { Unreachable, type Host, type Key } from '../../../harness/kit/index.ts';
+import { Unreachable, type Host, type Key } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import { isHigher, type Ballot, type PaxosMessages, type PrepareReply } from './messages.ts';
 

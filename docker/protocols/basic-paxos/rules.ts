@@ -1,4 +1,4 @@
-import { paxosRules, type Disk, type PaxosAcceptor, type RuleSettings } from '../../../harness/kit/index.ts';
+import { paxosRules, type Disk, type PaxosAcceptor, type RuleSettings } from 'labrys/kit';
 import type { ConsensusOperations, PaxosMessages } from './messages.ts';
 
 export const rules: RuleSettings<PaxosMessages, ConsensusOperations> = {

@@ -1,14 +1,7 @@
+import { NotApplied, type Host, type Key, type Node, type Protocol, withRules } from 'labrys/kit';
 import { Acceptor } from '../basic-paxos/acceptor.ts';
 import type { ConsensusOperations, PrepareReply, Proposal } from '../basic-paxos/messages.ts';
 import { highestAccepted, Proposer, type CallAcceptor } from '../basic-paxos/proposer.ts';
-import {
-  NotApplied,
-  type Host,
-  type Key,
-  type Node,
-  type Protocol,
-  withRules,
-} from '../../../harness/kit/index.ts';
 import type { FastMessages } from './messages.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { classicQuorum, FAST_BALLOT, fastQuorum, possiblyChosen } from './fast-round.ts';

@@ -1,5 +1,5 @@
+import type { Key } from 'labrys/kit';
 import type { PaxosMessages, Proposal } from '../basic-paxos/messages.ts';
-import type { Key } from '../../../harness/kit/index.ts';
 
 export type FastMessages = PaxosMessages & {
   /** Phase 2 of the fast round. Returns the acceptor’s vote, or null if it has promised a higher ballot. */

@@ -1,6 +1,6 @@
+import { highestProposal, majorityOf, paxosRules, type RuleSettings } from 'labrys/kit';
 import { storedAcceptor } from '../basic-paxos/rules.ts';
 import type { ConsensusOperations, Proposal } from '../basic-paxos/messages.ts';
-import { highestProposal, majorityOf, paxosRules, type RuleSettings } from '../../../harness/kit/index.ts';
 import type { FastMessages } from './messages.ts';
 
 /** The rules of Fast Paxos (Lamport 2006): fast quorums are larger, and several values may have votes in a fast round. */

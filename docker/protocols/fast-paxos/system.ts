@@ -1,5 +1,5 @@
-import consensus from '../../../workloads/consensus.ts';
-import { kitClient, kitSystem } from '../../../harness/kit/system.ts';
+import consensus from 'labrys/workloads/consensus';
+import { kitClient, kitSystem } from 'labrys/kit/system';
 import { bugs } from './bugs.ts';
 import protocol from './fast-paxos.ts';
 

@@ -6,7 +6,7 @@ import {
   type Node,
   type Protocol,
   withRules,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import type { Digest, GossipMessages, GossipOperations, Update } from './messages.ts';
 import { Rumours } from './rumours.ts';

@@ -1,4 +1,4 @@
-import type { RuleSettings } from '../../../harness/kit/index.ts';
+import type { RuleSettings } from 'labrys/kit';
 import type { Digest, GossipMessages, GossipOperations, Update } from './messages.ts';
 
 /** The rules of anti-entropy (Demers et al. 1987), checked on the messages and the disk of each node. */

@@ -1,4 +1,4 @@
-import type { DurableList, Host, Key } from '../../../harness/kit/index.ts';
+import type { DurableList, Host, Key } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Digest, Update } from './messages.ts';
 

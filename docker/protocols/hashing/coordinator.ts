@@ -1,4 +1,4 @@
-import { NotApplied, type Host } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host } from 'labrys/kit';
 import { SLOTS, STRIPE } from './hash.ts';
 import type { HashMessages, Migration, ResizeResult, SlotMaps } from './messages.ts';
 import type { Scheme } from './schemes.ts';

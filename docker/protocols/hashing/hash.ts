@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 
 /** As in Redis Cluster. Every scheme assigns whole slots. */
 export const SLOTS = 16_384;

@@ -1,11 +1,4 @@
-import {
-  NotApplied,
-  type Host,
-  type Key,
-  type Node,
-  type Protocol,
-  withRules,
-} from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type Key, type Node, type Protocol, withRules } from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { Coordinator } from './coordinator.ts';
 import { slotOf } from './hash.ts';

@@ -1,4 +1,4 @@
-import type { Key, RuleSettings } from '../../../harness/kit/index.ts';
+import type { Key, RuleSettings } from 'labrys/kit';
 import { slotOf, STRIPE } from './hash.ts';
 import type { HashMessages, HashSlotOperations } from './messages.ts';
 

@@ -1,4 +1,4 @@
-import { NotApplied, Unreachable, type Host, type Key } from '../../../harness/kit/index.ts';
+import { NotApplied, Unreachable, type Host, type Key } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import { slotOf, SLOTS, STRIPE } from './hash.ts';
 import type { HashMessages, Migration, SlotTransfer } from './messages.ts';

@@ -1,4 +1,4 @@
-import { NotApplied, type Host, type Key, quorum } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type Key, quorum } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Grant, LeaseMessages, Request } from './messages.ts';
 

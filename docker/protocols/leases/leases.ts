@@ -1,4 +1,4 @@
-import { type Host, type Node, type Protocol, withRules } from '../../../harness/kit/index.ts';
+import { type Host, type Node, type Protocol, withRules } from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { Granter } from './granter.ts';
 import { Holder, type CallGranter } from './holder.ts';

@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 
 /** A request for a lease, or for its renewal. */
 export interface Request {

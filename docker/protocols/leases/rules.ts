@@ -1,4 +1,4 @@
-import { type Key, type RuleSettings, majorityOf } from '../../../harness/kit/index.ts';
+import { type Key, type RuleSettings, majorityOf } from 'labrys/kit';
 import type { LeaseMessages, LockOperations, Request } from './messages.ts';
 
 interface Granted extends Request {

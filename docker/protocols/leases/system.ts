@@ -1,5 +1,5 @@
-import lock from '../../../workloads/lock.ts';
-import { kitClient, kitSystem } from '../../../harness/kit/system.ts';
+import lock from 'labrys/workloads/lock';
+import { kitClient, kitSystem } from 'labrys/kit/system';
 import { bugs } from './bugs.ts';
 import protocol from './leases.ts';
 

@@ -1,4 +1,4 @@
-import type { Disk, DurableList, Host } from '../../../harness/kit/index.ts';
+import type { Disk, DurableList, Host } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import {
   isHigher,

@@ -1,4 +1,4 @@
-import { NotApplied, type Host, type Command } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type Command } from 'labrys/kit';
 import type { Acceptor } from './acceptor.ts';
 import type { Bug } from './bugs.ts';
 import type { Learner } from './learner.ts';

@@ -1,10 +1,4 @@
-import {
-  Unreachable,
-  type Host,
-  entriesUntilSnapshot,
-  StateMachine,
-  type Command,
-} from '../../../harness/kit/index.ts';
+import { Unreachable, type Host, entriesUntilSnapshot, StateMachine, type Command } from 'labrys/kit';
 import type { Acceptor } from './acceptor.ts';
 import type { Snapshot } from './messages.ts';
 

@@ -1,4 +1,4 @@
-import type { Command } from '../../../harness/kit/index.ts';
+import type { Command } from 'labrys/kit';
 
 /**
  * The messages between nodes. Phases and names are those of “Paxos Made Simple” (Lamport 2001, §3), for all

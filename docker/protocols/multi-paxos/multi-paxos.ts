@@ -10,7 +10,7 @@ import {
   type StateMachine,
   withTimeout,
   withRules,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import { Acceptor } from './acceptor.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { Leadership } from './leadership.ts';

@@ -1,10 +1,4 @@
-import {
-  type Disk,
-  type RuleSettings,
-  isAfter,
-  majorityOf,
-  type StateMachineOperations,
-} from '../../../harness/kit/index.ts';
+import { type Disk, type RuleSettings, isAfter, majorityOf, type StateMachineOperations } from 'labrys/kit';
 import { NO_BALLOT, type Ballot, type MultiPaxosMessages, type Proposal } from './messages.ts';
 
 /** What a leader has learned from the answers of others with its ballot. */

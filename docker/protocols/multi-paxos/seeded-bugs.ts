@@ -1,4 +1,4 @@
-import { NOT_LINEARIZABLE as shows, type BugCatalog } from '../../seeded-bugs.ts';
+import { NOT_LINEARIZABLE as shows, type BugCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
 import type { Bug } from './bugs.ts';
 
 const workload = 'register';

@@ -1,4 +1,4 @@
-import type { Host } from '../../../harness/kit/index.ts';
+import type { Host } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { QuorumMessages } from './messages.ts';
 import type { Hint, Replica } from './replica.ts';

@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 import type { Clock, Content, Copy } from './copy.ts';
 
 /** The messages from a coordinator to the replicas of a key. */

@@ -7,7 +7,7 @@ import {
   type Protocol,
   quorum,
   withRules,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { elementsIn, EMPTY, numberIn, type Content, type Copy } from './copy.ts';
 import { startHandoff } from './handoff.ts';

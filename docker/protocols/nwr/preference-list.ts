@@ -1,4 +1,4 @@
-import { Unreachable, type Clock, type Key } from '../../../harness/kit/index.ts';
+import { Unreachable, type Clock, type Key } from 'labrys/kit';
 
 /** After a timeout, a sloppy quorum skips a node for this time. */
 const UNREACHABLE_MS = 1000;

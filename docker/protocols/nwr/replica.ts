@@ -1,4 +1,4 @@
-import type { Disk, Host, Key } from '../../../harness/kit/index.ts';
+import type { Disk, Host, Key } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import { EMPTY, type Clock, type Content, type Copy, type VersionScheme } from './copy.ts';
 import { addVersion } from './vector-clocks.ts';

@@ -1,4 +1,4 @@
-import { type Key, type RuleSettings, StoredVersions, isAfter } from '../../../harness/kit/index.ts';
+import { type Key, type RuleSettings, StoredVersions, isAfter } from 'labrys/kit';
 import type { Copy, Dot } from './copy.ts';
 import type { QuorumMessages, QuorumOperations } from './messages.ts';
 import { parseOptions } from './options.ts';

@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Database, Rows } from './database.ts';
 import type { Account, Action, Entry, Order } from './messages.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '../../../harness/kit/index.ts';
+import type { Host } from 'labrys/kit';
 
 export type Table =
   | 'orders'

@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 
 /** Each service runs on one node, in the order of names. The other nodes forward client operations. */
 export const SERVICES = ['orders', 'payments', 'stock', 'queue'] as const;

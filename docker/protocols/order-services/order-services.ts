@@ -1,10 +1,4 @@
-import {
-  type Host,
-  type Node,
-  type Protocol,
-  type ProtocolSettings,
-  withRules,
-} from '../../../harness/kit/index.ts';
+import { type Host, type Node, type Protocol, type ProtocolSettings, withRules } from 'labrys/kit';
 import { AccountService } from './account.ts';
 import { COORDINATIONS, requireBug, type Bug, type Coordination } from './bugs.ts';
 import { DiskDatabase, type Database } from './database.ts';

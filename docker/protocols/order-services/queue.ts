@@ -1,4 +1,4 @@
-import type { Host } from '../../../harness/kit/index.ts';
+import type { Host } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Database } from './database.ts';
 import type { CallService, Message, ServiceMessages } from './messages.ts';

@@ -1,4 +1,4 @@
-import type { Disk, Host, Key, DiskProgress, Rules, RuleSettings } from '../../../harness/kit/index.ts';
+import type { Disk, Host, Key, DiskProgress, Rules, RuleSettings } from 'labrys/kit';
 import {
   SERVICES,
   type Account,

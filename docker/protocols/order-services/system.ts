@@ -1,5 +1,5 @@
-import orders from '../../../workloads/orders.ts';
-import { kitClient, kitSystem } from '../../../harness/kit/system.ts';
+import orders from 'labrys/workloads/orders';
+import { kitClient, kitSystem } from 'labrys/kit/system';
 import { bugs, COORDINATIONS } from './bugs.ts';
 import { SERVICES } from './messages.ts';
 import protocol from './order-services.ts';

@@ -7,7 +7,7 @@ import {
   type Command,
   withRules,
   withTimeout,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import type { BackupMessages, BackupOperations, Position, UpdateReply, View } from './messages.ts';
 import { Primary } from './primary.ts';

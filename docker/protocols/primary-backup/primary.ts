@@ -1,4 +1,4 @@
-import { Unreachable, type Host, type Key, type Command } from '../../../harness/kit/index.ts';
+import { Unreachable, type Host, type Key, type Command } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { BackupMessages, UpdateReply, View } from './messages.ts';
 import type { ReplicatedState } from './replicated-state.ts';

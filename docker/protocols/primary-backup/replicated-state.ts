@@ -5,7 +5,7 @@ import {
   type Host,
   StateMachine,
   type Command,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import type { Position } from './messages.ts';
 
 /** One node’s state: a snapshot and the commands after it, on the disk. The caller syncs the disk. */

@@ -1,4 +1,4 @@
-import type { Disk, RuleSettings } from '../../../harness/kit/index.ts';
+import type { Disk, RuleSettings } from 'labrys/kit';
 import type { BackupMessages, BackupOperations, Position, UpdateReply, View } from './messages.ts';
 
 /** The other answers promise nothing. */

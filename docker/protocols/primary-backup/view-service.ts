@@ -1,4 +1,4 @@
-import type { Clock, Disk } from '../../../harness/kit/index.ts';
+import type { Clock, Disk } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import { isAhead, type Ping, type Position, type View } from './messages.ts';
 

@@ -1,4 +1,4 @@
-import { NotApplied } from '../../../harness/kit/index.ts';
+import { NotApplied } from 'labrys/kit';
 import { isVoter, nextConfiguration, serverOf, votersOf } from './configuration.ts';
 import { Follower } from './follower.ts';
 import type { LeadershipContext } from './leadership-context.ts';

@@ -1,5 +1,5 @@
-import type { Membership, Node, MemberRole } from '../../../harness/index.ts';
-import { askOneNode } from '../../../harness/kit/system.ts';
+import type { Membership, Node, MemberRole } from 'labrys';
+import { askOneNode } from 'labrys/kit/system';
 import type { Server } from './configuration.ts';
 import type { MembershipChange } from './messages.ts';
 

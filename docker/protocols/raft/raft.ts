@@ -9,7 +9,7 @@ import {
   type Node,
   type Protocol,
   type Timer,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { initialConfiguration, isVoter, majorityOf, votersOf, type Server } from './configuration.ts';
 import { Leadership } from './leadership.ts';

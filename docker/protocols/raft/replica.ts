@@ -1,10 +1,4 @@
-import {
-  NotApplied,
-  Unreachable,
-  type Host,
-  entriesUntilSnapshot,
-  StateMachine,
-} from '../../../harness/kit/index.ts';
+import { NotApplied, Unreachable, type Host, entriesUntilSnapshot, StateMachine } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Log } from './log.ts';
 import type { Entry, Snapshot } from './messages.ts';

@@ -1,9 +1,4 @@
-import {
-  raftRules,
-  type Disk,
-  type RuleSettings,
-  type StateMachineOperations,
-} from '../../../harness/kit/index.ts';
+import { raftRules, type Disk, type RuleSettings, type StateMachineOperations } from 'labrys/kit';
 import { votersOf, type Configuration } from './configuration.ts';
 import type { Entry, RaftMessages, Snapshot } from './messages.ts';
 

@@ -1,13 +1,7 @@
-import {
-  type Call,
-  type Client,
-  type ClientBinding,
-  type Connection,
-  NotApplied,
-} from '../../../harness/index.ts';
 import type { Key, Operations } from 'knossos-js';
-import workload from '../../../workloads/sessions.ts';
-import { kitClient } from '../../../harness/kit/system.ts';
+import { type Call, type Client, type ClientBinding, type Connection, NotApplied } from 'labrys';
+import workload from 'labrys/workloads/sessions';
+import { kitClient } from 'labrys/kit/system';
 import type { Cookie } from './cookie.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { NotApplied, type Key } from '../../../harness/kit/index.ts';
+import { NotApplied, type Key } from 'labrys/kit';
 import { hmac } from './sha256.ts';
 
 /** Shared by the nodes. Clients do not know it. */

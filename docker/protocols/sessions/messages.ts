@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 import type { Cookie } from './cookie.ts';
 
 /** A session’s value. Each write increments the version. */

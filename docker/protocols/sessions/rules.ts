@@ -1,4 +1,4 @@
-import { type Key, type RuleSettings, StoredVersions, majorityOf } from '../../../harness/kit/index.ts';
+import { type Key, type RuleSettings, StoredVersions, majorityOf } from 'labrys/kit';
 import type { CookieOperations, Session, SessionMessages } from './messages.ts';
 
 /** A value is returned or confirmed only when enough replicas have it (Attiya, Bar-Noy & Dolev 1995). */

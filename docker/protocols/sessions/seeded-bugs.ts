@@ -1,4 +1,4 @@
-import type { BugCatalog } from '../../seeded-bugs.ts';
+import type { BugCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
 import type { Bug } from './bugs.ts';
 
 const workload = 'sessions';

@@ -6,7 +6,7 @@ import {
   type Node,
   type Protocol,
   withRules,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import type { CookieOperations, Session, SessionMessages } from './messages.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { signCookie, valueOf, type Cookie } from './cookie.ts';

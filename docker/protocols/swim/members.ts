@@ -1,4 +1,4 @@
-import type { Timer } from '../../../harness/kit/index.ts';
+import type { Timer } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import { overrides, type Rumour } from './messages.ts';
 

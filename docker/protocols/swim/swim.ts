@@ -1,4 +1,4 @@
-import { NotApplied, type Host, type Node, type Protocol } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type Node, type Protocol } from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { Gossip } from './gossip.ts';
 import { Members } from './members.ts';

@@ -1,4 +1,4 @@
-import type { Host, Key } from '../../../harness/kit/index.ts';
+import type { Host, Key } from 'labrys/kit';
 import type { Decision, Vote } from '../two-phase-commit/messages.ts';
 import type { CommitMessages, VoteRequest } from './messages.ts';
 import type { TransactionState } from './transaction-log.ts';

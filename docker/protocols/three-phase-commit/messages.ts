@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 import type { Decision, Transaction, Vote } from '../two-phase-commit/messages.ts';
 import type { TransactionState } from './transaction-log.ts';
 

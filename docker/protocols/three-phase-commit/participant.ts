@@ -1,4 +1,4 @@
-import { NotApplied, type Host, type Key } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type Key } from 'labrys/kit';
 import type { Vote } from '../two-phase-commit/messages.ts';
 import type { Bug } from './bugs.ts';
 import type { CommitMessages, VoteRequest } from './messages.ts';

@@ -1,4 +1,4 @@
-import type { Key, RuleSettings } from '../../../harness/kit/index.ts';
+import type { Key, RuleSettings } from 'labrys/kit';
 import type { Decision } from '../two-phase-commit/messages.ts';
 import type { CommitMessages, CommitOperations } from './messages.ts';
 

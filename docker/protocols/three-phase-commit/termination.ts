@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 import type { Decision } from '../two-phase-commit/messages.ts';
 import type { AllNodes } from './all-nodes.ts';
 import type { Bug } from './bugs.ts';

@@ -1,4 +1,4 @@
-import type { Host, Key } from '../../../harness/kit/index.ts';
+import type { Host, Key } from 'labrys/kit';
 import { Store } from '../two-phase-commit/store.ts';
 import type { Decision, State as StoreState, Transaction } from '../two-phase-commit/messages.ts';
 

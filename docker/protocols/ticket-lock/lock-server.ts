@@ -1,4 +1,4 @@
-import type { Host, Key, Timer } from '../../../harness/kit/index.ts';
+import type { Host, Key, Timer } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Grant, LockTicket, TicketMessages } from './messages.ts';
 

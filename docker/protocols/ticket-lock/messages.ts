@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 
 /**
  * A granted lock: its ticket, which is also the fencing token, and the lease. Null: the lease does not

@@ -1,4 +1,4 @@
-import type { RuleSettings } from '../../../harness/kit/index.ts';
+import type { RuleSettings } from 'labrys/kit';
 import type { LockOperations, TicketMessages } from './messages.ts';
 
 /** A ticket that the lock server has issued, and one that the guard has seen, must survive a crash. */

@@ -1,4 +1,4 @@
-import { NotApplied, type Host, type Node, type Protocol, withRules } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type Node, type Protocol, withRules } from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { Guard } from './guard.ts';
 import type { LockOperations, TicketMessages } from './messages.ts';

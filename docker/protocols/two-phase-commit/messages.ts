@@ -1,4 +1,4 @@
-import type { Key } from '../../../harness/kit/index.ts';
+import type { Key } from 'labrys/kit';
 
 /**
  * The messages between nodes. Names in capitals are those of Bernstein, Hadzilacos & Goodman (1987, chapter

@@ -1,4 +1,4 @@
-import { twoPhaseCommitRules, type Key, type RuleSettings } from '../../../harness/kit/index.ts';
+import { twoPhaseCommitRules, type Key, type RuleSettings } from 'labrys/kit';
 import type { CommitMessages, CommitOperations, Decision } from './messages.ts';
 
 /** With presumed abort: the coordinator records no other decision than to commit. */

@@ -1,4 +1,4 @@
-import type { Disk, Host, Key } from '../../../harness/kit/index.ts';
+import type { Disk, Host, Key } from 'labrys/kit';
 import type { Decision, Transaction, State } from './messages.ts';
 
 type LogRecord =

@@ -1,4 +1,4 @@
-import type { Disk } from '../../../harness/kit/index.ts';
+import type { Disk } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 
 interface StoredEpochs {

@@ -1,4 +1,4 @@
-import { NotApplied, type Host, type StateMachine } from '../../../harness/kit/index.ts';
+import { NotApplied, type Host, type StateMachine } from 'labrys/kit';
 import type { Bug } from './bugs.ts';
 import type { Epochs } from './epochs.ts';
 import { syncFor, type History } from './history.ts';

@@ -1,4 +1,4 @@
-import type { Command } from '../../../harness/kit/index.ts';
+import type { Command } from 'labrys/kit';
 
 /**
  * The messages between servers. Names and phases are those of Junqueira, Reed & Serafini (DSN 2011). The

@@ -1,4 +1,4 @@
-import type { StateMachine } from '../../../harness/kit/index.ts';
+import type { StateMachine } from 'labrys/kit';
 import type { Request, Txn, Zxid } from './messages.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { Unreachable, entriesUntilSnapshot, StateMachine } from '../../../harness/kit/index.ts';
+import { Unreachable, entriesUntilSnapshot, StateMachine } from 'labrys/kit';
 import { lengthUpTo, type History } from './history.ts';
 import { isLater, type ObservedEvent, type RequestId, type Zxid } from './messages.ts';
 

@@ -1,10 +1,4 @@
-import {
-  type Disk,
-  type RuleSettings,
-  type StateMachineOperations,
-  isAfter,
-  majorityOf,
-} from '../../../harness/kit/index.ts';
+import { type Disk, type RuleSettings, type StateMachineOperations, isAfter, majorityOf } from 'labrys/kit';
 import { lengthUpTo } from './history.ts';
 import {
   isSame,

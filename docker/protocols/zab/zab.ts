@@ -10,7 +10,7 @@ import {
   type StateMachine,
   withRules,
   withTimeout,
-} from '../../../harness/kit/index.ts';
+} from 'labrys/kit';
 import { isBug, type Bug } from './bugs.ts';
 import { Epochs } from './epochs.ts';
 import { History } from './history.ts';

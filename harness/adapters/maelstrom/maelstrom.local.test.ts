@@ -13,7 +13,7 @@ import register from '../../../workloads/register.ts';
 import rwRegister from '../../../workloads/rw-register.ts';
 import set from '../../../workloads/set.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
-import { invocation, testCluster, until } from '../../../docker/products/testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../provision/testing/test-cluster.ts';
 import { openClient } from './client.ts';
 import { maelstromSystem } from './system.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { System } from '../../system.ts';
-import type { BugCatalog } from '../../../docker/seeded-bugs.ts';
+import type { BugCatalog } from './bug-catalog.ts';
 import { simulatedTrial, type TrialResult } from './simulated-trial.ts';
 
 /** A reproduction must show its bug with at least one of this many seeds. */

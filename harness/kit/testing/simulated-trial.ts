@@ -8,7 +8,7 @@ import { simulateTest } from '../../run/simulate.ts';
 import type { TestOptions } from '../../cli/test-command.ts';
 import { findingsOf } from '../../judge/evidence.ts';
 import { survey } from '../../judge/survey.ts';
-import type { Trial } from '../../../docker/seeded-bugs.ts';
+import type { Trial } from './bug-catalog.ts';
 
 /** The result of one simulated run. */
 export interface TrialResult {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import lock from '../../../../workloads/lock.ts';
 import type { Grant } from '../service.ts';
-import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /** The shortest lease that all services support. */

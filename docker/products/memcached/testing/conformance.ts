@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
-import { invocation, testCluster } from '../../testing/test-cluster.ts';
+import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /** Tests memcached and its ring of clients on a runtime. `unless` is the reason for skipping the tests, or empty. */

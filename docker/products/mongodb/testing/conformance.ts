@@ -4,7 +4,7 @@ import { type Members, type Node, NotApplied, type Runtime } from '../../../../h
 import { realTime } from '../../../../harness/support/time-real.ts';
 import register from '../../../../workloads/register.ts';
 import { testFailover } from '../../testing/failover.ts';
-import { invocation, testCluster } from '../../testing/test-cluster.ts';
+import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 

@@ -4,7 +4,7 @@ import log from '../../../../workloads/log.ts';
 import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
-import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /**

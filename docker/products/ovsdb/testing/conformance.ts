@@ -1,7 +1,7 @@
 import { describe } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import { testFailover } from '../../testing/failover.ts';
-import { testCluster } from '../../testing/test-cluster.ts';
+import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 

@@ -3,7 +3,7 @@ import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
-import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, type Isolation } from '../connection.ts';
 import system from '../system.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import queue from '../../../../workloads/queue.ts';
-import { invocation, testCluster } from '../../testing/test-cluster.ts';
+import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /**

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
-import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /**

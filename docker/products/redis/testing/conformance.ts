@@ -3,7 +3,7 @@ import type { Node, Runtime, System } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
-import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 
 /**
  * Tests Redis or Valkey with Sentinel on a runtime. `unless` is the reason for skipping the tests, or empty.

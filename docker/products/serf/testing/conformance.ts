@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import membership from '../../../../workloads/membership.ts';
-import { invocation, testCluster, until } from '../../testing/test-cluster.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /** Tests Serf on a runtime. `unless` is the reason for skipping the tests, or empty. */

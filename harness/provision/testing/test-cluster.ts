@@ -13,8 +13,8 @@ import type {
   Settings,
   System,
   Workload,
-} from '../../../harness/index.ts';
-import { realTime } from '../../../harness/support/time-real.ts';
+} from '../../index.ts';
+import { realTime } from '../../support/time-real.ts';
 
 type Options = Settings['options'];
 
