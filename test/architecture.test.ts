@@ -53,7 +53,6 @@ const importers: Record<string, RegExp> = {
   pg: /^docker\/products\/postgresql\/connection/,
   commander: /^harness\/cli\//,
   'log-update': /^harness\/cli\//,
-  nodemailer: /^harness\/cli\/notify\/email/,
 };
 
 const isShipped = (path: string): boolean => !/node_modules|\/dist\/|\.test\.ts$|\/testing\//.test(path);

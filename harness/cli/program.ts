@@ -8,7 +8,7 @@ import { versionOf } from '../support/version.ts';
 
 const KEEP = 'remove old runs beyond a number, an age or a size: 200,30d,5GB';
 const NOTIFY =
-  'report new, returned and fixed violations, and tests that could not run: github, slack, email';
+  'report new, returned and fixed violations, and tests that could not run: github, slack';
 const ON_CHANGE = 'in the same cases, run this shell command with a summary in Markdown on stdin';
 const REPORT_URL = 'where the results folder is published, for links (default: the CI job)';
 
@@ -155,18 +155,6 @@ export async function run(argv: readonly string[]): Promise<number> {
     .action(
       action(async (runs: string[], options: object) =>
         (await import('./commands/report.ts')).report(runs, options),
-      ),
-    );
-
-  program
-    .command('compare')
-    .description('Write a page that compares two runs.')
-    .argument('<run>', 'a folder in results/')
-    .argument('<other>', 'another folder in results/')
-    .option('--to <file>', 'output file (default: in results/)')
-    .action(
-      action(async (run: string, other: string, options: object) =>
-        (await import('./commands/compare.ts')).compare(run, other, options),
       ),
     );
 

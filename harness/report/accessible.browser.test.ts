@@ -1,16 +1,14 @@
 import { readFileSync } from 'node:fs';
-import { cp, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { cp, mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium, type Browser } from 'playwright-core';
 import { executablePath, noChromium, ReusedPages, unlessChromium } from './testing/chromium.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { comparePage } from './compare/compare.ts';
 import { sampleNames, sampleRuns, writeRun } from './testing/runs.ts';
 import { addToTrend } from './trend/trend.ts';
 import { madeNights } from '../nightly/testing/nights.ts';
 import { renderRun } from './report.ts';
-import { readRun } from './run-files.ts';
 import { renderResults } from '../nightly/overview/overview.ts';
 
 const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
@@ -44,16 +42,9 @@ describe.skipIf(noChromium)(`WCAG A and AA, by axe${unlessChromium}`, () => {
     expect(await findings(await renderRun(folder.path), phone ? [1440, 390] : [1440])).toEqual([]);
   });
 
-  test('the results page and the comparison of two runs', async () => {
+  test('the results page', async () => {
     addToTrend(results.path, ...madeNights(10, 4));
     expect(await findings(await renderResults(results.path), [1440, 390])).toEqual([]);
-    const [a, b] = [
-      await readRun(join(results.path, 'pass')),
-      await readRun(join(results.path, 'staleRead')),
-    ];
-    const path = join(results.path, 'compare.html');
-    await writeFile(path, comparePage(a, b));
-    expect(await findings(path)).toEqual([]);
   });
 
   /** The violations that axe finds on a page with these widths in pixels, in the light and the dark theme. */

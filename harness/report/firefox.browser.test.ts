@@ -79,15 +79,9 @@ describe.skipIf(noFirefox)(`in Firefox${unlessFirefox}`, () => {
     expect(range).toMatch(/^0\.000 s.* true$/);
   });
 
-  test('two runs are selected and compared', async () => {
+  test('the results page lists the runs', async () => {
     await firefox.go(url);
-    const to = await firefox.evaluate(`(() => {
-      for (const checkbox of document.querySelectorAll('#runs input')) checkbox.click();
-      return document.querySelector('#runs h2 a').href;
-    })()`);
-    await firefox.go(String(to));
-    expect(await firefox.evaluate(`document.querySelectorAll('.side h1').length`)).toBe(2);
-    expect(await firefox.evaluate(`document.querySelectorAll('run-explorer').length`)).toBe(2);
+    expect(await firefox.evaluate(`document.querySelectorAll('#runs tbody tr').length`)).toBe(2);
   });
 
   test('the page of a run in progress updates itself', async () => {

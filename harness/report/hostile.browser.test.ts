@@ -43,7 +43,6 @@ const views: readonly (readonly [path: string, press: readonly string[]])[] = [
   ['/heavy/index.html', []],
   ['/heavy/index.html', ['anomaly 1', 'hide empty lanes']],
   ['/heavy/index.html', ['by key', 'anomaly 2']],
-  ['/compare/hostile/heavy', []],
   ['/in-progress/index.html', []],
 ];
 

@@ -73,7 +73,6 @@ const lines: readonly (readonly [argv: readonly string[], says: RegExp, code: nu
   [['report', 'no-such-run'], /there is no run no-such-run/, 64],
   [['serve', '--results', 'no-such-folder'], /no-such-folder: no such folder/, 64],
   [['serve', '--results', 'docs', '--port', 'x'], /--port x: should be a whole number/, 64],
-  [['compare', 'no-such-run', 'other'], /there is no run no-such-run/, 64],
   [['export', 'no-such-run'], /there is no run no-such-run/, 64],
   [['list', 'planets'], /there is nothing called "planets" to list\n.*systems/s, 64],
 ];

@@ -99,11 +99,4 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
   expect([third.code, hub.issues.map(({ state }) => state)], third.stderr).toEqual([0, ['closed']]);
   expect(third.stdout).toContain('1 violation fixed');
   expect(hub.issues[0]?.comments).toEqual([expect.stringContaining(`git log ${bad}..${fixed}`)]);
-
-  const repeated =
-    globSync(`results/*-${run.split('-').at(-1)}`, { cwd }).find((other) => other !== run) ?? '';
-  await labrys('compare', run, repeated, '--to', 'compared.html');
-  expect(textOf(page('compared.html'))).toContain(
-    `The code changed: commit ${bad} in A, ${fixed} in B. The first event that differs`,
-  );
 }, 300_000);

@@ -135,7 +135,6 @@ test.each(Object.entries(kinds))(
     for (const file of ['plan.json', 'history.jsonl']) {
       const folder = join(results.path, file.replaceAll(/\W/g, '-'));
       for (const argv of [
-        ['compare', join(results.path, 'intact'), folder],
         ['export', folder],
         ['check', folder, '--quiet', '--check-budget', '1s'],
       ])

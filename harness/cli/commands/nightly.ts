@@ -8,7 +8,7 @@ import { parseDuration } from '../../plan/parse.ts';
 import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import { formatDuration, systemName } from '../../report/format.ts';
+import { systemName } from '../../report/format.ts';
 import { describeSearch, shortName } from '../../nightly/reports/sentences.ts';
 import { PASSES } from '../../report/trend/signature-states.ts';
 import { isKnown } from '../../nightly/campaign/known-violations.ts';
@@ -30,7 +30,6 @@ import { labrys, runTest, type Ended, type TestRequest } from '../../nightly/run
 import { Search, Searchers } from '../../nightly/search.ts';
 import { assignShards, parseShard } from '../../nightly/schedule/shards.ts';
 import { sideBySide } from '../../nightly/schedule/side-by-side.ts';
-import { timeLeft, USUAL_SECONDS } from '../../nightly/time-left.ts';
 import { withNotifications, type Notify } from '../../nightly/notify/notify.ts';
 import { parseInteger } from '../../plan/options.ts';
 
@@ -46,6 +45,8 @@ export interface NightlyOptions extends EndOptions {
   readonly quiet?: boolean;
 }
 
+/** The duration of a test of which no run was recorded. */
+const USUAL_SECONDS = 60;
 /** How often a violation is repeated with the same seed. */
 const REPLAYS = 3;
 /** The processors that a test with real nodes needs. */
@@ -347,7 +348,8 @@ class NightRun {
     }
     this.#ended.add(test);
     this.#last.set(test, line);
-    print(`${describe({ ...line, known: isKnown(line, record.plan) })}${isFirst ? this.#progress() : ''}`);
+    const progress = isFirst ? `  (${this.#ended.size} of ${this.#tests.length})` : '';
+    print(`${describe({ ...line, known: isKnown(line, record.plan) })}${progress}`);
     return line;
   }
 
@@ -469,22 +471,6 @@ class NightRun {
       isChanged = true;
     }
     if (isChanged) await labrys({ interrupts }, ['report', join(results, line.run), '--results', results]);
-  }
-
-  /** `  (3 of 12, about 14 min left)`, if the other tests are as fast as those that have ended. */
-  #progress(): string {
-    const { seconds } = this.#request;
-    const { ended = [], left = [] } = Object.groupBy(this.#tests, ({ test }) =>
-      this.#ended.has(test) ? 'ended' : 'left',
-    );
-    // A test with a wrong command line takes no time.
-    const durations = (tests: readonly NightTest[]): (number | undefined)[] =>
-      tests.filter(({ problem }) => problem === undefined).map(({ test }) => seconds.get(test));
-    const secondsLeft = Math.max(
-      timeLeft(durations(ended) as number[], durations(left), this.#elapsedMs / 1000),
-      (this.#endMs - this.#elapsedMs) / 1000,
-    );
-    return `  (${ended.length} of ${this.#tests.length}${secondsLeft > 0 ? `, about ${formatDuration(Math.ceil(secondsLeft))} left` : ''})`;
   }
 }
 

@@ -142,13 +142,6 @@ test('the results of the night before do not count if no test of the last night 
   expect(headlineOf(campaign).text).toBe('No violation, but 1 of 1 test has no verdict');
 });
 
-/** The change after ten nights with usual latencies and these. */
-function latencies(...last: readonly number[]): Change | undefined {
-  const usual = [20, 21, 19, 20, 22, 20, 19, 21, 20, 20];
-  return campaignOf([...usual, ...last].flatMap((p99Ms, i) => nights(`${'.'.repeat(i)}p`, { p99Ms })))
-    .tests[0]?.change;
-}
-
 test('a test case of a night has the same name with every seed, and the version of the tested system', async () => {
   const [line] = nights('p', { version: '7.0.15' }) as [TrendLine];
   const plan = {
@@ -162,34 +155,12 @@ test('a test case of a night has the same name with every seed, and the version 
   expect(found?.properties).toMatchObject({ seed: line.seed, version: '7.0.15' });
 });
 
-test('a test is slower after two slow nights in a row, or after one that is twice as slow', () => {
-  expect(latencies(24)).toBeUndefined();
-  expect(latencies(45)).toBeUndefined();
-  expect(latencies(45, 46)).toEqual({
-    kind: 'slower',
-    what: 'p99 latency 46 ms; 19 ms–22 ms on the 10 nights before',
-  });
-  expect(latencies(90)).toEqual({
-    kind: 'slower',
-    what: 'p99 latency 90 ms; 19 ms–22 ms on the 10 nights before',
-  });
-  expect(latencies(45, 20)).toBeUndefined();
-});
-
 test('the shown options tell tests apart, and do not depend on the seed', () => {
   const shown = (options: string) => detailOf({ test: `npx labrys test raft -w register ${options}` });
   expect(shown('--time 5s --seed 1')).toBe('no faults, 5s');
   expect(shown('--nemesis=swarm --clients 5 --runtime sim --stop-on-violation --bug stale-read')).toBe(
     'swarm, 5 clients, sim, bug stale-read',
   );
-});
-
-test('runs on different machines are not compared', () => {
-  const before = Array.from({ length: 10 }, (_, i) =>
-    nights(`${'.'.repeat(i)}p`, { p99Ms: 20, machine: 'old' }),
-  );
-  const after = nights(`${'.'.repeat(10)}p`, { p99Ms: 200, machine: 'new' });
-  expect(campaignOf([...before.flat(), ...after]).tests[0]?.change).toBeUndefined();
 });
 
 test('deleted runs stay in the trend, invalid lines are skipped, and the last verdict of a run counts', async () => {

@@ -3,7 +3,6 @@ import { bySeverity } from '../../report/headline.ts';
 import { signatureStates, type SignatureState } from '../../report/trend/signature-states.ts';
 import { isAccepted, isKnown, knownStatus, type KnownStatus } from './known-violations.ts';
 import { joinNights, testsOf, type NightPlan } from './night-plan.ts';
-import { slower } from './slower.ts';
 import { isNight, type Searched, type TrendLine } from '../../report/trend/trend.ts';
 
 /**
@@ -47,8 +46,7 @@ export type Change =
   /** A violation that did not appear, which may be chance. */
   | { readonly kind: 'not seen' }
   /** A violation that is not fixed, and the number of nights that have shown it. */
-  | { readonly kind: 'still'; readonly nights: number }
-  | { readonly kind: 'slower'; readonly what: string };
+  | { readonly kind: 'still'; readonly nights: number };
 
 /** The order in which tests are listed. */
 const URGENCY = [
@@ -58,7 +56,6 @@ const URGENCY = [
   'still',
   'could-not-run',
   'undecided',
-  'slower',
   'not run',
   'not seen',
   'fixed',
@@ -188,9 +185,7 @@ function changeOf(
         test === last.worst.test &&
         !known &&
         (night === nights.at(-2)?.night || last.runs.some((run) => run.seed === seed));
-      if (states.some(({ open }) => open.some(isPending))) return { kind: 'not seen' };
-      const what = slower(nights.map(({ worst }) => worst));
-      return what === undefined ? undefined : { kind: 'slower', what };
+      return states.some(({ open }) => open.some(isPending)) ? { kind: 'not seen' } : undefined;
     }
   }
 }

@@ -8,14 +8,13 @@ import { nightInMarkdown } from '../reports/markdown.ts';
 import { campaignOf } from '../campaign/campaign.ts';
 import { latestOfEachRun, trendLine, type TrendLine } from '../../report/trend/trend.ts';
 import * as samples from '../../report/testing/runs.ts';
-import { email } from './email.ts';
 import { github } from './github.ts';
 import { codeBlock } from './messages.ts';
 import { noticesOf } from './notices.ts';
 import { withNotifications } from './notify.ts';
 import { redacted } from './services.ts';
 import { slack } from './slack.ts';
-import { githubServer, mailServer, slackServer, type Issue } from './testing/servers.ts';
+import { githubServer, slackServer, type Issue } from './testing/servers.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -48,9 +47,8 @@ const historyOf = ({ body, comments }: Issue): string[] =>
 test('sixty nights: one issue for the signature, and a message for each change', async () => {
   using hub = await githubServer();
   using chat = await slackServer();
-  using mail = await mailServer();
   const letters = `${'p'.repeat(10)}vvv${'p'.repeat(20)}vcv${'p'.repeat(24)}`;
-  const services = [github(hub.env, ignore), slack(chat.env), email(mail.env)];
+  const services = [github(hub.env, ignore), slack(chat.env)];
   const states: string[] = [];
   for (let n = 1; n <= 60; n++) {
     for (const send of services) await send(notices(letters.slice(0, n)));
@@ -85,12 +83,6 @@ test('sixty nights: one issue for the signature, and a message for each change',
     '1 fixed violation',
   ].map((text) => `Labrys: ${text}`);
   expect(chat.messages.map(({ text }) => text)).toEqual(headlines);
-  expect(mail.mails.map((one) => one.mail.subject)).toEqual(headlines);
-  expect([mail.mails[0]?.to, mail.mails[0]?.mail.from?.text]).toEqual([
-    ['team@example.org', 'ada@example.org'],
-    'ci@example.org',
-  ]);
-  for (const text of [JSON.stringify(chat.messages[0]), mail.mails[0]?.mail.text])
     for (const part of [
       STALE,
       'ada, left',
@@ -98,7 +90,7 @@ test('sixty nights: one issue for the signature, and a message for each change',
       '--seed 1',
       'https://reports.example/run-10/',
     ])
-      expect(text).toContain(part);
+      expect(JSON.stringify(chat.messages[0])).toContain(part);
 });
 
 test('GitHub: the next night sends what could not be sent, and finds its issue among hundreds', async () => {
@@ -167,7 +159,7 @@ test('a known violation is reported when its entry expires, and a test that no s
 });
 
 const EVIL =
-  'EVIL @everyone #1 <!channel> <img src=x> [a](https://evil.example) $(touch evil)\r\nBcc: x@evil.example\r\n.\r\n```\n@all ````';
+  'EVIL @everyone #1 <!channel> <img src=x> [a](https://evil.example) $(touch evil)\r\n```\n@all ````';
 const hostile = {
   sentence: EVIL,
   signatures: [EVIL],
@@ -180,17 +172,16 @@ const hostile = {
 /** Markdown without its fenced code blocks, as CommonMark defines them. */
 const outsideCode = (markdown: string): string => markdown.replaceAll(/^(`{3,})\n[^]*?\n {0,3}\1`* *$/gm, '');
 
-test('text from nodes becomes no markup, mention, header or shell word', async () => {
+test('text from nodes becomes no markup, mention or shell word', async () => {
   using hub = await githubServer();
   using chat = await slackServer();
-  using mail = await mailServer();
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
-  for (const [name, value] of Object.entries({ ...hub.env, ...chat.env, ...mail.env }))
+  for (const [name, value] of Object.entries({ ...hub.env, ...chat.env }))
     vi.stubEnv(name, value);
   const onChange = `cd '${folder.path}' && cat > stdin && eval "echo $LABRYS_HEADLINE" > headline && cp "$LABRYS_NOTICES" notices`;
   const campaign = campaignOf(linesOf('pv', hostile));
   expect(
-    await withNotifications({ notify: 'github,slack,email', onChange }, async (notify) =>
+    await withNotifications({ notify: 'github,slack', onChange }, async (notify) =>
       Number(await notify?.(campaign)),
     ),
   ).toBe(1);
@@ -203,10 +194,6 @@ test('text from nodes becomes no markup, mention, header or shell word', async (
   const texts = (type: string) => posted?.blocks.flatMap(({ text }) => (text.type === type ? text.text : []));
   expect(texts('plain_text')?.join()).toContain('EVIL');
   expect([posted?.text, texts('mrkdwn')].join()).not.toContain('EVIL');
-  const [sent] = mail.mails;
-  expect([mail.mails.length, sent?.to.length, sent?.mail.html]).toEqual([1, 2, false]);
-  expect(sent?.mail.text).toContain('EVIL');
-  expect(JSON.stringify(sent?.mail.headerLines)).not.toMatch(/evil/i);
 
   const read = (name: string) => readFile(join(folder.path, name), 'utf8');
   expect(await read('headline')).toBe('1 new violation\n');
@@ -240,13 +227,6 @@ test('Slack accepts the message of a night with a hundred long violations', asyn
   expect(chat.messages[0]?.blocks.at(-1)?.text.text).toBe('And 92 more.');
 });
 
-test('the password for e-mail is not sent to another machine without TLS', async () => {
-  // Another spelling of 127.0.0.1.
-  using mail = await mailServer('[::ffff:127.0.0.1]');
-  await expect(email(mail.env)(notices('v'))).rejects.toThrow('STARTTLS');
-  expect(mail.logins).toEqual([]);
-});
-
 test('a service that fails does not prevent the others, and a night that throws is reported', async () => {
   using chat = await slackServer();
   using hub = await githubServer();
@@ -268,17 +248,19 @@ test('a service that fails does not prevent the others, and a night that throws 
 
 test('a message that could not be sent is sent by the next night that can, once, and only to that service', async () => {
   using chat = await slackServer();
-  using mail = await mailServer();
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
+  const file = join(folder.path, 'headlines');
+  const onChange = `echo "Labrys: $LABRYS_HEADLINE" >> '${file}'`;
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const trend: TrendLine[] = [];
   const nights = Map.groupBy(linesOf('vvvpppv'), ({ night }) => night).values();
   const sent: string[] = [];
   for (const [n, lines] of [...nights].entries()) {
     const broken = [0, 1, 3].includes(n) && { SLACK_WEBHOOK_URL: `${chat.url}/gone` };
-    for (const [name, value] of Object.entries({ ...chat.env, ...mail.env, ...broken }))
+    for (const [name, value] of Object.entries({ ...chat.env, ...broken }))
       vi.stubEnv(name, value);
     trend.push(...lines);
-    await withNotifications({ notify: 'slack,email' }, async (notify) =>
+    await withNotifications({ notify: 'slack', onChange }, async (notify) =>
       Number(await notify?.(campaignOf(latestOfEachRun(trend)), (line) => trend.push(line))),
     );
     sent.push(
@@ -290,7 +272,7 @@ test('a message that could not be sent is sent by the next night that can, once,
   }
   const headlines = ['new', 'fixed', 'returned'].map((kind) => `Labrys: 1 ${kind} violation`);
   expect(sent).toEqual(['', '', headlines[0], '', headlines[1], '', headlines[2]]);
-  expect(mail.mails.map((one) => one.mail.subject)).toEqual(headlines);
+  expect((await readFile(file, 'utf8')).trim().split('\n')).toEqual(headlines);
 });
 
 test('the tests do not inherit the token, and it is not printed if a server repeats it', async () => {
@@ -303,9 +285,9 @@ test('the tests do not inherit the token, and it is not printed if a server repe
     return Number(await notify?.(campaignOf(linesOf('v'))));
   });
   expect(stderr.mock.calls.join()).toMatch(/^--notify github failed: it answered 500 "?Bearer \*\*\*"?\n$/);
-  const urls = { slack: 'https://chat.example/T0/key', email: 'smtps://ci:p%40ss@mail.example' };
-  expect(redacted('Cannot POST /T0/key to chat.example: p@ss', urls)).toBe(
-    'Cannot POST /*** to chat.example: ***',
+  const urls = { slack: 'https://chat.example/T0/key' };
+  expect(redacted('Cannot POST /T0/key to chat.example', urls)).toBe(
+    'Cannot POST /*** to chat.example',
   );
 });
 

@@ -11,7 +11,6 @@ import type { TrendLine } from '../../report/trend/trend.ts';
 import { displayPath } from '../../support/source-location.ts';
 import { readConfig } from '../../plan/load-config.ts';
 import { asOneLine } from '../run-test.ts';
-import { email } from './email.ts';
 import { github } from './github.ts';
 import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } from './messages.ts';
 import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';
@@ -36,7 +35,6 @@ export type Notify = (campaign: Campaign, amend?: (line: TrendLine) => void) => 
 const SERVICES = new Map<string, (env: Environment, print: (line: string) => void) => Send>([
   ['github', github],
   ['slack', slack],
-  ['email', email],
 ]);
 
 const print = (line: string): void => void process.stderr.write(`${escapeControls(line)}\n`);

@@ -1,5 +1,4 @@
 /** What the clients of all services need. */
-import { unescape } from 'node:querystring';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../errors.ts';
 import type { Notice } from './notices.ts';
@@ -9,22 +8,18 @@ export type Send = (notices: readonly Notice[]) => Promise<void>;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export const TIMEOUT_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** The variable with the secret of each service. */
 export const SECRETS: Readonly<Record<string, string>> = {
   github: 'GITHUB_TOKEN',
   slack: 'SLACK_WEBHOOK_URL',
-  email: 'SMTP_URL',
 };
 
-/** A text without the secrets, and without the paths and passwords of those that are URLs. A server may repeat them in an error. */
+/** A text without the secrets, and without the paths of those that are URLs. A server may repeat them in an error. */
 export function redacted(text: string, secrets: Environment): string {
-  const parts = Object.values(secrets).flatMap((value = '') => {
-    const { pathname = '', password = '' } = URL.parse(value) ?? {};
-    return [value.trim(), pathname.slice(1), password, unescape(password)].filter(Boolean);
-  });
-  return parts.reduce((rest, part) => rest.replaceAll(part, '***'), text);
+  const parts = Object.values(secrets).flatMap((value = '') => [value.trim(), URL.parse(value)?.pathname.slice(1) ?? '']);
+  return parts.filter(Boolean).reduce((rest, part) => rest.replaceAll(part, '***'), text);
 }
 
 /** The value of a variable. Throws a {@link UsageError} if it is missing or invalid, without the value, which may be secret. */

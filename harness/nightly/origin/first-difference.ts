@@ -1,5 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Plan } from '../../plan/plan.ts';
 import { formatKey, formatName, formatTime, formatValue, truncate } from '../../report/format.ts';
 import type { RunFiles } from '../../report/run-files.ts';
+
+type Recorded = Pick<RunFiles, 'history' | 'marks' | 'messages'>;
 
 /** The time in nanoseconds, and what happened. */
 type Event = readonly [time: number, what: string];
@@ -7,19 +11,20 @@ type Event = readonly [time: number, what: string];
 /** Values are compared up to this number of characters. */
 const VALUE = 10_000;
 
+/** Whether two plans give the same events, if the code is the same. */
+export function isSameSimulation(a: Plan, b: Plan): boolean {
+  const inputs = (plan: Plan): object => ({ ...plan, run: '', night: '', reproduce: '', versions: '' });
+  return a.runtime === 'sim' && isDeepStrictEqual(inputs(a), inputs(b));
+}
+
 /**
  * The first event in which two simulated runs differ, among operations, marks and messages, as a sentence. `undefined` if all
  * events are the same. With the same plan and the same code they are, so this is where a change of the code first took effect.
  * O(n log n) for n events.
- *
- * @param names what the sentence calls the runs.
  */
 export function firstDifference(
-  a: RunFiles,
-  b: RunFiles,
-  names: readonly [a: string, b: string],
-): string | undefined {
-  const [ofA, ofB] = [eventsOf(a), eventsOf(b)];
+before: Recorded, now: Recorded): string | undefined {
+  const [ofA, ofB] = [eventsOf(before), eventsOf(now)];
   let i = 0;
   while (i < ofA.length && ofA[i]?.[0] === ofB[i]?.[0] && ofA[i]?.[1] === ofB[i]?.[1]) i++;
   const time = Math.min(ofA[i]?.[0] ?? Infinity, ofB[i]?.[0] ?? Infinity);
@@ -32,12 +37,12 @@ export function firstDifference(
     const own = these.find((what) => count(these, what) > count(others, what));
     return own === undefined ? [] : [`only ${name}: ${truncate(own, 200)}`];
   };
-  const parts = [...only(at(ofA), at(ofB), names[0]), ...only(at(ofB), at(ofA), names[1])];
+  const parts = [...only(at(ofA), at(ofB), 'before'), ...only(at(ofB), at(ofA), 'now')];
   return `The first event that differs is at ${formatTime(time / 1e9)} s, ${parts.join('; ')}.`;
 }
 
 /** By time, then by text. */
-function eventsOf({ history, marks, messages = [] }: RunFiles): readonly Event[] {
+function eventsOf({ history, marks, messages = [] }: Recorded): readonly Event[] {
   const events = marks.map(({ time, what }): Event => [time, formatName(what, VALUE)]);
   for (const { process, f, key, input, output, outcome, callTime, returnTime } of history ?? []) {
     const client = `client ${process}`;

@@ -2,8 +2,7 @@ import { cpSync, existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from
 import { dirname, join, relative } from 'node:path';
 import { printDuration } from '../../plan/parse.ts';
 import { registerRun } from '../../provision/run-registry.ts';
-import { isSameSimulation } from '../../report/compare/code.ts';
-import { firstDifference } from './first-difference.ts';
+import { firstDifference, isSameSimulation } from './first-difference.ts';
 import { formatCount, formatName, plural } from '../../report/format.ts';
 import { hashOf, rangeOf, SHRUNK, type Regression } from '../../report/trend/regression.ts';
 import { isFolderName, type TrendLine } from '../../report/trend/trend.ts';
@@ -69,7 +68,7 @@ async function compare(
     before.result.verdict
   ];
   const code = isKept ? `In run ${passed.run}` : `At commit ${hashOf(passed)}`;
-  const events = firstDifference(before, now, ['before', 'now']) ?? 'All events are the same.';
+  const events = firstDifference(before, now) ?? 'All events are the same.';
   return `${code} it ${outcome}. ${events}`;
 }
 

@@ -21,7 +21,6 @@ import { writeFailure } from '../../errors.ts';
 const scripts = [
   new URL('./filter.js', import.meta.url),
   new URL('./squares.js', import.meta.url),
-  new URL('./select-runs.js', import.meta.url),
 ];
 /** Each script is wrapped in a block, so that their names do not conflict. */
 const resultsScript: string = scripts.map((url) => `{\n${readFileSync(url, 'utf8')}}\n`).join('');

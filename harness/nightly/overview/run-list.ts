@@ -100,7 +100,7 @@ function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
   ];
   const night = html`data-night="${nightLabel(line.night)}"`;
   const attributes = [html`id="${rowOf(line)}" `, filterData(line, outcome), ' ', night];
-  return html`<tr ${attributes} ${hasReport && html`data-run="${run}"`}>
+  return html`<tr ${attributes}>
     ${cells}
   </tr>`;
 }

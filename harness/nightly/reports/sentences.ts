@@ -24,7 +24,6 @@ export function describeSearch({ tests, seconds, violations, undecided, failed }
 /** What happened in a test's last night, in one or two sentences. */
 export function sentenceOf({ change, nights }: Test, { known }: Campaign): string {
   const { worst, night, runs, searched } = nights.at(-1) as Night;
-  if (change?.kind === 'slower') return change.what;
   if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
   if (change?.kind === 'not seen')
     return 'An earlier violation did not appear. It counts as fixed when its seed has passed more often.';

@@ -1,7 +1,6 @@
 import { createReadStream, type ReadStream } from 'node:fs';
 import { open, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
-import { comparePage } from '../../report/compare/compare.ts';
 import { policyIn } from '../../report/document.ts';
 import { reportPage, reportPolicy } from '../../report/page.ts';
 import { resultsPage } from '../overview/overview.ts';
@@ -28,28 +27,20 @@ const NAME = /^\w[\w.-]*$/;
  * | `/` | all results |
  * | `/<run>/` | the run's report, or its progress while it has no verdict |
  * | `/<run>/<file>` | a file of the run's folder |
- * | `/compare/<run>/<run>` | two runs side by side |
  */
 export async function routes(results: string, url: string): Promise<HttpResponse> {
   // Otherwise `new URL` would take the name after two slashes for a host.
   const path = new URL(url.replace(/^\/+/, '/'), 'http://127.0.0.1').pathname;
   const names = path.split('/').filter((part) => part !== '');
   if (!names.every((part) => NAME.test(part))) return notFound(path);
-  const [first, second, third] = names;
+  const [first, second] = names;
   if (first === undefined || path === '/index.html')
     return { body: await resultsPage(results, await runsInProgress(results)) };
-  if (first === 'compare' && second !== undefined && third !== undefined)
-    return compared(results, second, third);
   const folder = join(results, first);
   if (names.length === 1) return file(results, folder, path);
   if (names.length === 2 && second === 'index.html' && !(await exists(join(folder, 'result.json'))))
     return (await exists(join(folder, 'plan.json'))) ? { body: await progressPage(folder) } : notFound(path);
   return file(results, join(folder, ...names.slice(1)), path);
-}
-
-async function compared(results: string, a: string, b: string): Promise<HttpResponse> {
-  const [one, other] = await Promise.all([readRun(join(results, a)), readRun(join(results, b))]);
-  return { body: comparePage(one, other, [`/${a}/index.html`, `/${b}/index.html`]) };
 }
 
 /** For pages without a script, of any version. */
@@ -68,10 +59,10 @@ async function file(results: string, path: string, urlPath: string): Promise<Htt
   if (stats.isDirectory())
     return { status: 302, location: `${urlPath.replace(/\/*$/, '')}/index.html`, body: '' };
   if (!stats.isFile()) return notFound(urlPath);
-  const isReport = /(^|\/)(index|compare-[\w.-]+)\.html$/.test(real) && !real.includes(`${sep}nodes${sep}`);
+  const isReport = basename(real) === 'index.html' && !real.includes(`${sep}nodes${sep}`);
   if (!isReport) return { type: 'text/plain; charset=utf-8', body: createReadStream(real) };
   const folder = dirname(real);
-  if (basename(real) !== 'index.html' || !(await exists(join(folder, 'result.json'))))
+  if (!(await exists(join(folder, 'result.json'))))
     return { policy: STYLE_ONLY, body: createReadStream(real) };
   if (policyIn(await beginningOf(real)) === reportPolicy())
     return { policy: reportPolicy(), body: createReadStream(real) };

@@ -47,7 +47,7 @@ function raw(
   });
 }
 
-test('the results page, reports, files and comparisons are served', async () => {
+test('the results page, reports and files are served', async () => {
   await using server = await served('staleRead', 'pass');
   expect(textOf(await (await server.get('/')).text())).toContain('1 new violation');
   const report = await server.get('/staleRead/');
@@ -56,7 +56,6 @@ test('the results page, reports, files and comparisons are served', async () => 
   const history = await server.get('/staleRead/history.jsonl');
   expect(history.headers.get('content-type')).toMatch('text/plain');
   expect(await history.text()).toMatch(/^\{"index":0,/);
-  expect(textOf(await (await server.get('/compare/pass/staleRead')).text())).toContain('Different settings');
 });
 
 test('the page of a run in progress shows what is recorded and reloads itself', async () => {
@@ -86,8 +85,7 @@ test('every response has a content security policy that allows only scripts of t
     /^default-src 'none'; style-src 'sha256-.*script-src 'sha256-.*frame-ancestors 'none'$/,
   );
   expect(policy).toContain(policyIn(original));
-  for (const path of ['/', '/compare/pass/staleRead'])
-    expect(await policyOf(path)).toMatch(/^default-src 'none'; style-src 'sha256-/);
+  expect(await policyOf('/')).toMatch(/^default-src 'none'; style-src 'sha256-/);
   for (const path of ['/pass/history.jsonl', '/no-such-run/'])
     expect(await policyOf(path)).toBe("default-src 'none'; frame-ancestors 'none'");
   // An added script has another hash.

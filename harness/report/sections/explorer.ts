@@ -22,12 +22,8 @@ function summary({ history, result }: RecordedRun): string {
   return `${counts} · median latency ${formatDuration(p50 / 1000)}, 99th percentile ${formatDuration(p99 / 1000)}`;
 }
 
-/**
- * The timeline without a heading.
- *
- * @param atLeast the duration that it covers, in seconds, if the run was shorter.
- */
-export function timeline(run: RecordedRun, faults: readonly RecordedFault[], atLeast = 0.001): Html | false {
+/** The timeline without a heading. */
+function timeline(run: RecordedRun, faults: readonly RecordedFault[]): Html | false {
   const { history, historyProblem } = run;
   if (history === undefined || history.length === 0)
     return historyProblem === undefined && html`<p class="empty">No operation was recorded.</p>`;
@@ -36,7 +32,7 @@ export function timeline(run: RecordedRun, faults: readonly RecordedFault[], atL
       The timeline supports at most ${formatCount(MOST_OPERATIONS)} operations. history.jsonl has the whole
       history.
     </p>`;
-  const seconds = Math.max(atLeast, totalsOf(history).seconds, ...faults.map(({ to, from }) => to ?? from));
+  const seconds = Math.max(0.001, totalsOf(history).seconds, ...faults.map(({ to, from }) => to ?? from));
   return html`<run-explorer>
     <p class="empty">The timeline of all operations needs JavaScript.</p>
     ${embed({ ...run, history }, faults, seconds)}

@@ -102,7 +102,7 @@ export const TrendLine = record({
   commit: v.optional(string),
   /** The version of the tested system, or the digest of its image. */
   version: v.optional(string),
-  /** The kernel, processor and Node version. Figures of different machines are not compared. */
+  /** The kernel, processor and Node version. */
   machine: string,
 });
 export type TrendLine = TypeOf<typeof TrendLine>;

@@ -1,10 +1,8 @@
-/** Small servers on 127.0.0.1 with the documented behaviour of GitHub's issues, of Slack's incoming webhooks, and of SMTP. */
+/** Small servers on 127.0.0.1 with the documented behaviour of GitHub's issues and of Slack's incoming webhooks. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { simpleParser, type ParsedMail } from 'mailparser';
-import { SMTPServer } from 'smtp-server';
 
 type Answer = readonly [status: number, body: unknown, headers?: Readonly<Record<string, string>>];
 
@@ -127,33 +125,4 @@ export async function slackServer() {
     return [200, 'ok'];
   });
   return { ...server, env: { SLACK_WEBHOOK_URL: `${server.url}/services/T0/B0/secret` }, messages };
-}
-
-/** It accepts the user `ci@example.org` with the password `se/cret`, and has no TLS. */
-export async function mailServer(host = '127.0.0.1') {
-  const mails: { readonly to: readonly string[]; readonly mail: ParsedMail }[] = [];
-  const logins: unknown[] = [];
-  const server = new SMTPServer({
-    disabledCommands: ['STARTTLS'],
-    disableReverseLookup: true,
-    allowInsecureAuth: true,
-    closeTimeout: 1,
-    onAuth: ({ username, password }, _, done) => {
-      logins.push(username);
-      if (username === 'ci@example.org' && password === 'se/cret') done(null, { user: username });
-      else done(new Error('Invalid username or password'));
-    },
-    onData: (stream, { envelope }, done) =>
-      void simpleParser(stream).then((mail) => {
-        mails.push({ to: envelope.rcptTo.map(({ address }) => address), mail });
-        done();
-      }),
-  });
-  const listening = server.listen(0, '127.0.0.1');
-  await once(listening, 'listening');
-  const env = {
-    SMTP_URL: `smtp://ci%40example.org:se%2Fcret@${host}:${(listening.address() as AddressInfo).port}`,
-    MAIL_TO: 'team@example.org, ada@example.org',
-  };
-  return { env, mails, logins, [Symbol.dispose]: () => server.close(() => {}) };
 }
