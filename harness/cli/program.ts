@@ -7,8 +7,7 @@ import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts'
 import { versionOf } from '../support/version.ts';
 
 const KEEP = 'remove old runs beyond a number, an age or a size: 200,30d,5GB';
-const NOTIFY =
-  'report new, returned and fixed violations, and tests that could not run: github, slack';
+const NOTIFY = 'report new, returned and fixed violations, and tests that could not run: github, slack';
 const ON_CHANGE = 'in the same cases, run this shell command with a summary in Markdown on stdin';
 const REPORT_URL = 'where the results folder is published, for links (default: the CI job)';
 

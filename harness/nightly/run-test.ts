@@ -8,7 +8,7 @@ import { errorLine } from '../errors.ts';
 import { readPlan } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
-import type { Interrupts } from '../cli/interrupt.ts';
+import type { Interrupts } from '../support/interrupt.ts';
 import { NIGHT_VARIABLE } from '../run/run-test.ts';
 import { removeMessagesIfFull } from './room.ts';
 

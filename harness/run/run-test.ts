@@ -23,7 +23,7 @@ import { recordVerdict, TREND, trendLine, type TrendLine } from '../report/trend
 import { replaceFile } from '../report/replace-file.ts';
 import { renderRun } from '../report/report.ts';
 import { updateOverview } from '../nightly/overview/overview.ts';
-import type { Interrupts } from '../cli/interrupt.ts';
+import type { Interrupts } from '../support/interrupt.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import type { KeepData } from '../cli/test-command.ts';
 import type { ProgressView } from '../cli/progress-view.ts';

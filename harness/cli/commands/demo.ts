@@ -3,7 +3,7 @@ import { LabrysError } from '../../errors.ts';
 import { writePlan } from '../../plan/files.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import type { RunVerdict } from '../../record/result.ts';
-import { interrupts } from '../interrupt.ts';
+import { interrupts } from '../../support/interrupt.ts';
 import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../test-command.ts';
 import { displayPath } from '../../support/source-location.ts';

@@ -19,7 +19,7 @@ import { readTrend, trendLine, type Replays, type TrendLine } from '../../report
 import { readVerdict } from '../../report/run-files.ts';
 import { readConfig } from '../../plan/load-config.ts';
 import { recordedOf } from '../../plan/divide-swarm.ts';
-import { interrupts, type Interrupts } from '../interrupt.ts';
+import { interrupts, type Interrupts } from '../../support/interrupt.ts';
 import { investigate } from '../../nightly/origin/investigate.ts';
 import { KeptRuns, parseKeep, removeRun } from '../../nightly/keep/kept-runs.ts';
 import { NightRecord } from '../../nightly/campaign/night-record.ts';

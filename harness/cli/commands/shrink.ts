@@ -5,7 +5,7 @@ import { parseDuration, parseNemesis } from '../../plan/parse.ts';
 import { argumentsOf } from '../../support/shell-words.ts';
 import { readRun } from '../../report/run-files.ts';
 import { formatCount, plural } from '../../report/format.ts';
-import { interrupts } from '../interrupt.ts';
+import { interrupts } from '../../support/interrupt.ts';
 import { parseTest } from '../../nightly/read-tests.ts';
 import { requireOwnFiles } from '../../plan/own-files.ts';
 import { NIGHT_VARIABLE } from '../../run/run-test.ts';

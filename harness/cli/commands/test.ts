@@ -8,7 +8,7 @@ import { exitCodes } from '../../record/exit-codes.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { plural } from '../../report/format.ts';
 import { divideSwarm, recordedOf, seedOf } from '../../plan/divide-swarm.ts';
-import { interrupts } from '../interrupt.ts';
+import { interrupts } from '../../support/interrupt.ts';
 import { prepare, type PreparedTest } from '../../plan/prepare.ts';
 import type { TestOptions } from '../test-command.ts';
 import { printResult } from '../print.ts';

@@ -83,14 +83,14 @@ test('sixty nights: one issue for the signature, and a message for each change',
     '1 fixed violation',
   ].map((text) => `Labrys: ${text}`);
   expect(chat.messages.map(({ text }) => text)).toEqual(headlines);
-    for (const part of [
-      STALE,
-      'ada, left',
-      'git log c0ffee1009..c0ffee1010',
-      '--seed 1',
-      'https://reports.example/run-10/',
-    ])
-      expect(JSON.stringify(chat.messages[0])).toContain(part);
+  for (const part of [
+    STALE,
+    'ada, left',
+    'git log c0ffee1009..c0ffee1010',
+    '--seed 1',
+    'https://reports.example/run-10/',
+  ])
+    expect(JSON.stringify(chat.messages[0])).toContain(part);
 });
 
 test('GitHub: the next night sends what could not be sent, and finds its issue among hundreds', async () => {
@@ -176,8 +176,7 @@ test('text from nodes becomes no markup, mention or shell word', async () => {
   using hub = await githubServer();
   using chat = await slackServer();
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
-  for (const [name, value] of Object.entries({ ...hub.env, ...chat.env }))
-    vi.stubEnv(name, value);
+  for (const [name, value] of Object.entries({ ...hub.env, ...chat.env })) vi.stubEnv(name, value);
   const onChange = `cd '${folder.path}' && cat > stdin && eval "echo $LABRYS_HEADLINE" > headline && cp "$LABRYS_NOTICES" notices`;
   const campaign = campaignOf(linesOf('pv', hostile));
   expect(
@@ -257,8 +256,7 @@ test('a message that could not be sent is sent by the next night that can, once,
   const sent: string[] = [];
   for (const [n, lines] of [...nights].entries()) {
     const broken = [0, 1, 3].includes(n) && { SLACK_WEBHOOK_URL: `${chat.url}/gone` };
-    for (const [name, value] of Object.entries({ ...chat.env, ...broken }))
-      vi.stubEnv(name, value);
+    for (const [name, value] of Object.entries({ ...chat.env, ...broken })) vi.stubEnv(name, value);
     trend.push(...lines);
     await withNotifications({ notify: 'slack', onChange }, async (notify) =>
       Number(await notify?.(campaignOf(latestOfEachRun(trend)), (line) => trend.push(line))),
@@ -286,9 +284,7 @@ test('the tests do not inherit the token, and it is not printed if a server repe
   });
   expect(stderr.mock.calls.join()).toMatch(/^--notify github failed: it answered 500 "?Bearer \*\*\*"?\n$/);
   const urls = { slack: 'https://chat.example/T0/key' };
-  expect(redacted('Cannot POST /T0/key to chat.example', urls)).toBe(
-    'Cannot POST /*** to chat.example',
-  );
+  expect(redacted('Cannot POST /T0/key to chat.example', urls)).toBe('Cannot POST /*** to chat.example');
 });
 
 test.each([

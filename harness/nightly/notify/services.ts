@@ -18,7 +18,10 @@ export const SECRETS: Readonly<Record<string, string>> = {
 
 /** A text without the secrets, and without the paths of those that are URLs. A server may repeat them in an error. */
 export function redacted(text: string, secrets: Environment): string {
-  const parts = Object.values(secrets).flatMap((value = '') => [value.trim(), URL.parse(value)?.pathname.slice(1) ?? '']);
+  const parts = Object.values(secrets).flatMap((value = '') => [
+    value.trim(),
+    URL.parse(value)?.pathname.slice(1) ?? '',
+  ]);
   return parts.filter(Boolean).reduce((rest, part) => rest.replaceAll(part, '***'), text);
 }
 

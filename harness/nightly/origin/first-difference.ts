@@ -22,8 +22,7 @@ export function isSameSimulation(a: Plan, b: Plan): boolean {
  * events are the same. With the same plan and the same code they are, so this is where a change of the code first took effect.
  * O(n log n) for n events.
  */
-export function firstDifference(
-before: Recorded, now: Recorded): string | undefined {
+export function firstDifference(before: Recorded, now: Recorded): string | undefined {
   const [ofA, ofB] = [eventsOf(before), eventsOf(now)];
   let i = 0;
   while (i < ofA.length && ofA[i]?.[0] === ofB[i]?.[0] && ofA[i]?.[1] === ofB[i]?.[1]) i++;

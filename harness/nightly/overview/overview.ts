@@ -18,10 +18,7 @@ import { renderDocument } from '../../report/document.ts';
 import { moveOldLines } from '../keep/old-lines.ts';
 import { writeFailure } from '../../errors.ts';
 
-const scripts = [
-  new URL('./filter.js', import.meta.url),
-  new URL('./squares.js', import.meta.url),
-];
+const scripts = [new URL('./filter.js', import.meta.url), new URL('./squares.js', import.meta.url)];
 /** Each script is wrapped in a block, so that their names do not conflict. */
 const resultsScript: string = scripts.map((url) => `{\n${readFileSync(url, 'utf8')}}\n`).join('');
 

@@ -5,7 +5,7 @@ import { printNumbers } from '../../plan/parse.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { leaves } from '../../record/leaves.ts';
 import { readVerdict } from '../../report/run-files.ts';
-import type { Interrupts } from '../../cli/interrupt.ts';
+import type { Interrupts } from '../../support/interrupt.ts';
 import { runTest } from '../../nightly/run-test.ts';
 import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../../cli/test-command.ts';
