@@ -1,4 +1,4 @@
-import { ExpectedError } from './support/expected-error.ts';
+import { ExpectedError } from './errors.ts';
 
 /**
  * The clock and timers of a run. The driver, clients and faults receive it as an argument, so that the same

@@ -1,13 +1,13 @@
 import { logUniform } from '../harness/random.ts';
+import type { Fault, FaultContext, Injection } from '../harness/fault.ts';
 import {
+  correctClock,
+  keepOffset,
   type ClockName,
   type NodeClock,
-  correctClock,
   type Skew,
-  keepOffset,
-} from '../harness/support/clock.ts';
-import type { Fault, FaultContext, Injection } from '../harness/fault.ts';
-import type { Node } from '../harness/runtime.ts';
+  type Node,
+} from '../harness/runtime.ts';
 import { CLOSE_MS, evidenceOfSkew, evidenceOfTruth, readClocks } from './shared/clock-evidence.ts';
 import { indeterminate, namesIn, probed } from './shared/evidence.ts';
 import { forEachNode } from './shared/for-each-node.ts';

@@ -2,7 +2,7 @@ import { cacheCompiledCode } from '../support/compile-cache.ts';
 import { enterNamespace } from '../provision/local/enter-namespace.ts';
 import { adaptToProject } from '../support/adapt-to-project.ts';
 import { withoutCommands } from './for-github.ts';
-import { findLaunchers } from '../support/launchers.ts';
+import { findLaunchers } from './launchers.ts';
 
 /** Time for pending output. */
 const lingerMs = 1_000;

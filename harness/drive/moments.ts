@@ -1,4 +1,4 @@
-import { Kinds } from '../support/kinds.ts';
+import { Kinds } from './kinds.ts';
 import { logUniform, type Random } from '../random.ts';
 import type { Reaction } from '../runtime.ts';
 import type { Time } from '../time.ts';

@@ -1,4 +1,4 @@
-import { isMistake } from '../errors.ts';
+import { isMistake } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { explain, messageOf } from './timeout.ts';
 

@@ -1,6 +1,6 @@
 import type { Key } from 'knossos-js';
 import type { Call } from '../client.ts';
-import { ExpectedError } from '../support/expected-error.ts';
+import { ExpectedError } from '../errors.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
 

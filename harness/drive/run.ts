@@ -1,6 +1,7 @@
 import type { Operations } from 'knossos-js';
 import type { ClientBinding } from '../client.ts';
-import { EnvironmentError, errorLine, NodeError } from '../errors.ts';
+import { EnvironmentError, NodeError } from '../errors.ts';
+import { errorLine } from '../support/inspect-error.ts';
 import type { Tolerated } from '../fault.ts';
 import type { Phase } from '../plan/plan.ts';
 import { seeded, type Random } from '../random.ts';

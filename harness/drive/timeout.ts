@@ -1,5 +1,5 @@
-import { isMistake } from '../errors.ts';
-import { ExpectedError } from '../support/expected-error.ts';
+import { ExpectedError } from '../errors.ts';
+import { isMistake } from '../support/inspect-error.ts';
 import { locationOf } from '../support/source-location.ts';
 import type { Time } from '../time.ts';
 

@@ -1,5 +1,5 @@
 import type { History, Mark, Operations, Verdict } from 'knossos-js';
-import { errorLine } from '../errors.ts';
+import { errorLine } from '../support/inspect-error.ts';
 import type { Plan } from '../plan/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';

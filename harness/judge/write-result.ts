@@ -1,7 +1,8 @@
 import { printJson } from 'knossos-js/results';
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { EnvironmentError, writeFailure } from '../errors.ts';
+import { EnvironmentError } from '../errors.ts';
+import { writeFailure } from '../support/inspect-error.ts';
 import type { Result } from '../record/result.ts';
 
 /**

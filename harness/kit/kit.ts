@@ -9,7 +9,7 @@
  * everything that it does. The compiler enforces most of this: protocol files are compiled with `types: []`,
  * so `setTimeout`, `fetch` and `node:fs` do not exist for them.
  */
-import { ExpectedError } from '../support/expected-error.ts';
+import { ExpectedError } from '../errors.ts';
 
 /**
  * Messages or operations by name, each with the type of its argument and of its result. All of it is plain

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { errorLine } from '../errors.ts';
+import { errorLine } from '../support/inspect-error.ts';
 import { readPlan } from '../plan/files.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { EnvironmentError, UsageError, writeFailure } from '../errors.ts';
+import { EnvironmentError, UsageError } from '../errors.ts';
+import { writeFailure } from '../support/inspect-error.ts';
 import { requireRegularFiles } from '../support/regular-files.ts';
 import type { Parsed } from '../support/schema.ts';
 import { parsePlan, type Plan } from './plan.ts';

@@ -1,7 +1,14 @@
-import { correctClock } from '../support/clock.ts';
 import type { LabrysError } from '../errors.ts';
-import { CLIENTS } from '../runtime.ts';
-import type { Capability, Diagnosis, Network, Node, Recipe, Runtime } from '../runtime.ts';
+import {
+  correctClock,
+  CLIENTS,
+  type Capability,
+  type Diagnosis,
+  type Network,
+  type Node,
+  type Recipe,
+  type Runtime,
+} from '../runtime.ts';
 import { registerRun } from './run-registry.ts';
 
 /** A capability that not every machine has. */

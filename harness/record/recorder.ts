@@ -10,7 +10,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Key, Mark, Outcome } from 'knossos-js';
-import { EnvironmentError, UsageError, writeFailure } from '../errors.ts';
+import { EnvironmentError, UsageError } from '../errors.ts';
+import { writeFailure } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.ts';
 

@@ -1,5 +1,6 @@
 import { escapeControls } from 'knossos-js/results';
-import { firstError, LabrysError } from '../errors.ts';
+import { LabrysError } from '../errors.ts';
+import { firstError } from '../support/inspect-error.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Cluster } from '../runtime.ts';
 import type { ProgressView } from '../cli/progress-view.ts';

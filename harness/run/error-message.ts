@@ -1,4 +1,5 @@
-import { errorLine, LabrysError, NodeError } from '../errors.ts';
+import { LabrysError, NodeError } from '../errors.ts';
+import { errorLine } from '../support/inspect-error.ts';
 import { locatedMessage } from '../support/source-location.ts';
 
 /** Format an error as sentences: the message, the relevant line of the node's output, and the hint. */

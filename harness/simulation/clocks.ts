@@ -1,6 +1,5 @@
-import type { ClockName, ClockOffset, NodeClock, Skew } from '../support/clock.ts';
-import type { Blueprint } from '../runtime.ts';
-import { SkewedClock } from '../support/skewed-clock.ts';
+import type { ClockName, ClockOffset, NodeClock, Skew, Blueprint } from '../runtime.ts';
+import { SkewedClock } from './skewed-clock.ts';
 
 /** The time of day at which every simulation begins, in ms since 1970. */
 const EPOCH_MS = 1_700_000_000_000;

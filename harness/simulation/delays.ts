@@ -1,5 +1,5 @@
 /** Plays the long delays of networks and disks: late messages and slow syncs. A few occur without a fault. */
-import { Kinds } from '../support/kinds.ts';
+import { Kinds } from '../drive/kinds.ts';
 import { logUniform, type Random } from '../random.ts';
 import type { LateMessages, RareDelays, SimulatedDelays } from '../runtime.ts';
 import type { NetworkConditions } from './conditions.ts';

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ClockReading } from '../../harness/support/clock.ts';
-import type { Node } from '../../harness/runtime.ts';
+import type { ClockReading, Node } from '../../harness/runtime.ts';
 import { realTime } from '../../harness/support/time-real.ts';
 import { evidenceOfSkew, type Read } from './clock-evidence.ts';
 

@@ -1,6 +1,5 @@
-import type { ClockName, ClockReading, Skew } from '../../harness/support/clock.ts';
 import type { Evidence } from '../../harness/fault.ts';
-import type { Node } from '../../harness/runtime.ts';
+import type { ClockName, ClockReading, Skew, Node } from '../../harness/runtime.ts';
 import type { Time } from '../../harness/time.ts';
 import { confirmed, indeterminate } from './evidence.ts';
 

@@ -1,7 +1,9 @@
 import type { ClientControl, Evidence, FaultContext, Tolerated } from '../../harness/fault.ts';
-import { correctClock, type ClockName, type Skew } from '../../harness/support/clock.ts';
 import {
+  correctClock,
   CLIENTS,
+  type ClockName,
+  type Skew,
   type Capability,
   type Reaction,
   type Link,

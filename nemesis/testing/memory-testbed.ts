@@ -1,8 +1,9 @@
-import { SkewedClock } from '../../harness/support/skewed-clock.ts';
-import type { ClockName, NodeClock } from '../../harness/support/clock.ts';
+import { SkewedClock } from '../../harness/simulation/skewed-clock.ts';
 import { seeded, type Random } from '../../harness/random.ts';
 import {
   CLIENTS,
+  type ClockName,
+  type NodeClock,
   type Cluster,
   type Link,
   type DiskOperation,

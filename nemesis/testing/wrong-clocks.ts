@@ -1,5 +1,4 @@
-import type { ClockReading } from '../../harness/support/clock.ts';
-import type { Node } from '../../harness/runtime.ts';
+import type { ClockReading, Node } from '../../harness/runtime.ts';
 import type { Time } from '../../harness/time.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { ClockName, ClockReading, NodeClock, Skew } from '../../support/clock.ts';
+import type { ClockName, ClockReading, NodeClock, Skew } from '../../runtime.ts';
 import type { Agent } from '../agent.ts';
 import { openMemory, ProcessGone } from './memory.ts';
 import { readClocks } from './read-clocks.ts';

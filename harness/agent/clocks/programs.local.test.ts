@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { correctClock, type Skew } from '../../support/clock.ts';
+import { correctClock, type Skew } from '../../runtime.ts';
 import { seeded } from '../../random.ts';
 import { thisMachine } from '../../provision/local/this-machine.ts';
 import type { Helper } from '../agent.ts';

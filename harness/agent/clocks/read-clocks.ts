@@ -1,4 +1,4 @@
-import type { ClockReading } from '../../support/clock.ts';
+import type { ClockReading } from '../../runtime.ts';
 import type { Agent } from '../agent.ts';
 import { ProcessGone, type ProcessMemory, CannotSkew } from './memory.ts';
 import { parseVdso } from './vdso/vdso.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { SkewedClock } from '../../support/skewed-clock.ts';
-import { correctClock, type Skew, keepOffset } from '../../support/clock.ts';
+import { SkewedClock } from '../../simulation/skewed-clock.ts';
+import { correctClock, keepOffset, type Skew } from '../../runtime.ts';
 import { nextSegment, stepsBack, isCorrect, type Segment, clockAt, correctSegment } from './segments.ts';
 
 const ms = fc.integer({ min: -300_000, max: 300_000 });

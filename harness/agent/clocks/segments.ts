@@ -1,4 +1,4 @@
-import type { Skew } from '../../support/clock.ts';
+import type { Skew } from '../../runtime.ts';
 
 /**
  * A skewed clock is a sequence of linear segments. In a segment that begins at the correct time `start`, the clock

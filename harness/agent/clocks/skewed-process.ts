@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClockName } from '../../support/clock.ts';
+import type { ClockName } from '../../runtime.ts';
 import type { Architecture, Detour } from './vdso/architecture.ts';
 import { type ProcessMemory, CannotSkew } from './memory.ts';
 import { encode, layout, type Segment } from './segments.ts';

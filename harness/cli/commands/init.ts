@@ -1,7 +1,8 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { UsageError, writeFailure } from '../../errors.ts';
+import { UsageError } from '../../errors.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
 import { joinWords } from '../../report/format.ts';
 import { availableNames } from '../../plan/options.ts';
 import { root } from '../../plan/plugins.ts';

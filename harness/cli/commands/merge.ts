@@ -1,7 +1,8 @@
 import { constants, cpSync, existsSync, lstatSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
-import { UsageError, writeFailure } from '../../errors.ts';
+import { UsageError } from '../../errors.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
 import { joinNights, readNightPlans, type NightPlan } from '../../nightly/campaign/night-plan.ts';
 import { NIGHTS } from '../../nightly/keep/old-lines.ts';
 import { isFolderName, isNight, readTrend, type TrendLine } from '../../report/trend/trend.ts';

@@ -1,4 +1,4 @@
-import { isMistake } from '../../errors.ts';
+import { isMistake } from '../../support/inspect-error.ts';
 import { openJournal } from '../journal.ts';
 import type { Host, MakeNode, Messages, Status } from '../kit.ts';
 import { listenForClients } from './clients.ts';

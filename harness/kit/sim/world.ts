@@ -1,4 +1,4 @@
-import { isMistake } from '../../errors.ts';
+import { isMistake } from '../../support/inspect-error.ts';
 import type { Random } from '../../random.ts';
 import { CLIENTS } from '../../runtime.ts';
 import { copyJson } from '../copy-json.ts';

@@ -8,7 +8,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { writeFailure } from '../../errors.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
 import { isAlive, thisHarness } from '../../provision/docker/engine/owner.ts';
 import { isKnown } from './known-violations.ts';
 import { nightFile, readNightPlans, type NightPlan } from './night-plan.ts';

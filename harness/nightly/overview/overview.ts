@@ -16,7 +16,7 @@ import { progressLinks } from '../serve/progress-links.ts';
 import type { RunInProgress } from '../serve/runs-in-progress.ts';
 import { renderDocument } from '../../report/document.ts';
 import { moveOldLines } from '../keep/old-lines.ts';
-import { writeFailure } from '../../errors.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
 
 const scripts = [new URL('./filter.js', import.meta.url), new URL('./squares.js', import.meta.url)];
 /** Each script is wrapped in a block, so that their names do not conflict. */

@@ -2,7 +2,7 @@ import { readFileSync, writeSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
-import { writeFailure } from '../../errors.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
 import { formatCount, plural } from '../../report/format.ts';
 import { junitXml } from '../../report/junit.ts';
 import { casesOfNight } from './junit.ts';

@@ -3,9 +3,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { correctClock } from '../../support/clock.ts';
 import { LabrysError, NodeError } from '../../errors.ts';
 import {
+  correctClock,
   CLIENTS,
   type Blueprint,
   type Cluster,

@@ -2,7 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ClientError, errorLine } from '../../errors.ts';
+import { ClientError } from '../../errors.ts';
+import { errorLine } from '../../support/inspect-error.ts';
 import { CLIENTS, type Blueprint, type Cluster, type Member, type Runtime } from '../../runtime.ts';
 import type { Settings, Simulation, System } from '../../system.ts';
 import { runSimulation } from '../loop.ts';

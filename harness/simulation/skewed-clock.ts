@@ -1,4 +1,4 @@
-import type { Skew } from './clock.ts';
+import type { Skew } from '../runtime.ts';
 
 /** A simulated clock with adjustable skew. All times are in ms; `now` is the correct time. */
 export class SkewedClock {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { EnvironmentError, errorLine, firstError, NodeError } from './errors.ts';
+import { EnvironmentError, NodeError } from '../errors.ts';
+import { errorLine, firstError } from './inspect-error.ts';
 
 test('a node error is reported even if clean-up fails repeatedly after it', async () => {
   const node = new NodeError('n1', 'never became ready', { lastLines: [] });
