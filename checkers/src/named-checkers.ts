@@ -1,5 +1,7 @@
 import type { Checker } from './checker.ts';
-import { OTHER_CHECKERS } from './checker-names.ts';
+import type { CheckerDescription } from './checker-description.ts';
+import { descriptionOf } from './define-checker.ts';
+import type { History } from './history.ts';
 import { bank } from './invariants/bank/bank.ts';
 import { causal } from './causal/causal.ts';
 import { convergence } from './invariants/convergence/convergence.ts';
@@ -7,7 +9,7 @@ import { counterBounds } from './invariants/counter-bounds/counter-bounds.ts';
 import { linearizable, type LinearizableOptions } from './linearizable/linearizable.ts';
 import { log } from './invariants/log/log.ts';
 import { longFork } from './transactions/long-fork/long-fork.ts';
-import { models } from './linearizable/models/named.ts';
+import * as models from './linearizable/models/index.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
 import { sequential } from './sequential/sequential.ts';
 import { GUARANTEES, sessions } from './sessions/sessions.ts';
@@ -27,39 +29,63 @@ import { uniqueIds } from './invariants/unique-ids/unique-ids.ts';
 export interface NamedOptions
   extends LinearizableOptions, Pick<StalenessOptions, 'k' | 'deltaMs'>, TransactionOptions {}
 
-/** The checkers for other properties than linearizability. */
-const others: Readonly<Record<(typeof OTHER_CHECKERS)[number], (options?: NamedOptions) => Checker>> = {
-  'safe-register': () => safeRegister(),
-  'regular-register': () => regularRegister(),
-  'strongly-regular-register': () => stronglyRegularRegister(),
-  staleness: (options?: NamedOptions) => staleness(options),
-  'set-full': () => setFull(),
-  'total-queue': () => totalQueue(),
-  redelivery: ({ deltaMs }: NamedOptions = {}) => redelivery({ withinMs: deltaMs ?? Infinity }),
-  'counter-bounds': () => counterBounds(),
-  'unique-ids': () => uniqueIds(),
-  timestamps: () => timestamps(),
-  bank: ({ level }: NamedOptions = {}) =>
+type MakeChecker = (options?: NamedOptions) => Checker;
+
+/** All checkers. Of those that a history suggests, the first is chosen, so the more specific ones come first. */
+const CHECKERS: readonly MakeChecker[] = [
+  () => log(),
+  predicates,
+  listAppend,
+  rwRegister,
+  (options) => linearizable(models.casRegister, options),
+  (options) => linearizable(models.kv, options),
+  ({ deltaMs } = {}) => redelivery({ withinMs: deltaMs }),
+  () => totalQueue(),
+  ({ level } = {}) =>
     bank({ latest: level === undefined ? 'if decidable' : requirementOf(level).family === 'realtime' }),
-  log: () => log(),
-  'long-fork': () => longFork(),
-  convergence: () => convergence(),
-  'list-append': (options?: NamedOptions) => listAppend(options),
-  'rw-register': (options?: NamedOptions) => rwRegister(options),
-  'linearizable-keys': (options?: NamedOptions) => linearizableKeys(options),
-  predicates: (options?: NamedOptions) => predicates(options),
-  causal: () => causal(),
-  sessions: () => sessions({ guarantees: GUARANTEES }),
-  sequential: () => sequential(),
-};
+  (options) => linearizable(models.mutex, options),
+  (options) => linearizable(models.counter, options),
+  (options) => linearizable(models.queue, options),
+  () => uniqueIds(),
+  (options) => linearizable(models.stack, options),
+  (options) => linearizable(models.priorityQueue, options),
+  (options) => linearizable(models.appendList, options),
+  () => setFull(),
+  (options) => linearizable(models.register, options),
+  (options) => linearizable(models.multiRegister, options),
+  (options) => linearizable(models.lock, options),
+  (options) => linearizable(models.set, options),
+  () => safeRegister(),
+  () => regularRegister(),
+  () => stronglyRegularRegister(),
+  staleness,
+  () => counterBounds(),
+  () => timestamps(),
+  () => longFork(),
+  () => convergence(),
+  linearizableKeys,
+  () => causal(),
+  () => sessions({ guarantees: GUARANTEES }),
+  () => sequential(),
+];
 
 /**
  * All checkers by the name used on the command line. The name of a model stands for linearizability against
  * that model.
  */
-export const checkers: ReadonlyMap<string, (options?: NamedOptions) => Checker> = new Map([
-  ...[...models].map(
-    ([name, model]) => [name, (options?: NamedOptions) => linearizable(model, options)] as const,
-  ),
-  ...OTHER_CHECKERS.map((name) => [name, others[name]] as const),
-]);
+export const checkers: ReadonlyMap<string, MakeChecker> = new Map(
+  CHECKERS.map((make) => [descriptionOf(make()).id, make]),
+);
+
+/** The description of the checker with this name. Throws a `RangeError` if `checkers` has none. */
+export function descriptionNamed(name: string): CheckerDescription {
+  const make = checkers.get(name);
+  if (!make)
+    throw new RangeError(`no checker is named ${name}; there are ${[...checkers.keys()].join(', ')}`);
+  return descriptionOf(make());
+}
+
+/** The name of the checker that fits the operations of a history, or `undefined` if none does. */
+export function suggestChecker(history: History): string | undefined {
+  return [...checkers.keys()].find((name) => descriptionNamed(name).suggestedBy?.(history));
+}

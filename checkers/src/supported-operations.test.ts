@@ -10,6 +10,8 @@ import type { UntypedOperations } from './history.ts';
 import { linearizable } from './linearizable/linearizable.ts';
 import { runs, unlimited } from './linearizable/testing/reference-comparison.ts';
 import { register } from './linearizable/models/register.ts';
+import { models } from './linearizable/models/named.ts';
+import { checkers } from './named-checkers.ts';
 import { tabulate } from './history/tabulate.ts';
 import { simulatedTransactions, type SimulatedTransaction } from './testing/transaction-history.ts';
 import { verify } from './linearizable/verify/verify.ts';
@@ -342,4 +344,22 @@ test.each([
 ])('%s is data', async (_, text, verdict) => {
   expect(await judge(text)).toBe(verdict);
   if (text.includes(':w ')) expect(await judge(text, 'multi-register')).toBe(verdict);
+});
+
+test('every model of this package is a checker of the same name', () => {
+  expect([...models.keys()].filter((name) => !checkers.has(name))).toEqual([]);
+});
+
+test('a select is checked against real time, like any other transaction', async () => {
+  const select = edn('txn', '[[:rp [:= 5] nil]]', '[[:rp [:= 5] {}]]', 1);
+  const insert = edn('txn', '[[:insert 1 5]]', '[[:insert 1 5]]');
+  expect([await judge(select + insert), await judge(insert + select)]).toEqual(['valid', 'violation']);
+});
+
+test.each([
+  ['bank', edn('transfer', '{:from 0 :to 1 :amount 5}', 'nil') + edn('read', 'nil', '{}')],
+  ['redelivery', edn('enqueue', '1', '1') + edn('receive', 'nil', '{:body 1 :tag 7}')],
+  ['queue', edn('enqueue', '1', '1') + edn('dequeue', 'nil', '{:body 1 :tag 7}')],
+])('answers of another form are no evidence for the guessed model %s', async (model, text) => {
+  expect(await judge(text)).toContain(`for the guessed model ${model} `);
 });

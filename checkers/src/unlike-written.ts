@@ -1,24 +1,28 @@
 import { isSteps } from './history/format/jepsen.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
-import type { MalformedOperation } from './supported-operations.ts';
+import type { MalformedOperation } from './checker-description.ts';
 import { canonical, decode } from './history/values.ts';
 
-/** Models whose answers are single values that were written. */
-const OF_VALUES = new Set(['register', 'cas-register', 'queue', 'stack', 'kv', 'rw-register']);
-/** Models whose answers are lists of them. */
-const OF_LISTS = new Set(['set-full', 'append-list', 'total-queue', 'list-append']);
 const WRITES = new Set(['write', 'put', 'enqueue', 'push', 'add', 'append', 'w', 'a']);
-const READS = new Set(['read', 'get', 'dequeue', 'pop', 'drain', 'r']);
+const READS = new Set(['read', 'get', 'dequeue', 'pop', 'drain', 'receive', 'r']);
+
+/** {@link unlikeWritten} for models whose answers are single values that were written. */
+export function unlikeWrittenValues(history: History): MalformedOperation | undefined {
+  return unlikeWritten(history, false);
+}
+
+/** {@link unlikeWritten} for models whose answers are lists of the values that were written. */
+export function unlikeWrittenElements(history: History): MalformedOperation | undefined {
+  return unlikeWritten(history, true);
+}
 
 /**
  * The first answer, if none has the form of anything written: a row instead of its value, a value with its version, or all
  * values instead of the last. A model that was guessed from the names of operations is then not the right one, and the
  * answers are no evidence. The same holds if the input of a read names what to read, which these models do not know. Linear.
  */
-export function unlikeWritten(history: History, model: string): MalformedOperation | undefined {
-  const ofLists = OF_LISTS.has(model);
-  if (!ofLists && !OF_VALUES.has(model)) return undefined;
+function unlikeWritten(history: History, ofLists: boolean): MalformedOperation | undefined {
   const asking = readWithInput(history);
   if (asking) return { id: asking.id, at: 'call', expected: 'a read without input', found: asking.input };
   const written = new Map<string, unknown>();

@@ -1,3 +1,4 @@
+import { descriptionOf } from 'knossos-js/authoring';
 import {
   checkFile,
   describeResult,
@@ -11,7 +12,7 @@ import { checkingLine } from '../run/check-progress.ts';
 import { withDecisiveAppends } from '../judge/decisive-appends.ts';
 import { parseDuration } from '../plan/parse.ts';
 import { quoted } from '../support/shell-words.ts';
-import type * as Rules from '../../workloads/rules/index.ts';
+import * as ruleCheckers from '../../workloads/rules/index.ts';
 import { exitCodes } from '../record/exit-codes.ts';
 
 export interface CheckOptions extends OptionValues {
@@ -26,16 +27,7 @@ export interface CheckOptions extends OptionValues {
 const verdicts = { valid: 'pass', violation: 'violation', undecided: 'undecided' } as const;
 
 /** The checkers of `labrys/rules`, by their names for `--model`. */
-const rules = new Map<string, keyof typeof Rules>([
-  ['atomic-commit', 'atomicCommit'],
-  ['committed-offsets', 'committedOffsets'],
-  ['consensus', 'consensus'],
-  ['leases', 'leases'],
-  ['membership', 'membership'],
-  ['mutual-exclusion', 'mutualExclusion'],
-  ['orders', 'orders'],
-  ['placement', 'placement'],
-]);
+const rules = new Map(Object.values(ruleCheckers).map((make) => [descriptionOf(make()).id, make]));
 
 /** `labrys check` of a history file that another tool recorded. Returns the exit code. */
 export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
@@ -48,7 +40,7 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
   try {
     const result = await checkFile(path, {
       ...parseOptions(options, [...rules.keys()]),
-      checker: rule && (await import('../../workloads/rules/index.ts'))[rule](),
+      checker: rule?.(),
       seconds,
       ...(!options.quiet && {
         onProgress: (checked, limit) => void process.stderr.write(`${checkingLine(checked, limit)}\n`),

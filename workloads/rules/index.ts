@@ -1,4 +1,4 @@
-/** `labrys/rules`: the checkers that only one workload uses. `labrys check --model` knows them by the names of their files. */
+/** `labrys/rules`: the checkers that only one workload uses. `labrys check --model` knows them by their ids. */
 export { atomicCommit } from './atomic-commit/atomic-commit.ts';
 export { committedOffsets } from './committed-offsets.ts';
 export { consensus } from './consensus.ts';

@@ -23,7 +23,8 @@ import { weakViolations } from './weak.ts';
 import { writesBySession } from './writes-by-session.ts';
 import { Budget, withinBudget, whyUnknown } from '../tools/budget.ts';
 import { verdictFrom } from '../verdict-from.ts';
-import { defineChecker } from '../supported-operations.ts';
+import { defineChecker } from '../define-checker.ts';
+import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
 
 /**
  * Causal consistency models, and two weaker levels with the same kind of decision procedure:
@@ -54,7 +55,9 @@ export interface CausalOptions {
 export function causal(options: CausalOptions = {}): Checker {
   return defineChecker({
     name: `causal ${options.level ?? 'CCv'}`,
-    operations: 'causal',
+    id: 'causal',
+    ...OF_TRANSACTIONS,
+    hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkCausal(transactionsOf(history), options, context),
   });

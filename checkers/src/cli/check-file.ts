@@ -4,7 +4,6 @@ import { escapeControls } from '../escape-controls.ts';
 import type { ReadHistory } from '../history/format/jsonl.ts';
 import { printJson } from '../exact-json.ts';
 import { MalformedHistory } from '../history/format/malformed.ts';
-import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import {
   positionOfEvent,
   readHistory,
@@ -14,23 +13,18 @@ import {
 import { beginningOf, wholeOf, type Source } from '../history/format/source.ts';
 import type { History, Mark } from '../history.ts';
 import { print } from '../linearizable/models/print.ts';
-import { models } from '../linearizable/models/named.ts';
-import type { NamedOptions } from '../named-checkers.ts';
+import { checkers, descriptionNamed, suggestChecker } from '../named-checkers.ts';
 import { asRegisters } from '../key-value.ts';
 import { inferredMap } from '../registers/map/inferred.ts';
-import { suggestChecker } from '../suggest-checker.ts';
-import {
-  malformedOperations,
-  unsupportedOperations,
-  type MalformedOperation,
-} from '../supported-operations.ts';
-import { unlikeWritten } from '../unlike-written.ts';
+import { malformedOperations, unsupportedOperations } from '../supported-operations.ts';
+import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
+import { descriptionOf } from '../define-checker.ts';
 import type { Level } from '../transactions/levels.ts';
 import { looksLikeTransactions, readTransactions } from '../transactions/read-transactions.ts';
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
-import { definesInitialValue, findInitialValue, hasInitialValue } from './initial-value.ts';
+import { definesInitialValue, findInitialValue } from './initial-value.ts';
 import { findJepsenHistory } from './jepsen-store.ts';
 import type { Torn } from '../history/format/lines.ts';
 import { extraBudget } from '../tools/budget.ts';
@@ -114,10 +108,13 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   if (read.initial !== undefined && definesInitialValue(format))
     throw new UsageError(`--initial: in a file of the format ${format}, registers begin with null`);
   const registers = asRegisters(recorded.history);
-  const named = options.model === 'kv' && registers ? undefined : options.model;
+  const describe = (name: string): CheckerDescription =>
+    options.checker ? descriptionOf(options.checker) : descriptionNamed(name);
+  const named =
+    options.model && registers && describe(options.model).prefersRegisters ? undefined : options.model;
   const model = named ?? suggestChecker(registers ?? recorded.history);
   const history =
-    registers && model !== undefined && unsupportedOperations(registers, model).length === 0
+    registers && model !== undefined && unsupportedOperations(registers, describe(model)).length === 0
       ? registers
       : recorded.history;
   if (model === undefined) {
@@ -128,28 +125,29 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     );
   }
   const place = { ...read, format, file };
-  const unlike = options.model === undefined ? unlikeWritten(history, model) : undefined;
-  if (unlike && unsupportedOperations(history, model).length === 0) {
-    rejectMalformed(history, model, contents, place);
+  const description = describe(model);
+  const unlike = options.model === undefined ? description.findUnsuitable?.(history) : undefined;
+  if (unlike && unsupportedOperations(history, description).length === 0) {
+    rejectMalformed(history, description, contents, place);
     const reason = `for the guessed model ${model} (name another with --model, or this one if the result is wrong)`;
     reject(unlike, reason, history, contents, place);
   }
   const checker =
     options.checker ??
-    (await loadChecker(model, {
-      ...(options.proof && { proof: true }),
-      ...(options.k !== undefined && { k: options.k }),
-      ...(options.deltaMs !== undefined && { deltaMs: options.deltaMs }),
-      ...withLevel(model, options.level, history),
-    }));
+    (checkers.get(model)?.({
+      proof: options.proof || undefined,
+      k: options.k,
+      deltaMs: options.deltaMs,
+      level: options.level ?? description.defaultLevel?.(history),
+    }) as Checker);
   const verdict = await check(history, checker, remaining(context));
-  if (verdict.valid === 'unknown' && unsupportedOperations(history, model).length === 0)
-    rejectMalformed(history, model, contents, place);
+  if (verdict.valid === 'unknown' && unsupportedOperations(history, description).length === 0)
+    rejectMalformed(history, description, contents, place);
   const extra = extraBudget(context, began, MAP_MS);
   const initial =
     verdict.valid === false &&
     read.initial === undefined &&
-    hasInitialValue(model) &&
+    description.hasInitialValue &&
     !definesInitialValue(format)
       ? await findInitialValue(contents, read, checker, history, extra)
       : undefined;
@@ -213,9 +211,14 @@ function reporting(began: number, onProgress: (seconds: number) => void): () => 
 type Place = ReadOptions & { readonly format: Format; readonly file: string };
 
 /** Throws a {@link MalformedHistory} for the first operation whose input or output the model does not expect. */
-function rejectMalformed(history: History, model: string, contents: Source, place: Place): void {
-  const [malformed] = malformedOperations(history, model);
-  if (malformed) reject(malformed, `for the model ${model}`, history, contents, place);
+function rejectMalformed(
+  history: History,
+  description: CheckerDescription,
+  contents: Source,
+  place: Place,
+): void {
+  const [malformed] = malformedOperations(history, description);
+  if (malformed) reject(malformed, `for the model ${description.id}`, history, contents, place);
 }
 
 function reject(
@@ -228,14 +231,6 @@ function reject(
   const event = at === 'call' ? history.call : history.return;
   const position = positionOfEvent(contents, event[id], place);
   throw new MalformedHistory({ file: place.file, ...position }, `${expected}, ${reason}`, printJson(found));
-}
-
-/** Load only the checker of this name, because loading all takes 15 ms. */
-async function loadChecker(name: string, options: NamedOptions): Promise<Checker> {
-  const model = models.get(name);
-  return model
-    ? (await import('../linearizable/linearizable.ts')).linearizable(model, options)
-    : ((await import('../named-checkers.ts')).checkers.get(name)?.(options) as Checker);
 }
 
 /** Checks a file with one transaction, or one step of a transaction, a line: see {@link readTransactions}. */
@@ -257,16 +252,6 @@ async function checkTransactions(
     ...(torn && { torn }),
     ...verdict,
   };
-}
-
-/**
- * The requested level. For transactions, the default is the strongest one that can be checked: without calls,
- * real-time order is unknown.
- */
-function withLevel(model: string, level: Level | undefined, history: History): { readonly level?: Level } {
-  if (level !== undefined) return { level };
-  if (model !== 'list-append' && model !== 'rw-register') return {};
-  return { level: history.callTime.includes(UNKNOWN_CALL_TIME) ? 'serializable' : 'strict serializable' };
 }
 
 function tornAt(file: string, { line }: Torn): string {

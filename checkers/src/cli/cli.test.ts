@@ -193,7 +193,7 @@ test.each([
   [undefined, [], 'expected one file, found 0'],
   [undefined, ['nowhere.edn'], 'nowhere.edn: there is no such file'],
   ['[1]', [], '…/history:1:2: expected a map with :process, :type and :f, found "1"'],
-  [FRESH, ['--model', 'tree'], '--model tree: expected one of register, cas-register,'],
+  [FRESH, ['--model', 'tree'], '--model tree: expected one of append-list, bank, cas-register,'],
   [FRESH, ['--timeout', '-1'], 'argument is ambiguous'],
   [FRESH, ['--timeout', '0'], '--timeout 0: expected a number above 0'],
   [FRESH, ['--colour'], "Unknown option '--colour'"],

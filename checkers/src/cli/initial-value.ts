@@ -13,11 +13,6 @@ export function definesInitialValue(format: Format): boolean {
   return WITH_NULL.includes(format);
 }
 
-/** Whether a model consists of registers. The initial states of all others are defined by the model. */
-export function hasInitialValue(model: string): boolean {
-  return /register|^(staleness|causal|sessions|sequential)$/.test(model);
-}
-
 /**
  * Finds an initial value of registers that explains the whole violation. `undefined` if there is none.
  *

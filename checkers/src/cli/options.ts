@@ -3,7 +3,7 @@ import { parseJson } from '../exact-json.ts';
 import { readEdn } from '../history/format/edn.ts';
 import { FORMAT_SEMANTICS } from '../history/format/semantics.ts';
 import type { Format } from '../history/format/read-history.ts';
-import { CHECKER_NAMES } from '../checker-names.ts';
+import { checkers } from '../named-checkers.ts';
 import { levelNamed, unknownLevel, type Level } from '../transactions/levels.ts';
 import type { CheckFileOptions } from './check-file.ts';
 import { UsageError } from './errors.ts';
@@ -30,7 +30,7 @@ export const USAGE: string = `knossos-js FILE [options]
 Checks a recorded history of concurrent operations against a consistency model.
 
   --model NAME       the model to check (default: suggested by the operation names)
-                     ${CHECKER_NAMES.join(', ')}
+                     ${[...checkers.keys()].toSorted().join(', ')}
   --format NAME      the format of the file (default: detected)
                      ${Object.keys(FORMAT_SEMANTICS).join(', ')}
   --failed-cas WHAT  meaning of a failed compare-and-set: refused or did-not-happen
@@ -80,7 +80,7 @@ export function parseOptions(values: OptionValues, otherModels: readonly string[
   } as const);
   const format = oneOf('--format', values.format, byName(Object.keys(FORMAT_SEMANTICS) as Format[]));
   return {
-    model: oneOf('--model', values.model, byName([...CHECKER_NAMES, ...otherModels])),
+    model: oneOf('--model', values.model, byName([...checkers.keys(), ...otherModels].toSorted())),
     read: {
       ...(format && { format }),
       ...(failedCas && { failedCas }),

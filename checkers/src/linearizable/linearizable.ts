@@ -8,7 +8,7 @@ import { anomalyOf } from './anomaly.ts';
 import { decide, type KeyDecision } from './decide.ts';
 import { withExtents } from './extents.ts';
 import { extraBudget, whyUnknown } from '../tools/budget.ts';
-import { defineChecker } from '../supported-operations.ts';
+import { defineChecker } from '../define-checker.ts';
 
 export interface LinearizableOptions {
   /**
@@ -56,9 +56,11 @@ export function linearizable<
   // A workload's operations may be fewer than the model's, or have narrower types, such as numbers only. The cast is safe
   // because only the model handles its states.
   const ownModel = model as unknown as Model<Operations, unknown>;
+  const known = builtIn(model);
   return defineChecker({
     name: 'linearizable',
-    operations: builtIn(model)?.name,
+    id: known?.name,
+    ...known?.description,
     isSafety: true,
     check: (history, context) => check(history, ownModel, options, context),
   });

@@ -6,7 +6,7 @@ import { transactionsOf } from '../transactions/from-history.ts';
 import { checkListAppend } from '../transactions/lists/list-append.ts';
 import { checkRwRegister } from '../transactions/registers/rw-register.ts';
 import { hasLists } from '../transactions/verdict.ts';
-import { defineChecker } from '../supported-operations.ts';
+import { defineChecker } from '../define-checker.ts';
 import { verdictFrom } from '../verdict-from.ts';
 import { count } from '../phrases.ts';
 import { Budget, whyUnknown } from '../tools/budget.ts';
@@ -15,6 +15,7 @@ import { describeAll } from '../transactions/anomaly-phrases.ts';
 import { extentOfExamples } from '../extent.ts';
 import { searchFrontiers } from './frontiers.ts';
 import { minimise } from '../tools/minimise.ts';
+import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
 
 /**
  * Checks reads, writes and compare-and-sets of registers for sequential consistency (Lamport, 1979): some
@@ -27,7 +28,8 @@ import { minimise } from '../tools/minimise.ts';
 export function sequential(): Checker {
   return defineChecker({
     name: 'sequential',
-    operations: 'sequential',
+    ...OF_TRANSACTIONS,
+    hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkSequential(transactionsOf(history), context),
   });

@@ -19,7 +19,8 @@ import { StaleReads, type SessionGuarantee, type StaleRead } from './stale-read.
 import { indirectStaleReads } from './indirect-stale-reads.ts';
 import { whyUnknown, withinBudget, Budget } from '../tools/budget.ts';
 import { verdictFrom } from '../verdict-from.ts';
-import { defineChecker } from '../supported-operations.ts';
+import { defineChecker } from '../define-checker.ts';
+import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
 
 /**
  * # Session guarantees
@@ -59,7 +60,9 @@ export function sessions(options: SessionOptions = {}): Checker {
   const name = (options.guarantees ?? ['session guarantees']).join(', ');
   return defineChecker({
     name,
-    operations: 'sessions',
+    id: 'sessions',
+    ...OF_TRANSACTIONS,
+    hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkSessions(transactionsOf(history), options, context),
   });

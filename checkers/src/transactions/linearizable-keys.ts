@@ -1,6 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { extent } from '../extent.ts';
-import { defineChecker } from '../supported-operations.ts';
+import { defineChecker } from '../define-checker.ts';
 import { Budget, whyUnknown } from '../tools/budget.ts';
 import { examplesOf, verdictFrom } from '../verdict-from.ts';
 import { TransactionsBuilder } from './builder.ts';
@@ -9,6 +9,7 @@ import { transactionsOf } from './from-history.ts';
 import { checkListAppend, type TransactionOptions } from './lists/list-append.ts';
 import { checkRwRegister } from './registers/rw-register.ts';
 import { hasLists, NO_READS } from './verdict.ts';
+import { OF_TRANSACTIONS } from './supported-steps.ts';
 
 /**
  * Checks that transactions on lists or registers satisfy a level, by default serializable, and that each key is linearizable: the
@@ -24,7 +25,9 @@ import { hasLists, NO_READS } from './verdict.ts';
 export function linearizableKeys(options: TransactionOptions = {}): Checker {
   return defineChecker({
     name: nameOf(options),
-    operations: 'linearizable-keys',
+    id: 'linearizable-keys',
+    ...OF_TRANSACTIONS,
+    hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkLinearizableKeys(transactionsOf(history), options, context),
   });

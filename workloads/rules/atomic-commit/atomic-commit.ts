@@ -42,6 +42,7 @@ const RULES: readonly (readonly [
 export function atomicCommit<Ops extends Operations = Operations>(): Checker<Ops> {
   return defineChecker({
     name: 'atomic commitment',
+    id: 'atomic-commit',
     operations: ['transact', 'outcome', 'settled'],
     bytesPerOperation: 250,
     isSafety: true,

@@ -1,3 +1,7 @@
+import { type Form, type MalformedOperation } from '../../checker-description.ts';
+import { isNumber, isMissing } from '../../forms.ts';
+import type { History } from '../../history.ts';
+
 /** Balances by account. */
 export type Balances = ReadonlyMap<string, unknown>;
 
@@ -21,4 +25,24 @@ export function balancesOf(output: unknown): Balances | undefined {
     else return undefined;
   }
   return balances;
+}
+
+/** Results that are no balances, such as those of writes in a transaction, are ignored. */
+export const BALANCES: Form = {
+  matches: (value) => {
+    const balances = balancesOf(value)?.values() ?? [];
+    return [...balances].every((balance) => isMissing(balance) || isNumber(balance));
+  },
+  description: 'the balances of accounts, such as {:a 10 :b 90}',
+};
+
+/** The first successful read, if none returned an account. Such a history cannot show a wrong total. Linear. */
+export function withoutBalances(history: History): MalformedOperation | undefined {
+  let first: MalformedOperation | undefined;
+  for (const { id, f, outcome, output } of history) {
+    if (f === 'transfer' || outcome !== 'ok') continue;
+    if (balancesOf(output)?.size) return undefined;
+    first ??= { id, at: 'return', expected: `a result with ${BALANCES.description}`, found: output };
+  }
+  return first;
 }

@@ -7,12 +7,15 @@ import { rowsByKey } from '../../history/table.ts';
 import { atTime, count, joinNames, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
 import { impossibleReads } from './impossible-reads.ts';
-import { balancesOf } from './balances.ts';
+import { balancesOf, BALANCES, withoutBalances } from './balances.ts';
 import { findAccounts, findIncomplete, requestedAccounts, type Snapshot } from './missing-accounts.ts';
 import { accounts, transferOf } from './order-of-transfers.ts';
 import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { extraBudget } from '../../tools/budget.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { having } from '../../checker-description.ts';
+import { UPDATE } from '../../forms.ts';
+import { malformedTransactions } from '../../transactions/supported-steps.ts';
 
 export interface BankOptions {
   /** Expected sum of all balances. Default: the most frequent sum among reads of all accounts. */
@@ -51,7 +54,10 @@ export interface BankOptions {
 export function bank(options: BankOptions = {}): Checker {
   return defineChecker({
     name: 'bank',
-    operations: 'bank',
+    operations: { transfer: UPDATE, read: { output: BALANCES }, txn: { output: BALANCES } },
+    findMalformed: malformedTransactions,
+    suggestedBy: having(['transfer', 'read']),
+    findUnsuitable: withoutBalances,
     bytesPerOperation: 200,
     isSafety: true,
     check: (history, context) => {

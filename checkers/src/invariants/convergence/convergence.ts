@@ -11,7 +11,9 @@ import { judgeFinalReads, countElements, deliveryTimes } from './acknowledged.ts
 import { Comparison, elementsOf, updateValue } from './contents.ts';
 import { replicaOf, replicasOf, type Replicas } from './replicas.ts';
 import { verdictFrom, anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { UPDATE } from '../../forms.ts';
+import { CAS_REGISTER } from '../../linearizable/models/register.ts';
 
 export interface ConvergenceOptions {
   /**
@@ -44,7 +46,8 @@ export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker 
     throw new RangeError(`withinMs must be a non-negative number of milliseconds, not ${withinMs}`);
   return defineChecker({
     name: 'convergence',
-    operations: 'convergence',
+    operations: { ...CAS_REGISTER, append: UPDATE, add: UPDATE, remove: UPDATE, broadcast: {} },
+    excusable: 'same key',
     bytesPerOperation: 100,
     check: (history, context) => check(history, withinMs, context),
   });

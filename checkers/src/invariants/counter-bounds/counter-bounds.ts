@@ -3,12 +3,13 @@ import { decimalSum } from '../../decimal-sum.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { densePositions, rowsAt } from '../../linearizable/register/positions.ts';
-import { amountOf } from '../../linearizable/models/counter.ts';
+import { amountOf, counter, SUMMAND } from '../../linearizable/models/counter.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { decode } from '../../history/values.ts';
 import { atTime, keyPhrase, subject } from '../../phrases.ts';
 import { anomaly, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { UPDATE, orNone } from '../../forms.ts';
 
 /**
  * Every read of a counter returns at least the sum that had certainly been added when it began, and at most
@@ -29,7 +30,7 @@ import { defineChecker } from '../../supported-operations.ts';
 export function counterBounds(): Checker {
   return defineChecker({
     name: 'counter bounds',
-    operations: 'counter-bounds',
+    operations: { ...counter.description.operations, add: { ...UPDATE, input: orNone(SUMMAND) } },
     bytesPerOperation: 40,
     isSafety: true,
     check,

@@ -1,5 +1,7 @@
 import type { Operation } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
+import { isMissing } from '../../forms.ts';
+import type { Mismatch } from '../../supported-operations.ts';
 
 /** Beyond 2⁵³, as of servers that use times in nanoseconds, it is a `bigint`. */
 export type Offset = number | bigint;
@@ -102,4 +104,21 @@ function entriesOf(polled: unknown): ReadonlyMap<string, readonly Entry[]> | und
       (pairs as readonly (readonly [Offset, unknown])[]).map(([offset, value]) => ({ offset, value })),
     ]),
   );
+}
+
+/** What is wrong with the steps of an operation on logs, or with their results. */
+export function findLogMismatch(operation: Operation): Mismatch | undefined {
+  const { f, input, output, outcome } = operation;
+  if (!isLogTransaction(input))
+    return ['send', 'poll', 'txn'].includes(f)
+      ? { at: 'call', expected: 'steps of the form [:send key value] or [:poll]', found: input }
+      : undefined;
+  if (!logSteps(input, false))
+    return { at: 'call', expected: 'each step to be [:send key value] or [:poll]', found: input };
+  if (outcome !== 'ok' || isMissing(output) || answersLogSteps(operation)) return undefined;
+  return {
+    at: 'return',
+    expected: 'the results [:send key [offset value]] and [:poll {key [[offset value]]}] of the steps',
+    found: output,
+  };
 }

@@ -5,7 +5,7 @@ import { runs, unlimited } from '../../linearizable/testing/reference-comparison
 import { tabulate } from '../../history/tabulate.ts';
 import { readHistory } from '../../history/format/read-history.ts';
 import { describeExtent } from '../../extent.ts';
-import { suggestChecker } from '../../suggest-checker.ts';
+import { suggestChecker, descriptionNamed } from '../../named-checkers.ts';
 import { malformedOperations } from '../../supported-operations.ts';
 import { log } from './log.ts';
 
@@ -292,5 +292,7 @@ test('a result for another log, or of another form, is malformed', () => {
     edn('[0 5] 6'),
     edn('[0 5]').replace(':send 1 [0', ':send 2 [0'),
   ])
-    expect([...malformedOperations(readHistory(text).history, 'log')]).toMatchObject([{ at: 'return' }]);
+    expect([...malformedOperations(readHistory(text).history, descriptionNamed('log'))]).toMatchObject([
+      { at: 'return' },
+    ]);
 });

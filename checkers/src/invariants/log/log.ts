@@ -4,10 +4,19 @@ import { groupBy } from '../../tools/groups.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { clientName, subject } from '../../phrases.ts';
-import { canonical } from '../../history/values.ts';
-import { logOf, stepsOfLog, type Entry, type Offset } from './log-steps.ts';
+import { canonical, decode } from '../../history/values.ts';
+import {
+  logOf,
+  stepsOfLog,
+  type Entry,
+  type Offset,
+  findLogMismatch,
+  isLogTransaction,
+} from './log-steps.ts';
 import { verdictFrom, anomaly } from '../../verdict-from.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { LIST, orNone } from '../../forms.ts';
+import { mismatches } from '../../supported-operations.ts';
 
 /**
  * Checks logs, such as Kafka's: whether each is a linearizable append-only list. Clients send entries to logs, and poll
@@ -29,7 +38,21 @@ import { defineChecker } from '../../supported-operations.ts';
 export function log(): Checker {
   return defineChecker({
     name: 'log',
-    operations: 'log',
+    // Those of the workload `log`, and those of Jepsen's tests of Kafka. An append returns its position, so it is no mere update.
+    operations: {
+      append: {},
+      read: { output: orNone(LIST) },
+      send: {},
+      poll: {},
+      txn: {},
+      assign: {},
+      subscribe: {},
+      crash: {},
+      'debug-topic-partitions': {},
+    },
+    findMalformed: (history) => mismatches(history, findLogMismatch),
+    excusable: 'all',
+    suggestedBy: ({ input, values }) => input.some((code) => isLogTransaction(decode(code, values))),
     bytesPerOperation: 400,
     check,
   });

@@ -4,9 +4,12 @@ import type { History, Operation } from '../../history.ts';
 import { mapKey } from '../../history/values.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, count, keyPhrase, subject, timeApart } from '../../phrases.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
+import { having } from '../../checker-description.ts';
+import { UPDATE } from '../../forms.ts';
+import { unlikeWrittenValues } from '../../unlike-written.ts';
 
 export interface RedeliveryOptions {
   /**
@@ -33,7 +36,10 @@ export interface RedeliveryOptions {
 export function redelivery({ withinMs = Infinity }: RedeliveryOptions = {}): Checker {
   return defineChecker({
     name: 'redelivery',
-    operations: 'redelivery',
+    operations: { enqueue: UPDATE, receive: {}, ack: {}, nack: {} },
+    excusable: 'same key',
+    suggestedBy: having(['enqueue', 'receive']),
+    findUnsuitable: unlikeWrittenValues,
     bytesPerOperation: 400,
     check: (history) => check(history, withinMs),
   });

@@ -7,7 +7,10 @@ import { timeApart, atTime, count, keyPhrase, clientName, subject } from '../../
 import { queueContents, type Element } from './queue-contents.ts';
 import { losses, type Losses, type Missing } from './losses.ts';
 import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { having } from '../../checker-description.ts';
+import { UPDATE } from '../../forms.ts';
+import { unlikeWrittenElements } from '../../unlike-written.ts';
 
 export interface TotalQueueOptions {
   /**
@@ -35,7 +38,10 @@ export interface TotalQueueOptions {
 export function totalQueue({ mayDuplicate = false }: TotalQueueOptions = {}): Checker {
   return defineChecker({
     name: 'total queue',
-    operations: 'total-queue',
+    operations: { enqueue: UPDATE, dequeue: {}, drain: {} },
+    excusable: 'same key',
+    suggestedBy: having(['enqueue', 'drain']),
+    findUnsuitable: unlikeWrittenElements,
     bytesPerOperation: 200,
     check: (history) => check(history, mayDuplicate),
   });

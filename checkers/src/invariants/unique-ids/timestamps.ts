@@ -3,9 +3,16 @@ import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, keyPhrase, subject, timeApart } from '../../phrases.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
+import type { Form } from '../../checker-description.ts';
+import { isNumber } from '../../forms.ts';
+
+const TIMESTAMP: Form = {
+  matches: (value) => [value].flat().every(isNumber),
+  description: 'a number or a list of numbers',
+};
 
 /**
  * Timestamps grow: `generate` returns one that no other operation on its key returns, and that is greater than all that were
@@ -21,7 +28,8 @@ import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 export function timestamps(): Checker {
   return defineChecker({
     name: 'growing timestamps',
-    operations: 'timestamps',
+    id: 'timestamps',
+    operations: { generate: { output: TIMESTAMP } },
     bytesPerOperation: 300,
     isSafety: true,
     check,

@@ -7,7 +7,8 @@ import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases
 import { inBatches } from './batches.ts';
 import { anomaly, verdictFrom } from '../../verdict-from.ts';
 import { withOriginalIds } from '../../restrict-to.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { having } from '../../checker-description.ts';
 
 /**
  * No two operations return the same id.
@@ -23,7 +24,8 @@ import { defineChecker } from '../../supported-operations.ts';
 export function uniqueIds(): Checker {
   return defineChecker({
     name: 'unique ids',
-    operations: 'unique-ids',
+    operations: ['generate'],
+    suggestedBy: having(['generate']),
     bytesPerOperation: 40,
     isSafety: true,
     check: checkWithBatches,

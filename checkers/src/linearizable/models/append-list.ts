@@ -2,6 +2,9 @@ import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import { hashTexts, sameTexts } from './set.ts';
+import { having } from '../../checker-description.ts';
+import { UPDATE, LIST, orNone } from '../../forms.ts';
+import { unlikeWrittenElements } from '../../unlike-written.ts';
 
 export type AppendListOps = {
   readonly append: { in: unknown; out: unknown };
@@ -11,6 +14,11 @@ export type AppendListOps = {
 /** An append-only list, empty at first. An `ok` read of `null` returned the empty list. */
 export const appendList: KnownModel<AppendListOps, readonly string[]> = {
   name: 'append-list',
+  description: {
+    operations: { append: UPDATE, read: { output: orNone(LIST) } },
+    suggestedBy: having(['append']),
+    findUnsuitable: unlikeWrittenElements,
+  },
   initial: [],
   growth: { append: 'append', read: 'read', contents: 'list' },
   step(elements, op) {

@@ -1,6 +1,16 @@
 import { decimalSum } from '../../decimal-sum.ts';
-import type { Operation } from '../../history.ts';
-import { ILLEGAL, type Model } from '../../model.ts';
+import { type Operation, type History } from '../../history.ts';
+import { ILLEGAL, type KnownModel } from '../../model.ts';
+import { having, type Form, type Signature } from '../../checker-description.ts';
+import { UPDATE, orNone } from '../../forms.ts';
+import { decode } from '../../history/values.ts';
+
+/** Larger numbers are `bigint`s, which cannot be added to a `number`. */
+export const SUMMAND: Form = {
+  matches: (value) => typeof value === 'number',
+  description: 'a number (below 2⁵³, so that sums are exact)',
+};
+const STEP: Signature = { input: orNone(SUMMAND), isUpdate: (op) => valueReturned(op) === undefined };
 
 export type CounterOps = {
   readonly add: { in: number; out: unknown };
@@ -11,8 +21,19 @@ export type CounterOps = {
 };
 
 /** A counter that starts at 0. */
-export const counter: Model<CounterOps, number> = {
+export const counter: KnownModel<CounterOps, number> = {
   name: 'counter',
+  description: {
+    operations: {
+      add: { ...UPDATE, input: SUMMAND },
+      increment: STEP,
+      decrement: STEP,
+      read: { output: SUMMAND },
+    },
+    suggestedBy: (history) =>
+      having(['increment'], ['decrement'])(history) ||
+      (history.names.includes('add') && readsNumbers(history)),
+  },
   initial: 0,
   step(total, op) {
     const next = decimalSum(total + amountOf(op.f, op.input));
@@ -43,4 +64,12 @@ export function valueReturned({
   output,
 }: Pick<Operation, 'f' | 'input' | 'output'>): number | undefined {
   return typeof output === 'number' && f !== 'add' && (f === 'read' || output !== input) ? output : undefined;
+}
+
+/** Whether a read returned a single number. Those of a set, which also has `add`, return lists. */
+function readsNumbers(history: History): boolean {
+  const read = history.names.indexOf('read');
+  return history.f.some(
+    (f, id) => f === read && typeof decode(history.output[id], history.values) === 'number',
+  );
 }

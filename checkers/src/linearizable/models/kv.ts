@@ -1,5 +1,11 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { print } from './print.ts';
+import { having, type Form } from '../../checker-description.ts';
+import { UPDATE, orNone, isMissing } from '../../forms.ts';
+import { unlikeWrittenValues } from '../../unlike-written.ts';
+
+const NO_INPUT: Form = { matches: isMissing, description: 'no input, and the key as "key" or [key nil]' };
+const TEXT: Form = { matches: (value) => typeof value === 'string', description: 'a text' };
 
 export type KvOps = {
   readonly get: { in: void; out: string | null };
@@ -13,6 +19,17 @@ export type KvOps = {
  */
 export const kv: KnownModel<KvOps, string> = {
   name: 'kv',
+  description: {
+    operations: {
+      get: { input: NO_INPUT, output: orNone(TEXT) },
+      put: { ...UPDATE, input: TEXT },
+      append: { ...UPDATE, input: TEXT },
+    },
+    suggestedBy: having(['get', 'append'], ['get', 'put']),
+    findUnsuitable: unlikeWrittenValues,
+    // Without appends, values need not be texts.
+    prefersRegisters: true,
+  },
   initial: '',
   growth: { append: 'append', read: 'get', put: 'put', contents: 'text' },
   step(text, op) {

@@ -38,6 +38,7 @@ export function fencingToken(output: unknown): number | bigint | undefined {
  */
 export const lock: KnownModel<LockOps, LockState> = {
   name: 'lock',
+  description: { operations: { acquire: {}, release: {} } },
   initial: { holder: undefined, token: -Infinity },
   step({ holder, token }, op) {
     const isAnswered = op.outcome === 'ok';

@@ -1,6 +1,7 @@
 import type { Operation } from '../../history.ts';
-import { ILLEGAL, type Model } from '../../model.ts';
+import { ILLEGAL, type Model, type KnownModel } from '../../model.ts';
 import { print } from './print.ts';
+import { malformedRegisterTransactions } from '../../transactions/supported-steps.ts';
 
 /** A step of a transaction. The value of a read is `null` in the input and the value read in the output. */
 export type RegisterStep = readonly [f: 'r' | 'w', register: string | number, value: unknown];
@@ -12,8 +13,13 @@ export type MultiRegisterOps = {
 export type Registers = Readonly<Record<string, unknown>>;
 
 /** Several registers, read and written in atomic transactions. */
-export const multiRegister: Model<MultiRegisterOps, Registers> = {
+export const multiRegister: KnownModel<MultiRegisterOps, Registers> = {
   name: 'multi-register',
+  description: {
+    operations: { txn: {} },
+    findMalformed: malformedRegisterTransactions,
+    hasInitialValue: true,
+  },
   initial: {},
   step(registers, op) {
     let after = registers;

@@ -1,5 +1,6 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
+import { having } from '../../checker-description.ts';
 
 export type MutexOps = {
   /** An `ok` output of `false` means that the mutex was held. Any other `ok` output acquired it. */
@@ -13,6 +14,10 @@ export type MutexOps = {
  */
 export const mutex: KnownModel<MutexOps, boolean> = {
   name: 'mutex',
+  description: {
+    operations: { acquire: {}, release: {} },
+    suggestedBy: having(['acquire'], ['release']),
+  },
   initial: false,
   register: { acquire: [false, true], release: [true, false] },
   step(held, op) {

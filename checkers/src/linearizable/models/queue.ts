@@ -2,6 +2,9 @@ import { ILLEGAL, type ContainerOperations, type KnownModel } from '../../model.
 import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import { hashTexts, sameTexts } from './set.ts';
+import { having } from '../../checker-description.ts';
+import { UPDATE, NUMBER, orNone } from '../../forms.ts';
+import { unlikeWrittenValues } from '../../unlike-written.ts';
 
 export type QueueOps = {
   readonly enqueue: { in: unknown; out: unknown };
@@ -26,6 +29,11 @@ type Texts = readonly string[];
 /** First in, first out. */
 export const queue: KnownModel<QueueOps, Texts> = container('queue', 'enqueue', 'dequeue', {
   name: 'first in, first out',
+  description: {
+    operations: { enqueue: UPDATE, dequeue: {} },
+    suggestedBy: having(['enqueue'], ['dequeue']),
+    findUnsuitable: unlikeWrittenValues,
+  },
   put: (elements, element) => [...elements, element],
   next: () => 0,
 });
@@ -33,6 +41,11 @@ export const queue: KnownModel<QueueOps, Texts> = container('queue', 'enqueue', 
 /** Last in, first out. */
 export const stack: KnownModel<StackOps, Texts> = container('stack', 'push', 'pop', {
   name: 'last in, first out',
+  description: {
+    operations: { push: UPDATE, pop: {} },
+    suggestedBy: having(['push', 'pop']),
+    findUnsuitable: unlikeWrittenValues,
+  },
   put: (elements, element) => [...elements, element],
   next: (elements) => elements.length - 1,
 });
@@ -44,6 +57,10 @@ export const priorityQueue: KnownModel<PriorityQueueOps, Texts> = container(
   'take',
   {
     name: 'smallest first',
+    description: {
+      operations: { insert: { ...UPDATE, input: NUMBER }, take: { output: orNone(NUMBER) } },
+      suggestedBy: having(['insert', 'take']),
+    },
     put: (elements, element) => [...elements, element].toSorted((a, b) => Number(a) - Number(b)),
     next: () => 0,
   },
@@ -58,6 +75,7 @@ function container<Put extends string, Take extends string>(
   take: Take,
   order: {
     readonly name: ContainerOperations['order'];
+    readonly description: KnownModel<QueueOps, Texts>['description'];
     readonly put: (elements: Texts, element: string) => Texts;
     /** The index of the element that is removed next. */
     readonly next: (elements: Texts) => number;
@@ -67,6 +85,7 @@ function container<Put extends string, Take extends string>(
   type Ops = { readonly [F in Put | Take]: { in: unknown; out: unknown } };
   const model: KnownModel<Ops, Texts> = {
     name,
+    description: order.description,
     initial: [],
     container: { put, take, order: order.name },
     step(elements, op) {

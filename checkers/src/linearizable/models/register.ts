@@ -1,6 +1,22 @@
 import { ILLEGAL, type KnownModel, type Model } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
 import { print } from './print.ts';
+import { having, type Form, type Signatures } from '../../checker-description.ts';
+import { UPDATE } from '../../forms.ts';
+import { unlikeWrittenValues } from '../../unlike-written.ts';
+
+const PAIR: Form = {
+  matches: (value) => Array.isArray(value) && value.length === 2,
+  description: 'a compare-and-set of the form [expected new]',
+};
+/** Anything else says that it succeeded, such as `OK` or a revision. */
+const SWAPPED: Form = {
+  matches: (value) => value !== 0 && value !== '' && value !== 'false',
+  description: 'true or false',
+};
+
+export const REGISTER: Signatures = { read: {}, write: UPDATE };
+export const CAS_REGISTER: Signatures = { ...REGISTER, cas: { input: PAIR, output: SWAPPED } };
 
 export type RegisterOps = {
   readonly read: { in: void; out: unknown };
@@ -25,6 +41,12 @@ const ACTIONS = { read: 'read', write: 'write', cas: 'cas' } as const;
  */
 export const casRegister: KnownModel<CasRegisterOps, unknown> = {
   name: 'cas-register',
+  description: {
+    operations: CAS_REGISTER,
+    suggestedBy: having(['cas']),
+    findUnsuitable: unlikeWrittenValues,
+    hasInitialValue: true,
+  },
   initial: null,
   register: ACTIONS,
   step(value, op) {
@@ -64,6 +86,7 @@ export const register: KnownModel<RegisterOps, unknown> = {
   // Every operation of a register is one of a `casRegister`.
   ...(casRegister as unknown as Model<RegisterOps, unknown>),
   name: 'register',
+  description: { ...casRegister.description, operations: REGISTER, suggestedBy: having(['read'], ['write']) },
   register: { read: 'read', write: 'write' },
 };
 

@@ -2,6 +2,10 @@ import { firstWhere } from '../../tools/binary-search.ts';
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
+import type { Form } from '../../checker-description.ts';
+import { UPDATE, LIST } from '../../forms.ts';
+
+const BOOLEAN: Form = { matches: (value) => typeof value === 'boolean', description: 'true or false' };
 
 export type SetOps = {
   readonly add: { in: unknown; out: unknown };
@@ -23,6 +27,9 @@ interface Elements {
 /** A set of values. */
 export const set: KnownModel<SetOps, Elements> = {
   name: 'set',
+  description: {
+    operations: { add: UPDATE, remove: UPDATE, contains: { output: BOOLEAN }, read: { output: LIST } },
+  },
   initial: { texts: [], hash: 0 },
   set: { add: 'add', remove: 'remove', contains: 'contains', read: 'read' },
   step(elements, op) {

@@ -14,6 +14,7 @@ import { staleness } from '../staleness/staleness.ts';
 import { unsupportedOperations } from '../../supported-operations.ts';
 import { Conclusions, type MapLine, type RegisterPromise } from './inferred.ts';
 import { whyUnknown } from '../../tools/budget.ts';
+import { descriptionOf } from '../../define-checker.ts';
 
 /**
  * The checkers and the models that each decides, in the order in which they run: first those that are fast
@@ -54,7 +55,7 @@ export async function registerMap(
 ): Promise<readonly MapLine[]> {
   const [history, context] = [historyOf(events), contextOf(options)];
   const results = new Conclusions(known);
-  const others = unsupportedOperations(history, 'cas-register');
+  const others = unsupportedOperations(history, descriptionOf(linearizable(casRegister)));
   if (others.length > 0) return results.lines(`the history has other operations: ${others.join(', ')}`);
   for (const [i, [decides, checker]] of CHECKERS.entries()) {
     if (decides.every((promise) => results.isSettled(promise))) continue;

@@ -5,8 +5,9 @@ import { registerSteps } from '../../linearizable/register/steps.ts';
 import { judgeReads, type JudgedReads } from './judge-reads.ts';
 import { explainConflict, explainRead } from './explain.ts';
 import { writeOrderConflicts } from './write-order.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
 import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { CAS_REGISTER } from '../../linearizable/models/register.ts';
 
 /**
  * # Registers weaker than linearizable ones
@@ -68,7 +69,9 @@ type Condition = 'safe' | 'regular' | 'strongly regular';
 function checkerOf(name: Condition, options: RegularOptions): Checker {
   return defineChecker({
     name,
-    operations: 'regular-register',
+    id: `${name.replace(' ', '-')}-register`,
+    operations: CAS_REGISTER,
+    hasInitialValue: true,
     bytesPerOperation: 48,
     isSafety: true,
     check: (history) => check(name, history, options),

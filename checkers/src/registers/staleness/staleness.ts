@@ -8,7 +8,8 @@ import { Evidence } from './evidence.ts';
 import { figures } from './figures.ts';
 import { isViolated, measure, type Measurements, type StalenessLimits } from './measure.ts';
 import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { CAS_REGISTER } from '../../linearizable/models/register.ts';
 
 /**
  * # Staleness
@@ -55,7 +56,9 @@ export function staleness(options: StalenessOptions = {}): Checker {
   const limits = { k, deltaMs, initial };
   return defineChecker({
     name: nameOf(limits),
-    operations: 'staleness',
+    id: 'staleness',
+    operations: CAS_REGISTER,
+    hasInitialValue: true,
     bytesPerOperation: 150,
     isSafety: true,
     check: (history, context) => check(history, limits, context),

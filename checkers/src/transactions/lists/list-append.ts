@@ -6,7 +6,7 @@ import { graphOf, RT, SO } from '../graph/graph.ts';
 import { components } from '../graph/components.ts';
 import { explainCycle, listReason, precedences, witnessesOf } from '../graph/explain.ts';
 import { partialViews } from './atomic-reads.ts';
-import { transactionsOf } from '../from-history.ts';
+import { transactionsOf, contentsOf } from '../from-history.ts';
 import { internalAnomalies } from '../internal.ts';
 import {
   consistencyMap,
@@ -27,8 +27,10 @@ import { addRealTimeEdges, addSessionEdges } from '../graph/order-edges.ts';
 import { replay } from '../replay.ts';
 import { NO_READS, verdictOf, type TransactionVerdict } from '../verdict.ts';
 import { writersOf, type Writers } from '../writers.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
 import { Budget, withinBudget } from '../../tools/budget.ts';
+import { unlikeWrittenElements } from '../../unlike-written.ts';
+import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
 
 export interface TransactionOptions {
   /**
@@ -50,7 +52,11 @@ export function listAppend(options: TransactionOptions = {}): Checker {
   const level = options.level ?? 'strict serializable';
   return defineChecker({
     name: `list-append ${level}`,
-    operations: 'list-append',
+    id: 'list-append',
+    ...OF_TRANSACTIONS,
+    suggestedBy: (history) => history.names.includes('txn') && contentsOf(history) === 'lists',
+    findUnsuitable: unlikeWrittenElements,
+    defaultLevel: strongestLevel,
     isSafety: true,
     check: (history, context) =>
       withExtentsOfSteps(

@@ -5,7 +5,9 @@ import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { atTime, count, clientName, subject } from '../../phrases.ts';
 import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
 import { verdictFrom, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
+import { malformedTransactions } from '../supported-steps.ts';
+import { REGISTER } from '../../linearizable/models/register.ts';
 
 /**
  * All snapshots must agree on the order of writes: if one read returned x but not y, no read may return y but
@@ -27,7 +29,9 @@ import { defineChecker } from '../../supported-operations.ts';
 export function longFork(): Checker {
   return defineChecker({
     name: 'long fork',
-    operations: 'long-fork',
+    operations: { txn: {}, ...REGISTER },
+    takesSteps: true,
+    findMalformed: malformedTransactions,
     isSafety: true,
     bytesPerOperation: 200,
     check,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { readHistory } from '../../history/format/read-history.ts';
 import type { Operation } from '../../history.ts';
-import { suggestChecker } from '../../suggest-checker.ts';
+import { suggestChecker } from '../../named-checkers.ts';
 import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import type { TransactionVerdict } from '../verdict.ts';

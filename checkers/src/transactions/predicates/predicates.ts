@@ -2,7 +2,7 @@ import type { Anomaly, CheckContext, Checker, Precedence, Verdict } from '../../
 import { UNKNOWN_CALL_TIME } from '../../history/format/missing-calls.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
 import { tooLarge, whyUnknown } from '../../tools/budget.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
@@ -22,6 +22,8 @@ import {
   type Rows,
   type RowStep,
 } from './steps.ts';
+import { strongestLevel } from '../supported-steps.ts';
+import { decode } from '../../history/values.ts';
 
 /**
  * Checks transactions that insert, write, delete and read rows, and select them by a predicate: see {@link RowStep}. The key of
@@ -41,7 +43,11 @@ export function predicates({ level = 'serializable' }: TransactionOptions = {}):
   const name = `predicates ${level}`;
   return defineChecker({
     name,
+    id: 'predicates',
     operations: ['init', 'txn'],
+    excusable: 'all',
+    suggestedBy: ({ input, values }) => input.some((code) => hasSelect(decode(code, values))),
+    defaultLevel: strongestLevel,
     isSafety: true,
     check: (history, context) => ({ ...check(history, level, context), checker: name }),
   });
@@ -242,4 +248,8 @@ function missedRow({ from, to, kind }: Precedence, all: readonly RowTransaction[
       if (f === 'rp' && g === 'insert' && matches(predicate, value) && !Object.hasOwn(found ?? {}, row))
         return `T${from} selected ${describePredicate(predicate)} and did not get ${row}, which T${to} inserted with ${print(value)}`;
   return undefined;
+}
+
+function hasSelect(steps: unknown): boolean {
+  return Array.isArray(steps) && steps.some((step) => Array.isArray(step) && step[0] === 'rp');
 }

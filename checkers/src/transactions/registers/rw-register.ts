@@ -36,8 +36,11 @@ import {
   type TransactionVerdict,
 } from '../verdict.ts';
 import { withinBudget, Budget, whyUnknown } from '../../tools/budget.ts';
-import { defineChecker } from '../../supported-operations.ts';
+import { defineChecker } from '../../define-checker.ts';
 import type { OrderRequirement } from './minimal-core.ts';
+import { having } from '../../checker-description.ts';
+import { unlikeWrittenValues } from '../../unlike-written.ts';
+import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
 
 /**
  * Checks transactions that read and write registers.
@@ -53,7 +56,12 @@ export function rwRegister(options: TransactionOptions = {}): Checker {
   const level = options.level ?? 'serializable';
   return defineChecker({
     name: `rw-register ${level}`,
-    operations: 'rw-register',
+    id: 'rw-register',
+    ...OF_TRANSACTIONS,
+    suggestedBy: having(['txn']),
+    findUnsuitable: unlikeWrittenValues,
+    defaultLevel: strongestLevel,
+    hasInitialValue: true,
     isSafety: true,
     check: (history, context) =>
       withExtentsOfSteps(

@@ -1,0 +1,98 @@
+import type { CheckerDescription, Signatures } from './checker-description.ts';
+import type { Checker, CheckContext, Verdict } from './checker.ts';
+import type { History } from './history.ts';
+import { NEVER, select } from './history/table.ts';
+import { NOTHING } from './history/values.ts';
+import { withOriginalIds } from './restrict-to.ts';
+import { findMisunderstood } from './supported-operations.ts';
+import { tooLarge, whyUnknown } from './tools/budget.ts';
+import { verdictFrom } from './verdict-from.ts';
+
+/** What {@link defineChecker} makes a checker of. */
+export interface CheckerDefinition
+  extends Pick<Checker, 'name' | 'isSafety'>, Omit<CheckerDescription, 'id' | 'operations'> {
+  /** Its name for `--model`. Default: `name`, with hyphens for spaces. */
+  readonly id?: string;
+  /** The operations that it understands: their names, or their forms by name. Default: all. */
+  readonly operations?: readonly string[] | Signatures;
+  /** The memory that it needs. A longer history than fits is not checked. Default: the check itself observes the limit. */
+  readonly bytesPerOperation?: number;
+  readonly check: (history: History, context: CheckContext) => Verdict;
+}
+
+/**
+ * A checker that judges only what it understands. If operations that may have taken effect are unknown to it, or malformed, the
+ * verdict is `unknown` and names them, unless the rest proves a violation that they cannot excuse: one on other keys, or one that was
+ * complete before they began.
+ */
+export function defineChecker(definition: CheckerDefinition): Checker {
+  const { name, isSafety, id, operations, bytesPerOperation = 0, check, ...others } = definition;
+  const description: CheckerDescription = {
+    ...others,
+    id: id ?? name.replaceAll(' ', '-'),
+    operations: isNames(operations) ? Object.fromEntries(operations.map((f) => [f, {}])) : operations,
+  };
+  const judge = (history: History, context: CheckContext): Verdict => {
+    if (context === undefined) throw new TypeError('call check(events, checker), not checker.check(events)');
+    const unknown = (reason: string): Verdict =>
+      verdictFrom(name, { reason, facts: { operations: history.length } });
+    const limit = tooLarge(bytesPerOperation * history.length, context);
+    if (limit !== undefined)
+      return unknown(whyUnknown({ limit, after: `0 of ${history.length} operations` }));
+    const problem = findMisunderstood(history, description);
+    if (!problem) return check(history, context);
+    const { part, rows } = unaffected(history, problem.rows, description);
+    const verdict = part.length > 0 ? check(part, context) : undefined;
+    return verdict?.valid === false ? withOriginalIds(verdict, rows) : unknown(problem.reason);
+  };
+  const couldRefute = (history: History): boolean =>
+    history.outcome.some((outcome, row) => outcome === 0 && !isUpdate(history, row, description));
+  return { name, isSafety, description, check: judge, couldRefute };
+}
+
+/** The description of a checker. One that {@link defineChecker} did not make understands everything, and is never suggested. */
+export function descriptionOf({ name, description }: Checker): CheckerDescription {
+  return description ?? { id: name };
+}
+
+function isNames(operations: CheckerDefinition['operations']): operations is readonly string[] {
+  return Array.isArray(operations);
+}
+
+function isUpdate(history: History, row: number, { operations }: CheckerDescription): boolean {
+  const answer = operations?.[history.names[history.f[row]]]?.isUpdate ?? false;
+  return typeof answer === 'boolean' ? answer : answer(history.operation(row));
+}
+
+/**
+ * The operations that the given rows cannot have affected: those on other keys, and those that were invoked
+ * earlier. If they returned later, their result is unknown.
+ */
+function unaffected(
+  history: History,
+  by: readonly number[],
+  { excusable }: CheckerDescription,
+): { readonly part: History; readonly rows: readonly number[] } {
+  const { call, key, length } = history;
+  /** For each key, when it was first affected. An operation without a key affects all, and is affected by all. */
+  const affected = new Int32Array(history.keys.length + 1).fill(NEVER);
+  const affect = (k: number, from: number): void => void (affected[k + 1] = Math.min(affected[k + 1], from));
+  for (const row of by) {
+    const from = excusable === 'same key' ? -1 : call[row];
+    affect(-1, from);
+    if (key[row] >= 0) affect(key[row], from);
+    else for (let k = 0; k < history.keys.length; k++) affect(k, from);
+  }
+  const end = (row: number): number => affected[key[row] + 1];
+  const rows: number[] = [];
+  if (excusable !== 'all') for (let row = 0; row < length; row++) if (call[row] < end(row)) rows.push(row);
+  const part = select(history, rows);
+  for (const [i, row] of rows.entries()) {
+    if (part.outcome[i] !== 0 || part.return[i] < end(row)) continue;
+    part.outcome[i] = 2;
+    part.return[i] = NEVER;
+    part.returnTime[i] = Infinity;
+    part.output[i] = NOTHING;
+  }
+  return { part, rows };
+}

@@ -1,0 +1,130 @@
+/** The steps of transactions on registers and lists that checkers understand. */
+import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
+import { isMissing, UPDATE } from '../forms.ts';
+import type { History, Operation } from '../history.ts';
+import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
+import { canonical } from '../history/values.ts';
+import { CAS_REGISTER } from '../linearizable/models/register.ts';
+import { mismatches, stepsIn, type Mismatch, type Step } from '../supported-operations.ts';
+import type { Level } from './levels.ts';
+
+const READS: readonly unknown[] = ['r', 'read'];
+const REGISTER_STEPS: readonly unknown[] = ['w', 'write'];
+const WRITES: readonly unknown[] = [...REGISTER_STEPS, 'a', 'append'];
+
+/** The description that checkers of transactions share. A single operation counts as a transaction of one step. */
+export const OF_TRANSACTIONS: Omit<CheckerDescription, 'id'> = {
+  operations: { txn: {}, ...CAS_REGISTER, append: UPDATE },
+  takesSteps: true,
+  excusable: 'all',
+  *findMalformed(history) {
+    const contents = new KeyContents();
+    yield* mismatches(history, (operation) => findStepMismatch(operation, WRITES) ?? contents.add(operation));
+    const value = contents.valueReadFromList();
+    if (value) yield value;
+  },
+};
+
+/** The operations `txn` with other steps than reads, writes and appends, or whose result does not answer their steps. */
+export function malformedTransactions(history: History): Iterable<MalformedOperation> {
+  return mismatches(history, (operation) => findStepMismatch(operation, WRITES), 'txn');
+}
+
+/** The same as {@link malformedTransactions}, where appends are malformed as well. */
+export function malformedRegisterTransactions(history: History): Iterable<MalformedOperation> {
+  return mismatches(history, (operation) => findStepMismatch(operation, REGISTER_STEPS), 'txn');
+}
+
+/** The strongest level that can be checked: without calls, real-time order is unknown. */
+export function strongestLevel(history: History): Level {
+  return history.callTime.includes(UNKNOWN_CALL_TIME) ? 'serializable' : 'strict serializable';
+}
+
+/** Checks that each key holds either a list or a register. No model defines both at once. */
+class KeyContents {
+  readonly #contents = new Map<unknown, 'list' | 'register'>();
+  /** For each key, the first read that returned a single value. */
+  readonly #values = new Map<unknown, MalformedOperation>();
+
+  add({ id, f, key, input, output, outcome }: Operation): Mismatch | undefined {
+    const answered = outcome === 'ok' ? stepsIn(output) : undefined;
+    const steps =
+      stepsIn(input) || answered
+        ? (answered ?? stepsIn(input))
+        : [[f, key, f === 'read' ? output : input] as const];
+    for (const [name, of, value] of steps ?? []) {
+      if (READS.includes(name)) {
+        if (outcome === 'ok' && !isMissing(value) && !Array.isArray(value) && !this.#values.has(of))
+          this.#values.set(of, {
+            id,
+            at: 'return',
+            expected: 'a read of a list to return a list',
+            found: value,
+          });
+        continue;
+      }
+      if (name !== 'cas' && !WRITES.includes(name)) continue;
+      const found = name === 'a' || name === 'append' ? 'list' : 'register';
+      const known = this.#contents.get(of);
+      if (known === undefined) this.#contents.set(of, found);
+      else if (known !== found)
+        return { at: 'call', expected: 'each key to be either written or appended to', found: [name, of] };
+    }
+    return undefined;
+  }
+
+  /** A read that returned a single value, although its key is a list. */
+  valueReadFromList(): MalformedOperation | undefined {
+    return [...this.#values].find(([key]) => this.#contents.get(key) === 'list')?.[1];
+  }
+}
+
+/** Finds an unknown step, and a result that does not answer the steps that were requested. */
+function findStepMismatch(
+  { f, input, output, outcome }: Operation,
+  writes: readonly unknown[],
+): Mismatch | undefined {
+  const requested = stepsIn(input);
+  const answered = outcome === 'ok' ? stepsIn(output) : undefined;
+  if (f === 'txn') {
+    if (!requested && !(isMissing(input) && answered))
+      return { at: 'call', expected: 'a transaction to be a list of steps', found: input };
+    if (outcome === 'ok' && !answered && !isMissing(output))
+      return { at: 'return', expected: 'the result to be the list of steps', found: output };
+  } else if (!requested || requested.length === 0) return undefined;
+  for (const [at, steps] of [
+    ['call', requested],
+    ['return', answered],
+  ] as const)
+    for (const step of steps ?? [])
+      if ((!READS.includes(step[0]) && !writes.includes(step[0])) || step.length < 2)
+        return {
+          at,
+          expected: `each step to be [:r key]${writes === WRITES ? ', [:w key value] or [:append key element]' : ' or [:w key value]'}`,
+          found: step,
+        };
+  if (!requested || !answered) return undefined;
+  if (requested.length !== answered.length)
+    return {
+      at: 'return',
+      expected: `the result to have the ${requested.length} steps of the call`,
+      found: output,
+    };
+  for (const [i, step] of requested.entries())
+    if (!isAnswer(step, answered[i]))
+      return { at: 'return', expected: `the result of ${canonical(step)}`, found: answered[i] };
+  return undefined;
+}
+
+/** Whether a step of a result belongs to the step that was requested. Only a read may return another value. */
+function isAnswer([f, key, value]: Step, [answeredF, answeredKey, answeredValue]: Step): boolean {
+  return (
+    READS.includes(f) === READS.includes(answeredF) &&
+    isSame(key, answeredKey) &&
+    (READS.includes(f) || isMissing(value) || isSame(value, answeredValue))
+  );
+}
+
+function isSame(a: unknown, b: unknown): boolean {
+  return a === b || canonical(a) === canonical(b);
+}
