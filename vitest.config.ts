@@ -1,14 +1,5 @@
-import { existsSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
-import { commandPath } from './harness/support/command-path.ts';
 import { LongestFirst } from './test/longest-first.ts';
-
-/** Few machines have these programs. Where they are missing, the tests with containers cover the system fully. */
-const inContainersOnly = [
-  ['consul', commandPath('consul')],
-  ['valkey', commandPath('valkey-server')],
-  ['galera', existsSync('/usr/lib/galera')],
-].flatMap(([system, isInstalled]) => (isInstalled ? [] : [`docker/products/${system}/*.local.test.ts`]));
 
 /** These compare the whole machine before and after, so no other test may run in their namespaces. */
 const alone = ['nemesis/healing.local.test.ts', 'harness/provision/local/{local,*.local}.test.ts'];
@@ -41,17 +32,18 @@ export default defineConfig({
           testTimeout: 60_000,
         },
       },
-      // These tests mostly wait for real nodes and browsers, so a few files run at the same time.
+      // These tests mostly wait for real nodes and browsers. More of them at a time would make nodes miss deadlines on two cores.
       ...Object.entries(projects).map(([name, include]) => ({
         ...shared,
         test: {
           name,
           setupFiles: ['test/property-seed.ts'],
           include,
-          exclude: name === 'local' ? [...never, ...alone, ...inContainersOnly] : never,
+          exclude: name === 'local' ? [...never, ...alone] : never,
           testTimeout: 120_000,
           hookTimeout: 180_000,
-          maxWorkers: name === 'alone' ? 1 : name === 'browser' ? 2 : 3,
+          maxWorkers: name === 'alone' ? 1 : 2,
+          maxConcurrency: 2,
         },
       })),
     ],

@@ -5,6 +5,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
  * start them last.
  */
 const LONG = [
+  'docker/products/products.local.test.ts',
+  'docker/products/products.docker.test.ts',
   'nemesis/faults.docker.test.ts',
   'test/integration/fresh-clone.e2e.test.ts',
   'test/integration/bad-luck.e2e.test.ts',

@@ -18,6 +18,8 @@ import { realTime } from '../../support/time-real.ts';
 
 type Options = Settings['options'];
 
+let clusters = 0;
+
 /** Real nodes of a system, for the tests of one suite. */
 export interface TestCluster {
   node(name: string): Node;
@@ -122,7 +124,7 @@ export function testCluster(
     folder = mkdtempSync(join(tmpdir(), `labrys-${system.name}-`));
     cluster = await runtime.provision(
       {
-        run: `${system.name}-live-${process.pid}`,
+        run: `${system.name}-live-${process.pid}-${++clusters}`,
         folder,
         nodes: names,
         ports: system.ports,

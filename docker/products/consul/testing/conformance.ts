@@ -1,4 +1,3 @@
-import { describe } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import { testFailover } from '../../testing/failover.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -6,19 +5,12 @@ import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 
 /**
- * Tests Consul on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests Consul on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
-export function consulConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
-  { thorough }: { readonly thorough: boolean },
-): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`consul on ${runtime.name}${unless}`, () => {
-    const consul = testCluster(system, runtime);
-    testWorkloads(consul);
-    if (thorough) testFailover(consul, 'stale');
-  });
+export function consulConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
+  const consul = testCluster(system, runtime);
+  testWorkloads(consul);
+  if (thorough) testFailover(consul, 'stale');
 }

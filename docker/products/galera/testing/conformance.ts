@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -6,35 +6,28 @@ import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 
 /**
- * Tests Galera on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests Galera on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
-export function galeraConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
-  { thorough }: { readonly thorough: boolean },
-): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`galera on ${runtime.name}${unless}`, () => {
-    const galera = testCluster(system, runtime);
-    testWorkloads(galera);
-    if (!thorough) return;
+export function galeraConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
+  const galera = testCluster(system, runtime);
+  testWorkloads(galera);
+  if (!thorough) return;
 
-    test('a killed server continues from its last transaction, and gets those that it has missed', async () => {
-      const one = await galera.openClient(register, 'n1');
-      await one.write(invocation('k', 7));
-      await galera.node('n3').kill();
-      await until(() =>
-        one.write(invocation('k', 8)).then(
-          () => true,
-          () => false,
-        ),
-      );
-      await galera.node('n3').start();
-      await galera.waitUntilReady(galera.node('n3'));
-      const other = await galera.openClient(register, 'n3');
-      expect(await other.read(invocation('k'))).toBe(8);
-    });
+  test('a killed server continues from its last transaction, and gets those that it has missed', async () => {
+    const one = await galera.openClient(register, 'n1');
+    await one.write(invocation('k', 7));
+    await galera.node('n3').kill();
+    await until(() =>
+      one.write(invocation('k', 8)).then(
+        () => true,
+        () => false,
+      ),
+    );
+    await galera.node('n3').start();
+    await galera.waitUntilReady(galera.node('n3'));
+    const other = await galera.openClient(register, 'n3');
+    expect(await other.read(invocation('k'))).toBe(8);
   });
 }

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import lock from '../../../../workloads/lock.ts';
 import type { Grant } from '../service.ts';
@@ -8,48 +8,45 @@ import system from '../system.ts';
 /** The shortest lease that all services support. */
 const LEASE_MS = '1000';
 
-/** Tests a lock service on a runtime. `unless` is the reason for skipping the tests, or empty. */
+/** Tests a lock service on a runtime. */
 export function locksConformance(
-  makeRuntime: () => Runtime,
+  runtime: Runtime,
   service: string,
-  { unless = '', size = 3 }: { readonly unless?: string; readonly size?: number },
+  { size = 3 }: { readonly size?: number } = {},
 ): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`locks by ${service} on ${runtime.name}${unless}`, () => {
-    const locks = testCluster(system, runtime, {
-      size,
-      options: { service, lease: LEASE_MS, fencing: 'yes' },
-    });
-    const last = `n${size}`;
+  const locks = testCluster(system, runtime, {
+    size,
+    options: { service, lease: LEASE_MS, fencing: 'yes' },
+  });
+  const last = `n${size}`;
 
-    test('a lock has one holder until it is released, and fencing tokens increase', async () => {
-      const [one, other] = await Promise.all([locks.openClient(lock, 'n1'), locks.openClient(lock, last)]);
-      const first = await one.acquire(invocation('a'));
-      expect(first).not.toBe(false);
-      const [token] = first as Grant;
-      expect(await other.acquire(invocation('a'))).toBe(false);
-      expect(await other.acquire(invocation('b'))).not.toBe(false);
-      expect(await one.use(invocation('a', token))).toBe(true);
-      expect(await one.release(invocation('a', token))).toBe(true);
-      const [later] = (await until(() => other.acquire(invocation('a')))) as Grant;
-      expect(later).toBeGreaterThan(token as number);
-      expect(await one.release(invocation('a', token))).toBe(false);
-    });
+  test('a lock has one holder until it is released, and fencing tokens increase', async () => {
+    const [one, other] = await Promise.all([locks.openClient(lock, 'n1'), locks.openClient(lock, last)]);
+    const first = await one.acquire(invocation('a'));
+    expect(first).not.toBe(false);
+    const [token] = first as Grant;
+    expect(await other.acquire(invocation('a'))).toBe(false);
+    expect(await other.acquire(invocation('b'))).not.toBe(false);
+    expect(await one.use(invocation('a', token))).toBe(true);
+    expect(await one.release(invocation('a', token))).toBe(true);
+    const [later] = (await until(() => other.acquire(invocation('a')))) as Grant;
+    expect(later).toBeGreaterThan(token as number);
+    expect(await one.release(invocation('a', token))).toBe(false);
+  });
 
-    test('a lock expires with its lease, and its late holder is rejected if tokens are checked', async () => {
-      const [one, other] = await Promise.all([locks.openClient(lock, 'n1'), locks.openClient(lock, last)]);
-      const unchecked = await locks.openClient(lock, 'n1', { fencing: 'ignored' });
-      const [token, leaseMs] = (await one.acquire(invocation('d'))) as Grant;
-      const [ignored] = (await unchecked.acquire(invocation('f'))) as Grant;
-      expect(leaseMs).toBeLessThanOrEqual(2000);
-      const [later] = (await until(() => other.acquire(invocation('d')))) as Grant;
-      const [laterUnchecked] = (await until(() => other.acquire(invocation('f')))) as Grant;
-      expect(await other.use(invocation('d', later))).toBe(true);
-      expect(await other.use(invocation('f', laterUnchecked))).toBe(true);
-      expect(await one.use(invocation('d', token))).toBe(false);
-      expect(await unchecked.use(invocation('f', ignored))).toBe(true);
-      // The release may also throw, if the session has just expired.
-      expect(await one.release(invocation('d', token)).catch(() => false)).toBe(false);
-    });
+  test('a lock expires with its lease, and its late holder is rejected if tokens are checked', async () => {
+    const [one, other] = await Promise.all([locks.openClient(lock, 'n1'), locks.openClient(lock, last)]);
+    const unchecked = await locks.openClient(lock, 'n1', { fencing: 'ignored' });
+    const [token, leaseMs] = (await one.acquire(invocation('d'))) as Grant;
+    const [ignored] = (await unchecked.acquire(invocation('f'))) as Grant;
+    expect(leaseMs).toBeLessThanOrEqual(2000);
+    const [later] = (await until(() => other.acquire(invocation('d')))) as Grant;
+    const [laterUnchecked] = (await until(() => other.acquire(invocation('f')))) as Grant;
+    expect(await other.use(invocation('d', later))).toBe(true);
+    expect(await other.use(invocation('f', laterUnchecked))).toBe(true);
+    expect(await one.use(invocation('d', token))).toBe(false);
+    expect(await unchecked.use(invocation('f', ignored))).toBe(true);
+    // The release may also throw, if the session has just expired.
+    expect(await one.release(invocation('d', token)).catch(() => false)).toBe(false);
   });
 }

@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { membersOf } from '../../../../harness/drive/members.ts';
 import { type Members, type Node, NotApplied, type Runtime } from '../../../../harness/index.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
@@ -9,51 +9,44 @@ import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 
 /**
- * Tests a MongoDB replica set on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests a MongoDB replica set on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
-export function mongodbConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
-  { thorough }: { readonly thorough: boolean },
-): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`mongodb on ${runtime.name}${unless}`, () => {
-    const mongodb = testCluster(system, runtime);
-    testWorkloads(mongodb, { hasQueue: false });
-    if (!thorough) return;
-    testFailover(mongodb, 'own');
+export function mongodbConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
+  const mongodb = testCluster(system, runtime);
+  testWorkloads(mongodb, { hasQueue: false });
+  if (!thorough) return;
+  testFailover(mongodb, 'own');
 
-    test('without a majority, a write was not applied, or its outcome is unknown', async () => {
-      const { node: primary } = await mongodb.leader();
-      const others = mongodb.nodes.map(({ name }) => name).filter((name) => name !== primary);
-      const client = await mongodb.openClient(register, primary);
-      await client.write(invocation('m', 1));
-      for (const name of others) await mongodb.node(name).kill();
-      await expect(client.write(invocation('m', 2))).rejects.not.toBeInstanceOf(NotApplied);
-      await expect(client.write(invocation('m', 3))).rejects.toBeInstanceOf(NotApplied);
-    });
+  test('without a majority, a write was not applied, or its outcome is unknown', async () => {
+    const { node: primary } = await mongodb.leader();
+    const others = mongodb.nodes.map(({ name }) => name).filter((name) => name !== primary);
+    const client = await mongodb.openClient(register, primary);
+    await client.write(invocation('m', 1));
+    for (const name of others) await mongodb.node(name).kill();
+    await expect(client.write(invocation('m', 2))).rejects.not.toBeInstanceOf(NotApplied);
+    await expect(client.write(invocation('m', 3))).rejects.toBeInstanceOf(NotApplied);
+  });
 
-    test('a primary that was removed returns with empty data, at first without a vote', async () => {
-      const settings = { options: {}, bug: undefined, runtime: runtime.name };
-      const members = membersOf({ system, settings, time: realTime() }, mongodb.nodes) as Members;
-      const removed = mongodb.node((await mongodb.leader()).node);
-      const other = mongodb.nodes.find((node) => node !== removed) as Node;
-      await (await mongodb.openClient(register, removed.name)).write(invocation('j', 1));
-      const roles = async (): Promise<Record<string, string>> =>
-        Object.fromEntries((await members.list(other)).map(({ node, role }) => [node, role]));
-      const all = await roles();
-      // First, the other one has to be elected.
-      await vi.waitFor(() => members.remove(removed, other), { timeout: 20_000, interval: 250 });
-      const { [removed.name]: _, ...others } = all;
-      expect(await roles()).toEqual(others);
-      await members.join(removed, 'learner');
-      expect(await roles()).toEqual({ ...all, [removed.name]: 'learner' });
-      await members.join(removed, 'voter');
-      expect(await roles()).toEqual(all);
-      const own = await mongodb.openClient(register, removed.name, { reads: 'own' });
-      expect(await own.read(invocation('j', undefined))).toBe(1);
-    });
+  test('a primary that was removed returns with empty data, at first without a vote', async () => {
+    const settings = { options: {}, bug: undefined, runtime: runtime.name };
+    const members = membersOf({ system, settings, time: realTime() }, mongodb.nodes) as Members;
+    const removed = mongodb.node((await mongodb.leader()).node);
+    const other = mongodb.nodes.find((node) => node !== removed) as Node;
+    await (await mongodb.openClient(register, removed.name)).write(invocation('j', 1));
+    const roles = async (): Promise<Record<string, string>> =>
+      Object.fromEntries((await members.list(other)).map(({ node, role }) => [node, role]));
+    const all = await roles();
+    // First, the other one has to be elected.
+    await vi.waitFor(() => members.remove(removed, other), { timeout: 20_000, interval: 250 });
+    const { [removed.name]: _, ...others } = all;
+    expect(await roles()).toEqual(others);
+    await members.join(removed, 'learner');
+    expect(await roles()).toEqual({ ...all, [removed.name]: 'learner' });
+    await members.join(removed, 'voter');
+    expect(await roles()).toEqual(all);
+    const own = await mongodb.openClient(register, removed.name, { reads: 'own' });
+    expect(await own.read(invocation('j', undefined))).toBe(1);
   });
 }

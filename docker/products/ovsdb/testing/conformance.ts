@@ -1,4 +1,3 @@
-import { describe } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import { testFailover } from '../../testing/failover.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -6,19 +5,12 @@ import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 
 /**
- * Tests OVSDB on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests OVSDB on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
-export function ovsdbConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
-  { thorough }: { readonly thorough: boolean },
-): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`ovsdb on ${runtime.name}${unless}`, () => {
-    const ovsdb = testCluster(system, runtime);
-    testWorkloads(ovsdb, { hasQueue: false });
-    if (thorough) testFailover(ovsdb, 'local');
-  });
+export function ovsdbConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
+  const ovsdb = testCluster(system, runtime);
+  testWorkloads(ovsdb, { hasQueue: false });
+  if (thorough) testFailover(ovsdb, 'local');
 }

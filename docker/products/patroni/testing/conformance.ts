@@ -1,42 +1,35 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 
 /**
- * Tests Patroni on a runtime. `unless` is the reason for skipping the tests, or empty. The clients are those of PostgreSQL,
+ * Tests Patroni on a runtime. The clients are those of PostgreSQL,
  * whose tests cover the other workloads.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
-export function patroniConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
-  { thorough }: { readonly thorough: boolean },
-): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`patroni on ${runtime.name}${unless}`, () => {
-    const patroni = testCluster(system, runtime);
+export function patroniConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
+  const patroni = testCluster(system, runtime);
 
-    test('clients of all nodes use the primary', async () => {
-      const names = patroni.nodes.map(({ name }) => name);
-      const clients = await Promise.all(names.map((name) => patroni.openClient(register, name)));
-      for (const [i, client] of clients.entries()) {
-        await client.write(invocation('a', i));
-        for (const other of clients) expect(await other.read(invocation('a'))).toBe(i);
-      }
-    });
-
-    if (thorough)
-      test('a killed primary is replaced, and its clients find the new one', async () => {
-        const { node: old } = await patroni.leader();
-        const client = await patroni.openClient(register, old);
-        await client.write(invocation('k', 7));
-        await patroni.node(old).kill();
-        const value = await until(() => client.read(invocation('k')).catch(() => undefined));
-        expect(value).toBe(7);
-        expect((await patroni.leader()).node).not.toBe(old);
-      });
+  test('clients of all nodes use the primary', async () => {
+    const names = patroni.nodes.map(({ name }) => name);
+    const clients = await Promise.all(names.map((name) => patroni.openClient(register, name)));
+    for (const [i, client] of clients.entries()) {
+      await client.write(invocation('a', i));
+      for (const other of clients) expect(await other.read(invocation('a'))).toBe(i);
+    }
   });
+
+  if (thorough)
+    test('a killed primary is replaced, and its clients find the new one', async () => {
+      const { node: old } = await patroni.leader();
+      const client = await patroni.openClient(register, old);
+      await client.write(invocation('k', 7));
+      await patroni.node(old).kill();
+      const value = await until(() => client.read(invocation('k')).catch(() => undefined));
+      expect(value).toBe(7);
+      expect((await patroni.leader()).node).not.toBe(old);
+    });
 }

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
@@ -8,107 +8,100 @@ import { connectTo, type Isolation } from '../connection.ts';
 import system from '../system.ts';
 
 /**
- * Tests PostgreSQL on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests PostgreSQL on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  * @param failingDisks also test what a power failure destroys. The runtime must have the capability `disk`.
  */
 export function postgresqlConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
+  runtime: Runtime,
   { thorough, failingDisks = false }: { readonly thorough: boolean; readonly failingDisks?: boolean },
 ): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`postgresql on ${runtime.name}${unless}`, () => {
-    const postgresql = testCluster(system, runtime, { size: 2, failingDisks });
+  const postgresql = testCluster(system, runtime, { size: 2, failingDisks });
 
-    testWorkloads(postgresql);
-    if (!thorough) return;
+  testWorkloads(postgresql);
+  if (!thorough) return;
 
-    test('a select returns the matching rows of its table', async () => {
-      const client = await postgresql.openClient(predicates, 'n1');
-      const inserts = [
-        ['insert', 'a', 1],
-        ['insert', 'b', 4],
-      ] as const;
-      const even = ['mod', 2, 0] as const;
-      const selectFrom = (table: string) => client.txn(invocation(table, [['rp', even, null]] as const));
-      expect(await client.txn(invocation('t1', inserts))).toEqual(inserts);
-      expect(await selectFrom('t1')).toEqual([['rp', even, { b: 4 }]]);
-      expect(await selectFrom('t2')).toEqual([['rp', even, {}]]);
-    });
+  test('a select returns the matching rows of its table', async () => {
+    const client = await postgresql.openClient(predicates, 'n1');
+    const inserts = [
+      ['insert', 'a', 1],
+      ['insert', 'b', 4],
+    ] as const;
+    const even = ['mod', 2, 0] as const;
+    const selectFrom = (table: string) => client.txn(invocation(table, [['rp', even, null]] as const));
+    expect(await client.txn(invocation('t1', inserts))).toEqual(inserts);
+    expect(await selectFrom('t1')).toEqual([['rp', even, { b: 4 }]]);
+    expect(await selectFrom('t2')).toEqual([['rp', even, {}]]);
+  });
 
-    test('a statement does not become part of a concurrent transaction of its session', async () => {
-      const { signal } = invocation('');
-      const session = await connectTo(postgresql.node('n1').address('sql'), 'serializable', signal);
-      const rolledBack = session.transaction(() => Promise.reject(new Error('given up')), signal);
-      const written = session.query("INSERT INTO counters VALUES ('concurrent', 1)", [], signal);
-      await expect(rolledBack).rejects.toThrow('given up');
-      await written;
-      const rows = await session.query("SELECT sum FROM counters WHERE name = 'concurrent'", [], signal);
-      session.close();
-      expect(rows).toEqual([{ sum: 1 }]);
-    });
+  test('a statement does not become part of a concurrent transaction of its session', async () => {
+    const { signal } = invocation('');
+    const session = await connectTo(postgresql.node('n1').address('sql'), 'serializable', signal);
+    const rolledBack = session.transaction(() => Promise.reject(new Error('given up')), signal);
+    const written = session.query("INSERT INTO counters VALUES ('concurrent', 1)", [], signal);
+    await expect(rolledBack).rejects.toThrow('given up');
+    await written;
+    const rows = await session.query("SELECT sum FROM counters WHERE name = 'concurrent'", [], signal);
+    session.close();
+    expect(rows).toEqual([{ sum: 1 }]);
+  });
 
-    test('write skew is prevented by serializable, but not by repeatable read', async () => {
-      const address = postgresql.node('n1').address('sql');
-      const { signal } = invocation('');
-      const outcomes = async (isolation: Isolation): Promise<readonly string[]> => {
-        const name = isolation.replace(' ', '-');
-        const sessions = await Promise.all([1, 2].map(() => connectTo(address, isolation, signal)));
-        const hasRead = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-        let attempts = 0;
-        const results = await Promise.allSettled(
-          sessions.map((session, i) =>
-            session.transaction(async (query) => {
-              // Prevent the retry, which would succeed because the other transaction has finished.
-              if (++attempts > 2) throw new NotApplied('no retry');
-              await query('SELECT * FROM counters WHERE name = $1', [`${name}-${1 - i}`]);
-              hasRead[i]?.resolve();
-              await hasRead[1 - i]?.promise;
-              await query('INSERT INTO counters VALUES ($1, 1)', [`${name}-${i}`]);
-            }, signal),
-          ),
-        );
-        for (const session of sessions) session.close();
-        return results.map(({ status }) => status).toSorted();
-      };
-      expect(await outcomes('serializable')).toEqual(['fulfilled', 'rejected']);
-      expect(await outcomes('repeatable read')).toEqual(['fulfilled', 'fulfilled']);
-    });
+  test('write skew is prevented by serializable, but not by repeatable read', async () => {
+    const address = postgresql.node('n1').address('sql');
+    const { signal } = invocation('');
+    const outcomes = async (isolation: Isolation): Promise<readonly string[]> => {
+      const name = isolation.replace(' ', '-');
+      const sessions = await Promise.all([1, 2].map(() => connectTo(address, isolation, signal)));
+      const hasRead = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      let attempts = 0;
+      const results = await Promise.allSettled(
+        sessions.map((session, i) =>
+          session.transaction(async (query) => {
+            // Prevent the retry, which would succeed because the other transaction has finished.
+            if (++attempts > 2) throw new NotApplied('no retry');
+            await query('SELECT * FROM counters WHERE name = $1', [`${name}-${1 - i}`]);
+            hasRead[i]?.resolve();
+            await hasRead[1 - i]?.promise;
+            await query('INSERT INTO counters VALUES ($1, 1)', [`${name}-${i}`]);
+          }, signal),
+        ),
+      );
+      for (const session of sessions) session.close();
+      return results.map(({ status }) => status).toSorted();
+    };
+    expect(await outcomes('serializable')).toEqual(['fulfilled', 'rejected']);
+    expect(await outcomes('repeatable read')).toEqual(['fulfilled', 'fulfilled']);
+  });
 
-    test.runIf(failingDisks)(
-      'a primary that loses power soon after its first start has its data',
-      async () => {
-        const primary = postgresql.node('n1');
-        await (await postgresql.openClient(register, 'n1')).write(invocation('p', 5));
-        await primary.kill();
-        await primary.disk?.crash({ pages: 0, names: 0 });
-        await primary.start();
-        await postgresql.waitUntilReady(primary);
-        expect(await (await postgresql.openClient(register, 'n1')).read(invocation('p'))).toBe(5);
-      },
-    );
+  test.runIf(failingDisks)('a primary that loses power soon after its first start has its data', async () => {
+    const primary = postgresql.node('n1');
+    await (await postgresql.openClient(register, 'n1')).write(invocation('p', 5));
+    await primary.kill();
+    await primary.disk?.crash({ pages: 0, names: 0 });
+    await primary.start();
+    await postgresql.waitUntilReady(primary);
+    expect(await (await postgresql.openClient(register, 'n1')).read(invocation('p'))).toBe(5);
+  });
 
-    test('a killed primary restarts with its data, and a standby answers reads meanwhile', async () => {
-      const one = await postgresql.openClient(register, 'n1');
-      const own = await postgresql.openClient(register, 'n2', { reads: 'own' });
-      await one.write(invocation('k', 7));
-      await until(async () => (await own.read(invocation('k'))) === 7);
-      const { signal } = invocation('');
-      const session = await connectTo(postgresql.node('n1').address('sql'), 'serializable', signal);
-      await postgresql.node('n1').kill();
-      await expect(one.write(invocation('k', 8))).rejects.toThrow(Error);
-      const query = (): Promise<unknown> => session.query('SELECT 1', [], signal);
-      await expect(query()).rejects.toThrow(Error);
-      await expect(query()).rejects.toBeInstanceOf(NotApplied);
-      await expect(
-        (await postgresql.openClient(register, 'n2')).write(invocation('k', 9)),
-      ).rejects.toBeInstanceOf(NotApplied);
-      expect(await own.read(invocation('k'))).toBe(7);
-      await postgresql.node('n1').start();
-      await postgresql.waitUntilReady(postgresql.node('n1'));
-      expect(await (await postgresql.openClient(register, 'n1')).read(invocation('k'))).toBe(7);
-    });
+  test('a killed primary restarts with its data, and a standby answers reads meanwhile', async () => {
+    const one = await postgresql.openClient(register, 'n1');
+    const own = await postgresql.openClient(register, 'n2', { reads: 'own' });
+    await one.write(invocation('k', 7));
+    await until(async () => (await own.read(invocation('k'))) === 7);
+    const { signal } = invocation('');
+    const session = await connectTo(postgresql.node('n1').address('sql'), 'serializable', signal);
+    await postgresql.node('n1').kill();
+    await expect(one.write(invocation('k', 8))).rejects.toThrow(Error);
+    const query = (): Promise<unknown> => session.query('SELECT 1', [], signal);
+    await expect(query()).rejects.toThrow(Error);
+    await expect(query()).rejects.toBeInstanceOf(NotApplied);
+    await expect(
+      (await postgresql.openClient(register, 'n2')).write(invocation('k', 9)),
+    ).rejects.toBeInstanceOf(NotApplied);
+    expect(await own.read(invocation('k'))).toBe(7);
+    await postgresql.node('n1').start();
+    await postgresql.waitUntilReady(postgresql.node('n1'));
+    expect(await (await postgresql.openClient(register, 'n1')).read(invocation('k'))).toBe(7);
   });
 }

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
@@ -6,41 +6,37 @@ import { invocation, testCluster, until } from '../../../../harness/provision/te
 import system from '../system.ts';
 
 /**
- * Tests Redis Cluster on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests Redis Cluster on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
 export function redisClusterConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
+  runtime: Runtime,
   { thorough }: { readonly thorough: boolean },
 ): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`redis-cluster on ${runtime.name}${unless}`, () => {
-    const cluster = testCluster(system, runtime);
+  const cluster = testCluster(system, runtime);
 
-    testWorkloads(cluster);
+  testWorkloads(cluster);
 
-    test('three nodes are primaries, and three are replicas', async () => {
-      expect((await cluster.leaders()).map(({ node }) => node)).toEqual(['n1', 'n2', 'n3']);
-    });
-
-    if (thorough)
-      test('an isolated primary accepts writes for a while, and they are lost when its replica takes over', async () => {
-        const isolated = await cluster.openClient(register, 'n1');
-        const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== 'n1');
-        await cluster.partition(['n1'], others);
-        // About a third of these keys belong to n1. The others are redirected to their primaries, which
-        // clients can reach.
-        const keys = Array.from({ length: 12 }, (_, i) => `p${i}`);
-        for (const key of keys) await isolated.write(invocation(key, 1));
-        await until(async () => (await cluster.leaders()).some(({ node }) => node === 'n4'));
-        await cluster.heal();
-        await Promise.all(cluster.nodes.map(cluster.waitUntilReady));
-        const other = await cluster.openClient(register, 'n2');
-        const read = await Promise.all(keys.map((key) => other.read(invocation(key))));
-        expect(read).toContain(null);
-        expect(read).toContain(1);
-      });
+  test('three nodes are primaries, and three are replicas', async () => {
+    expect((await cluster.leaders()).map(({ node }) => node)).toEqual(['n1', 'n2', 'n3']);
   });
+
+  if (thorough)
+    test('an isolated primary accepts writes for a while, and they are lost when its replica takes over', async () => {
+      const isolated = await cluster.openClient(register, 'n1');
+      const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== 'n1');
+      await cluster.partition(['n1'], others);
+      // About a third of these keys belong to n1. The others are redirected to their primaries, which
+      // clients can reach.
+      const keys = Array.from({ length: 12 }, (_, i) => `p${i}`);
+      for (const key of keys) await isolated.write(invocation(key, 1));
+      await until(async () => (await cluster.leaders()).some(({ node }) => node === 'n4'));
+      await cluster.heal();
+      await Promise.all(cluster.nodes.map(cluster.waitUntilReady));
+      const other = await cluster.openClient(register, 'n2');
+      const read = await Promise.all(keys.map((key) => other.read(invocation(key))));
+      expect(read).toContain(null);
+      expect(read).toContain(1);
+    });
 }

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Node, Runtime, System } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
@@ -6,63 +6,57 @@ import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 
 /**
- * Tests Redis or Valkey with Sentinel on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests Redis or Valkey with Sentinel on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
 export function sentinelConformance(
   system: System,
-  makeRuntime: () => Runtime,
-  unless: string,
+  runtime: Runtime,
   { thorough = true }: { readonly thorough?: boolean } = {},
 ): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`${system.name} on ${runtime.name}${unless}`, () => {
-    const redis = testCluster(system, runtime);
+  const redis = testCluster(system, runtime);
 
-    testWorkloads(redis);
-    if (!thorough) return;
+  testWorkloads(redis);
+  if (!thorough) return;
 
-    test('a server with a truncated append-only file repairs it and starts', async () => {
-      const { node: primary } = await redis.leader();
-      const node = redis.nodes.find(({ name }) => name !== primary) as Node;
-      await node.kill();
-      const name = 'appendonly.aof.9.incr.aof';
-      await node.write?.({
-        'appendonlydir/appendonly.aof.manifest': `file ${name} seq 9 type i\n`,
-        [`appendonlydir/${name}`]: `*1\r\n$4\r\nPING\r\n${'\0'.repeat(4096)}`,
-      });
-      await node.start();
-      await expect(redis.waitUntilReady(node)).resolves.toBeUndefined();
+  test('a server with a truncated append-only file repairs it and starts', async () => {
+    const { node: primary } = await redis.leader();
+    const node = redis.nodes.find(({ name }) => name !== primary) as Node;
+    await node.kill();
+    const name = 'appendonly.aof.9.incr.aof';
+    await node.write?.({
+      'appendonlydir/appendonly.aof.manifest': `file ${name} seq 9 type i\n`,
+      [`appendonlydir/${name}`]: `*1\r\n$4\r\nPING\r\n${'\0'.repeat(4096)}`,
     });
+    await node.start();
+    await expect(redis.waitUntilReady(node)).resolves.toBeUndefined();
+  });
 
-    test('a failover loses the writes of an isolated primary, except those confirmed by WAIT, and issues ids again', async () => {
-      const { node: old } = await redis.leader();
-      const others = redis.nodes.map(({ name }) => name).filter((name) => name !== old);
-      const isolated = await redis.openClient(register, old);
-      const withWait = await redis.openClient(register, old, { wait: '1' });
-      const isolatedIds = await redis.openClient(uniqueIds, old);
-      await withWait.write(invocation('r', 1));
-      await redis.partition([old], others);
-      await isolated.write(invocation('p', 1));
-      const id = await isolatedIds.generate(invocation(''));
-      expect(await isolated.read(invocation('p'))).toBe(1);
-      await expect(withWait.write(invocation('q', 1))).rejects.toThrow('0 of 1 replicas confirmed');
-      expect(await isolated.read(invocation('q'))).toBe(1);
-      const replica = await redis.openClient(register, others[0] as string, { reads: 'own' });
-      const successor = await until(
-        async () => (await redis.leaders()).find(({ node }) => node !== old)?.node,
-      );
-      const terms = new Map((await redis.leaders()).map(({ node, term }) => [node, term as number]));
-      expect(terms.get(successor)).toBeGreaterThan(terms.get(old) as number);
-      expect(await replica.read(invocation('p'))).toBe(null);
-      expect(await replica.read(invocation('r'))).toBe(1);
-      const later = await redis.openClient(register, successor);
-      // Until its Sentinel knows of the failover, a client still uses the old primary.
-      await until(async () => (await later.read(invocation('p')).catch(() => undefined)) === null);
-      expect(await (await redis.openClient(uniqueIds, successor)).generate(invocation(''))).toBe(id);
-      await redis.heal();
-      await until(async () => (await isolated.read(invocation('p')).catch(() => undefined)) === null);
-    });
+  test('a failover loses the writes of an isolated primary, except those confirmed by WAIT, and issues ids again', async () => {
+    const { node: old } = await redis.leader();
+    const others = redis.nodes.map(({ name }) => name).filter((name) => name !== old);
+    const isolated = await redis.openClient(register, old);
+    const withWait = await redis.openClient(register, old, { wait: '1' });
+    const isolatedIds = await redis.openClient(uniqueIds, old);
+    await withWait.write(invocation('r', 1));
+    await redis.partition([old], others);
+    await isolated.write(invocation('p', 1));
+    const id = await isolatedIds.generate(invocation(''));
+    expect(await isolated.read(invocation('p'))).toBe(1);
+    await expect(withWait.write(invocation('q', 1))).rejects.toThrow('0 of 1 replicas confirmed');
+    expect(await isolated.read(invocation('q'))).toBe(1);
+    const replica = await redis.openClient(register, others[0] as string, { reads: 'own' });
+    const successor = await until(async () => (await redis.leaders()).find(({ node }) => node !== old)?.node);
+    const terms = new Map((await redis.leaders()).map(({ node, term }) => [node, term as number]));
+    expect(terms.get(successor)).toBeGreaterThan(terms.get(old) as number);
+    expect(await replica.read(invocation('p'))).toBe(null);
+    expect(await replica.read(invocation('r'))).toBe(1);
+    const later = await redis.openClient(register, successor);
+    // Until its Sentinel knows of the failover, a client still uses the old primary.
+    await until(async () => (await later.read(invocation('p')).catch(() => undefined)) === null);
+    expect(await (await redis.openClient(uniqueIds, successor)).generate(invocation(''))).toBe(id);
+    await redis.heal();
+    await until(async () => (await isolated.read(invocation('p')).catch(() => undefined)) === null);
   });
 }

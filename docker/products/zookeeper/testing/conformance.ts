@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import counter from '../../../../workloads/counter.ts';
 import queue from '../../../../workloads/queue.ts';
@@ -9,92 +9,85 @@ import { invocation, testCluster, until } from '../../../../harness/provision/te
 import system from '../system.ts';
 
 /**
- * Tests ZooKeeper on a runtime. `unless` is the reason for skipping the tests, or empty.
+ * Tests ZooKeeper on a runtime.
  *
  * @param thorough also run the tests that do not depend on the runtime
  */
-export function zookeeperConformance(
-  makeRuntime: () => Runtime,
-  unless: string,
-  { thorough }: { readonly thorough: boolean },
-): void {
-  const runtime = makeRuntime();
-  describe.skipIf(unless !== '')(`zookeeper on ${runtime.name}${unless}`, () => {
-    const zookeeper = testCluster(system, runtime);
+export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
+  const zookeeper = testCluster(system, runtime);
 
-    test('each data type works through several nodes', async () => {
-      const [one, other] = await Promise.all([
-        zookeeper.openClient(register, 'n1'),
-        zookeeper.openClient(register, 'n2'),
-      ]);
-      expect(await other.read(invocation('a'))).toBe(null);
-      expect(await one.cas(invocation('a', [1, 2] as const))).toBe(false);
-      await one.write(invocation('a', 1));
-      expect(await other.cas(invocation('a', [1, 2] as const))).toBe(true);
-      expect(await one.cas(invocation('a', [1, 3] as const))).toBe(false);
-      await other.write(invocation('a', 4));
-      expect(await one.read(invocation('a'))).toBe(4);
+  test('each data type works through several nodes', async () => {
+    const [one, other] = await Promise.all([
+      zookeeper.openClient(register, 'n1'),
+      zookeeper.openClient(register, 'n2'),
+    ]);
+    expect(await other.read(invocation('a'))).toBe(null);
+    expect(await one.cas(invocation('a', [1, 2] as const))).toBe(false);
+    await one.write(invocation('a', 1));
+    expect(await other.cas(invocation('a', [1, 2] as const))).toBe(true);
+    expect(await one.cas(invocation('a', [1, 3] as const))).toBe(false);
+    await other.write(invocation('a', 4));
+    expect(await one.read(invocation('a'))).toBe(4);
 
-      const elements = await zookeeper.openClient(set, 'n2');
-      for (const value of [3, 1, 10]) await elements.add(invocation('s1', value));
-      await elements.add(invocation('s10', 4));
-      expect((await elements.read(invocation('s1'))).toSorted((a, b) => a - b)).toEqual([1, 3, 10]);
+    const elements = await zookeeper.openClient(set, 'n2');
+    for (const value of [3, 1, 10]) await elements.add(invocation('s1', value));
+    await elements.add(invocation('s10', 4));
+    expect((await elements.read(invocation('s1'))).toSorted((a, b) => a - b)).toEqual([1, 3, 10]);
 
-      const sums = await Promise.all(['n1', 'n2', 'n3'].map((name) => zookeeper.openClient(counter, name)));
-      expect(await sums[0]?.read(invocation('c'))).toBe(0);
-      await Promise.all(sums.map((sum) => sum.add(invocation('c', 5))));
-      expect(await sums[0]?.read(invocation('c'))).toBe(15);
+    const sums = await Promise.all(['n1', 'n2', 'n3'].map((name) => zookeeper.openClient(counter, name)));
+    expect(await sums[0]?.read(invocation('c'))).toBe(0);
+    await Promise.all(sums.map((sum) => sum.add(invocation('c', 5))));
+    expect(await sums[0]?.read(invocation('c'))).toBe(15);
 
-      const jobs = await zookeeper.openClient(queue, 'n3');
-      for (const element of [7, 5]) await jobs.enqueue(invocation('q', element));
-      for (const next of [7, 5, null]) expect(await jobs.dequeue(invocation('q'))).toBe(next);
+    const jobs = await zookeeper.openClient(queue, 'n3');
+    for (const element of [7, 5]) await jobs.enqueue(invocation('q', element));
+    for (const next of [7, 5, null]) expect(await jobs.dequeue(invocation('q'))).toBe(next);
 
-      const ids = await Promise.all(['n1', 'n2', 'n3'].map((name) => zookeeper.openClient(uniqueIds, name)));
-      const generated = await Promise.all(ids.map((client) => client.generate(invocation(''))));
-      expect(new Set(generated).size).toBe(3);
+    const ids = await Promise.all(['n1', 'n2', 'n3'].map((name) => zookeeper.openClient(uniqueIds, name)));
+    const generated = await Promise.all(ids.map((client) => client.generate(invocation(''))));
+    expect(new Set(generated).size).toBe(3);
+  });
+
+  if (thorough)
+    test('a partitioned server answers local reads with stale data, and none that need a sync', async () => {
+      const { node: leader } = await zookeeper.leader();
+      const names = zookeeper.nodes.map(({ name }) => name);
+      const behind = names.find((name) => name !== leader) as string;
+      const one = await zookeeper.openClient(register, leader);
+      const local = await zookeeper.openClient(register, behind, { reads: 'local' });
+      const synced = await zookeeper.openClient(register, behind);
+      await one.write(invocation('p', 1));
+      // Opens both sessions: a partitioned server accepts no new ones.
+      expect(await synced.read(invocation('p'))).toBe(1);
+      expect(await local.read(invocation('p'))).toBe(1);
+      await zookeeper.partition(
+        [behind],
+        names.filter((name) => name !== behind),
+      );
+      await one.write(invocation('p', 2));
+      expect(await local.read(invocation('p'))).toBe(1);
+      await expect(synced.read(invocation('p'))).rejects.toThrow(Error);
+      await zookeeper.heal();
+      expect(await until(() => synced.read(invocation('p')).catch(() => undefined))).toBe(2);
     });
 
-    if (thorough)
-      test('a partitioned server answers local reads with stale data, and none that need a sync', async () => {
-        const { node: leader } = await zookeeper.leader();
-        const names = zookeeper.nodes.map(({ name }) => name);
-        const behind = names.find((name) => name !== leader) as string;
-        const one = await zookeeper.openClient(register, leader);
-        const local = await zookeeper.openClient(register, behind, { reads: 'local' });
-        const synced = await zookeeper.openClient(register, behind);
-        await one.write(invocation('p', 1));
-        // Opens both sessions: a partitioned server accepts no new ones.
-        expect(await synced.read(invocation('p'))).toBe(1);
-        expect(await local.read(invocation('p'))).toBe(1);
-        await zookeeper.partition(
-          [behind],
-          names.filter((name) => name !== behind),
-        );
-        await one.write(invocation('p', 2));
-        expect(await local.read(invocation('p'))).toBe(1);
-        await expect(synced.read(invocation('p'))).rejects.toThrow(Error);
-        await zookeeper.heal();
-        expect(await until(() => synced.read(invocation('p')).catch(() => undefined))).toBe(2);
-      });
-
-    if (thorough)
-      test('a killed leader is replaced in a later epoch, and its writes are preserved', async () => {
-        const before = await zookeeper.leader();
-        const one = await zookeeper.openClient(register, before.node);
-        await one.write(invocation('k', 7));
-        await zookeeper.node(before.node).kill();
-        await expect(one.write(invocation('k', 8))).rejects.toThrow(Error);
-        await expect(
-          (await zookeeper.openClient(register, before.node)).write(invocation('k', 9)),
-        ).rejects.toBeInstanceOf(NotApplied);
-        const after = await until(async () =>
-          (await zookeeper.leaders()).find(({ node }) => node !== before.node),
-        );
-        const other = await zookeeper.openClient(register, after.node);
-        expect(await until(() => other.read(invocation('k')).catch(() => undefined))).toBe(7);
-        // The last zxid, from which the epoch is read, has the new epoch only after a write.
-        await other.write(invocation('k', 10));
-        expect((await zookeeper.leader()).term).toBeGreaterThan(before.term as number);
-      });
-  });
+  if (thorough)
+    test('a killed leader is replaced in a later epoch, and its writes are preserved', async () => {
+      const before = await zookeeper.leader();
+      const one = await zookeeper.openClient(register, before.node);
+      await one.write(invocation('k', 7));
+      await zookeeper.node(before.node).kill();
+      await expect(one.write(invocation('k', 8))).rejects.toThrow(Error);
+      await expect(
+        (await zookeeper.openClient(register, before.node)).write(invocation('k', 9)),
+      ).rejects.toBeInstanceOf(NotApplied);
+      const after = await until(async () =>
+        (await zookeeper.leaders()).find(({ node }) => node !== before.node),
+      );
+      const other = await zookeeper.openClient(register, after.node);
+      expect(await until(() => other.read(invocation('k')).catch(() => undefined))).toBe(7);
+      // The last zxid, from which the epoch is read, has the new epoch only after a write.
+      await other.write(invocation('k', 10));
+      expect((await zookeeper.leader()).term).toBeGreaterThan(before.term as number);
+    });
 }

@@ -1,16 +1,12 @@
-import { existsSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
-import { commandPath } from '../../../harness/index.ts';
-import { localRuntime } from '../../../harness/provision/local/local.ts';
-import orders from '../../../workloads/orders.ts';
-import { invocation, testCluster, until } from '../../../harness/provision/testing/test-cluster.ts';
-import system from './system.ts';
+import { expect, test } from 'vitest';
+import type { Runtime } from '../../../../harness/index.ts';
+import orders from '../../../../workloads/orders.ts';
+import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
+import system from '../system.ts';
 
-const isMissing = !existsSync('/usr/lib/postgresql') || !commandPath('redis-server');
-const unless = isMissing ? ' (skipped: it needs PostgreSQL and redis-server)' : '';
-
-describe.skipIf(isMissing)(`shop on local${unless}`, () => {
-  const shop = testCluster(system, localRuntime());
+/** Tests the shop on a runtime. */
+export function shopConformance(runtime: Runtime): void {
+  const shop = testCluster(system, runtime);
 
   test('orders are carried out, or cancelled at no cost, also after Redis has restarted', async () => {
     const client = await shop.openClient(orders, 'n2');
@@ -26,4 +22,4 @@ describe.skipIf(isMissing)(`shop on local${unless}`, () => {
     await isFinished('x3', ['confirmed', 2, 2, 0]);
     expect(await client.status(invocation('x4'))).toEqual(['unknown', 0, 0, 0]);
   });
-});
+}

@@ -1,0 +1,15 @@
+import { test } from 'vitest';
+import type { Runtime } from '../../../../harness/index.ts';
+import { expectRegister, expectSet } from '../../testing/single-key.ts';
+import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
+import system from '../system.ts';
+
+/** Tests Garage on a runtime. */
+export function garageConformance(runtime: Runtime): void {
+  const product = testCluster(system, runtime);
+
+  test('registers and sets work through several nodes', { timeout: 300_000 }, async () => {
+    await expectRegister(product, { cas: false });
+    await expectSet(product);
+  });
+}

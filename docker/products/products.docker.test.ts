@@ -1,0 +1,47 @@
+import { dockerRuntime } from '../../harness/provision/docker/docker.ts';
+import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import { consulConformance } from './consul/testing/conformance.ts';
+import { etcdConformance } from './etcd/testing/conformance.ts';
+import { PROVIDER } from './galera/start.ts';
+import { galeraConformance } from './galera/testing/conformance.ts';
+import { locksConformance } from './locks/testing/conformance.ts';
+import { memcachedConformance } from './memcached/testing/conformance.ts';
+import { mongodbConformance } from './mongodb/testing/conformance.ts';
+import { natsConformance } from './nats/testing/conformance.ts';
+import { ovsdbConformance } from './ovsdb/testing/conformance.ts';
+import { patroniConformance } from './patroni/testing/conformance.ts';
+import { postgresqlConformance } from './postgresql/testing/conformance.ts';
+import { rabbitmqConformance } from './rabbitmq/testing/conformance.ts';
+import { redisClusterConformance } from './redis-cluster/testing/conformance.ts';
+import redis from './redis/system.ts';
+import { sentinelConformance } from './redis/testing/conformance.ts';
+import { serfConformance } from './serf/testing/conformance.ts';
+import { describeProducts, has, needs } from './testing/suites.ts';
+import valkey from './valkey/system.ts';
+import { zookeeperConformance } from './zookeeper/testing/conformance.ts';
+
+/** The tests that do not depend on the runtime run with local nodes. */
+const thorough = false;
+
+describeProducts(dockerRuntime, (await findTestEnvironment()).unless, [
+  // Few machines have these three, so all of their tests usually run here.
+  ['galera', (on) => galeraConformance(on, { thorough: !has(PROVIDER) })],
+  ['consul', (on) => consulConformance(on, { thorough: !has('consul') })],
+  ['valkey', (on) => sentinelConformance(valkey, on, { thorough: !has('valkey-server') })],
+  ['postgresql', (on) => postgresqlConformance(on, { thorough })],
+  ['etcd', etcdConformance],
+  ['redis', (on) => sentinelConformance(redis, on)],
+  ['nats', (on) => natsConformance(on, { failingDisks: false })],
+  ['rabbitmq', (on) => rabbitmqConformance(on, { size: 1 })],
+  ['zookeeper', (on) => zookeeperConformance(on, { thorough })],
+  // The image is made from the installed program.
+  ['mongodb', (on) => mongodbConformance(on, { thorough }), needs('mongod')],
+  ['ovsdb', (on) => ovsdbConformance(on, { thorough })],
+  ['serf', serfConformance],
+  ['memcached', memcachedConformance],
+  // These come late, so that the images of PostgreSQL and Redis, which they share, are built only once.
+  ['patroni', (on) => patroniConformance(on, { thorough })],
+  ['redis-cluster', (on) => redisClusterConformance(on, { thorough })],
+  // The other services use images that the tests of their products cover.
+  ['locks by unique-index', (on) => locksConformance(on, 'unique-index', { size: 2 })],
+]);
