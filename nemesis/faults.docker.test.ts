@@ -2,22 +2,20 @@ import { afterAll, describe } from 'vitest';
 import type { Capability } from '../harness/runtime.ts';
 import { findTestEnvironment } from '../harness/provision/docker/testing/test-environment.ts';
 import { faultConformance } from './testing/conformance.ts';
-import { bareRecipe } from './testing/bare-image.ts';
+import { bareTestbedOn } from './testing/bare-image.ts';
 import { availableDockerRuntime } from './testing/available-runtimes.ts';
-import { testbedOn } from './testing/runtime-testbed.ts';
 import type { Testbed } from './testing/testbed.ts';
 import { realNodeFaults } from './testing/real-node-faults.ts';
 
 const { engine, unless } = await findTestEnvironment();
 const { runtime, unavailable } = await availableDockerRuntime(engine);
-const bare = await bareRecipe();
 
 describe.skipIf(!engine)(`docker${unless}`, () => {
   // All faults share one cluster, because starting containers takes seconds. Each fault must leave it
   // healthy.
   let cluster: Promise<Testbed> | undefined;
   const sharedTestbed = async (): Promise<Testbed> => ({
-    ...(await (cluster ??= testbedOn(runtime, bare))),
+    ...(await (cluster ??= bareTestbedOn(runtime))),
     [Symbol.asyncDispose]: async () => {},
   });
   afterAll(async () => (await cluster)?.[Symbol.asyncDispose]());

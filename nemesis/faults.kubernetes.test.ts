@@ -5,10 +5,10 @@ import { kubernetesRuntime } from '../harness/provision/kubernetes/kubernetes.ts
 import { kubernetesMaintenance } from '../harness/provision/kubernetes/maintenance.ts';
 import { findTestCluster, runningPods } from '../harness/provision/kubernetes/testing/test-cluster.ts';
 import type { Leftover } from '../harness/runtime.ts';
-import { bareRecipe } from './testing/bare-image.ts';
+import { testFolder } from '../harness/support/testing/test-folder.ts';
+import { bareTestbedOn } from './testing/bare-image.ts';
 import { faultConformance } from './testing/conformance.ts';
 import { realNodeFaults } from './testing/real-node-faults.ts';
-import { testbedOn } from './testing/runtime-testbed.ts';
 import type { Testbed } from './testing/testbed.ts';
 
 const { cluster, config, unless } = await findTestCluster();
@@ -17,9 +17,8 @@ describe.skipIf(cluster === undefined)(`kubernetes${unless}`, () => {
   const runtime = kubernetesRuntime(config);
   // All faults share one cluster, because starting pods takes seconds. Each fault must leave it healthy.
   let shared: Promise<Testbed> | undefined;
-  const bare = bareRecipe();
   const sharedTestbed = async (): Promise<Testbed> => ({
-    ...(await (shared ??= testbedOn(runtime, await bare))),
+    ...(await (shared ??= bareTestbedOn(runtime))),
     [Symbol.asyncDispose]: async () => {},
   });
   afterAll(async () => (await shared)?.[Symbol.asyncDispose]());
@@ -35,9 +34,11 @@ describe.skipIf(cluster === undefined)(`kubernetes${unless}`, () => {
       brief: true,
     });
 
+  const logs = testFolder('killed');
+
   test('if the harness is killed during faults, its pods end, and `labrys clean` removes them', async () => {
     const fixture = new URL('testing/killed-harness.ts', import.meta.url).pathname;
-    const harness = spawn(process.execPath, [...process.execArgv, fixture, 'kubernetes'], {
+    const harness = spawn(process.execPath, [...process.execArgv, fixture, 'kubernetes', logs], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     await using resources = new AsyncDisposableStack();

@@ -2,17 +2,16 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Leftover } from '../harness/runtime.ts';
+import { testFolder } from '../harness/support/testing/test-folder.ts';
 import { dockerMaintenance } from '../harness/provision/docker/maintenance.ts';
 import { findTestEnvironment } from '../harness/provision/docker/testing/test-environment.ts';
-import { bareRecipe } from './testing/bare-image.ts';
+import { bareTestbedOn } from './testing/bare-image.ts';
 import { availableDockerRuntime } from './testing/available-runtimes.ts';
 import { randomFaults } from './testing/random-faults.ts';
-import { testbedOn } from './testing/runtime-testbed.ts';
 import { realNodeFaults } from './testing/real-node-faults.ts';
 
 const { engine, unless } = await findTestEnvironment();
 const { runtime } = await availableDockerRuntime(engine);
-const bare = await bareRecipe();
 const faults = realNodeFaults.map(({ fault }) => fault);
 /** The number of rounds of random faults, and the first seed: `BATTLES=50 FROM=100`. */
 const rounds = Number(process.env['BATTLES'] ?? 1);
@@ -23,7 +22,7 @@ describe.skipIf(!engine)(`docker${unless}`, () => {
     'after random faults, no container, network or packet filter rule is left',
     async () => {
       for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
-        const testbed = await testbedOn(runtime, bare);
+        const testbed = await bareTestbedOn(runtime);
         const injections = await randomFaults(testbed, faults, runtime, seed);
         expect((await ours()).length).toBeGreaterThan(3);
         await testbed[Symbol.asyncDispose]();
@@ -33,9 +32,11 @@ describe.skipIf(!engine)(`docker${unless}`, () => {
     60_000 + 40_000 * rounds,
   );
 
+  const logs = testFolder('killed');
+
   test('if the harness is killed during faults, only idle containers and the network remain, and `labrys clean` removes them', async () => {
     const fixture = new URL('testing/killed-harness.ts', import.meta.url).pathname;
-    const harness = spawn(process.execPath, [...process.execArgv, fixture, 'docker'], {
+    const harness = spawn(process.execPath, [...process.execArgv, fixture, 'docker', logs], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const run = `faults-${harness.pid}-1`;
@@ -57,7 +58,7 @@ describe.skipIf(!engine)(`docker${unless}`, () => {
   });
 
   test('if the agent was killed too, `labrys clean` removes everything', async () => {
-    const testbed = await testbedOn(runtime, bare);
+    const testbed = await bareTestbedOn(runtime);
     const run = (await ours())[0]?.match(/labrys-(\S+)-(?:n\d|agent)$/)?.[1] ?? 'none';
     await testbed.cluster.network.setCuts([{ from: 'n1', to: 'n2' }]);
     await engine?.docker.getContainer(`labrys-${run}-agent`).kill();

@@ -53,7 +53,7 @@ test.skipIf(unlessDisks !== '')(
     const fixture = new URL('testing/killed-harness.ts', import.meta.url).pathname;
     const harness = spawn(
       (namespaceCommand() as [string, ...string[]])[0],
-      [...namespaceCommand().slice(1), process.execPath, ...process.execArgv, fixture, 'local'],
+      [...namespaceCommand().slice(1), process.execPath, ...process.execArgv, fixture, 'local', scratch],
       {
         stdio: ['ignore', 'pipe', 'inherit'],
         env: { ...process.env, TMPDIR: scratch },

@@ -30,7 +30,6 @@ test('failures are listed with file, name and error, skipped tests with the reas
   expect(outcome([{ name, status: 'failed', assertionResults, ...times }], 1)).toEqual({
     passed: 1,
     failed: ['docker/protocols/raft/raft.test.ts: raft > commits\n    Error: expected 1\n        at here'],
-    failedFiles: ['docker/protocols/raft/raft.test.ts'],
     skipped: ['no compiler', 'no reason given: raft > shrinks'],
     files: [{ path: 'docker/protocols/raft/raft.test.ts', seconds: 2.5 }],
   });
@@ -39,6 +38,8 @@ test('failures are listed with file, name and error, skipped tests with the reas
 test('errors outside of tests count as failures', () => {
   const unloadable = { name, status: 'failed', message: 'SyntaxError', assertionResults: [] };
   expect(outcome([unloadable], 1).failed).toEqual(['docker/protocols/raft/raft.test.ts\n    SyntaxError']);
+  const hookFailed = { ...unloadable, message: '', assertionResults: [result('passed', 'elects')] };
+  expect(outcome([hookFailed], 1).failed).toEqual([expect.stringContaining('raft.test.ts')]);
   expect(outcome([], 1).failed).toEqual(['unit: the runner ended with exit 1']);
   expect(outcome(undefined, 134).failed).toEqual(['unit: the runner left no report (exit 134)']);
 });

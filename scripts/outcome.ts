@@ -6,8 +6,6 @@ export interface Outcome {
   readonly passed: number;
   /** The failed tests, each with its file, name and the first lines of its error. */
   readonly failed: readonly string[];
-  /** The files that these tests are in. */
-  readonly failedFiles: readonly string[];
   /** The reason for each skipped test. */
   readonly skipped: readonly string[];
   readonly files: readonly { readonly path: string; readonly seconds: number }[];
@@ -37,7 +35,6 @@ export function outcomeOf(step: string, file: string, status: number | null): Ou
     return {
       passed: 0,
       failed: [`${step}: the runner left no report (exit ${status})`],
-      failedFiles: [],
       skipped: [],
       files: [],
     };
@@ -54,8 +51,9 @@ export function outcomeOf(step: string, file: string, status: number | null): Ou
       // The name of a skipped test includes the reason: `etcd on docker (skipped: no engine answers)`.
       else skipped.push(/skipped: ([^)]*)/.exec(test)?.[1] ?? `no reason given: ${test}`);
     }
-    // A file that failed to load has no test results.
-    if (fileStatus === 'failed' && assertionResults.length === 0) failed.push(`${path}${beginning(message)}`);
+    // The file could not be loaded, or a hook failed.
+    if (fileStatus === 'failed' && !assertionResults.some((test) => test.status === 'failed'))
+      failed.push(`${path}${beginning(message)}`);
   }
   // For example, an unhandled rejection.
   if (status !== 0 && failed.length === 0) failed.push(`${step}: the runner ended with exit ${status}`);
@@ -63,14 +61,7 @@ export function outcomeOf(step: string, file: string, status: number | null): Ou
     path: relative(process.cwd(), name),
     seconds: (endTime - startTime) / 1000,
   }));
-  const failedFiles = testResults.filter((file) => file.status === 'failed');
-  return {
-    passed,
-    failed,
-    failedFiles: failedFiles.map((file) => relative(process.cwd(), file.name)),
-    skipped,
-    files,
-  };
+  return { passed, failed, skipped, files };
 }
 
 function beginning(error = ''): string {

@@ -20,7 +20,7 @@ import { localLeftovers, registerRun } from './run-registry.ts';
 /** A temporary folder as the system's: every user may write to it. */
 let shared: string;
 beforeEach(() => {
-  shared = realpathSync(mkdtempSync(join(tmpdir(), 'registry-')));
+  shared = realpathSync(mkdtempSync(join(tmpdir(), 'labrys-registry-')));
   chmodSync(shared, 0o1777);
   vi.stubEnv('TMPDIR', shared);
 });

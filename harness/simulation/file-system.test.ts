@@ -60,7 +60,7 @@ test.skipIf(process.platform !== 'linux')('without a crash, it behaves as the fi
   });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
-      const root = fs.mkdtempSync(join(tmpdir(), 'file-system-'));
+      const root = fs.mkdtempSync(join(tmpdir(), 'labrys-file-system-'));
       const simulated = newFileSystem();
       const perform = (...operation: FileOperation): unknown => simulated.perform(operation);
       try {

@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll } from 'vitest';
 import { compile } from '../../harness/agent/native/build.ts';
-import type { Recipe } from '../../harness/runtime.ts';
+import type { Recipe, Runtime } from '../../harness/runtime.ts';
+import { testbedOn } from './runtime-testbed.ts';
+import type { Testbed } from './testbed.ts';
 
 /**
  * Reads the time once a second, so that the clock faults have a process whose clocks they can read. Uses more memory than
@@ -20,14 +21,18 @@ int main(void) {
 }
 `;
 
+/** Three nodes of {@link bareRecipe}. */
+export async function bareTestbedOn(runtime: Runtime): Promise<Testbed> {
+  using context = mkdtempDisposableSync(join(tmpdir(), 'labrys-bare-'));
+  return await testbedOn(runtime, await bareRecipe(context.path));
+}
+
 /**
  * A node whose image contains only its own program: no shell, no libraries, no folders. So faults cannot rely
  * on anything in the image. The program's path is that of the kit's images, which no runtime may hide. Without a C
  * compiler, the node uses a Debian image.
  */
-export async function bareRecipe(): Promise<Recipe> {
-  const context = mkdtempSync(join(tmpdir(), 'labrys-bare-'));
-  afterAll(() => rmSync(context, { recursive: true, force: true }));
+async function bareRecipe(context: string): Promise<Recipe> {
   writeFileSync(join(context, 'bare.c'), program);
   writeFileSync(join(context, 'Dockerfile'), 'FROM scratch\nCOPY bare /labrys/node\n');
   writeFileSync(join(context, '.dockerignore'), '*\n!Dockerfile\n!bare\n');

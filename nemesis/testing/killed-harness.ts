@@ -1,6 +1,6 @@
 /**
  * Injects faults of every kind, prints `all faults are active`, and waits to be killed:
- * `killed-harness.ts local`, `docker` or `kubernetes`.
+ * `killed-harness.ts local|docker|kubernetes FOLDER`. The nodes' logs stay in the folder.
  */
 import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
 import { kubernetesRuntime } from '../../harness/provision/kubernetes/kubernetes.ts';
@@ -14,7 +14,11 @@ const { runtime } =
     : process.argv[2] === 'docker'
       ? await availableDockerRuntime((await findTestEnvironment()).engine)
       : await availableLocalRuntime();
-const { cluster } = await testbedOn(runtime, { image: 'debian:bookworm-slim', command: ['sleep', '100000'] });
+const { cluster } = await testbedOn(
+  runtime,
+  { image: 'debian:bookworm-slim', command: ['sleep', '100000'] },
+  process.argv[3],
+);
 for (const node of cluster.nodes) {
   await node.clock?.set('wall', { offsetMs: 3_600_000, rate: 2 });
   await node.limits?.tighten('files', 0);

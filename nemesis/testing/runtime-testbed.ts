@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realTime } from '../../harness/support/time-real.ts';
@@ -7,12 +7,14 @@ import type { Testbed } from './testbed.ts';
 
 let testbeds = 0;
 
-/** Three idle nodes on a real runtime. */
+/** Three idle nodes on a real runtime. Their logs are in a new folder in `parent` until they are disposed. */
 export async function testbedOn(
   runtime: Runtime,
   recipe: Recipe = { command: ['sleep', '100000'] },
+  parent: string = tmpdir(),
 ): Promise<Testbed> {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-fault-'));
+  await using resources = new AsyncDisposableStack();
+  const { path: folder } = resources.use(mkdtempDisposableSync(join(parent, 'labrys-fault-')));
   const cluster = await runtime.provision(
     {
       run: `faults-${process.pid}-${++testbeds}`,
@@ -25,14 +27,13 @@ export async function testbedOn(
     },
     new AbortController().signal,
   );
+  resources.use(cluster);
+  const owned = resources.move();
   return {
     cluster,
     time: realTime(),
     leaders: async () => [{ node: 'n2', term: 1 }],
     restart: (node) => node.start(),
-    [Symbol.asyncDispose]: async () => {
-      await cluster[Symbol.asyncDispose]();
-      rmSync(folder, { recursive: true, force: true });
-    },
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }

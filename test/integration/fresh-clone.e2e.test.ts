@@ -5,21 +5,20 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
   symlinkSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import packed from '../../package.json' with { type: 'json' };
 import { footprint, unless } from './labrys.ts';
+import { testFolder } from '../../harness/support/testing/test-folder.ts';
 
 const root = join(import.meta.dirname, '../..');
-const scratch = mkdtempSync(join(tmpdir(), 'labrys-fresh-'));
+const scratch = testFolder('fresh');
 const tools = join(scratch, 'tools', 'node_modules');
 const platform = `${process.platform}-${process.arch}`;
 
@@ -34,8 +33,6 @@ const unavailable = !['linux-x64', 'linux-arm64'].includes(platform)
 
 /** Timeout of one command in ms, including downloads. */
 const TIMEOUT_MS = 300_000;
-
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** Detects changes in the newest npm that would prevent a fresh clone from starting. */
 describe.skipIf(unavailable)(unless(unavailable, 'a fresh clone'), () => {

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { correctClock, type Skew } from '../../runtime.ts';
 import { seeded } from '../../random.ts';
@@ -8,18 +5,18 @@ import { thisMachine } from '../../provision/local/this-machine.ts';
 import type { Helper } from '../agent.ts';
 import { missingTool, languages, type Program, startProgram, type ProgramClocks } from './testing/program.ts';
 import { ProcessClocks } from './process-clocks.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 /** How many times to change the clocks of a program that reads the time continuously. A thorough test takes 1000. */
 const changes = Number(process.env['LABRYS_STRESS'] ?? 40);
 
-const folder = mkdtempSync(join(tmpdir(), 'labrys-programs-'));
+const folder = testFolder('programs');
 let helper: Helper;
 beforeAll(async () => {
   helper = await thisMachine(() => {});
 });
 afterAll(async () => {
   await helper[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true });
 });
 
 const clocksOf = (pid: number): ProcessClocks =>

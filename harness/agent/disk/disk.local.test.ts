@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { closeSync, fsyncSync, ftruncateSync, mkdirSync, mkdtempSync, openSync, readdirSync } from 'node:fs';
+import { closeSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import {
   existsSync,
   linkSync,
@@ -12,7 +12,6 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { writeFileSync, writeSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeDisk } from '../../runtime.ts';
@@ -21,6 +20,7 @@ import { localRuntime } from '../../provision/local/local.ts';
 import { thisMachine } from '../../provision/local/this-machine.ts';
 import type { Helper } from '../agent.ts';
 import { unlessInside } from '../../provision/local/testing/test-environment.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 const reason = unlessInside.here ? await localRuntime().whyUnavailable?.('disk') : undefined;
 const unless =
@@ -28,7 +28,7 @@ const unless =
 const PAGE = 4096;
 
 describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
-  const scratch = mkdtempSync(join(tmpdir(), 'labrys-disk-'));
+  const scratch = testFolder('disk');
   const [below, mountpoint] = [join(scratch, 'a', 'below'), join(scratch, 'a', 'disk')];
   let labfs: Helper;
   let disk: NodeDisk;
@@ -43,7 +43,6 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
   });
   afterAll(async () => {
     await resources.disposeAsync();
-    rmSync(scratch, { recursive: true, force: true });
   });
 
   test('the disposal of a helper waits for its end, so that its folders can be removed', async () => {

@@ -1,11 +1,11 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster, Node, NodeDisk } from '../../runtime.ts';
 import { dockerRuntime } from './docker.ts';
 import { dockerMaintenance } from './maintenance.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 const { engine, unless: noEngine } = await findTestEnvironment();
 const reason = engine && (await dockerRuntime().whyUnavailable?.('disk'));
@@ -13,7 +13,7 @@ const unless =
   noEngine || (reason === undefined ? '' : ` (skipped: failing disks do not work on this engine: ${reason})`);
 
 describe.skipIf(unless !== '')(`failing disks of containers${unless}`, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-disks-'));
+  const folder = testFolder('disks');
   const run = `disks-${process.pid}`;
   let cluster: Cluster;
   const n1 = (): Node & { readonly disk: NodeDisk } => cluster.nodes[0] as Node & { disk: NodeDisk };
@@ -40,7 +40,6 @@ describe.skipIf(unless !== '')(`failing disks of containers${unless}`, () => {
   });
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true });
   });
 
   test('a node sees its files and nothing else, and can use it like any folder', async () => {

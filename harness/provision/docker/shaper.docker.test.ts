@@ -1,11 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster, Link, Network, Node, PacketTrain } from '../../runtime.ts';
 import { dockerRuntime } from './docker.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
 import { forwardsIpv6 } from './network/bridge-network.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 const { engine, unless } = await findTestEnvironment();
 const n1ToN2: Link = { from: 'n1', to: 'n2' };
@@ -21,7 +19,7 @@ const LISTEN6 = `
   print select($ready, undef, undef, 2) ? 'connected' : 'timeout'`;
 
 describe.skipIf(!engine)(`shaping links between containers${unless}`, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-shaper-'));
+  const folder = testFolder('shaper');
   let cluster: Cluster;
   let network: Required<Network>;
   const n1 = (): Node => cluster.nodes[0] as Node;
@@ -43,7 +41,6 @@ describe.skipIf(!engine)(`shaping links between containers${unless}`, () => {
   afterEach(() => network.setShaping([]));
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true });
   });
 
   test('a delay applies in one direction, until it is removed', async () => {

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Node } from '../../runtime.ts';
 import { namespaceObject } from './cluster/objects.ts';
@@ -8,14 +5,14 @@ import { prepareImages } from './images.ts';
 import { kubernetesRuntime } from './kubernetes.ts';
 import { removeNamespace } from './maintenance.ts';
 import { findTestCluster } from './testing/test-cluster.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 const { cluster, config, unless } = await findTestCluster();
 
 describe.skipIf(cluster === undefined)(`existing pods${unless}`, () => {
   const namespace = `labrys-existing-${process.pid}`;
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-existing-'));
+  const folder = testFolder('existing');
   afterAll(async () => {
-    rmSync(folder, { recursive: true, force: true });
     if (cluster) await removeNamespace(cluster, namespace);
   });
 

@@ -1,20 +1,17 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { KubernetesConfig } from '../../config.ts';
 import type { Blueprint } from '../../runtime.ts';
 import { namespaceObject } from './cluster/objects.ts';
 import { kubernetesRuntime } from './kubernetes.ts';
 import { removeNamespace } from './maintenance.ts';
 import { findTestCluster } from './testing/test-cluster.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 const { cluster, config, unless } = await findTestCluster();
 
 describe.skipIf(cluster === undefined)(`settings of pods${unless}`, () => {
   const run = `settings-${process.pid}`;
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-settings-'));
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = testFolder('settings');
   const recipe = () => ({ image: 'debian:bookworm-slim', command: ['sleep', '1000'] });
   const open = (
     settings: KubernetesConfig,

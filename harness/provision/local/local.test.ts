@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, describe, expect, test, vi } from 'vitest';
@@ -12,13 +11,13 @@ import { registerRun } from '../run-registry.ts';
 import { localRuntime } from './local.ts';
 import { localMaintenance } from './maintenance.ts';
 import { unlessInside } from './testing/test-environment.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
-const scratch = mkdtempSync(join(tmpdir(), 'labrys-local-test-'));
+const scratch = testFolder('local-test');
 // Runs are registered there. Those of other tests, which run at the same time, must not be in the inventory.
 vi.stubEnv('TMPDIR', scratch);
 afterAll(() => {
   vi.unstubAllEnvs();
-  rmSync(scratch, { recursive: true, force: true });
 });
 
 describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {

@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { SshConfig, SshHost } from '../../config.ts';
@@ -17,18 +16,18 @@ import { hasIpv6, startMachines, type Machines } from './testing/machines.ts';
 import { hostsOf, type Host } from './host/host.ts';
 import { SshMachine } from './connection/machine.ts';
 import { openSession } from './session.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 const { engine, unless } = await findTestEnvironment();
 
 describe.skipIf(!engine)(`ssh${unless}`, () => {
-  const scratch = mkdtempSync(join(tmpdir(), 'labrys-ssh-'));
+  const scratch = testFolder('ssh');
   let environment: Machines;
   beforeAll(async () => {
     environment = await startMachines(engine as Engine, 2);
   });
   afterAll(async () => {
     await environment?.[Symbol.asyncDispose]();
-    rmSync(scratch, { recursive: true, force: true });
   });
 
   /** A configuration with only the first machine, and other settings. */

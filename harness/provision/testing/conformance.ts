@@ -1,6 +1,5 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { LabrysError, NodeError } from '../../errors.ts';
@@ -15,6 +14,7 @@ import {
   type Recipe,
   type Runtime,
 } from '../../runtime.ts';
+import { testFolder } from '../../support/testing/test-folder.ts';
 
 /** The differences between runtimes that the suite must know. */
 export interface ConformanceOptions {
@@ -36,7 +36,7 @@ export function runtimeConformance(
   options: ConformanceOptions,
 ): void {
   const runtime = makeRuntime();
-  const scratch = mkdtempSync(join(tmpdir(), 'labrys-conformance-'));
+  const scratch = testFolder('conformance');
   let runs = 0;
 
   function blueprint(recipe: Blueprint['recipe'] = recipeOf, nodes: readonly string[] = names): Blueprint {
@@ -58,8 +58,6 @@ export function runtimeConformance(
 
   const provision = (plan = blueprint(), signal = new AbortController().signal): Promise<Cluster> =>
     runtime.provision(plan, signal);
-
-  afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
   describe(`runtime ${name}: a cluster`, () => {
     let cluster: Cluster;

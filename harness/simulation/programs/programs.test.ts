@@ -16,7 +16,7 @@ vi.setConfig({ testTimeout: 300_000 });
 const fixture = (name: string): string => join(import.meta.dirname, 'testing', name);
 
 test('a program that uses much of Node prints the same as in reality', async () => {
-  const cwd = mkdtempSync(join(tmpdir(), 'same-as-node-'));
+  const cwd = mkdtempSync(join(tmpdir(), 'labrys-same-as-node-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const program = [fixture('same-as-node.mjs')];
   const real = await promisify(execFile)(process.execPath, program, { cwd });

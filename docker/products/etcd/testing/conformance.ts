@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { MicroOperation } from 'knossos-js';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import {
@@ -37,6 +34,7 @@ import {
 } from '../clients.ts';
 import { queueClient } from '../queue.ts';
 import system from '../system.ts';
+import { testFolder } from '../../../../harness/support/testing/test-folder.ts';
 
 const names = ['n1', 'n2', 'n3'];
 const time = realTime();
@@ -51,7 +49,7 @@ export function etcdConformance(runtime: Runtime): void {
   const settings = settingsOf('linearizable');
   const context = () => ({ settings, time, signal: new AbortController().signal });
 
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-etcd-'));
+  const folder = testFolder('etcd');
   let cluster: Cluster;
 
   beforeAll(async () => {
@@ -74,7 +72,6 @@ export function etcdConformance(runtime: Runtime): void {
   });
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true });
   });
 
   test('a value written through one node is read through another', async () => {

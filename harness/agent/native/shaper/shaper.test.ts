@@ -1,12 +1,12 @@
 import { execFile } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { commandPath } from '../../../support/command-path.ts';
 import { compile } from '../build.ts';
+import { testFolder } from '../../../support/testing/test-folder.ts';
 
 const here = import.meta.dirname;
 const compiler = commandPath(process.env['CC'] ?? 'cc');
@@ -14,8 +14,7 @@ const linux = process.platform === 'linux';
 const unless = !linux ? ' (skipped: only on Linux)' : compiler ? '' : ' (skipped: no C compiler)';
 
 describe.skipIf(unless !== '')(`the shaper’s parsers${unless}`, () => {
-  const scratch = mkdtempSync(join(tmpdir(), 'labrys-fuzz-'));
-  afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+  const scratch = testFolder('fuzz');
 
   /** Uses a random seed, and prints it on failure. To repeat: `FC_SEED=7 npm run test:unit -- shaper`. */
   test('survive malformed input', async () => {

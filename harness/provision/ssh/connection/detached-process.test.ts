@@ -1,19 +1,17 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { agentScript } from '../../../agent/agent.ts';
 import { seeded } from '../../../random.ts';
 import type { RemoteProcess } from '../../machine.ts';
 import { startDetached } from './detached-process.ts';
+import { testFolder } from '../../../support/testing/test-folder.ts';
 
 const isLinux = process.platform === 'linux';
-const folder = mkdtempSync(join(tmpdir(), 'labrys-detached-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = testFolder('detached');
 
 /** Starts a program whose connections the test can end, as a lost network would. */
 function start(

@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir, tmpdir, userInfo } from 'node:os';
+import { writeFileSync } from 'node:fs';
+import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../errors.ts';
 import { commandPath } from '../../../support/command-path.ts';
 import { selectHosts, hostsOf } from './host.ts';
+import { testFolder } from '../../../support/testing/test-folder.ts';
 
 test('a host uses its own settings, else the common ones, else the defaults', () => {
   const hosts = hostsOf({
@@ -45,8 +46,7 @@ test('the common jump host is reached directly', () => {
 const ssh = commandPath('ssh');
 
 describe.skipIf(!ssh)(`ssh’s own configuration${ssh ? '' : ' (skipped: ssh is not installed)'}`, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-ssh-config-'));
-  afterAll(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder('ssh-config');
   const config = join(folder, 'config');
 
   test('is used, with all its patterns, for settings that ours does not have', () => {

@@ -1,13 +1,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { commandPath } from '../../../../support/command-path.ts';
 import { encode, layout, type Segment, clockAt } from '../../segments.ts';
 import { build, compilerOf, type Target } from './build.ts';
 import { built } from './bytes.ts';
+import { testFolder } from '../../../../support/testing/test-folder.ts';
 
 /** The commands that compile and run a program for each architecture. */
 const machines = {
@@ -15,8 +15,7 @@ const machines = {
   arm64: { compiler: ['aarch64-linux-gnu-gcc', '-static'], emulator: ['qemu-aarch64'] },
 } as const;
 
-const folder = mkdtempSync(join(tmpdir(), 'labrys-stub-test-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = testFolder('stub-test');
 
 for (const target of ['x64', 'arm64'] as const) {
   const missing = missingTool(target);
