@@ -21,10 +21,23 @@ const resolve = { conditions: ['@labrys/source', 'node', 'module'] };
 const project = (name: string, include: string[], exclude: string[], options: object) => ({
   resolve,
   ssr: { resolve },
-  test: { name, setupFiles: ['test/property-seed.ts'], include, exclude: [...never, ...exclude], ...options },
+  test: {
+    name,
+    setupFiles: ['test/property-seed.ts'],
+    include,
+    exclude: [...never, ...exclude],
+    // The default of one second would make each poll a test of the machine's speed.
+    expect: { poll: { timeout: 30_000 } },
+    ...options,
+  },
 });
 // Loading the sources for each file again would take a third of the processor time.
-const computing = { isolate: false, testTimeout: 60_000, maxWorkers: availableParallelism() };
+const computing = {
+  isolate: false,
+  testTimeout: 60_000,
+  hookTimeout: 60_000,
+  maxWorkers: availableParallelism(),
+};
 
 export default defineConfig({
   test: {

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Result } from '../../harness/record/result.ts';
 import { seeded } from '../../harness/random.ts';
+import { ownTemporaryFolder } from '../../harness/support/testing/test-folder.ts';
 import { footprint, labrys, noNamespaces, scratch, start, unless } from './labrys.ts';
+
+ownTemporaryFolder();
 
 const driven = ['test', 'raft', '--nemesis', 'partition,pause', '--time', '30s', '--seed', '2'];
 const folderIn = (results: string): string => join(results, readdirSync(results)[0] as string);

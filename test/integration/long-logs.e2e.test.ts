@@ -2,7 +2,10 @@ import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { ownTemporaryFolder } from '../../harness/support/testing/test-folder.ts';
 import { footprint, noNamespaces, scratch, start, unless } from './labrys.ts';
+
+ownTemporaryFolder();
 
 const example = join(import.meta.dirname, '../../examples/toykv/system.ts');
 /** The example, whose node first writes the numbers up to three million: 23 MB. */

@@ -2,7 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ownTemporaryFolder } from '../../harness/support/testing/test-folder.ts';
 import { bin, footprint, scratch, start, unless } from './labrys.ts';
+
+ownTemporaryFolder();
 
 /** Its nodes do not replicate, so every run with several nodes has a violation. */
 const LONELY = `

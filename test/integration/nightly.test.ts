@@ -2,7 +2,10 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Searched } from '../../harness/report/trend/trend.ts';
+import { ownTemporaryFolder } from '../../harness/support/testing/test-folder.ts';
 import { scratch, start } from './labrys.ts';
+
+ownTemporaryFolder();
 
 const correct = 'raft --runtime sim --time 4s --rate 100';
 /** The leader is killed repeatedly, so a short run suffices. */

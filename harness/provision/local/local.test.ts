@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Blueprint, Cluster, Leftover, Node } from '../../runtime.ts';
 import { runtimeConformance } from '../testing/conformance.ts';
 import { groupName } from '../../agent/limits/local-groups.ts';
@@ -11,14 +11,10 @@ import { registerRun } from '../run-registry.ts';
 import { localRuntime } from './local.ts';
 import { localMaintenance } from './maintenance.ts';
 import { unlessInside } from './testing/test-environment.ts';
-import { testFolder } from '../../support/testing/test-folder.ts';
+import { ownTemporaryFolder } from '../../support/testing/test-folder.ts';
 
-const scratch = testFolder('local-test');
 // Runs are registered there. Those of other tests, which run at the same time, must not be in the inventory.
-vi.stubEnv('TMPDIR', scratch);
-afterAll(() => {
-  vi.unstubAllEnvs();
-});
+const scratch = ownTemporaryFolder();
 
 describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {
   runtimeConformance('local', localRuntime, { inventory });
