@@ -7,7 +7,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as compileCache from '../harness/support/compile-cache.ts';
 import type * as preparing from '../harness/plan/prepare.ts';
 import type * as simulating from '../harness/run/simulate.ts';
 import { readNight, timeCommand } from './commands.ts';
@@ -22,10 +21,6 @@ const HISTORIES = 5;
 const SECONDS = 15;
 const [minutes = '5', rounds = '4', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
 const load = (file: string): Promise<unknown> => import(pathToFileURL(resolve(checkout, file)).href);
-Object.assign(
-  process.env,
-  ((await load('harness/support/compile-cache.ts')) as typeof compileCache).cacheCompiledCode(),
-);
 const { prepare } = (await load('harness/plan/prepare.ts')) as typeof preparing;
 const { simulateTest } = (await load('harness/run/simulate.ts')) as typeof simulating;
 

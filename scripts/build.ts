@@ -56,10 +56,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
-    plugins: [
-      locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),
-      builtinModules,
-    ],
+    plugins: [locations(join(folder, sources), new Set(files.map((file) => join(folder, file))))],
   });
   const { output } = await bundle.write({
     dir: dist,
@@ -166,35 +163,6 @@ const locations = (folder: string, entries: ReadonlySet<string>): Plugin => ({
     },
   },
 });
-
-/**
- * An `import` of one of Node's modules evaluates all its exports, and some of these load other modules: `node:http` loads a whole
- * HTTP client for its `WebSocket`. This replaces each by a module from which the unused exports are removed, which saves
- * `check` 20 ms.
- */
-const builtinModules: Plugin = {
-  name: 'builtin-modules',
-  resolveId: {
-    filter: { id: /^node:/ },
-    // One for each importer, so that it ties no chunks together.
-    handler: (id, importer, { kind }) => (kind === 'import-statement' ? `\0${id}?${importer}` : null),
-  },
-  load: {
-    filter: { id: /^\0node:/ },
-    handler(id) {
-      const name = id.slice(1, id.indexOf('?'));
-      const exported = Object.keys(process.getBuiltinModule(name) ?? {});
-      return [
-        `const builtin = /* @__PURE__ */ process.getBuiltinModule('${name}');`,
-        'const get = (name) => builtin[name];',
-        'export default builtin;',
-        ...exported.map(
-          (one) => `const $${one} = /* @__PURE__ */ get('${one}'); export { $${one} as ${one} };`,
-        ),
-      ].join('\n');
-    },
-  },
-};
 
 /** The licenses of the packages whose code is in the bundle. */
 function writeLicenses(modules: readonly string[], file: string): void {

@@ -12,7 +12,7 @@ RUN mkdir -p /usr/share/man/man1 && apt-get update \
 COPY bin /usr/local/bin/
 COPY node_modules /opt/labrys/node_modules
 # The context has no symbolic links, such as those in node_modules/.bin.
-RUN ln -s /opt/labrys/node_modules/labrys/harness/cli/labrys.sh /usr/local/bin/labrys && labrys --version
+RUN ln -s /opt/labrys/node_modules/labrys/harness/cli/bin.js /usr/local/bin/labrys && labrys --version
 WORKDIR /work
 ENTRYPOINT ["labrys"]
 CMD ["--help"]

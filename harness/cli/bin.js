@@ -1,59 +1,53 @@
 #!/usr/bin/env node
 /**
- * Starts the command line: the compiled one of the installed package, or the sources of a clone. A clone starts the Node that
- * `setup.mjs` has installed if the current one is too old. Plain JavaScript, so that an old Node can report what is missing.
+ * Starts the command line: the compiled one of the installed package, or the sources of a clone. Plain JavaScript, so that an
+ * old Node can report what is missing.
  */
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import Module from 'node:module';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
-// An `import` of these modules takes 15 ms longer, but Node 20.15 and older have nothing else.
-const load = (name) => process.getBuiltinModule?.(name) ?? import(name);
-const { existsSync } = await load('node:fs');
-const { fileURLToPath } = await load('node:url');
-
-const main = fileURLToPath(new URL('main.ts', import.meta.url));
-const root = fileURLToPath(new URL('../../', import.meta.url));
-const condition = '--conditions=@labrys/source';
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const [major, minor] = process.versions.node.split('.').map(Number);
-const isNew = major >= 24;
-const node = isNew ? process.execPath : `${root}node_modules/.bin/node`;
-const isAsked = [...process.execArgv, process.env.NODE_OPTIONS ?? ''].some((option) =>
-  option.includes(condition),
-);
-/**
- * With the compile cache from the beginning, Node need not load what compiles TypeScript, which saves 80 ms. `compile-cache.ts`
- * removes the variable, so that programs which `labrys` starts do not use it.
- */
-const environment = { NODE_COMPILE_CACHE: `${root}node_modules/.cache/labrys`, ...process.env };
-/** With the collector's flags that `labrys.sh` has chosen. */
-const flags = process.execArgv.filter((flag) => /^--(initial-old-space-size|single-threaded-gc)/.test(flag));
-const words = [...flags, condition, main, ...process.argv.slice(2)];
 
-if (!existsSync(main)) {
-  // Since 22.18, Node runs TypeScript files, such as the user's system.
-  if (major > 22 || (major === 22 && minor >= 18)) {
-    await import('../../dist/harness/cli/main.js');
-  } else {
-    console.error(
-      `labrys: it needs Node 22.18 or newer, and this is ${process.version}.\n  Install a newer one from nodejs.org.`,
+if (existsSync(join(root, 'harness/cli/main.ts'))) await startClone();
+// Since 22.18, Node runs TypeScript files, such as the user's system.
+else if (major > 22 || (major === 22 && minor >= 18)) await import('../../dist/harness/cli/main.js');
+else fail(`it needs Node 22.18 or newer, and this is ${process.version}`, 'Install it from nodejs.org.');
+
+/** The sources need a condition, and the Node that `setup.mjs` has installed if the current one is too old. */
+async function startClone() {
+  const isNew = major >= 24;
+  const node = isNew ? process.execPath : join(root, 'node_modules/.bin/node');
+  if (!existsSync(join(root, 'node_modules/.package-lock.json')) || !existsSync(node))
+    fail(
+      isNew
+        ? 'its dependencies are not installed'
+        : `it needs Node 24 or newer, and this is ${process.version}`,
+      `Run: node '${join(root, 'scripts/setup.mjs')}', which installs what is missing`,
     );
-    process.exit(3);
-  }
-} else if (!existsSync(`${root}node_modules/.package-lock.json`) || !existsSync(node)) {
-  const missing = isNew
-    ? 'its dependencies are not installed'
-    : `it needs Node 24 or newer, and this is ${process.version}`;
-  console.error(
-    `labrys: ${missing}.\n  Run: node '${root}scripts/setup.mjs', which installs what is missing`,
-  );
-  process.exit(3);
-} else if (isNew && isAsked) {
-  await import(main);
-} else if (process.execve) {
-  process.execve(node, [node, ...words], environment);
-} else {
-  // This version of Node cannot replace its process. Signals to it are meant for the one that it starts.
-  const env = { ...environment, LABRYS_DIES_WITH: String(process.pid) };
-  const { spawn } = await import('node:child_process');
-  const child = spawn(node, words, { stdio: 'inherit', env });
+  const condition = '--conditions=@labrys/source';
+  const options = [...process.execArgv, process.env.NODE_OPTIONS ?? ''];
+  if (!isNew || !options.some((option) => option.includes(condition)))
+    return restart(node, [condition, ...process.argv.slice(1)]);
+  // Otherwise Node would translate hundreds of TypeScript files for each command, and for each of its threads and children.
+  process.env.NODE_COMPILE_CACHE ??= join(root, 'node_modules/.cache/labrys');
+  Module.enableCompileCache();
+  await import('./main.ts');
+}
+
+function restart(node, argv) {
+  if (process.platform !== 'win32') process.execve?.(node, [node, ...argv], process.env);
+  // This Node cannot replace its process. Signals to it are meant for the one that it starts.
+  const env = { ...process.env, LABRYS_DIES_WITH: String(process.pid) };
+  const child = spawn(node, argv, { stdio: 'inherit', env });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
   child.on('exit', (code, signal) => process.exit(code ?? (signal === 'SIGINT' ? 130 : 70)));
+}
+
+function fail(problem, hint) {
+  console.error(`labrys: ${problem}.\n  ${hint}`);
+  process.exit(3);
 }

@@ -14,6 +14,7 @@ import { parseDuration } from '../plan/parse.ts';
 import { quoted } from '../support/shell-words.ts';
 import * as ruleCheckers from '../../workloads/rules/index.ts';
 import { exitCodes } from '../record/exit-codes.ts';
+import { printError, printOut } from '../support/output.ts';
 
 export interface CheckOptions extends OptionValues {
   /** For a recorded run: its workload, instead of the one that its plan names. */
@@ -32,8 +33,7 @@ const rules = new Map(Object.values(ruleCheckers).map((make) => [descriptionOf(m
 /** `labrys check` of a history file that another tool recorded. Returns the exit code. */
 export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
   const { checkBudget, json } = options;
-  const print = (result: object): void =>
-    void process.stdout.write(`${printJson({ schema: 'labrys/check@1', ...result })}\n`);
+  const print = (result: object): void => printOut(`${printJson({ schema: 'labrys/check@1', ...result })}\n`);
   const seconds = checkBudget === undefined ? undefined : parseDuration(checkBudget, '--check-budget') / 1000;
   const rule = rules.get(options.model ?? '');
   const began = Date.now();
@@ -43,9 +43,9 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
       checker: rule?.(),
       seconds,
       ...(!options.quiet && {
-        onProgress: (checked, limit) => void process.stderr.write(`${checkingLine(checked, limit)}\n`),
+        onProgress: (checked, limit) => printError(`${checkingLine(checked, limit)}\n`),
       }),
-      onWarning: (message) => void process.stderr.write(`labrys: ${message}\n`),
+      onWarning: (message) => printError(`labrys: ${message}\n`),
     });
     const verdict = verdicts[result.report.verdict];
     if (json) print({ ...result.report, verdict });
@@ -54,14 +54,14 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
       const anomalies = result.report.anomalies.map((one) =>
         history ? withDecisiveAppends(one, history) : one,
       );
-      process.stdout.write(describeResult({ ...result, report: { ...result.report, anomalies } }));
+      printOut(describeResult({ ...result, report: { ...result.report, anomalies } }));
       await report(result, options, Date.now() - began);
     }
     return exitCodes[verdict];
   } catch (error) {
     const message = explainError(error, 'labrys check');
     if (message === undefined) throw error;
-    process.stderr.write(`labrys: ${message}\n`);
+    printError(`labrys: ${message}\n`);
     if (json) print({ verdict: 'could-not-run' });
     return 64;
   }
@@ -80,10 +80,8 @@ async function report(
     const { writeFileReport } = await import('./file-report.ts');
     const command = `npx labrys check ${process.argv.slice(3).map(quoted).join(' ')}`;
     const path = writeFileReport(result, { results, command, checkMs });
-    process.stdout.write(`\n  report  ${escapeControls(path)}\n`);
+    printOut(`\n  report  ${escapeControls(path)}\n`);
   } catch (error) {
-    process.stderr.write(
-      `labrys: the report could not be written: ${escapeControls((error as Error).message)}\n`,
-    );
+    printError(`labrys: the report could not be written: ${escapeControls((error as Error).message)}\n`);
   }
 }

@@ -9,6 +9,7 @@ import {
 } from '../judge/write-errors.ts';
 import { formatCount, plural, truncate } from '../report/format.ts';
 import { list, number, oneOf, record, string, type TypeOf } from '../support/schema.ts';
+import { localCommand } from '../support/hints.ts';
 
 /** The output of `labrys errors --json`. */
 export const ErrorsResult = record({
@@ -95,7 +96,7 @@ export function describeErrors(result: ErrorsResult): string {
     ...problems.map((line) => `! ${escapeControls(line)}`),
     `  ${plural(acknowledged, 'acknowledged write')}${isNothingKnown ? '' : `, ${lost === 0 ? 'none' : formatCount(lost)} of them absent at the end`}.`,
     '',
-    `  repeat      ${reproduce}`,
+    `  repeat      ${localCommand(reproduce)}`,
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -3,6 +3,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { verdictBlock } from '../report/terminal.ts';
 import { displayPath } from '../support/source-location.ts';
+import { printOut } from '../support/output.ts';
 
 /** Print the result to stdout: as text, or as one JSON object. */
 export function printResult(
@@ -12,7 +13,7 @@ export function printResult(
   options: { readonly json?: boolean },
 ): void {
   if (options.json) {
-    process.stdout.write(`${JSON.stringify(result)}\n`);
+    printOut(`${JSON.stringify(result)}\n`);
     return;
   }
   const { stdout } = process;
@@ -22,5 +23,5 @@ export function printResult(
     width: stdout.columns ?? 100,
     folder: displayPath(folder),
   });
-  stdout.write(`${block.trimEnd()}\n`);
+  printOut(`${block.trimEnd()}\n`);
 }

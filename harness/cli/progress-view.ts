@@ -1,6 +1,8 @@
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
+import { createLogUpdate } from 'log-update';
 import type { Progress } from '../drive/request.ts';
+import { printError } from '../support/output.ts';
 
 /**
  * Shows the progress of a run on stderr: a live view in a terminal, otherwise a line every ten seconds. With
@@ -20,7 +22,7 @@ export async function openProgressView(options: { readonly quiet: boolean }): Pr
   return process.stderr.isTTY ? terminalView() : lineView();
 }
 
-const print = (line: string): void => void process.stderr.write(`${line}\n`);
+const print = (line: string): void => printError(`${line}\n`);
 
 const lineSeconds = 10;
 
@@ -43,9 +45,7 @@ function lineView(): ProgressView {
  * lines above the cursor as the view has, whatever they contain, so the view is removed before each write and
  * restored afterwards.
  */
-async function terminalView(): Promise<ProgressView> {
-  // Loading it takes 40 ms.
-  const { createLogUpdate } = await import('log-update');
+function terminalView(): ProgressView {
   const terminal = Object.create(process.stderr, {
     write: { value: process.stderr.write.bind(process.stderr) },
   }) as typeof process.stderr;

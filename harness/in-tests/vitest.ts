@@ -4,7 +4,7 @@
 import { expect, onTestFinished } from 'vitest';
 import { leaves } from '../record/leaves.ts';
 import { displayPath } from '../support/source-location.ts';
-import { adaptToProject } from '../support/adapt-to-project.ts';
+import { localCommand } from '../support/hints.ts';
 import * as cluster from './cluster.ts';
 import type { RunOptions, TestCluster } from './cluster.ts';
 import type { TestRun } from './run.ts';
@@ -87,7 +87,7 @@ function satisfies({ verdict, sentence, checks, map }: TestRun, model: string): 
 function match(run: TestRun, what: string, answer: Answer): { pass: boolean; message: () => string } {
   const files = [
     ...(run.report === undefined ? [] : [`report     ${displayPath(run.report)}`]),
-    ...(run.reproduce === undefined ? [] : [`reproduce  ${adaptToProject(run.reproduce)}`]),
+    ...(run.reproduce === undefined ? [] : [`reproduce  ${localCommand(run.reproduce)}`]),
   ];
   const describe = (text: string): string => [text, ...files.map((line) => `  ${line}`)].join('\n');
   // Thrown, because a failed match would be a success after `not`.

@@ -1,4 +1,4 @@
-import { cacheCompiledCode } from '../support/compile-cache.ts';
+import { Worker } from 'node:worker_threads';
 import type { Answer, SharedHistory, Task } from './worker.ts';
 
 export interface Limits {
@@ -34,12 +34,9 @@ export async function runInWorker(
   if (signal?.aborted) throw new WorkerStopped(INTERRUPTED);
   const heapMb = Math.ceil(memoryBytes / 2 ** 20);
   const outOfMemory = `it needed more than ${heapMb} MiB`;
-  // Small histories need no worker, and no time to load this module.
-  const { Worker } = process.getBuiltinModule('node:worker_threads');
   const worker = new Worker(new URL('./worker.ts', import.meta.url), {
     workerData: task,
     resourceLimits: { maxOldGenerationSizeMb: heapMb },
-    env: { ...process.env, ...cacheCompiledCode() },
   });
   const { promise, resolve, reject } = Promise.withResolvers<Answer>();
   const stop = (reason: string): void => reject(new WorkerStopped(reason));

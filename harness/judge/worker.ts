@@ -17,6 +17,7 @@ import type { Requirements } from '../plan/plan.ts';
 import type { Checked } from './checked.ts';
 import { checkHistory, surveyRun, type AnyWorkload, type Budget, type CheckPart } from './examine.ts';
 import { readHistory } from './read-history.ts';
+import { redirectConsole } from '../support/output.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { Survey } from './survey.ts';
 import { realTime } from '../support/time-real.ts';
@@ -69,6 +70,7 @@ async function perform({
   isRead,
   part,
 }: Task): Promise<Answer> {
+  redirectConsole();
   resolveOwnPackages();
   const imported = (await import(pathToFileURL(file).href)) as { default: unknown };
   const workload = workloadIn(imported.default, workloadName) as AnyWorkload;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { EnvironmentError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import type { Result } from '../record/result.ts';
+import { command } from '../support/hints.ts';
 
 /**
  * Write `result.json` atomically and durably: readers see either the old or the new file, even after a power
@@ -23,7 +24,7 @@ export function writeResult(folder: string, result: Result): void {
       verdict === 'could-not-run' ? '' : `The verdict is ${verdict}: ${JSON.stringify(sentence)}. `;
     throw new EnvironmentError(`${path} cannot be written: ${writeFailure(cause)}`, {
       cause,
-      hint: `${summary}Free some disk space, then check the history again: \`npx labrys check ${folder}\`.`,
+      hint: `${summary}Free some disk space, then check the history again: \`${command('check', folder)}\`.`,
     });
   }
 }

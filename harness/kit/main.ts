@@ -8,7 +8,6 @@
  * Exit codes: 78 for wrong arguments, 71 if a port is in use, 74 if the disk fails, 70 if the protocol throws
  * outside of a request.
  */
-import { flushCompileCache } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { Protocol, ProtocolSettings } from './kit.ts';
@@ -36,8 +35,6 @@ try {
   if (typeof protocol !== 'function')
     stop(78, `${module} has no default export (settings) => (host) => node`);
   await serve(config, protocol({ options: config.options, bug: config.bug }));
-  // Otherwise Node writes it at exit, and nodes are killed.
-  flushCompileCache();
 } catch (error) {
   const cannotListen =
     error instanceof Error && 'syscall' in error && ['listen', 'bind'].includes(String(error.syscall));

@@ -1,7 +1,6 @@
 /// <reference types="node" preserve="true" />
 import { fileURLToPath } from 'node:url';
 import type { ClientBinding } from '../client.ts';
-import { cacheCompiledCode } from '../support/compile-cache.ts';
 import { UsageError } from '../errors.ts';
 import type { Node } from '../runtime.ts';
 import type { SystemContext, Leader, Membership, Roles, Settings, System, SystemOption } from '../system.ts';
@@ -103,8 +102,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
         const { command, files } = bundleFor(module, kit.nodePackages);
         return { command: [...command.map((word) => `${self.uploadDir}/${word}`), json], upload: files };
       }
-      if (!usesImages(settings.runtime))
-        return { command: [process.execPath, MAIN, module, json], env: cacheCompiledCode() };
+      if (!usesImages(settings.runtime)) return { command: [process.execPath, MAIN, module, json] };
       const { command, image, build } = imageFor(kit.name, module, kit.nodePackages);
       return { command: [...command, json], image, build };
     },

@@ -39,7 +39,7 @@ function commitIn(folder: string): string | undefined {
   // A link may lead into a repository.
   const path = existsSync(folder) ? realpathSync(folder) : resolve(folder);
   if (!commits.has(path)) {
-    const head = isInRepository(path) ? git(path, 'rev-parse', 'HEAD')?.slice(0, 12) : undefined;
+    const head = git(path, 'rev-parse', 'HEAD')?.slice(0, 12);
     // A project may keep the trend in git, and each run changes it.
     const changes = head && git(path, 'diff', '--no-ext-diff', 'HEAD', '--', ':/', ':/!*trend*.jsonl');
     const hash = changes && sha256(changes).slice(0, 4);
@@ -47,7 +47,3 @@ function commitIn(folder: string): string | undefined {
   }
   return commits.get(path);
 }
-
-/** Saves the 10 ms that starting git takes. */
-const isInRepository = (path: string): boolean =>
-  existsSync(join(path, '.git')) || (path !== dirname(path) && isInRepository(dirname(path)));

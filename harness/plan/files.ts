@@ -5,6 +5,7 @@ import { writeFailure } from '../support/inspect-error.ts';
 import { requireRegularFiles } from '../support/regular-files.ts';
 import type { Parsed } from '../support/schema.ts';
 import { parsePlan, type Plan } from './plan.ts';
+import { command } from '../support/hints.ts';
 
 /** A run whose folder exists and contains its plan. */
 export interface StartedRun {
@@ -83,7 +84,7 @@ function makeRunFolder(results: string, planned: Plan): StartedRun {
 export function readPlan(folder: string): Plan {
   if (!existsSync(join(folder, 'plan.json')))
     throw new UsageError(`${folder} is not a run: it has no plan.json`, {
-      hint: '`npx labrys list runs` shows all runs.',
+      hint: `\`${command('list', 'runs')}\` shows all runs.`,
     });
   return readValid(folder, 'plan.json', {
     parse: (text) => parsePlan(JSON.parse(text)),

@@ -7,6 +7,7 @@ import { UsageError } from '../errors.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import { parse } from '../support/schema.ts';
 import { loadError } from './load-error.ts';
+import { docs } from '../support/hints.ts';
 
 const DEFAULT_FILES = ['labrys.config.ts', 'labrys.config.mjs', 'labrys.config.js'];
 
@@ -30,7 +31,7 @@ export async function readConfig(file?: string): Promise<Config> {
     throw new UsageError(
       `${path} is not a valid configuration:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
       {
-        hint: 'See docs/how-to/ssh.md, docs/how-to/kubernetes.md and docs/how-to/nightly.md for whole examples.',
+        hint: `See ${docs('how-to/ssh.md')}, ${docs('how-to/kubernetes.md')} and ${docs('how-to/nightly.md')} for whole examples.`,
       },
     );
   return config as Config;

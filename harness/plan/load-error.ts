@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from '../errors.ts';
 import { locatedMessage, displayPath } from '../support/source-location.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
+import { installCommand } from '../support/hints.ts';
 
 /** What to write instead of syntax that Node cannot strip from TypeScript, by a part of Node's message. */
 const replacements: readonly (readonly [RegExp, string])[] = [
@@ -80,7 +81,7 @@ function hintFor(error: unknown, message: string): string | undefined {
 
 function hintForModule(message: string): string {
   const [, what, path = ''] = /^Cannot find (module|package) '(.+?)'/.exec(message) ?? [];
-  if (what === 'package') return `Install it: npm install --save-dev ${path}`;
+  if (what === 'package') return `Install it: ${installCommand(path)}`;
   const complete = [
     ...['.ts', '.mts', '.js', '.mjs', '/index.ts'].map((end) => path + end),
     path.replace(/\.(m?)js$/, '.$1ts'),

@@ -1,4 +1,5 @@
 import { UsageError } from '../errors.ts';
+import { command } from '../support/hints.ts';
 
 const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
@@ -41,7 +42,7 @@ export function parseNemesis(text: string): readonly NamedFault[] {
     const [, name, variant] = /^([a-z0-9-]+|\S+\.[cm]?[jt]s)(?::(@?[a-z0-9-]+))?$/.exec(part.trim()) ?? [];
     if (name === undefined)
       throw new UsageError(`--nemesis ${text}: ${JSON.stringify(part)} is not a fault`, {
-        hint: 'Examples: partition,kill:leader or ./my-fault.ts or none. `npx labrys list faults` shows all faults.',
+        hint: `Examples: partition,kill:leader or ./my-fault.ts or none. \`${command('list', 'faults')}\` shows all faults.`,
       });
     const fault = { name };
     return variant === undefined ? fault : { ...fault, variant };

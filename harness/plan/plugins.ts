@@ -16,6 +16,7 @@ import {
   problemsOfSystem,
   problemsOfWorkload,
 } from './validate.ts';
+import { command, docs } from '../support/hints.ts';
 
 /**
  * Systems, workloads and faults are found by listing folders; there is no registry to edit. A user's own file
@@ -89,7 +90,7 @@ function fileOf(kind: keyof typeof kinds, named: string): string {
     });
   if (!existsSync(file))
     throw new UsageError(`${named}: no such file`, {
-      hint: `${nearby(named)}Check the path. The file must have a ${kind} as its default export${kind === 'system' ? '; `npx labrys init` writes an example' : ''}.`,
+      hint: `${nearby(named)}Check the path. The file must have a ${kind} as its default export${kind === 'system' ? `; \`${command('init')}\` writes an example` : ''}.`,
     });
   return file;
 }
@@ -119,7 +120,7 @@ async function load(
     throw new UsageError(
       `${named} is not a valid ${kind}:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
       {
-        hint: `See docs/how-to/a-${kind}.md for a complete example.`,
+        hint: `See ${docs(`how-to/a-${kind}.md`)} for a complete example.`,
       },
     );
   }

@@ -24,6 +24,7 @@ import { reproduceCommand } from './reproduce-command.ts';
 import { versionOf } from '../support/version.ts';
 import type { TestOptions } from '../cli/test-command.ts';
 import { selectRuntime, type SelectedRuntime } from './select-runtime.ts';
+import { command, docs } from '../support/hints.ts';
 
 /** Operations per second. Bugs depend on the order of events more than on their number, so many quiet runs find most. With
  * fewer, the operations of a fast program rarely overlap. */
@@ -232,7 +233,7 @@ function checkVariant(name: string, variants: readonly string[], variant: string
       throw new UsageError(
         `${name}:leader needs to know the leader, and ${system.name} does not define \`leaders\``,
         {
-          hint: 'Add `leaders(nodes)`, which asks the nodes and returns those that lead, as in [{ node: "n1" }] (docs/how-to/a-system.md). Or omit `:leader`.',
+          hint: `Add \`leaders(nodes)\`, which asks the nodes and returns those that lead, as in [{ node: "n1" }] (${docs('how-to/a-system.md')}). Or omit \`:leader\`.`,
         },
       );
     return;
@@ -316,7 +317,7 @@ async function loadFaults(
       throw new UsageError(
         `${name} is not supported by ${system.name}, which does not define ${undefinedFeatures.join(', ')}`,
         {
-          hint: `Add \`${undefinedFeatures[0]}\` to its system.ts (docs/how-to/a-system.md), or omit this fault.`,
+          hint: `Add \`${undefinedFeatures[0]}\` to its system.ts (${docs('how-to/a-system.md')}), or omit this fault.`,
         },
       );
     const variants = fault.variantsOf?.(system) ?? fault.variants;
@@ -338,7 +339,7 @@ async function loadFaults(
     const reason = await whyUnavailable?.(capability);
     if (reason !== undefined)
       throw new EnvironmentError(`${name} is not supported on this machine: ${reason}`, {
-        hint: 'Omit this fault, or choose another runtime. `npx labrys doctor` shows what works here.',
+        hint: `Omit this fault, or choose another runtime. \`${command('doctor')}\` shows what works here.`,
       });
   }
   return { faults, possible, everyFault, unavailable };

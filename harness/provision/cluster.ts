@@ -1,8 +1,9 @@
+import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Blueprint, Capability, Cluster, Member, Network, Recipe, Runtime } from '../runtime.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
-import { isIPv6, PlacedNetwork } from './network.ts';
+import { PlacedNetwork } from './network.ts';
 import { byPort, ExistingNode, PlacedNode, type NodeRequest } from './node.ts';
 import { nodeFolder } from './output.ts';
 import { inContainer, type Place } from './place.ts';

@@ -1,7 +1,8 @@
+import { isIPv6 } from 'node:net';
 import { AgentRefusal } from '../agent/agent.ts';
 import { EnvironmentError } from '../errors.ts';
 import { CLIENTS, type Link, type Network } from '../runtime.ts';
-import { endOf, isIPv6, type NodeEnd } from './network.ts';
+import { endOf, type NodeEnd } from './network.ts';
 import { encode } from './processes.ts';
 
 /** Adding the table first makes deleting one that is missing no error. */

@@ -63,7 +63,6 @@ export function freeMiddle(file: number, { head, tail }: LogLimit): void {
 export function shortenLogs(run: string, limit: LogLimit = logLimit()): void {
   if (!existsSync(join(run, 'nodes'))) return;
   const nodes = join(realpathSync(run), 'nodes');
-  // Not by a glob pattern, because loading that part of Node takes 10 ms.
   const logs = readdirSync(nodes).flatMap((node) => LOGS.map((name) => join(nodes, node, name)));
   for (const path of logs.filter((one) => existsSync(one))) {
     requireRegularFiles(dirname(path));

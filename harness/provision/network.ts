@@ -1,3 +1,4 @@
+import { isIPv6 } from 'node:net';
 import type { Agent } from '../agent/agent.ts';
 import { ShapedLinks } from '../agent/links/shaped-links.ts';
 import {
@@ -32,9 +33,6 @@ export interface Endpoint {
   /** The harness's own connection to a node's machine: from this address to this port. No cut applies to it. */
   readonly exempt?: { readonly from: string; readonly port: number };
 }
-
-/** For valid addresses and host names. Node's own function takes 8 ms to compile its pattern. */
-export const isIPv6 = (address: string): boolean => address.includes(':');
 
 /** The order of {@link Endpoint.addresses}. */
 export const ipv4First = (addresses: readonly string[]): readonly string[] =>

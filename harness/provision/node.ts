@@ -9,7 +9,7 @@ import { managedGroup } from '../agent/limits/node-group.ts';
 import { agentLimits } from '../agent/limits/node-limits.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
 import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe } from '../runtime.ts';
-import type { FetchArchive } from './archive/collect.ts';
+import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
 import type { Log } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
 import { lastLinesIn } from './output.ts';
@@ -210,7 +210,6 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
 
   /** Fetch its data folder into the run's record. Returns a description of what is missing. */
   async keepData(): Promise<readonly string[]> {
-    const { collectData } = await import('./archive/collect.ts');
     const missing = await collectData(this.#fetchArchive, this.member.data, this.request.folder);
     return missing.map((line) => `${this.name}: ${line}`);
   }
@@ -219,9 +218,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   async collectLogs(): Promise<void> {
     const { recipe, folder, log } = this.request;
     const paths = (recipe.logs ?? []).map((path) => posix.resolve(this.member.data, path));
-    // Most runs fetch no files, and need not load tar-stream.
-    const archives = paths.length > 0 ? await import('./archive/collect.ts') : undefined;
-    await archives?.collectLogs(this.#fetchArchive, this.name, paths, folder, log);
+    if (paths.length > 0) await collectLogs(this.#fetchArchive, this.name, paths, folder, log);
   }
 
   readonly #fetchArchive: FetchArchive = async (path) => {

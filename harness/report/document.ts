@@ -1,7 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { getCompileCacheDir } from 'node:module';
-import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { readFileSync } from 'node:fs';
 import type { RunVerdict } from '../record/result.ts';
 import { html, render, trusted, type Content, type Html } from './html.ts';
 import { hex, paletteCss } from './palette.ts';
@@ -87,22 +84,8 @@ function inAscii(page: string): string {
   return result;
 }
 
-/** For our own styles and scripts. The compile cache keeps their hashes, which saves 10 ms for loading `node:crypto`. */
-function hash(text: string): string {
-  const cache = getCompileCacheDir();
-  const file = cache && join(cache, `sha256-${text.length}-${crc32(text)}`);
-  let digest = file && existsSync(file) ? readFileSync(file, 'utf8') : '';
-  // Another process may be writing it.
-  if (!/^[\w+/]{43}=$/.test(digest)) {
-    digest = sha256(text, 'base64');
-    try {
-      if (file) writeFileSync(file, digest);
-    } catch {
-      // The cache is read-only, or its disk is full.
-    }
-  }
-  return `'sha256-${digest}'`;
-}
+/** How the content security policy names one of our own styles and scripts. */
+const hash = (text: string): string => `'sha256-${sha256(text, 'base64')}'`;
 
 /** A dot in the colour of the verdict. */
 function icon(verdict: RunVerdict): Html {

@@ -11,6 +11,7 @@ import type { Message } from './nodes/message-trace.ts';
 import { readTrace } from './nodes/read-messages.ts';
 import type { NodeState } from './nodes/states.ts';
 import { readNodeLogs, type LogEntry } from './nodes/logs.ts';
+import { command } from '../support/hints.ts';
 
 /** The files of a run's folder that the report needs. All but `plan` and `result` may be missing. */
 export interface RunFiles {
@@ -69,7 +70,7 @@ export async function readVerdict(folder: string): Promise<Pick<RunFiles, 'plan'
     plan: readPlan(folder),
     result: readValid(folder, 'result.json', {
       parse: (text) => parse(Result, parseJson(text)),
-      hint: `Write it again with \`npx labrys check ${folder}\`.`,
+      hint: `Write it again with \`${command('check', folder)}\`.`,
     }),
   };
 }

@@ -21,6 +21,7 @@ import {
   plural,
   formatDuration,
 } from './format.ts';
+import { localCommand } from '../support/hints.ts';
 
 export interface BlockOptions {
   readonly colour: boolean;
@@ -273,11 +274,11 @@ function commands(plan: Plan, result: Result, paint: Paint, runFolder: string): 
   if (result.verdict !== 'pass' && result.reproduce !== '')
     rows.push([
       result.verdict === 'could-not-run' ? 'try again' : 'reproduce',
-      paint('blue', escapeControls(result.reproduce)),
+      paint('blue', escapeControls(localCommand(result.reproduce))),
     ]);
   if (result.verdict !== 'pass' && result.verdict !== 'could-not-run' && result.recheck !== '')
-    rows.push(['re-check', paint('blue', escapeControls(result.recheck))]);
+    rows.push(['re-check', paint('blue', escapeControls(localCommand(result.recheck)))]);
   const shrink = shrinkCommand(plan, result);
-  if (shrink !== undefined) rows.push(['shrink', paint('blue', escapeControls(shrink))]);
+  if (shrink !== undefined) rows.push(['shrink', paint('blue', escapeControls(localCommand(shrink)))]);
   return rows.map(([label, text]) => `  ${label.padEnd(12)}${text}`);
 }

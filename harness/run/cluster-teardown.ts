@@ -4,6 +4,7 @@ import { firstError } from '../support/inspect-error.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Cluster } from '../runtime.ts';
 import type { ProgressView } from '../cli/progress-view.ts';
+import { command } from '../support/hints.ts';
 
 /**
  * Removes the cluster after a run. It stays up until the history has been checked, because the nodes' data
@@ -52,7 +53,7 @@ export class ClusterTeardown implements AsyncDisposable {
       const error = firstError(thrown);
       if (!(error instanceof LabrysError)) throw error;
       this.#report(`The cluster could not be removed: ${error.message}`);
-      this.#report('`npx labrys clean` removes the rest of it.');
+      this.#report(`\`${command('clean')}\` removes the rest of it.`);
     }
   }
 

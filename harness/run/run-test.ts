@@ -34,6 +34,7 @@ import { errorMessage } from './error-message.ts';
 import { differenceOnRepeating } from './simulate.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
 import { UnawaitedErrors } from './unawaited-errors.ts';
+import { command } from '../support/hints.ts';
 
 /** The time that the last output of killed nodes gets to arrive from other machines. */
 const LAST_OUTPUT_MS = 1000;
@@ -266,6 +267,6 @@ export async function writeReport(
       await updateOverview(dirname(folder), (line) => view.print(line));
   } catch (error) {
     view.print(`The report could not be written: ${(error as Error).message}`);
-    view.print(`The verdict is not affected. Try again with \`npx labrys report ${folder}\`.`);
+    view.print(`The verdict is not affected. Try again with \`${command('report', folder)}\`.`);
   }
 }

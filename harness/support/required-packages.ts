@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { EnvironmentError } from '../errors.ts';
+import { installCommand } from './hints.ts';
 
 /**
  * Throw an {@link EnvironmentError} that names the npm packages which are missing, or too old. Each is given with the oldest
@@ -12,7 +13,7 @@ export function requirePackages(needed: readonly string[], why: string): void {
   if (missing.length > 0)
     throw new EnvironmentError(
       `${why} needs the npm package ${missing.map((spec) => parse(spec).name).join(' and ')}`,
-      { hint: `Install it: npm install --save-dev ${missing.join(' ')}` },
+      { hint: `Install it: ${installCommand(...missing)}` },
     );
   for (const spec of needed) {
     const { name, oldest } = parse(spec);
@@ -21,7 +22,7 @@ export function requirePackages(needed: readonly string[], why: string): void {
       throw new EnvironmentError(
         `${why} needs version ${oldest} of the npm package ${name}, and ${installed} is installed`,
         {
-          hint: `If this project needs the old version, run the test in another folder. Otherwise: npm install --save-dev ${spec}`,
+          hint: `If this project needs the old version, run the test in another folder. Otherwise: ${installCommand(spec)}`,
         },
       );
   }

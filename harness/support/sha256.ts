@@ -1,3 +1,5 @@
-/** The SHA-256 digest of some data. Most commands need none, so `node:crypto` is loaded by the first call. That takes 10 ms. */
+import { hash } from 'node:crypto';
+
+/** The SHA-256 digest of some data. */
 export const sha256 = (data: string | Uint8Array, encoding: 'hex' | 'base64' = 'hex'): string =>
-  process.getBuiltinModule('node:crypto').hash('sha256', data, encoding);
+  hash('sha256', data, encoding);

@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../../errors.ts';
 import { commandPath } from '../../support/command-path.ts';
@@ -97,8 +98,6 @@ export async function compile(
   // Written to a temporary name first: another process may be compiling the same program.
   const temporary = `${program}.${process.pid}`;
   try {
-    // Loading it takes 15 ms, and most runs compile nothing.
-    const { execa } = await import('execa');
     await execa(compiler, compilerArguments({ flags, libraries }, units, temporary));
     renameSync(temporary, program);
   } catch (cause) {

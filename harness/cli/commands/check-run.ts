@@ -6,9 +6,8 @@ import { judge } from '../../judge/judge.ts';
 import { readPlan } from '../../plan/files.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { quoted } from '../../support/shell-words.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
-import { shellPath } from '../../support/source-location.ts';
+import { displayPath } from '../../support/source-location.ts';
 import type { CheckOptions } from '../check-file.ts';
 import { checkProgress } from '../../run/check-progress.ts';
 import { requireOwnFiles } from '../../plan/own-files.ts';
@@ -16,6 +15,8 @@ import { loadWorkload, workloadFile } from '../../plan/plugins.ts';
 import { printResult } from '../print.ts';
 import { record, writeReport } from '../../run/run-test.ts';
 import { folderOf } from './report.ts';
+import { printError } from '../../support/output.ts';
+import { command } from '../../support/hints.ts';
 
 /** Checks the history of a run again, and writes its report. Returns the exit code. */
 export async function checkRun(path: string, options: CheckOptions): Promise<number> {
@@ -30,9 +31,9 @@ export async function checkRun(path: string, options: CheckOptions): Promise<num
     requireOwnFiles(
       folder,
       [name],
-      `Loading it would execute it. Read it first; if you trust it: npx labrys check ${shellPath(folder)} --workload ${quoted(name)}`,
+      `Loading it would execute it. Read it first; if you trust it: ${command('check', displayPath(folder) || folder, '--workload', name)}`,
     );
-  const print = (line: string): void => void process.stderr.write(`${line}\n`);
+  const print = (line: string): void => printError(`${line}\n`);
   using _ = checkProgress(options.quiet ? () => {} : print, plan.check.seconds);
   let read: ReadHistory | undefined;
   const result = await judge(folder, {

@@ -7,6 +7,7 @@ import { exitCodes } from '../../record/exit-codes.ts';
 import type { CheckOptions } from '../check-file.ts';
 import { eventIn } from '../../run/check-logs.ts';
 import { loadSpecification } from '../../plan/plugins.ts';
+import { printOut } from '../../support/output.ts';
 
 /** `labrys check trace.jsonl --model ./specification.ts`. Returns the exit code. */
 export async function checkTraceFile(path: string, options: CheckOptions): Promise<number> {
@@ -31,7 +32,7 @@ export async function checkTraceFile(path: string, options: CheckOptions): Promi
     ),
   ];
   const result = { schema: 'labrys/check@1', verdict, file: path, model, ...found };
-  process.stdout.write(`${json ? JSON.stringify(result) : lines.map(escapeControls).join('\n')}\n`);
+  printOut(`${json ? JSON.stringify(result) : lines.map(escapeControls).join('\n')}\n`);
   return exitCodes[verdict];
 }
 

@@ -4,18 +4,18 @@ import type { Command } from 'commander';
 import { isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
 import { checkHistoryFile, type CheckOptions } from '../check-file.ts';
+import { checkRun } from './check-run.ts';
+import { checkTraceFile } from './check-trace-file.ts';
+import { command } from '../../support/hints.ts';
 
 /** The options that apply to a recorded run. All others describe a history file. */
 const RUN_OPTIONS = ['workload', 'checkBudget', 'results', 'json', 'quiet', 'config'];
 
-/**
- * `labrys check`: check the history of a run again, or one that another tool recorded. Needs no cluster. The modules for
- * runs are loaded when they are needed, because loading them takes 30 ms.
- */
-export async function check(path: string, options: CheckOptions, command: Command): Promise<number> {
+/** `labrys check`: check the history of a run again, or one that another tool recorded. Needs no cluster. */
+export async function check(path: string, options: CheckOptions, parsed: Command): Promise<number> {
   if (/\.[cm]?[jt]sx?$/.test(path) && existsSync(path))
     throw new UsageError(`${path} is a program, not a history`, {
-      hint: `If it defines a system, test it: npx labrys test ./${path.replace(/^\.\//, '')}`,
+      hint: `If it defines a system, test it: ${command('test')} ./${path.replace(/^\.\//, '')}`,
     });
   if (
     path === '-' ||
@@ -26,23 +26,21 @@ export async function check(path: string, options: CheckOptions, command: Comman
       throw new UsageError(`--workload: applies only to recorded runs, and ${path} is a history file`, {
         hint: 'Choose the consistency model of a file with --model.',
       });
-    if (/\.[cm]?[jt]s$/.test(options.model ?? ''))
-      return (await import('./check-trace-file.ts')).checkTraceFile(path, options);
+    if (/\.[cm]?[jt]s$/.test(options.model ?? '')) return checkTraceFile(path, options);
     return checkHistoryFile(path, options);
   }
   if (!existsSync(path) && !existsSync(join(options.results ?? 'results', path)))
     throw new UsageError(`${path}: no such file, and no such run`, {
       hint: 'Give the path of a history file, or a run from `labrys list runs`.',
     });
-  const fileOption = command.options.find(
+  const fileOption = parsed.options.find(
     (option) =>
       !RUN_OPTIONS.includes(option.attributeName()) &&
-      command.getOptionValue(option.attributeName()) !== undefined,
+      parsed.getOptionValue(option.attributeName()) !== undefined,
   );
   if (fileOption)
     throw new UsageError(`${fileOption.long}: applies only to history files, and ${path} is a folder`, {
       hint: 'A run is checked as its workload and its plan.json specify.',
     });
-  const { checkRun } = await import('./check-run.ts');
   return checkRun(path, options);
 }

@@ -5,6 +5,7 @@ import { isFolderName } from '../../report/trend/trend.ts';
 import type { Leftover } from '../../runtime.ts';
 import { readConfig } from '../../plan/load-config.ts';
 import { allMaintenance } from '../../plan/select-runtime.ts';
+import { printError, printOut } from '../../support/output.ts';
 
 interface CleanOptions {
   readonly force?: boolean;
@@ -26,7 +27,7 @@ export async function clean(run: string | undefined, options: CleanOptions): Pro
     try {
       await leftover.remove();
       removed.push(leftover.what);
-      if (!options.json) process.stdout.write(`removed ${leftover.what}\n`);
+      if (!options.json) printOut(`removed ${leftover.what}\n`);
     } catch (error) {
       failed.push(`${leftover.what}: ${(error as Error).message}`);
     }
@@ -39,13 +40,13 @@ export async function clean(run: string | undefined, options: CleanOptions): Pro
       failed.push(`the middle of the logs of ${name}: ${(error as Error).message}`);
     }
   if (options.json) {
-    process.stdout.write(
+    printOut(
       `${JSON.stringify({ removed, failed, kept: [...inUse, ...elsewhere].map(({ what }) => what) })}\n`,
     );
   } else {
-    for (const line of failed) process.stderr.write(`could not remove ${line}\n`);
+    for (const line of failed) printError(`could not remove ${line}\n`);
     if (selected.length === 0 && unseen.length === 0)
-      process.stdout.write(run === undefined ? 'Nothing to remove.\n' : `Nothing to remove of ${run}.\n`);
+      printOut(run === undefined ? 'Nothing to remove.\n' : `Nothing to remove of ${run}.\n`);
     printKept(
       'their runs are in progress. --force takes down those in this results folder, and one that you name',
       inUse,
@@ -79,7 +80,7 @@ export function selectLeftovers(
 
 function printKept(reason: string, kept: readonly Leftover[]): void {
   if (kept.length === 0) return;
-  process.stdout.write(`Kept, because ${reason}:\n${kept.map(({ what }) => `  ${what}\n`).join('')}`);
+  printOut(`Kept, because ${reason}:\n${kept.map(({ what }) => `  ${what}\n`).join('')}`);
 }
 
 /**

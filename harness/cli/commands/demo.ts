@@ -10,6 +10,7 @@ import { displayPath } from '../../support/source-location.ts';
 import { printResult } from '../print.ts';
 import { runTest } from '../../run/run-test.ts';
 import { openProgressView } from '../progress-view.ts';
+import { printOut } from '../../support/output.ts';
 
 interface DemoStep {
   readonly title: string;
@@ -77,13 +78,13 @@ interface DemoRun {
 
 function printSummary(runs: readonly DemoRun[], json: boolean): number {
   const asExpected = runs.every(({ expected, verdict }) => expected === verdict);
-  if (json) process.stdout.write(`${JSON.stringify({ asExpected, runs })}\n`);
+  if (json) printOut(`${JSON.stringify({ asExpected, runs })}\n`);
   else {
     const lines = runs.map(
       ({ expected, verdict, report }) =>
         `  ${verdict === expected ? '✓' : '✗'} ${verdict}, ${verdict === expected ? 'as expected' : `but expected ${expected}`}: ${displayPath(report)}`,
     );
-    process.stdout.write(
+    printOut(
       `\n${asExpected ? 'The bug was found, and the correct version passed.' : 'The results are not as expected.'}\n${lines.join('\n')}\n`,
     );
   }

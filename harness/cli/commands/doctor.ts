@@ -5,6 +5,8 @@ import { allFaults, supportOf, type Support } from '../../plan/fault-support.ts'
 import { readConfig } from '../../plan/load-config.ts';
 import { allMaintenance, allRuntimes } from '../../plan/select-runtime.ts';
 import { leftovers } from './clean.ts';
+import { printOut } from '../../support/output.ts';
+import { command } from '../../support/hints.ts';
 
 /** `labrys doctor`: try out what this machine supports, and say what to install for the rest. */
 export async function doctor(options: { json?: boolean; config?: string }): Promise<number> {
@@ -16,19 +18,19 @@ export async function doctor(options: { json?: boolean; config?: string }): Prom
   const { found, unseen } = await leftovers(options.config);
   const remains = found.map(({ what, run, inUse }) => ({ what, run, inUse }));
   if (options.json) {
-    process.stdout.write(`${JSON.stringify({ runtimes, faults, leftovers: remains, unseen })}\n`);
+    printOut(`${JSON.stringify({ runtimes, faults, leftovers: remains, unseen })}\n`);
     return 0;
   }
   for (const [name, lines] of Object.entries(runtimes)) {
-    process.stdout.write(`${name}\n`);
-    for (const line of lines) process.stdout.write(formatDiagnosis(line));
-    process.stdout.write(formatFaults(faults[name] ?? {}, lines));
+    printOut(`${name}\n`);
+    for (const line of lines) printOut(formatDiagnosis(line));
+    printOut(formatFaults(faults[name] ?? {}, lines));
   }
-  for (const line of unseen) process.stdout.write(`\nCould not list ${line}\n`);
+  for (const line of unseen) printOut(`\nCould not list ${line}\n`);
   const dead = remains.filter(({ inUse }) => !inUse);
   if (dead.length > 0) {
-    process.stdout.write(`\nLeft behind by killed runs:\n${dead.map(({ what }) => `  ${what}\n`).join('')}`);
-    process.stdout.write('To remove them: npx labrys clean\n');
+    printOut(`\nLeft behind by killed runs:\n${dead.map(({ what }) => `  ${what}\n`).join('')}`);
+    printOut(`To remove them: ${command('clean')}\n`);
   }
   return 0;
 }

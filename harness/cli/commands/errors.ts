@@ -16,6 +16,7 @@ import { printResult } from '../print.ts';
 import { supportedFaults } from '../../plan/supported-faults.ts';
 import { ERRORS_DEFAULTS, type TestOptions } from '../test-command.ts';
 import { runWithProgress } from './test.ts';
+import { printOut } from '../../support/output.ts';
 
 export interface ErrorsOptions extends TestOptions {
   readonly wait: string;
@@ -97,7 +98,7 @@ export async function errors(specifier: string, options: ErrorsOptions): Promise
     ...(ran.result.errors && { problems: ran.result.errors }),
     reproduce: ran.plan.reproduce,
   };
-  process.stdout.write(options.json ? `${JSON.stringify(result)}\n` : describeErrors(result));
+  printOut(options.json ? `${JSON.stringify(result)}\n` : describeErrors(result));
   if (found.every(({ applied, absent }) => applied + absent === 0)) return exitCodes.undecided;
   return result.errors.some(({ advice }) => advice === 'wrong') ? exitCodes.violation : exitCodes.pass;
 }

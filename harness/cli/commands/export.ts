@@ -4,6 +4,8 @@ import { UsageError } from '../../errors.ts';
 import { readPlan } from '../../plan/files.ts';
 import { exportEdn } from '../../report/export/export.ts';
 import { folderOf } from './report.ts';
+import { printOut } from '../../support/output.ts';
+import { command } from '../../support/hints.ts';
 
 export interface ExportOptions {
   readonly key?: string;
@@ -23,9 +25,9 @@ export async function exportHistory(run: string, options: ExportOptions): Promis
   const path = await exportEdn(folder, options).catch((cause: Error) => {
     throw new UsageError(`${folder} cannot be exported: ${cause.message}`, {
       cause,
-      hint: `\`npx labrys check ${folder}\` tells whether its history is valid.`,
+      hint: `\`${command('check', folder)}\` tells whether its history is valid.`,
     });
   });
-  process.stdout.write(options.json ? `${JSON.stringify({ path })}\n` : `${path}\n`);
+  printOut(options.json ? `${JSON.stringify({ path })}\n` : `${path}\n`);
   return 0;
 }

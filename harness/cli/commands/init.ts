@@ -1,11 +1,13 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { UsageError } from '../../errors.ts';
 import { writeFailure } from '../../support/inspect-error.ts';
 import { joinWords } from '../../report/format.ts';
 import { availableNames } from '../../plan/options.ts';
 import { root } from '../../plan/plugins.ts';
+import { printOut } from '../../support/output.ts';
+import { command } from '../../support/hints.ts';
 
 interface Template {
   readonly about: string;
@@ -66,9 +68,9 @@ export async function init(
     });
   const files = writeTemplate(name, template, to);
   const [system = ''] = files;
-  const test = `npx labrys test ${system.startsWith('/') ? system : `./${system}`} ${template.test}`;
+  const test = `${command('test', isAbsolute(system) ? system : `./${system}`)} ${template.test}`;
   const commands = { findsBug: `${test} ${template.bug}`, passes: test };
-  process.stdout.write(
+  printOut(
     json
       ? `${JSON.stringify({ files, ...commands })}\n`
       : `Wrote ${joinWords(files)}.
@@ -139,7 +141,7 @@ async function ask(): Promise<string> {
   const described = names.map((name) => `${name.padEnd(10)} ${templates[name]?.about}`);
   if (!process.stdin.isTTY)
     throw new UsageError('init: name what you want to test', {
-      hint: `As in \`npx labrys init http\`:\n    ${described.join('\n    ')}`,
+      hint: `As in \`${command('init', 'http')}\`:\n    ${described.join('\n    ')}`,
     });
   using terminal = createInterface({ input: process.stdin, output: process.stderr });
   const choices = described.map((choice, i) => `  ${i + 1}  ${choice}\n`);

@@ -9,6 +9,8 @@ import { didYouMean } from '../../support/did-you-mean.ts';
 import { optionComments } from '../../plan/option-comments.ts';
 import { isPath, loadAll, loadSystem, workloadFile, type AnyWorkload } from '../../plan/plugins.ts';
 import { table } from '../table.ts';
+import { printOut } from '../../support/output.ts';
+import { command } from '../../support/hints.ts';
 
 interface ListEntry {
   readonly name: string;
@@ -37,16 +39,16 @@ export async function list(
       name,
       items.map(({ name, about, choices }) => ({ name, about, ...(choices ? { choices } : {}) })),
     ]);
-    process.stdout.write(`${JSON.stringify(Object.fromEntries(plain))}\n`);
+    printOut(`${JSON.stringify(Object.fromEntries(plain))}\n`);
     return 0;
   }
-  if (what === undefined) process.stdout.write(overview(found));
+  if (what === undefined) printOut(overview(found));
   else if (isKind(what) || what === 'runs')
     for (const items of Object.values(found))
-      process.stdout.write(table(items.map(({ name, about }) => [name, about])) || 'none\n');
+      printOut(table(items.map(({ name, about }) => [name, about])) || 'none\n');
   else
     for (const [kind, items] of Object.entries(found))
-      for (const item of items) process.stdout.write(details(kind, item));
+      for (const item of items) printOut(details(kind, item));
   return 0;
 }
 
@@ -160,7 +162,7 @@ async function runs(results: string): Promise<readonly ListEntry[]> {
 }
 
 async function outcomeOf(folder: string): Promise<string> {
-  if (!existsSync(join(folder, 'result.json'))) return `no verdict; get one with npx labrys check ${folder}`;
+  if (!existsSync(join(folder, 'result.json'))) return `no verdict; get one with ${command('check', folder)}`;
   try {
     const { verdict, sentence } = (await readVerdict(folder)).result;
     return `${verdict}: ${sentence}`;

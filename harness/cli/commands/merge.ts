@@ -10,6 +10,7 @@ import { KeptRuns, parseKeep } from '../../nightly/keep/kept-runs.ts';
 import { NightRecord } from '../../nightly/campaign/night-record.ts';
 import { endNight, NightReports, type EndOptions } from '../../nightly/reports/night-reports.ts';
 import { withNotifications, type Notify } from '../../nightly/notify/notify.ts';
+import { printError } from '../../support/output.ts';
 
 /** A results folder of one shard. */
 interface Part {
@@ -27,7 +28,7 @@ export const merge = (folders: readonly string[], options: EndOptions): Promise<
 
 async function mergeNight(folders: readonly string[], options: EndOptions, notify?: Notify): Promise<number> {
   const results = resolve(options.results ?? 'results');
-  const print = (problem: string): void => void process.stderr.write(`${escapeControls(problem)}\n`);
+  const print = (problem: string): void => printError(`${escapeControls(problem)}\n`);
   const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
   const read = await Promise.all(folders.map((folder) => readPart(folder, print)));
   const parts = read.filter((part) => part !== undefined);

@@ -33,6 +33,7 @@ import { assignShards, parseShard } from '../../nightly/schedule/shards.ts';
 import { sideBySide } from '../../nightly/schedule/side-by-side.ts';
 import { withNotifications, type Notify } from '../../nightly/notify/notify.ts';
 import { parseInteger } from '../../plan/options.ts';
+import { printError } from '../../support/output.ts';
 
 export interface NightlyOptions extends EndOptions {
   readonly budget?: string;
@@ -85,7 +86,7 @@ async function runNight(named: readonly string[], options: NightlyOptions, notif
   const date = name.slice(0, 10).replaceAll('-', '');
   const seed = parseInteger('--seed', options.seed ?? date, 0, 2 ** 32 - 1);
   const results = resolve(options.results ?? 'results');
-  const print = (line: string): void => void (options.quiet || process.stderr.write(`${line}\n`));
+  const print = (line: string): void => void (options.quiet || printError(`${line}\n`));
 
   const all = await readTests(lines, options);
   const wrong = all.flatMap(({ test, problem }) => (problem === undefined ? [] : [`${test}: ${problem}`]));

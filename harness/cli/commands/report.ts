@@ -4,6 +4,8 @@ import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
 import { renderRun } from '../../report/report.ts';
 import { renderResults } from '../../nightly/overview/overview.ts';
+import { printError, printOut } from '../../support/output.ts';
+import { command } from '../../support/hints.ts';
 
 /**
  * `labrys report`: render the reports of recorded runs. Verdicts are not changed. A run whose files are invalid
@@ -30,11 +32,11 @@ export async function report(
               hint: 'This is a bug in Labrys; please report it.',
             };
       exitCode = 64;
-      process.stderr.write(`labrys: ${escapeControls(message)}\n  ${escapeControls(hint ?? '')}\n`);
+      printError(`labrys: ${escapeControls(message)}\n  ${escapeControls(hint ?? '')}\n`);
     }
   }
   if (existsSync(results)) pages.push(await renderResults(results));
-  process.stdout.write(
+  printOut(
     options.json ? `${JSON.stringify({ reports: pages })}\n` : pages.map((page) => `${page}\n`).join(''),
   );
   return exitCode;
@@ -49,7 +51,7 @@ export function folderOf(run: string, results: string): string {
     throw new UsageError(
       existsSync(run) ? `${run} is not a run: it has no plan.json` : `there is no run ${run}`,
       {
-        hint: '`npx labrys list runs` shows all runs.',
+        hint: `\`${command('list', 'runs')}\` shows all runs.`,
       },
     );
   return folder;

@@ -3,6 +3,7 @@ import { UsageError } from '../../errors.ts';
 import { serveResults } from '../../nightly/serve/server.ts';
 import { interrupts } from '../../support/interrupt.ts';
 import { parseInteger } from '../../plan/options.ts';
+import { printOut } from '../../support/output.ts';
 
 /** `labrys serve`: serve the results as web pages on this machine until Ctrl-C. */
 export async function serve(options: { results?: string; port?: string; json?: boolean }): Promise<number> {
@@ -10,7 +11,7 @@ export async function serve(options: { results?: string; port?: string; json?: b
   if (!existsSync(results))
     throw new UsageError(`${results}: no such folder`, { hint: 'It is created by the first run.' });
   await using server = await serveResults(results, parseInteger('--port', options.port ?? '4711', 0, 65_535));
-  process.stdout.write(options.json ? `${JSON.stringify({ url: server.url })}\n` : `${server.url}\n`);
+  printOut(options.json ? `${JSON.stringify({ url: server.url })}\n` : `${server.url}\n`);
   using interrupted = interrupts(() => {});
   await new Promise((resolve) => interrupted.stop.addEventListener('abort', resolve, { once: true }));
   return 0;

@@ -11,6 +11,7 @@ import { requireOwnFiles } from '../../plan/own-files.ts';
 import { NIGHT_VARIABLE } from '../../run/run-test.ts';
 import { reduce, repeatedShows, simulatedShows, wordsOf, type Reduced } from '../../run/shrink/shrink.ts';
 import { folderOf } from './report.ts';
+import { printError } from '../../support/output.ts';
 
 interface ShrinkOptions {
   readonly budget?: string;
@@ -45,7 +46,7 @@ export async function shrink(run: string, options: ShrinkOptions): Promise<numbe
       'Shrinking would execute it. Read it first; if you trust it, copy it into this project, and repeat the run with it.',
     );
   const test = { ...parsed, words, seed: plan.seed, checker: shown.checker };
-  const print = (line: string): void => void (options.quiet || process.stderr.write(`${line}\n`));
+  const print = (line: string): void => void (options.quiet || printError(`${line}\n`));
   using interrupted = interrupts(print);
   const end = performance.now() + budgetMs;
   const isOver = (): boolean => interrupted.stop.aborted || performance.now() > end;

@@ -15,6 +15,8 @@ import { printResult } from '../print.ts';
 import { NIGHT_VARIABLE, runTest, type TestRun } from '../../run/run-test.ts';
 import { openProgressView } from '../progress-view.ts';
 import { simulateSwarm } from '../../run/simulate.ts';
+import { printError } from '../../support/output.ts';
+import { localCommand } from '../../support/hints.ts';
 
 /** `labrys test`: run one test and check it. */
 export async function test(system: string, options: TestOptions): Promise<number> {
@@ -26,7 +28,7 @@ export async function test(system: string, options: TestOptions): Promise<number
     throw new EnvironmentError(
       `a test of the swarm has failed, but its seed does not repeat it: ${failure}`,
       {
-        hint: `The nodes may depend on real files, or on what earlier tests have left in their modules. The test: ${ran.plan.reproduce}`,
+        hint: `The nodes may depend on real files, or on what earlier tests have left in their modules. The test: ${localCommand(ran.plan.reproduce)}`,
       },
     );
   printResult(ran.plan, ran.result, ran.folder, options);
@@ -58,8 +60,8 @@ async function selectTest(system: string, options: TestOptions): Promise<Selecti
       const [selected, { verdict, sentence }] = [tests[done.length] as TestOptions, result];
       done.push({ selected, verdict, ...(isFailure(verdict) && { failure: sentence }) });
       if (verdict !== 'violation' && !options.quiet)
-        process.stderr.write(
-          `${verdict === 'pass' ? 'no violation' : 'no verdict'} in test ${done.length} of ${count}: ${prepared.plan.reproduce}\n`,
+        printError(
+          `${verdict === 'pass' ? 'no violation' : 'no verdict'} in test ${done.length} of ${count}: ${localCommand(prepared.plan.reproduce)}\n`,
         );
     }
   } catch (error) {
@@ -84,6 +86,6 @@ export async function runWithProgress(prepared: PreparedTest, options: TestOptio
     `${plan.run}: ${plural(plan.nodes.length, 'node')} on ${plan.runtime}, ${plural(plan.faults.length, 'fault')}, seed ${plan.seed}`,
   );
   for (const line of prepared.unavailableFaults) view.print(`unavailable: ${line}`);
-  view.print(`to repeat it: ${plan.reproduce}`);
+  view.print(`to repeat it: ${localCommand(plan.reproduce)}`);
   return await runTest({ ...prepared, plan }, folder, view, interrupted, options.keepData);
 }

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
 import { timeInName } from '../../plan/run-id.ts';
@@ -16,6 +17,7 @@ import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } fr
 import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';
 import { redacted, SECRETS, type Environment, type Send } from './services.ts';
 import { slack } from './slack.ts';
+import { printError } from '../../support/output.ts';
 
 export interface NotifyOptions {
   readonly notify?: string;
@@ -37,7 +39,7 @@ const SERVICES = new Map<string, (env: Environment, print: (line: string) => voi
   ['slack', slack],
 ]);
 
-const print = (line: string): void => void process.stderr.write(`${escapeControls(line)}\n`);
+const print = (line: string): void => printError(`${escapeControls(line)}\n`);
 
 /**
  * Run a night or a merge with the notifications of its options. Throws a {@link UsageError} before it begins if they are wrong, or
@@ -140,7 +142,6 @@ function command(line: string, summary: string): Send {
       codeBlock(text),
       reportInMarkdown(report),
     ]);
-    const { execa } = await import('execa');
     const { exitCode, signal } = await execa(line, {
       shell: true,
       input: `${[...changes, summary].join('\n\n')}\n`,

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../errors.ts';
 import type { Notice } from './notices.ts';
+import { docs } from '../../support/hints.ts';
 
 /** Sends the notices of a night. Rejects if the service does not accept them. */
 export type Send = (notices: readonly Notice[]) => Promise<void>;
@@ -30,7 +31,7 @@ export function variable(env: Environment, name: string, form: RegExp, what: str
   const value = env[name]?.trim() ?? '';
   if (form.test(value) && (!name.endsWith('_URL') || URL.canParse(value))) return value;
   throw new UsageError(`--notify: the variable ${name} is ${value === '' ? 'not set' : 'not valid'}`, {
-    hint: `It should be ${what}. See docs/how-to/notify.md.`,
+    hint: `It should be ${what}. See ${docs('how-to/notify.md')}.`,
   });
 }
 

@@ -26,6 +26,8 @@ import { displayPath, shellPath } from '../../support/source-location.ts';
 import { codeBlock } from '../notify/messages.ts';
 import type { Notify, NotifyOptions } from '../notify/notify.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
+import { printOut } from '../../support/output.ts';
+import { command, localCommand } from '../../support/hints.ts';
 
 /**
  * Writes the reports of a night: `junit.xml` and `index.html`, which also have the results of nights that run at the same time,
@@ -132,7 +134,7 @@ export async function endNight(
         asExpected: isExpected(test),
       };
     });
-    process.stdout.write(`${JSON.stringify({ sentence: text, exitCode, night: plan.night, runs })}\n`);
+    printOut(`${JSON.stringify({ sentence: text, exitCode, night: plan.night, runs })}\n`);
   } else {
     const failed = tonight.filter(({ change }) => change?.kind === 'could-not-run').length;
     const notRun = failed + campaign.missing.length;
@@ -151,7 +153,7 @@ export async function endNight(
         return note === undefined ? [] : [`  ${note.label}: ${note.text}`];
       }),
     ];
-    process.stdout.write(
+    printOut(
       `${lines.map(escapeControls).join('\n')}\n  report     ${displayPath(join(results, 'index.html'))}\n`,
     );
   }
@@ -186,8 +188,8 @@ function reproduction({ nights }: Test, results: string): string[] {
   );
   const shown = replays === undefined ? '' : `  (${replays.violations} of ${replays.of} times)`;
   return [
-    `  reproduce  ${reproduceOf(worst)}${shown}`,
-    `  shrink     npx labrys shrink ${shellPath(join(results, run))}`,
+    `  reproduce  ${localCommand(reproduceOf(worst))}${shown}`,
+    `  shrink     ${command('shrink')} ${shellPath(join(results, run))}`,
     ...(shrunk ? [`  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`] : []),
     ...factsOf(worst, regression).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
     ...signatures.map((signature) => `  signature  ${signature}`),

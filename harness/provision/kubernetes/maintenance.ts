@@ -17,6 +17,7 @@ import {
 import { runOf } from './cluster/objects.ts';
 import { mayGetPods } from './cluster/pod-settings.ts';
 import { existingPodNames } from './existing-pods.ts';
+import { docs } from '../../support/hints.ts';
 
 const PACKAGE = '@kubernetes/client-node';
 /** How long to wait for the end of a run's containers. */
@@ -140,6 +141,6 @@ async function diagnoseRights({ config }: KubernetesCluster): Promise<Diagnosis>
     what: 'your rights in it',
     works: lacking.length === 0,
     detail: lacking.length === 0 ? 'a run needs no others' : `you may not ${lacking.join(', ')}`,
-    hint: 'docs/how-to/kubernetes.md lists the rights that a run needs.',
+    hint: `${docs('how-to/kubernetes.md')} lists the rights that a run needs.`,
   };
 }

@@ -6,6 +6,7 @@ import type { Blueprint } from '../../runtime.ts';
 import type { KubernetesCluster } from './cluster/cluster.ts';
 import { AGENT } from './cluster/objects.ts';
 import { isReady } from './cluster/pod-settings.ts';
+import { docs } from '../../support/hints.ts';
 
 const POLL_MS = 100;
 /** Includes pulling images. */
@@ -62,7 +63,7 @@ function failureOf({ metadata, status }: V1Pod): EnvironmentError | undefined {
   const { reason = '', message = '' } = failed.state?.waiting ?? {};
   return new EnvironmentError(`pod ${metadata?.name} does not start: ${reason}: ${message}`, {
     hint: /Image/.test(reason)
-      ? `The cluster’s machines cannot get the image ${failed.image}. Set kubernetes.load or kubernetes.registry in labrys.config.ts, and kubernetes.pullSecrets if the registry needs a password (docs/how-to/kubernetes.md).`
+      ? `The cluster’s machines cannot get the image ${failed.image}. Set kubernetes.load or kubernetes.registry in labrys.config.ts, and kubernetes.pullSecrets if the registry needs a password (${docs('how-to/kubernetes.md')}).`
       : `See kubectl describe pod ${metadata?.name} -n ${metadata?.namespace}`,
   });
 }

@@ -8,6 +8,7 @@ import { type Host, hostsOf } from './host/host.ts';
 import { SshMachine } from './connection/machine.ts';
 import { tryMachines, type SshRegistration } from './ssh.ts';
 import { surveyOf } from './survey.ts';
+import { docs } from '../../support/hints.ts';
 
 /** Finds leftovers on the machines of registered runs, and on those that the configuration lists. */
 export function sshMaintenance(config: SshConfig | undefined): Maintenance {
@@ -22,7 +23,7 @@ export function sshMaintenance(config: SshConfig | undefined): Maintenance {
     async diagnose() {
       const hosts = listed();
       if (hosts.length > 0) return await tryMachines(hosts);
-      const hint = 'See docs/how-to/ssh.md.';
+      const hint = `See ${docs('how-to/ssh.md')}.`;
       return [{ what: 'machines', works: false, detail: 'none are listed in labrys.config.ts', hint }];
     },
   };

@@ -9,6 +9,7 @@ import { LEASE_MS, type SshMachine } from './connection/machine.ts';
 import { packGzip } from './pack.ts';
 import { surveyOf, type Survey } from './survey.ts';
 import { uploadProgram } from './upload-program.ts';
+import { command } from '../../support/hints.ts';
 
 /** Another run is using the machine. */
 export class MachineInUse extends EnvironmentError {}
@@ -109,7 +110,7 @@ async function lock(connection: SshMachine, run: string): Promise<void> {
     });
   if (state === 'dead')
     throw new EnvironmentError(`${name} still has leftovers of run ${owner} in ${folder}`, {
-      hint: `Remove them with npx labrys clean ${owner} --force`,
+      hint: `Remove them with ${command('clean', owner, '--force')}`,
     });
   throw new EnvironmentError(`${name}: the folder ${folder} cannot be created: ${stderr.trim()}`, {
     hint: 'Set folder for that host in labrys.config.ts to a folder that its user can write to.',

@@ -7,7 +7,7 @@ import type { Proof } from '../counterexample/proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
 import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSystem } from '../format.ts';
-import { adaptToProject } from '../../support/adapt-to-project.ts';
+import { localCommand } from '../../support/hints.ts';
 import { checkChip } from './check-chip.ts';
 import { shrinkCommand } from '../shrink-command.ts';
 
@@ -133,7 +133,7 @@ function commands({ plan, result, file }: RunFiles): Html {
   if (file !== undefined)
     return html`<div class="next">
       <h2>Check this history again</h2>
-      ${command(adaptToProject(result.recheck))}
+      ${command(localCommand(result.recheck))}
       <dl class="kv">
         <dt>file</dt>
         <dd>${file.path}, read as ${file.format}</dd>
@@ -151,16 +151,16 @@ function commands({ plan, result, file }: RunFiles): Html {
     <h2>
       ${titles[result.verdict]} ${result.verdict !== 'could-not-run' && html`<small>${repeatability}</small>`}
     </h2>
-    ${command(adaptToProject(result.reproduce))}
+    ${command(localCommand(result.reproduce))}
     ${
       result.verdict !== 'could-not-run' &&
       html`<h2>Check this history again <small>needs no cluster</small></h2>
-        ${command(adaptToProject(result.recheck))}`
+        ${command(localCommand(result.recheck))}`
     }
     ${
       shrink !== undefined &&
       html`<h2>Shrink <small>to the fewest operations and faults</small></h2>
-        ${command(adaptToProject(shrink))}`
+        ${command(localCommand(shrink))}`
     }
     <dl class="kv">
       <dt>system</dt>

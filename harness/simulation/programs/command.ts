@@ -3,6 +3,7 @@ import { EnvironmentError } from '../../errors.ts';
 import type { Recipe } from '../../runtime.ts';
 import { argumentsOf } from '../../support/shell-words.ts';
 import type { Launch } from './protocol.ts';
+import { docs } from '../../support/hints.ts';
 
 /** Options of Node that only change how it loads code or reports problems. A thread takes them, too. */
 const PASSED =
@@ -58,7 +59,7 @@ export function nodeCommand({
     else if (!IGNORED.test(option))
       throw new EnvironmentError(`the option ${option} of \`node\` cannot be simulated`, {
         hint: option.startsWith('--inspect')
-          ? 'Remove it from the recipe, and give it to Labrys: see docs/how-to/simulate-a-node-program.md.'
+          ? `Remove it from the recipe, and give it to Labrys: see ${docs('how-to/simulate-a-node-program.md')}.`
           : `Remove it from the recipe if \`runtime\` is 'sim'. Or: ${hint}`,
       });
   }

@@ -6,6 +6,7 @@ import type { SocketOwner } from '../tcp.ts';
 import type { ProcessContext } from './context.ts';
 import type { Call, Event, Launch, SocketCall } from './protocol.ts';
 import { MAX_TURN_SECONDS, Thread } from './threads.ts';
+import { docs } from '../../support/hints.ts';
 
 /** So that time advances although it is a sum of rounded fractions. */
 const MIN_WAIT_MS = 1e-7;
@@ -92,7 +93,7 @@ export class SimulatedProcess implements SocketOwner {
       throw new EnvironmentError(
         `${this.name} has not returned to its event loop in ${MAX_TURN_SECONDS} s of processor time, or has run out of memory`,
         {
-          hint: 'It may be in an endless loop. A debugger shows where: see docs/how-to/simulate-a-node-program.md.',
+          hint: `It may be in an endless loop. A debugger shows where: see ${docs('how-to/simulate-a-node-program.md')}.`,
         },
       );
     for (let i = 0; i < calls.length; i++) {

@@ -1,6 +1,5 @@
 /** Plays the processors: each program has a thread, which runs only while the simulation waits for it. */
 import { Worker } from 'node:worker_threads';
-import { cacheCompiledCode } from '../../support/compile-cache.ts';
 import { Mailbox } from './mailbox.ts';
 import type { Call, Event, Launch } from './protocol.ts';
 
@@ -56,7 +55,7 @@ export class Thread {
       name,
       workerData: this.#mailbox.memory,
       execArgv: ['--expose-internals', ...options],
-      env: cacheCompiledCode(),
+      env: {},
       // V8's default grows to 192 MB in each thread.
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
       stdout: true,

@@ -1,6 +1,7 @@
 import type { AppsV1Api, CoreV1Api, KubeConfig } from '@kubernetes/client-node';
 import type { KubernetesConfig } from '../../../config.ts';
 import { EnvironmentError, LabrysError } from '../../../errors.ts';
+import { docs } from '../../../support/hints.ts';
 
 /** The API server of a cluster, and the rights of one user. */
 export interface KubernetesCluster {
@@ -50,7 +51,7 @@ export function kubernetesError(failure: string, cause: unknown): LabrysError {
   const status = statusOf(cause);
   const hint =
     status === 403
-      ? 'docs/how-to/kubernetes.md lists the rights that Labrys needs.'
+      ? `${docs('how-to/kubernetes.md')} lists the rights that Labrys needs.`
       : status === 401
         ? 'The cluster does not accept your credentials; `kubectl get nodes` must work.'
         : undefined;

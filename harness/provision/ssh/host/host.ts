@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { SshAccess, SshConfig, SshHost, SshJump } from '../../../config.ts';
 import { UsageError } from '../../../errors.ts';
 import { expandHome, sshSettings } from './ssh-settings.ts';
+import { docs } from '../../../support/hints.ts';
 
 /** A machine, and how to connect to it. Plain data without secrets: it is stored in the run registry. */
 export interface Host {
@@ -43,7 +44,7 @@ export function selectHosts(config: SshConfig | undefined, names: readonly strin
   const listed = config === undefined ? [] : hostsOf(config);
   if (config === undefined || listed.length === 0)
     throw new UsageError('the configuration lists no hosts for the runtime ssh', {
-      hint: "List them in labrys.config.ts: export default { ssh: { hosts: ['root@db1', …] } }. See docs/how-to/ssh.md.",
+      hint: `List them in labrys.config.ts: export default { ssh: { hosts: ['root@db1', …] } }. See ${docs('how-to/ssh.md')}.`,
     });
   if (names === undefined) return config;
   const hosts = names.map((name) => {

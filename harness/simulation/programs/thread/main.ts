@@ -4,7 +4,6 @@
  * The files of this folder import only each other and modules that every thread has loaded. Any other import could load a part of
  * Node's library that keeps the real functions.
  */
-import { flushCompileCache } from 'node:module';
 import { MessageChannel } from 'node:worker_threads';
 import type { Channel, Event } from '../protocol.ts';
 import {
@@ -86,11 +85,7 @@ function live(): void {
   (process as Internal).reallyExit(0);
 }
 
-let events = 0;
-
 function onEvent(event: Event): void {
-  // A thread that is terminated does not save its compiled code. By the first events, a program has loaded most of it.
-  if (++events === 1 || events === 100) flushCompileCache();
   switch (event[0]) {
     case 'done': {
       const onDone = requests.get(event[1]);

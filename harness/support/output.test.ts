@@ -1,0 +1,36 @@
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+
+/** What a program prints that has imported the module as `output`. */
+function printed(code: string, env: Readonly<Record<string, string>> = {}): readonly [string, string] {
+  const module = JSON.stringify(new URL('output.ts', import.meta.url).href);
+  const argv = ['--input-type=module', '--eval', `import * as output from ${module}; ${code}`];
+  const { stdout, stderr } = spawnSync(process.execPath, argv, { env, encoding: 'utf8' });
+  return [stdout, stderr];
+}
+
+const text = 'n1: ##[group]x\n  ::error::y\n::debug::z a::b\n';
+const literal = JSON.stringify(text);
+
+test('on GitHub, no line of the output is a command, and JSON keeps its values', () => {
+  const [json, lines] = printed(
+    `output.printOut(JSON.stringify(${literal})); output.printError(${literal});
+     output.redirectConsole(); console.log(${literal});`,
+    { GITHUB_ACTIONS: 'true' },
+  );
+  expect(`${json}\n${lines}`).not.toMatch(/##\[|^\s*::/m);
+  expect(lines.match(/z a::b\n/g)).toHaveLength(2);
+  expect(JSON.parse(json)).toBe(text);
+});
+
+test('elsewhere, text is printed as it is', () => {
+  expect(printed(`output.printOut(${literal}); output.printError(${literal});`)).toEqual([text, text]);
+});
+
+test('a redirected console writes nothing to stdout', () => {
+  const [stdout, stderr] = printed(`
+    import { log } from 'node:console';
+    output.redirectConsole();
+    console.log('%d', 1); console.info(2); console.debug(3); console.dir(4); console.error(5); log(6); console.table([7]);`);
+  expect([stdout, stderr]).toEqual(['', expect.stringMatching(/^1\n2\n3\n4\n5\n6\n.*│ 7 /s)]);
+});
