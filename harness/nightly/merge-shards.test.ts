@@ -3,11 +3,11 @@ import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import type { RunVerdict } from '../../record/result.ts';
-import { nightFile, type NightPlan } from '../../nightly/campaign/night-plan.ts';
-import { addToTrend, readTrend, trendLine } from '../../report/trend/trend.ts';
-import * as samples from '../../report/testing/runs.ts';
-import { merge } from './merge.ts';
+import type { RunVerdict } from '../record/result.ts';
+import { nightFile, type NightPlan } from './campaign/night-plan.ts';
+import { addToTrend, readTrend, trendLine } from '../report/trend/trend.ts';
+import * as samples from '../report/testing/runs.ts';
+import { merge } from './merge-shards.ts';
 
 const base = trendLine(samples.pass().plan, samples.pass().result);
 const tests = Array.from({ length: 8 }, (_, i) => ({ test: `npx labrys test s${i}`, shard: 1 + (i % 4) }));

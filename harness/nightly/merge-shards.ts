@@ -1,16 +1,16 @@
 import { constants, cpSync, existsSync, lstatSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
-import { UsageError } from '../../errors.ts';
-import { writeFailure } from '../../support/inspect-error.ts';
-import { joinNights, readNightPlans, type NightPlan } from '../../nightly/campaign/night-plan.ts';
-import { NIGHTS } from '../../nightly/keep/old-lines.ts';
-import { isFolderName, isNight, readTrend, type TrendLine } from '../../report/trend/trend.ts';
-import { KeptRuns, parseKeep } from '../../nightly/keep/kept-runs.ts';
-import { NightRecord } from '../../nightly/campaign/night-record.ts';
-import { endNight, NightReports, type EndOptions } from '../../nightly/reports/night-reports.ts';
-import { withNotifications, type Notify } from '../../nightly/notify/notify.ts';
-import { printError } from '../../support/output.ts';
+import { UsageError } from '../errors.ts';
+import { writeFailure } from '../support/inspect-error.ts';
+import { joinNights, readNightPlans, type NightPlan } from './campaign/night-plan.ts';
+import { NIGHTS } from './keep/old-lines.ts';
+import { isFolderName, isNight, readTrend, type TrendLine } from '../report/trend/trend.ts';
+import { KeptRuns, parseKeep } from './keep/kept-runs.ts';
+import { NightRecord } from './campaign/night-record.ts';
+import { endNight, NightReports, type EndOptions } from './reports/night-reports.ts';
+import { withNotifications, type Notify } from './notify/notify.ts';
+import { printError } from '../support/output.ts';
 
 /** A results folder of one shard. */
 interface Part {
