@@ -2,15 +2,20 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { RunVerdict } from '../record/result.ts';
 import { nightFile, type NightPlan } from './campaign/night-plan.ts';
 import { addToTrend, readTrend, trendLine } from '../report/trend/trend.ts';
 import * as samples from '../report/testing/runs.ts';
-import { merge } from './merge-shards.ts';
+import { mergeShards } from './merge-shards.ts';
+import type { EndOptions } from './end-night.ts';
 
 const base = trendLine(samples.pass().plan, samples.pass().result);
 const tests = Array.from({ length: 8 }, (_, i) => ({ test: `npx labrys test s${i}`, shard: 1 + (i % 4) }));
+
+/** Returns the exit code. */
+const merge = async (folders: readonly string[], options: EndOptions): Promise<number> =>
+  (await mergeShards(folders, options, { warn: () => {} })).exitCode;
 
 /** The results folders of four shards, each of which has the line of an earlier night. */
 async function fourShards(folder: string, verdictOf: (test: number) => RunVerdict | undefined) {
@@ -49,12 +54,7 @@ test.each<readonly [name: string, of: Readonly<Record<number, RunVerdict | undef
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
   const shards = await fourShards(folder.path, (i) => (i in results ? results[i] : 'pass'));
   const merged = join(folder.path, 'merged');
-  const stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  try {
-    expect(await merge(shards, { results: merged, json: true })).toBe(exitCode);
-  } finally {
-    stdout.mockRestore();
-  }
+  expect(await merge(shards, { results: merged })).toBe(exitCode);
   const lines = readTrend(merged);
   expect(new Set(lines.map(({ night }) => night))).toEqual(
     new Set(['2026-10-01T02-00-00', '2026-10-02T02-00-01']),
@@ -74,8 +74,7 @@ test('--keep removes runs from the merged folder, and none from the shards', asy
     for (const name of ['plan.json', 'result.json', 'index.html'])
       await writeFile(join(shard, run, name), JSON.stringify({ ...samples.pass().plan, run }));
   }
-  using _ = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  await merge(shards, { results, keep: '0' });
+  await merge(shards, { results, keep: { runs: 0 } });
   const left = (parent: string): boolean[] => runs.map((run) => existsSync(join(parent, run)));
   expect([...left(shard), ...left(results)]).toEqual([true, true, false, true]);
 });
@@ -101,14 +100,9 @@ test.each([
     addToTrend(results, { ...base, night, test: command, verdict });
   }
   const merged = join(folder.path, 'merged');
-  const stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  try {
-    const shards = order.map((name) => join(folder.path, name));
-    expect(await merge(shards, { results: merged, json: true })).toBe(1);
-    expect(await merge(shards, { results: merged, json: true }), 'once more').toBe(1);
-  } finally {
-    stdout.mockRestore();
-  }
+  const shards = order.map((name) => join(folder.path, name));
+  expect(await merge(shards, { results: merged })).toBe(1);
+  expect(await merge(shards, { results: merged }), 'once more').toBe(1);
   const lines = readTrend(merged);
   expect(lines.map(({ verdict }) => verdict).toSorted()).toEqual(['pass', 'violation']);
 });
@@ -122,11 +116,6 @@ test.each<readonly [first: RunVerdict, exitCode: number]>([
   for (const attempt of attempts) await mkdir(attempt);
   const shards = await fourShards(attempts[0]!, (i) => (i === 0 ? first : 'pass'));
   const [again] = await fourShards(attempts[1]!, () => 'pass');
-  const stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  try {
-    const results = join(folder.path, 'merged');
-    expect(await merge([...shards, again!, attempts[2]!], { results, json: true })).toBe(exitCode);
-  } finally {
-    stdout.mockRestore();
-  }
+  const results = join(folder.path, 'merged');
+  expect(await merge([...shards, again!, attempts[2]!], { results })).toBe(exitCode);
 });

@@ -6,11 +6,11 @@ import { writeFailure } from '../support/inspect-error.ts';
 import { joinNights, readNightPlans, type NightPlan } from './campaign/night-plan.ts';
 import { NIGHTS } from './keep/old-lines.ts';
 import { isFolderName, isNight, readTrend, type TrendLine } from '../report/trend/trend.ts';
-import { KeptRuns, parseKeep } from './keep/kept-runs.ts';
+import { KeptRuns } from './keep/kept-runs.ts';
 import { NightRecord } from './campaign/night-record.ts';
-import { endNight, NightReports, type EndOptions } from './reports/night-reports.ts';
+import { NightReports } from './reports/night-reports.ts';
 import { withNotifications, type Notify } from './notify/notify.ts';
-import { printError } from '../support/output.ts';
+import { endNight, type EndOptions, type NightOutput, type NightResult } from './end-night.ts';
 
 /** A results folder of one shard. */
 interface Part {
@@ -20,16 +20,25 @@ interface Part {
 }
 
 /**
- * `labrys merge`: join the results folders of a night's shards into one, and report the whole night. The exit code is that
- * of the night. A test that no shard has run counts as one that could not run.
+ * Join the results folders of a night's shards into one, and report the whole night. A test that no shard has run counts as one
+ * that could not run. Throws a {@link UsageError} if no folder is that of a night.
  */
-export const merge = (folders: readonly string[], options: EndOptions): Promise<number> =>
-  withNotifications(options, (notify) => mergeNight(folders, options, notify));
+export const mergeShards = (
+  folders: readonly string[],
+  options: EndOptions,
+  { warn }: Pick<NightOutput, 'warn'>,
+): Promise<NightResult> =>
+  withNotifications(options, warn, (notify) =>
+    merge(folders, options, (problem) => warn(escapeControls(problem)), notify),
+  );
 
-async function mergeNight(folders: readonly string[], options: EndOptions, notify?: Notify): Promise<number> {
+async function merge(
+  folders: readonly string[],
+  options: EndOptions,
+  print: (problem: string) => void,
+  notify?: Notify,
+): Promise<NightResult> {
   const results = resolve(options.results ?? 'results');
-  const print = (problem: string): void => printError(`${escapeControls(problem)}\n`);
-  const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
   const read = await Promise.all(folders.map((folder) => readPart(folder, print)));
   const parts = read.filter((part) => part !== undefined);
   if (parts.length === 0)
@@ -73,9 +82,9 @@ async function mergeNight(folders: readonly string[], options: EndOptions, notif
     add({ ...line, run, night: record.plan.night, unreported: line.verdict === 'violation' });
     if (isFolderName(line.run)) copyRun(join(folder, line.run), join(results, run), print);
   }
-  if (limits) await new KeptRuns(record, limits, print).makeRoom(new Set());
+  if (options.keep) await new KeptRuns(record, options.keep, print).makeRoom(new Set());
   const reports = new NightReports(record, print);
-  return endNight(record, await reports.write(), options, notify);
+  return endNight(record, await reports.write(), notify);
 }
 
 async function readPart(folder: string, print: (problem: string) => void): Promise<Part | undefined> {

@@ -15,6 +15,7 @@ import { withNotifications } from './notify.ts';
 import { redacted } from './services.ts';
 import { slack } from './slack.ts';
 import { githubServer, slackServer, type Issue } from './testing/servers.ts';
+import { runNight } from '../run-night.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -180,7 +181,7 @@ test('text from nodes becomes no markup, mention or shell word', async () => {
   const onChange = `cd '${folder.path}' && cat > stdin && eval "echo $LABRYS_HEADLINE" > headline && cp "$LABRYS_NOTICES" notices`;
   const campaign = campaignOf(linesOf('pv', hostile));
   expect(
-    await withNotifications({ notify: 'github,slack', onChange }, async (notify) =>
+    await withNotifications({ notify: ['github', 'slack'], onChange }, ignore, async (notify) =>
       Number(await notify?.(campaign)),
     ),
   ).toBe(1);
@@ -231,13 +232,15 @@ test('a service that fails does not prevent the others, and a night that throws 
   using hub = await githubServer();
   for (const [name, value] of Object.entries({ ...hub.env, ...chat.env, GITHUB_TOKEN: 'wrong' }))
     vi.stubEnv(name, value);
-  const options = { notify: 'github,slack' };
+  const options = { notify: ['github', 'slack'] };
   expect(
-    await withNotifications(options, async (notify) => Number(await notify?.(campaignOf(linesOf('v'))))),
+    await withNotifications(options, ignore, async (notify) =>
+      Number(await notify?.(campaignOf(linesOf('v')))),
+    ),
   ).toBe(0);
-  await expect(withNotifications(options, () => Promise.reject(new Error('no tests')))).rejects.toThrow(
-    'no tests',
-  );
+  await expect(
+    withNotifications(options, ignore, () => Promise.reject(new Error('no tests'))),
+  ).rejects.toThrow('no tests');
   expect(chat.messages.map(({ text }) => text)).toEqual([
     'Labrys: 1 new violation',
     'Labrys: tests could not run',
@@ -250,7 +253,6 @@ test('a message that could not be sent is sent by the next night that can, once,
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
   const file = join(folder.path, 'headlines');
   const onChange = `echo "Labrys: $LABRYS_HEADLINE" >> '${file}'`;
-  vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const trend: TrendLine[] = [];
   const nights = Map.groupBy(linesOf('vvvpppv'), ({ night }) => night).values();
   const sent: string[] = [];
@@ -258,7 +260,7 @@ test('a message that could not be sent is sent by the next night that can, once,
     const broken = [0, 1, 3].includes(n) && { SLACK_WEBHOOK_URL: `${chat.url}/gone` };
     for (const [name, value] of Object.entries({ ...chat.env, ...broken })) vi.stubEnv(name, value);
     trend.push(...lines);
-    await withNotifications({ notify: 'slack', onChange }, async (notify) =>
+    await withNotifications({ notify: ['slack'], onChange }, ignore, async (notify) =>
       Number(await notify?.(campaignOf(latestOfEachRun(trend)), (line) => trend.push(line))),
     );
     sent.push(
@@ -277,24 +279,34 @@ test('the tests do not inherit the token, and it is not printed if a server repe
   using hub = await githubServer();
   for (const [name, value] of Object.entries(hub.env)) vi.stubEnv(name, value);
   hub.failures.push([500, `Bearer ${hub.env.GITHUB_TOKEN}`]);
-  using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  await withNotifications({ notify: 'github', onChange: 'test -n "$GITHUB_TOKEN"' }, async (notify) => {
-    expect(process.env['GITHUB_TOKEN']).toBeUndefined();
-    return Number(await notify?.(campaignOf(linesOf('v'))));
-  });
-  expect(stderr.mock.calls.join()).toMatch(/^--notify github failed: it answered 500 "?Bearer \*\*\*"?\n$/);
+  const warnings: string[] = [];
+  await withNotifications(
+    { notify: ['github'], onChange: 'test -n "$GITHUB_TOKEN"' },
+    (line) => warnings.push(line),
+    async (notify) => {
+      expect(process.env['GITHUB_TOKEN']).toBeUndefined();
+      return Number(await notify?.(campaignOf(linesOf('v'))));
+    },
+  );
+  expect(warnings.join()).toMatch(/^--notify github failed: it answered 500 "?Bearer \*\*\*"?$/);
   const urls = { slack: 'https://chat.example/T0/key' };
   expect(redacted('Cannot POST /T0/key to chat.example', urls)).toBe('Cannot POST /*** to chat.example');
 });
 
 test.each([
-  [{ notify: 'teams' }, 'no such service'],
-  [{ notify: 'slack' }, /^--notify: the variable SLACK_WEBHOOK_URL is not valid$/],
-  [{ notify: 'github' }, 'GITHUB_TOKEN is not set'],
-  [{ onChange: 'true', shard: '1/2' }, 'a shard cannot notify'],
+  [{ notify: ['teams'] }, 'no such service'],
+  [{ notify: ['slack'] }, /^--notify: the variable SLACK_WEBHOOK_URL is not valid$/],
+  [{ notify: ['github'] }, 'GITHUB_TOKEN is not set'],
   [{ onChange: 'true', reportUrl: 'reports' }, 'should begin with https://'],
 ])('%j is refused before the night begins', async (options, message) => {
   vi.stubEnv('SLACK_WEBHOOK_URL', 'secret');
   vi.stubEnv('GITHUB_TOKEN', '');
-  await expect(withNotifications(options, async () => 0)).rejects.toThrow(message);
+  await expect(withNotifications(options, ignore, async () => 0)).rejects.toThrow(message);
+});
+
+test('a shard cannot notify', async () => {
+  const options = { onChange: 'true', shard: { number: 1, of: 2 } };
+  await expect(runNight(['raft'], options, { progress: ignore, warn: ignore })).rejects.toThrow(
+    'a shard cannot notify',
+  );
 });

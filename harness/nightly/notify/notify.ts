@@ -17,15 +17,18 @@ import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } fr
 import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';
 import { redacted, SECRETS, type Environment, type Send } from './services.ts';
 import { slack } from './slack.ts';
-import { printError } from '../../support/output.ts';
 
 export interface NotifyOptions {
-  readonly notify?: string;
+  /** The names of services: `github`, `slack`. */
+  readonly notify?: readonly string[];
+  /** A shell command that is run in the same cases. */
   readonly onChange?: string;
+  /** Where the results folder is published. */
   readonly reportUrl?: string;
+  /** The results folder. Default: `results`. */
   readonly results?: string;
+  /** The path of the configuration file. */
   readonly config?: string;
-  readonly shard?: string;
 }
 
 /**
@@ -39,23 +42,19 @@ const SERVICES = new Map<string, (env: Environment, print: (line: string) => voi
   ['slack', slack],
 ]);
 
-const print = (line: string): void => printError(`${escapeControls(line)}\n`);
-
 /**
  * Run a night or a merge with the notifications of its options. Throws a {@link UsageError} before it begins if they are wrong, or
  * if a token is missing. If the night throws, people are told that it could not run.
  */
-export async function withNotifications(
+export async function withNotifications<Result>(
   options: NotifyOptions,
-  night: (notify?: Notify) => Promise<number>,
-): Promise<number> {
-  const { notify, onChange, shard } = options;
+  warn: (line: string) => void,
+  night: (notify?: Notify) => Promise<Result>,
+): Promise<Result> {
+  const { notify, onChange } = options;
   if (notify === undefined && onChange === undefined) return night();
-  if (shard !== undefined)
-    throw new UsageError('a shard cannot notify, because it has only a part of the results', {
-      hint: 'Give --notify and --on-change to `labrys merge`.',
-    });
-  const names = [...new Set(notify?.split(','))];
+  const print = (line: string): void => warn(escapeControls(line));
+  const names = [...new Set(notify)];
   const services = names.map((name): readonly [string, Send] => {
     const service = SERVICES.get(name);
     if (service === undefined)

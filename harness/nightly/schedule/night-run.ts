@@ -1,12 +1,8 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { availableParallelism, freemem } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
-import { EnvironmentError, UsageError } from '../../errors.ts';
-import { writeFailure } from '../../support/inspect-error.ts';
 import { readPlan } from '../../plan/files.ts';
-import { parseDuration } from '../../plan/parse.ts';
-import { timeInName } from '../../plan/run-id.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { systemName } from '../../report/format.ts';
@@ -16,39 +12,21 @@ import { isKnown } from '../campaign/known-violations.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';
-import { readTrend, trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
+import { trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
 import { readVerdict } from '../../report/run-files.ts';
-import { readConfig } from '../../plan/load-config.ts';
 import { recordedOf } from '../../plan/divide-swarm.ts';
 import { interrupts, type Interrupts } from '../../support/interrupt.ts';
 import { investigate } from '../origin/investigate.ts';
-import { KeptRuns, parseKeep, removeRun } from '../keep/kept-runs.ts';
-import { NightRecord } from '../campaign/night-record.ts';
-import { endNight, NightReports, type EndOptions } from '../reports/night-reports.ts';
-import { readTests, type NightTest } from '../read-tests.ts';
+import { removeRun, type KeptRuns } from '../keep/kept-runs.ts';
+import { NightReports } from '../reports/night-reports.ts';
+import { type NightTest } from '../read-tests.ts';
 import { removeIfFull } from '../room.ts';
 import { labrys, runTest, type Ended, type TestRequest } from '../run-test.ts';
-import { Search, Searchers } from '../search.ts';
-import { assignShards, parseShard } from './shards.ts';
+import { Search, type Searchers } from '../search.ts';
 import { sideBySide } from './side-by-side.ts';
-import { withNotifications, type Notify } from '../notify/notify.ts';
-import { parseInteger } from '../../plan/options.ts';
-import { printError } from '../../support/output.ts';
+import type { NightRecord } from '../campaign/night-record.ts';
+import { runInTerminal } from '../reports/terminal.ts';
 
-export interface NightlyOptions extends EndOptions {
-  readonly budget?: string;
-  readonly stopOnViolation?: boolean;
-  readonly deadline?: string;
-  readonly seed?: string;
-  readonly shrink?: string;
-  readonly shard?: string;
-  readonly results?: string;
-  readonly config?: string;
-  readonly quiet?: boolean;
-}
-
-/** The duration of a test of which no run was recorded. */
-const USUAL_SECONDS = 60;
 /** How often a violation is repeated with the same seed. */
 const REPLAYS = 3;
 /** The processors that a test with real nodes needs. */
@@ -59,84 +37,6 @@ const TEST_BYTES = 2 ** 30;
 const TURN_MS = 10_000;
 /** How often the progress of such a search is printed. */
 const PROGRESS_MS = 60_000;
-
-/**
- * `labrys nightly`: run many tests, each as a `labrys test` of its own. With a time budget, they are repeated with
- * new seeds for as long as another run fits. Simulated tests then run in processes that are kept, and `labrys test` repeats only
- * the seeds that are worth a folder. The reports are written after each test, and whatever happens to one test does
- * not affect the others.
- */
-export const nightly = (named: readonly string[], options: NightlyOptions): Promise<number> =>
-  withNotifications(options, (notify) => runNight(named, options, notify));
-
-async function runNight(named: readonly string[], options: NightlyOptions, notify?: Notify): Promise<number> {
-  const config = await readConfig(options.config);
-  const lines = named.length > 0 ? named : (config.nightly ?? []);
-  if (lines.length === 0)
-    throw new UsageError('there are no tests to run', {
-      hint: "Pass them as arguments, `labrys nightly 'raft --nemesis kill' 'raft -w set'`, or list them under `nightly` in labrys.config.ts.",
-    });
-  if (options.deadline !== undefined) parseDuration(options.deadline, '--deadline');
-  const budgetMs = options.budget === undefined ? 0 : parseDuration(options.budget, '--budget');
-  const limits = options.keep === undefined ? undefined : parseKeep(options.keep);
-  const shrinkMs = options.shrink === '0' ? 0 : parseDuration(options.shrink ?? '1m', '--shrink');
-  const shard = options.shard === undefined ? undefined : parseShard(options.shard);
-  const name = timeInName(new Date());
-  // By default the date, so that a repetition on the same day runs the same tests.
-  const date = name.slice(0, 10).replaceAll('-', '');
-  const seed = parseInteger('--seed', options.seed ?? date, 0, 2 ** 32 - 1);
-  const results = resolve(options.results ?? 'results');
-  const print = (line: string): void => void (options.quiet || printError(`${line}\n`));
-
-  const all = await readTests(lines, options);
-  const wrong = all.flatMap(({ test, problem }) => (problem === undefined ? [] : [`${test}: ${problem}`]));
-  if (wrong.length === all.length) throw new UsageError(wrong.join('\n'));
-  for (const line of wrong) print(`✗ ${escapeControls(line)}`);
-  makeFolder(results);
-  const seconds = durations(readTrend(results, (problem) => print(escapeControls(problem))));
-  const shards = assignShards(
-    all.map(({ test }) => test),
-    (test) => seconds.get(test) ?? USUAL_SECONDS,
-    shard?.of ?? 1,
-  );
-  const planned = {
-    tests: all.map(({ test }) => ({ test, shard: shards.get(test) as number })),
-    known: config.known ?? [],
-    ...(shard && { shard }),
-  };
-  const record = await NightRecord.begin(results, name, planned, print);
-  const keep = limits && new KeptRuns(record, limits, (line) => print(escapeControls(line)));
-
-  using interrupted = interrupts(print);
-  await using searchers = new Searchers(interrupted.stop);
-  const { stopOnViolation = false } = options;
-  const night = new NightRun({
-    record,
-    seed,
-    seconds,
-    budgetMs,
-    stopOnViolation,
-    shrinkMs,
-    keep,
-    print,
-    interrupted,
-    searchers,
-  });
-  await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
-  const exitCode = await endNight(record, await night.end(), options, notify);
-  return interrupted.stop.aborted && exitCode !== 1 ? 130 : exitCode;
-}
-
-function makeFolder(results: string): void {
-  try {
-    mkdirSync(results, { recursive: true });
-  } catch (cause) {
-    throw new EnvironmentError(`${results} cannot be written: ${writeFailure(cause)}`, {
-      cause,
-      hint: 'Choose another folder with --results DIR.',
-    });
-  }
-}
 
 interface NightRequest {
   readonly record: NightRecord;
@@ -161,7 +61,11 @@ interface Job {
   readonly isLast?: boolean;
 }
 
-class NightRun {
+/**
+ * Runs the tests of a night. With a time budget, they are repeated with new seeds for as long as another run fits. Simulated tests
+ * then run in processes that are kept, and only the seeds that are worth a folder are repeated as runs of their own.
+ */
+export class NightRun {
   readonly #reports: NightReports;
   readonly #request: NightRequest;
   readonly #began = performance.now();
@@ -351,7 +255,7 @@ class NightRun {
     this.#ended.add(test);
     this.#last.set(test, line);
     const progress = isFirst ? `  (${this.#ended.size} of ${this.#tests.length})` : '';
-    print(`${describe({ ...line, known: isKnown(line, record.plan) })}${progress}`);
+    print(`${runInTerminal({ ...line, known: isKnown(line, record.plan) })}${progress}`);
     return line;
   }
 
@@ -480,18 +384,3 @@ const dependsOnEarlierTests = (seed: number): string =>
   `Seed ${seed} failed after other seeds in the same process, but not in the same way alone. Nodes must keep no state in the variables of a module.`;
 
 const couldNotRun = ({ verdict = 'could-not-run' }: Ended): boolean => verdict === 'could-not-run';
-
-function describe({ verdict, known, bug, test, seed, sentence, replays }: TrendLine): string {
-  const isExpected = bug === undefined ? verdict === 'pass' || known : verdict === 'violation';
-  const name = `${known ? 'known violation' : verdict}  ${shortName(test)} --seed ${seed}`;
-  const again =
-    replays === undefined ? '' : `  ${replays.violations} of ${replays.of} repetitions showed it.`;
-  return (
-    escapeControls(`${isExpected ? '✓' : '✗'} ${name}`) +
-    (isExpected ? '' : `\n    ${escapeControls(sentence)}${again}`)
-  );
-}
-
-/** How long the last run of each test took, in seconds. */
-const durations = (lines: readonly TrendLine[]): Map<string, number> =>
-  new Map(lines.flatMap(({ test, tookSeconds }) => (tookSeconds === undefined ? [] : [[test, tookSeconds]])));

@@ -1,0 +1,34 @@
+/** What GitHub Actions shows of a night: the job's summary, and annotations. */
+import { escapeControls } from 'knossos-js/results';
+import { plural } from '../../report/format.ts';
+import { nightInMarkdown } from './markdown.ts';
+import { isFresh, ranLast, type Campaign } from '../campaign/campaign.ts';
+import { sentenceOf, shortName } from './sentences.ts';
+import { codeBlock } from '../notify/messages.ts';
+import { reproduction } from './terminal.ts';
+
+/** The night in Markdown, and how to reproduce its first new violations. */
+export function jobSummary(campaign: Campaign, results: string): string {
+  const fresh = campaign.tests.filter(({ change }) => isFresh(change)).slice(0, MAX_ANNOTATIONS);
+  const details = fresh.map((test) => codeBlock(reproduction(test, results).map(escapeControls).join('\n')));
+  return [nightInMarkdown(campaign), ...details].join('\n\n');
+}
+
+/** GitHub shows at most ten annotations of a step. */
+const MAX_ANNOTATIONS = 9;
+
+/** Annotations for GitHub, which it reads from the output of a step: the new violations first. */
+export function annotations(campaign: Campaign): string {
+  const failed = ranLast(campaign).filter(({ change }) =>
+    /^(new|returned|missed|still|could-not-run)$/.test(change?.kind ?? ''),
+  );
+  const lines = failed.slice(0, MAX_ANNOTATIONS).map((test) => {
+    const title = `${test.change?.kind}: ${shortName(test.test)}`;
+    return `::error title=${escapeData(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escapeData(sentenceOf(test, campaign))}\n`;
+  });
+  const rest = failed.length - MAX_ANNOTATIONS;
+  return lines.join('') + (rest > 0 ? `::error::and ${plural(rest, 'other test')}; see the summary\n` : '');
+}
+
+const escapeData = (text: string): string =>
+  escapeControls(text).replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');

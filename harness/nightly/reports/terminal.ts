@@ -1,0 +1,105 @@
+import { join } from 'node:path';
+import { escapeControls } from 'knossos-js/results';
+import { formatCount, plural } from '../../report/format.ts';
+import { isFresh, ranLast, type Night, type Test } from '../campaign/campaign.ts';
+import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/trend/regression.ts';
+import { describeSearch, noteOf, shortName } from './sentences.ts';
+import { EXPECTED, headlineOf } from '../overview/summary.ts';
+import { displayPath, shellPath } from '../../support/source-location.ts';
+import { command, localCommand } from '../../support/hints.ts';
+import type { NightResult } from '../end-night.ts';
+import type { TrendLine } from '../../report/trend/trend.ts';
+
+/** The result of a night for people: its headline, what was simulated, and how to reproduce each new violation. */
+export function nightInTerminal({ campaign, results }: NightResult): string {
+  const tonight = ranLast(campaign);
+  const { text, detail } = headlineOf(campaign);
+  const failed = tonight.filter(({ change }) => change?.kind === 'could-not-run').length;
+  const notRun = failed + campaign.missing.length;
+  const lines = [
+    text,
+    ...(detail === undefined ? [] : [`  ${detail}`]),
+    ...tonight.flatMap(coverage),
+    ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
+    ...(text.endsWith(EXPECTED)
+      ? []
+      : [
+          `  ${tonight.filter(isExpected).length} of ${plural(tonight.length + campaign.missing.length, 'test')} ${EXPECTED}${notRun > 0 ? `, ${formatCount(notRun)} did not run` : ''}`,
+        ]),
+    ...campaign.known.flatMap((status) => {
+      const note = noteOf(status);
+      return note === undefined ? [] : [`  ${note.label}: ${note.text}`];
+    }),
+  ];
+  return `${lines.map(escapeControls).join('\n')}\n  report     ${displayPath(join(results, 'index.html'))}\n`;
+}
+
+/** The result of a night for `--json`, with the worst run of each test. */
+export function nightAsJson({ campaign, exitCode, night }: NightResult): object {
+  const runs = ranLast(campaign).map((test) => {
+    const { worst, outcome, searched } = test.nights.at(-1) as Night;
+    const { run, verdict, sentence, signatures, replays, seed } = worst;
+    return {
+      test: test.test,
+      seed,
+      run,
+      verdict,
+      outcome,
+      sentence,
+      signatures,
+      replays,
+      searched,
+      asExpected: isExpected(test),
+    };
+  });
+  return { sentence: headlineOf(campaign).text, exitCode, night, runs };
+}
+
+const isExpected = ({ change }: Test): boolean =>
+  !/^(new|returned|still|missed|undecided|could-not-run)$/.test(change?.kind ?? '');
+
+/** A run that has just ended: one line, and its sentence if the result was not expected. */
+export function runInTerminal({ verdict, known, bug, test, seed, sentence, replays }: TrendLine): string {
+  const isGood = bug === undefined ? verdict === 'pass' || known : verdict === 'violation';
+  const name = `${known ? 'known violation' : verdict}  ${shortName(test)} --seed ${seed}`;
+  const again =
+    replays === undefined ? '' : `  ${replays.violations} of ${replays.of} repetitions showed it.`;
+  return (
+    escapeControls(`${isGood ? '✓' : '✗'} ${name}`) +
+    (isGood ? '' : `\n    ${escapeControls(sentence)}${again}`)
+  );
+}
+
+/** How many seeds of a test were simulated, and what they covered. */
+function coverage({ test, nights }: Test): string[] {
+  const { searched } = nights.at(-1) as Night;
+  if (searched === undefined) return [];
+  const { elections, states, faults } = searched;
+  const kinds = Object.entries(faults).map(([name, count]) => `${formatCount(count)} ${name}`);
+  return [
+    `  ${shortName(test)}`,
+    `    ${describeSearch(searched)}`,
+    ...(states > 0
+      ? [`    ${plural(elections, 'election')}, ${plural(states, 'combination')} of the nodes’ roles`]
+      : []),
+    ...(kinds.length > 0 ? [`    faults: ${kinds.join(', ')}`] : []),
+  ];
+}
+
+/** How to repeat a new violation, its origin, and its signature for the configuration's `known`. */
+export function reproduction({ nights }: Test, results: string): string[] {
+  const { worst } = nights.at(-1) as Night;
+  const { replays, signatures = [], run, shrunk } = worst;
+  const regression = regressionOf(
+    nights.flatMap(({ runs }) => runs),
+    worst,
+  );
+  const shown = replays === undefined ? '' : `  (${replays.violations} of ${replays.of} times)`;
+  return [
+    `  reproduce  ${localCommand(reproduceOf(worst))}${shown}`,
+    `  shrink     ${command('shrink')} ${shellPath(join(results, run))}`,
+    ...(shrunk ? [`  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`] : []),
+    ...factsOf(worst, regression).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
+    ...signatures.map((signature) => `  signature  ${signature}`),
+  ];
+}

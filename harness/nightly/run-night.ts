@@ -1,0 +1,121 @@
+import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { escapeControls } from 'knossos-js/results';
+import { EnvironmentError, UsageError } from '../errors.ts';
+import { writeFailure } from '../support/inspect-error.ts';
+import { timeInName } from '../plan/run-id.ts';
+import { readTrend, type TrendLine } from '../report/trend/trend.ts';
+import { readConfig } from '../plan/load-config.ts';
+import { interrupts } from '../support/interrupt.ts';
+import { KeptRuns } from './keep/kept-runs.ts';
+import { NightRecord } from './campaign/night-record.ts';
+import { readTests } from './read-tests.ts';
+import { labrys } from './run-test.ts';
+import { Searchers } from './search.ts';
+import { assignShards, type Shard } from './schedule/shards.ts';
+import { withNotifications, type Notify } from './notify/notify.ts';
+import { NightRun } from './schedule/night-run.ts';
+import { endNight, type EndOptions, type NightOutput, type NightResult } from './end-night.ts';
+
+export interface NightOptions extends EndOptions {
+  /** The tests are repeated with new seeds for this long. Default: each runs once. */
+  readonly budgetMs?: number;
+  /** Try no more seeds after the first violation that is not known. */
+  readonly stopOnViolation?: boolean;
+  /** Such as `2s`. It is a text, because it becomes a word of each test's command line, which names the test. */
+  readonly deadline?: string;
+  /** Determines the seeds of all runs. Default: the date, so that a repetition on the same day runs the same tests. */
+  readonly seed?: number;
+  /** The time limit for shrinking each simulated violation, or 0. Default: a minute. */
+  readonly shrinkMs?: number;
+  readonly shard?: Shard;
+}
+
+/** The duration of a test of which no run was recorded. */
+const USUAL_SECONDS = 60;
+
+/**
+ * Run many tests, each in a process of its own, and compare the results with those of earlier nights. The reports are written
+ * after each test, and whatever happens to one test does not affect the others. Throws a {@link UsageError} if there is no valid test.
+ *
+ * @param tests the arguments of each `labrys test`. If there are none, those of the configuration.
+ */
+export async function runNight(
+  tests: readonly string[],
+  options: NightOptions,
+  output: NightOutput,
+): Promise<NightResult> {
+  if (options.shard !== undefined && (options.notify !== undefined || options.onChange !== undefined))
+    throw new UsageError('a shard cannot notify, because it has only a part of the results', {
+      hint: 'Give --notify and --on-change to `labrys merge`.',
+    });
+  return withNotifications(options, output.warn, (notify) =>
+    runTests(tests, options, output.progress, notify),
+  );
+}
+
+async function runTests(
+  named: readonly string[],
+  options: NightOptions,
+  print: (line: string) => void,
+  notify?: Notify,
+): Promise<NightResult> {
+  const config = await readConfig(options.config);
+  const lines = named.length > 0 ? named : (config.nightly ?? []);
+  if (lines.length === 0)
+    throw new UsageError('there are no tests to run', {
+      hint: "Pass them as arguments, `labrys nightly 'raft --nemesis kill' 'raft -w set'`, or list them under `nightly` in labrys.config.ts.",
+    });
+  const name = timeInName(new Date());
+  const date = Number(name.slice(0, 10).replaceAll('-', ''));
+  const { seed = date, budgetMs = 0, shrinkMs = 60_000, stopOnViolation = false, shard } = options;
+  const results = resolve(options.results ?? 'results');
+
+  const all = await readTests(lines, options);
+  const wrong = all.flatMap(({ test, problem }) => (problem === undefined ? [] : [`${test}: ${problem}`]));
+  if (wrong.length === all.length) throw new UsageError(wrong.join('\n'));
+  for (const line of wrong) print(`✗ ${escapeControls(line)}`);
+  makeFolder(results);
+  const seconds = durations(readTrend(results, (problem) => print(escapeControls(problem))));
+  const shards = assignShards(
+    all.map(({ test }) => test),
+    (test) => seconds.get(test) ?? USUAL_SECONDS,
+    shard?.of ?? 1,
+  );
+  const tests = all.map(({ test }) => ({ test, shard: shards.get(test) as number }));
+  const record = await NightRecord.begin(results, name, { tests, known: config.known ?? [], shard }, print);
+  const keep = options.keep && new KeptRuns(record, options.keep, (line) => print(escapeControls(line)));
+
+  using interrupted = interrupts(print);
+  await using searchers = new Searchers(interrupted.stop);
+  const night = new NightRun({
+    record,
+    seed,
+    seconds,
+    budgetMs,
+    stopOnViolation,
+    shrinkMs,
+    keep,
+    print,
+    interrupted,
+    searchers,
+  });
+  await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
+  const result = await endNight(record, await night.end(), notify);
+  return interrupted.stop.aborted && result.exitCode !== 1 ? { ...result, exitCode: 130 } : result;
+}
+
+function makeFolder(results: string): void {
+  try {
+    mkdirSync(results, { recursive: true });
+  } catch (cause) {
+    throw new EnvironmentError(`${results} cannot be written: ${writeFailure(cause)}`, {
+      cause,
+      hint: 'Choose another folder with --results DIR.',
+    });
+  }
+}
+
+/** How long the last run of each test took, in seconds. */
+const durations = (lines: readonly TrendLine[]): Map<string, number> =>
+  new Map(lines.flatMap(({ test, tookSeconds }) => (tookSeconds === undefined ? [] : [[test, tookSeconds]])));
