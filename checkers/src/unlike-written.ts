@@ -1,4 +1,4 @@
-import { isSteps } from './history/format/jepsen.ts';
+import { isSteps } from './history/format/jepsen-translator.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 import type { MalformedOperation } from './checker-description.ts';

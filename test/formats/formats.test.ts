@@ -13,7 +13,7 @@ import {
 } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import { afterAll, expect, test } from 'vitest';
-import { FORMAT_SEMANTICS } from '../../checkers/src/history/format/semantics.ts';
+import { FORMAT_NAMES } from '../../checkers/src/history/format/read-history.ts';
 import type { Transactions } from '../../checkers/src/transactions/columns.ts';
 import { linearize } from '../../checkers/src/linearizable/reference.ts';
 import { runs, unlimited } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
@@ -331,7 +331,7 @@ const WORDS = [
     ' ',
   ),
   ...checkers.keys(),
-  ...Object.keys(FORMAT_SEMANTICS),
+  ...FORMAT_NAMES,
   '',
   ' ',
   '\u001b[31m',

@@ -1,10 +1,11 @@
 import type { CheckContext, Checker, Verdict } from '../checker.ts';
 import { check, contextOf, remaining } from '../check.ts';
 import { escapeControls } from '../escape-controls.ts';
-import type { ReadHistory } from '../history/format/jsonl.ts';
+import type { ReadHistory } from '../history/format/file-format.ts';
 import { printJson } from '../exact-json.ts';
 import { MalformedHistory } from '../history/format/malformed.ts';
 import {
+  FORMATS,
   positionOfEvent,
   readHistory,
   type Format,
@@ -24,7 +25,7 @@ import { looksLikeTransactions, readTransactions } from '../transactions/read-tr
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
-import { definesInitialValue, findInitialValue } from './initial-value.ts';
+import { findInitialValue } from './initial-value.ts';
 import { findJepsenHistory } from './jepsen-store.ts';
 import type { Torn } from '../history/format/lines.ts';
 import { extraBudget } from '../tools/budget.ts';
@@ -105,7 +106,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   const { marks, format, torn, countedIn, clients } = recorded;
   const { began, context } = limits(options);
   if (torn) onWarning(tornAt(file, torn));
-  if (read.initial !== undefined && definesInitialValue(format))
+  if (read.initial !== undefined && !FORMATS[format].takesInitial)
     throw new UsageError(`--initial: in a file of the format ${format}, registers begin with null`);
   const registers = asRegisters(recorded.history);
   const describe = (name: string): CheckerDescription =>
@@ -148,7 +149,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     verdict.valid === false &&
     read.initial === undefined &&
     description.hasInitialValue &&
-    !definesInitialValue(format)
+    FORMATS[format].takesInitial
       ? await findInitialValue(contents, read, checker, history, extra)
       : undefined;
   const inferred = history.length > 0 ? inferredMap([verdict]) : undefined;

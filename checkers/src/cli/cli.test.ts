@@ -192,7 +192,7 @@ test('a set that was never read is undecided and gives exit code 2', async () =>
 test.each([
   [undefined, [], 'expected one file, found 0'],
   [undefined, ['nowhere.edn'], 'nowhere.edn: there is no such file'],
-  ['[1]', [], '…/history:1:2: expected a map with :process, :type and :f, found "1"'],
+  ['[1]', [], '…/history:1:1: expected a map with :process, :type and :f, found "[1]"'],
   [FRESH, ['--model', 'tree'], '--model tree: expected one of append-list, bank, cas-register,'],
   [FRESH, ['--timeout', '-1'], 'argument is ambiguous'],
   [FRESH, ['--timeout', '0'], '--timeout 0: expected a number above 0'],
@@ -217,7 +217,7 @@ test('a file that is longer than the longest string is rejected without being re
   truncateSync(file, 2 ** 31);
   expect(await run(undefined, file)).toMatchObject({
     code: 64,
-    err: expect.stringContaining('…/large:1:1: expected less than 512 MiB; only files with one event a line'),
+    err: expect.stringContaining('…/large:1:1: expected less than 512 MiB'),
   });
   rmSync(file);
 });

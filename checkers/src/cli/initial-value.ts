@@ -1,17 +1,10 @@
 import type { CheckContext, Checker } from '../checker.ts';
-import { readHistory, type Format, type ReadOptions } from '../history/format/read-history.ts';
+import { readHistory, type ReadOptions } from '../history/format/read-history.ts';
 import type { Source } from '../history/format/source.ts';
 import type { History } from '../history.ts';
 import { asRegisters } from '../key-value.ts';
 import { canonical } from '../history/values.ts';
 import { accessesOf } from '../unlike-written.ts';
-
-/** Formats in which the initial value of registers is always `null`. */
-const WITH_NULL: readonly Format[] = ['jsonl', 'neutral', 'porcupine-kv', 'porcupine-json'];
-
-export function definesInitialValue(format: Format): boolean {
-  return WITH_NULL.includes(format);
-}
 
 /**
  * Finds an initial value of registers that explains the whole violation. `undefined` if there is none.

@@ -1,8 +1,7 @@
 import util from 'node:util';
 import { parseJson } from '../exact-json.ts';
 import { readEdn } from '../history/format/edn.ts';
-import { FORMAT_SEMANTICS } from '../history/format/semantics.ts';
-import type { Format } from '../history/format/read-history.ts';
+import { FORMAT_NAMES } from '../history/format/read-history.ts';
 import { checkers } from '../named-checkers.ts';
 import { levelNamed, unknownLevel, type Level } from '../transactions/levels.ts';
 import type { CheckFileOptions } from './check-file.ts';
@@ -32,7 +31,7 @@ Checks a recorded history of concurrent operations against a consistency model.
   --model NAME       the model to check (default: suggested by the operation names)
                      ${[...checkers.keys()].toSorted().join(', ')}
   --format NAME      the format of the file (default: detected)
-                     ${Object.keys(FORMAT_SEMANTICS).join(', ')}
+                     ${FORMAT_NAMES.join(', ')}
   --failed-cas WHAT  meaning of a failed compare-and-set: refused or did-not-happen
   --nil-read WHAT    meaning of a read of nil: initial-value or nothing-known
   --initial VALUE    the initial value of registers (default: nil)
@@ -78,7 +77,7 @@ export function parseOptions(values: OptionValues, otherModels: readonly string[
     'initial-value': 'initial value',
     'nothing-known': 'nothing known',
   } as const);
-  const format = oneOf('--format', values.format, byName(Object.keys(FORMAT_SEMANTICS) as Format[]));
+  const format = oneOf('--format', values.format, byName(FORMAT_NAMES));
   return {
     model: oneOf('--model', values.model, byName([...checkers.keys(), ...otherModels].toSorted())),
     read: {

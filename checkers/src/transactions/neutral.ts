@@ -1,5 +1,5 @@
 import { isPosition } from '../history/format/neutral.ts';
-import type { Position } from '../history/format/edn.ts';
+import type { Position } from '../history/format/malformed.ts';
 import type { Source } from '../history/format/source.ts';
 import { decodeText } from '../history/format/decode-text.ts';
 import { printJson } from '../exact-json.ts';

@@ -1,18 +1,17 @@
 import { DIGITS_OF_A_NUMBER, longDecimal, printJson, wholeNumber } from '../../exact-json.ts';
 import { canonical } from '../values.ts';
-import { MalformedHistory } from './malformed.ts';
+import { VALUE_LENGTH_MAX, type Parser, type PlacedValue } from './each-value.ts';
+import type { Torn } from './lines.ts';
+import { MalformedHistory, type Position } from './malformed.ts';
 import { NESTING_LIMIT, MAX_NESTING } from './nesting.ts';
 
-export interface Position {
-  readonly line: number;
-  readonly column: number;
-}
-
-/** A top-level value of an EDN file, and its position. */
-export interface EdnForm extends Position {
-  readonly value: unknown;
-  /** The position of each element, if the value is a list or a vector. */
-  readonly elementPositions?: readonly Position[] | undefined;
+/** The complete values of a text in EDN: see {@link EdnParser}. */
+export function readEdn(
+  text: string,
+  file: string,
+): { readonly forms: readonly PlacedValue[]; readonly torn: Torn | undefined } {
+  const parser = new EdnParser(file);
+  return { forms: parser.push(text, true), torn: parser.torn() };
 }
 
 /**
@@ -20,153 +19,193 @@ export interface EdnForm extends Position {
  * and symbols become strings without their colon, and ratios strings such as `1/3`; lists and vectors become
  * arrays, and sets sorted ones, so that equal sets are equal; maps become objects with string keys. Whole
  * numbers beyond 2⁵³ become `bigint`s. Tags are dropped and the tagged values kept, so records are read as
- * maps. The
- * parser keeps open brackets on a stack instead of recursing, so deeply nested input costs only memory.
- *
- * A value that is incomplete at the end of the file is not among the forms. `torn` contains the complete
- * elements of an incomplete list, and `tear` is the position where the first incomplete value begins.
+ * maps. The parser keeps open brackets on a stack instead of recursing, so deeply nested input costs only memory.
  */
-export function readEdn(
-  text: string,
-  file: string,
-): {
-  readonly forms: readonly EdnForm[];
-  readonly torn?: EdnForm & { readonly tear: Position };
-  /** The number of values after the end that would be discarded. */
-  readonly discards?: number;
-} {
-  const forms: EdnForm[] = [];
-  const stack: Open[] = [];
-  let line = 1;
-  let lineStart = 0;
-  let position = 0;
-  let discards = 0;
-  const fail = (expected: string, from = position): never => {
-    const end = text.indexOf('\n', from);
-    throw new MalformedHistory(
-      { file, line, column: from - lineStart + 1 },
-      expected,
-      text.slice(from, end < 0 ? undefined : end),
-    );
-  };
-  const add = (value: unknown, where: Position, elements?: readonly Position[]): void => {
-    if (discards > 0) {
-      discards--;
-      return;
-    }
-    const bracket = stack.at(-1);
-    if (!bracket) forms.push({ value, line: where.line, column: where.column, elementPositions: elements });
-    else {
-      bracket.items.push(value);
-      if (stack.length === 1 && bracket.kind === 'list') (bracket.elementPositions ??= []).push(where);
-    }
-  };
-  /** The incomplete value at the end of the file. `last` is the position of an incomplete last token. */
-  const torn = (last?: Position): EdnForm & { readonly tear: Position } => {
-    const [first, second] = stack;
-    const tear = second?.position ?? last ?? first?.position ?? { line, column: 1 };
-    if (first?.kind !== 'list') return { value: undefined, ...(first?.position ?? tear), tear };
-    return { value: first.items, elementPositions: first.elementPositions, ...first.position, tear };
-  };
+export class EdnParser implements Parser {
+  readonly #file: string;
+  readonly #isRecord: (value: unknown) => boolean;
+  readonly #stack: Open[] = [];
+  #values: PlacedValue[] = [];
+  /** The text that is not read yet, because it begins with an incomplete token. */
+  #text = '';
+  /** The length of that token when it was last tried. It is tried again at twice the length, so that reading is linear. */
+  #tried = 0;
+  /** The length of all that was read before that text, and before the current value. */
+  #before = 0;
+  #beforeValue = 0;
+  #line = 1;
+  /** Where the line begins, counted from the beginning of that text. */
+  #lineStart = 0;
+  /** The number of following values that `#_` discards. */
+  #discards = 0;
 
-  while (position < text.length) {
-    const code = text.charCodeAt(position);
-    if (code === 10) {
-      line++;
-      lineStart = position + 1;
-    }
-    if (code <= 32 || code === 44) {
-      position++;
-      continue;
-    }
-    const where = { line, column: position - lineStart + 1 };
-    const character = text[position];
-    if (character === ';') {
-      const end = text.indexOf('\n', position);
-      position = end < 0 ? text.length : end;
-    } else if (character === '"') {
-      const end = endOfString(text, position);
-      if (end < 0) return { forms, torn: torn(where) };
-      const raw = text.slice(position, end);
-      for (let i = raw.indexOf('\n'); i >= 0; i = raw.indexOf('\n', i + 1)) {
-        line++;
-        lineStart = position + i + 1;
-      }
-      add(
-        unescape(raw, () => fail('a string with escapes that EDN knows')),
-        where,
-      );
-      position = end;
-    } else if (character === '^' || (character === '#' && text[position + 1] === '_')) {
-      // Discard the next value, which may be metadata. Inside an open bracket, it is dropped when that value is
-      // added.
-      discards++;
-      position += character === '^' ? 1 : 2;
-    } else if (stack.length === MAX_NESTING && '([{'.includes(character)) fail(NESTING_LIMIT);
-    else if (character === '#' && text[position + 1] === '{') {
-      stack.push({ kind: 'set', close: '}', items: [], position: where, outerDiscards: discards });
-      discards = 0;
-      position += 2;
-    } else if (character === '#' && `#'<"`.includes(text[position + 1] ?? ' ')) {
-      const end = endOfDispatch(text, position);
-      if (end < 0) return { forms, torn: torn(where) };
-      const token = text.slice(position, end);
-      add(SPECIAL_NUMBERS.has(token) ? SPECIAL_NUMBERS.get(token) : token, where);
-      position = end;
-    } else if (character === '#') {
-      // A tag is skipped. The tagged value follows.
-      position = endOfToken(text, position + 1);
-    } else if (character === '(' || character === '[' || character === '{') {
-      stack.push({
-        kind: character === '{' ? 'map' : 'list',
-        close: character === '(' ? ')' : character === '[' ? ']' : '}',
-        items: [],
-        position: where,
-        outerDiscards: discards,
-      });
-      discards = 0;
-      position++;
-    } else if (character === ')' || character === ']' || character === '}') {
-      const bracket = stack.pop();
-      if (!bracket) return fail('a value, because no bracket is open');
-      if (bracket.close !== character)
-        fail(`${bracket.close} to close the bracket on line ${bracket.position.line}`);
-      discards = bracket.outerDiscards;
-      if (bracket.kind === 'map' && bracket.items.length % 2 === 1)
-        fail('a value for the last key of the map');
-      add(
-        bracket.kind === 'map'
-          ? toObject(bracket.items)
-          : bracket.kind === 'set'
-            ? sorted(bracket.items)
-            : bracket.items,
-        bracket.position,
-        bracket.elementPositions,
-      );
-      position++;
-    } else {
-      const end = endOfToken(text, position);
-      if (end === position) fail('a value');
-      const token = text.slice(position, end);
-      if (end === text.length && stack.length > 0) return { forms, torn: torn(where) };
-      add(
-        atom(token, () => fail('a number, a keyword or a symbol')),
-        where,
-      );
-      position = end;
-    }
+  /** Of a list at the top level that begins with a value for which `isRecord` holds, the elements are returned one by one. */
+  constructor(file: string, isRecord: (value: unknown) => boolean = () => false) {
+    this.#file = file;
+    this.#isRecord = isRecord;
   }
-  return { forms, discards, ...(stack.length > 0 && { torn: torn() }) };
+
+  get isBetweenValues(): boolean {
+    return this.#stack.length === this.#outerLists && this.#discards === 0 && this.#text === '';
+  }
+
+  skipLine(): void {
+    this.#line++;
+  }
+
+  push(piece: string, isLast = false): readonly PlacedValue[] {
+    this.#values = [];
+    if (this.#before + this.#text.length - this.#beforeValue > VALUE_LENGTH_MAX)
+      throw new MalformedHistory(
+        { file: this.#file, ...this.#valuePosition },
+        'a value of less than 256 MiB',
+      );
+    const text = (this.#text += piece);
+    if (text.length < 2 * this.#tried && !isLast) return this.#values;
+    let position = 0;
+    for (;;) {
+      position = this.#afterSpaces(position);
+      if (this.#stack.length === this.#outerLists) this.#beforeValue = this.#before + position;
+      const end = position < text.length ? this.#token(position, isLast) : -1;
+      if (end < 0) break;
+      position = end;
+    }
+    this.#text = text.slice(position);
+    this.#tried = this.#text.length;
+    this.#before += position;
+    this.#lineStart -= position;
+    return this.#values;
+  }
+
+  torn(): Torn | undefined {
+    if (this.#stack.length === 0 && this.#text === '') return undefined;
+    return { line: this.#valuePosition.line, bytes: this.#before + this.#text.length - this.#beforeValue };
+  }
+
+  /** 1 inside a list whose elements are returned one by one, otherwise 0. */
+  get #outerLists(): number {
+    return this.#stack.length > 0 && this.#stack[0].hasRecords ? 1 : 0;
+  }
+
+  /** Where the value begins that is not complete yet. */
+  get #valuePosition(): Position {
+    return this.#stack.at(this.#outerLists)?.position ?? this.#positionAt(0);
+  }
+
+  #positionAt(at: number): Position {
+    return { line: this.#line, column: at - this.#lineStart + 1 };
+  }
+
+  #afterSpaces(from: number): number {
+    const text = this.#text;
+    let at = from;
+    for (; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code > 32 && code !== 44) break;
+      if (code === 10) this.#breakLine(at);
+    }
+    return at;
+  }
+
+  #breakLine(at: number): void {
+    this.#line++;
+    this.#lineStart = at + 1;
+  }
+
+  /** Reads the token at a position. Returns its end, or −1 if it is incomplete, or may be. */
+  #token(at: number, isLast: boolean): number {
+    const text = this.#text;
+    const character = text[at];
+    if ('([{'.includes(character)) return this.#open(at, character);
+    if (')]}'.includes(character)) return this.#close(at, character);
+    if (character === '#' && text[at + 1] === '{') return this.#open(at, '#{');
+    if (character === '^' || (character === '#' && text[at + 1] === '_')) {
+      // Discard the next value, which may be metadata.
+      this.#discards++;
+      return at + (character === '^' ? 1 : 2);
+    }
+    const isDispatch = character === '#' && `#'<"`.includes(text[at + 1] ?? ' ');
+    const end = isDispatch ? endOfDispatch(text, at) : endOf(text, at);
+    if (end < 0 || (end >= text.length && !isLast)) return -1;
+    // A comment and a tag are skipped. The tagged value follows.
+    if (character === ';' || (character === '#' && !isDispatch)) return end;
+    if (end === at) this.#fail('a value', at);
+    const token = text.slice(at, end);
+    const where = this.#positionAt(at);
+    if (isDispatch) this.#add(SPECIAL_NUMBERS.get(token) ?? token, where);
+    else if (character === '"')
+      this.#add(
+        unescape(token, () => this.#fail('a string with escapes that EDN knows', at)),
+        where,
+      );
+    else if (end >= text.length && this.#stack.length > 0) return -1;
+    else
+      this.#add(
+        atom(token, () => this.#fail('a number, a keyword or a symbol', at)),
+        where,
+      );
+    for (let i = token.indexOf('\n'); i >= 0; i = token.indexOf('\n', i + 1)) this.#breakLine(at + i);
+    return end;
+  }
+
+  #open(at: number, bracket: string): number {
+    if (this.#stack.length === MAX_NESTING) this.#fail(NESTING_LIMIT, at);
+    this.#stack.push({
+      kind: bracket === '{' ? 'map' : bracket === '#{' ? 'set' : 'list',
+      close: bracket === '(' ? ')' : bracket === '[' ? ']' : '}',
+      items: [],
+      hasRecords: false,
+      position: this.#positionAt(at),
+      outerDiscards: this.#discards,
+    });
+    this.#discards = 0;
+    return at + bracket.length;
+  }
+
+  #close(at: number, bracket: string): number {
+    const open = this.#stack.pop() ?? this.#fail('a value, because no bracket is open', at);
+    const { kind, close, items, position } = open;
+    if (close !== bracket) this.#fail(`${close} to close the bracket on line ${position.line}`, at);
+    if (kind === 'map' && items.length % 2 === 1) this.#fail('a value for the last key of the map', at);
+    this.#discards = open.outerDiscards;
+    if (!open.hasRecords)
+      this.#add(kind === 'map' ? toObject(items) : kind === 'set' ? sorted(items) : items, position);
+    return at + 1;
+  }
+
+  #add(value: unknown, { line, column }: Position): void {
+    if (this.#discards > 0) return void this.#discards--;
+    const open = this.#stack.at(-1);
+    if (open?.kind === 'list' && this.#stack.length === 1 && open.items.length + open.outerDiscards === 0)
+      open.hasRecords ||= this.#isRecord(value);
+    if (open && !open.hasRecords) open.items.push(value);
+    else this.#values.push({ value, line, column });
+  }
+
+  #fail(expected: string, at: number): never {
+    const end = this.#text.indexOf('\n', at);
+    const found = this.#text.slice(at, end < 0 ? undefined : end);
+    throw new MalformedHistory({ file: this.#file, ...this.#positionAt(at) }, expected, found);
+  }
 }
 
 interface Open {
   readonly kind: 'map' | 'list' | 'set';
   readonly close: string;
   readonly items: unknown[];
-  elementPositions?: Position[];
+  /** Whether its elements are returned one by one instead. */
+  hasRecords: boolean;
   readonly position: Position;
   /** The number of pending discards outside of this bracket. */
   readonly outerDiscards: number;
+}
+
+/** The end of a string, a comment, a tag or an atom. −1 if a string is incomplete. */
+function endOf(text: string, from: number): number {
+  if (text[from] === '"') return endOfString(text, from);
+  if (text[from] !== ';') return endOfToken(text, text[from] === '#' ? from + 1 : from);
+  const end = text.indexOf('\n', from);
+  return end < 0 ? text.length : end;
 }
 
 function toObject(items: readonly unknown[]): Readonly<Record<string, unknown>> {
@@ -247,7 +286,7 @@ function sorted(elements: readonly unknown[]): readonly unknown[] {
 function endOfToken(text: string, from: number): number {
   let position = from;
   // A character literal may be a bracket.
-  if (text[position] === '\\') position += 2;
+  if (text[position] === '\\') position = Math.min(position + 2, text.length);
   while (position < text.length && !/[\s,"()[\]{};]/.test(text[position])) position++;
   return position;
 }

@@ -2,29 +2,37 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { MalformedHistory } from './malformed.ts';
-import { FORMAT_SEMANTICS } from './semantics.ts';
+import type { Source } from './source.ts';
 import { readTransactions } from '../../transactions/read-transactions.ts';
-import { readHistory, type Format } from './read-history.ts';
+import { FORMAT_NAMES, readHistory, type Format } from './read-history.ts';
 
-const formats = Object.keys(FORMAT_SEMANTICS) as Format[];
+/** A file of 1 GiB: this beginning, and then spaces. */
+function endless(beginning: string): Source {
+  const piece = new Uint8Array(2 ** 18).fill(32);
+  return {
+    bytes: 2 ** 30,
+    *[Symbol.iterator]() {
+      yield new TextEncoder().encode(beginning);
+      for (let i = 0; i < 2 ** 12; i++) yield piece;
+    },
+  };
+}
 
-test('a file longer than the longest string is rejected with a clear error, unless it is read line by line', () => {
-  const large = new Uint8Array(2 ** 29).fill(32);
-  for (const format of [
-    undefined,
-    ...formats.filter((name) => !['jsonl', 'neutral', 'porcupine-json'].includes(name)),
-  ])
-    expect(read(large, format)).toMatch(
-      /^history:1:1: expected less than 512 MiB; only files with one event a line/,
-    );
-  expect(read(large, 'neutral')).toMatch('expected lines of less than 128 MiB');
-  expect(() => readTransactions(large)).toThrow('expected lines of less than 128 MiB');
-  large[0] = 0x7b;
-  expect(read(large, 'porcupine-json')).toMatch('expected a value of less than 256 MiB');
-}, 240_000);
+test.each([
+  ['neutral', '', 'expected lines of less than 128 MiB'],
+  ['jepsen-text', '', 'expected lines of less than 128 MiB'],
+  ['porcupine-json', '{', '1:1: expected a value of less than 256 MiB'],
+  ['edn', '[{:process 0 :type :invoke :f :read} {:f "', '1:38: expected a value of less than 256 MiB'],
+] as const)(
+  '%s: what never ends is rejected before it exceeds the longest string',
+  (format, text, message) => {
+    expect(read(endless(text), format)).toContain(message);
+  },
+  240_000,
+);
 
 /** Returns `read` or the message of a `MalformedHistory`. Any other error fails the test. */
-function read(source: string | Uint8Array, format?: Format): string {
+function read(source: Source, format?: Format): string {
   try {
     readHistory(source, format ? { format } : {});
     return 'read';
@@ -94,7 +102,7 @@ test('a file of random bytes or tokens is read, or rejected with a position', ()
   fc.assert(
     fc.property(
       fc.oneof(text, fc.uint8Array({ maxLength: 60 })),
-      fc.option(fc.constantFrom(...formats)),
+      fc.option(fc.constantFrom(...FORMAT_NAMES)),
       (source, format) => {
         expect(read(source, format ?? undefined)).toBeTypeOf('string');
       },

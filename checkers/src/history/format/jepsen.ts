@@ -1,230 +1,165 @@
-import type { Position } from './edn.ts';
 import { printJson } from '../../exact-json.ts';
-import type { HistoryEvent, Key, Mark } from '../../history.ts';
-import { canonical, keyOf } from '../values.ts';
-import { isNemesis, type Clients } from './clients.ts';
-import { RunClock } from './run-clock.ts';
+import type { ValueEncoder } from '../values.ts';
+import { decodeText } from './decode-text.ts';
+import { eachValue } from './each-value.ts';
+import { EdnParser } from './edn.ts';
+import type { FileFormat, FormatOptions, ReadHistory } from './file-format.ts';
+import { fromEvents, type RecordedEvent, type VisitEvent } from './from-events.ts';
+import { eachLoggedEvent } from './jepsen-log.ts';
+import { JepsenTranslator, KeyedValues } from './jepsen-translator.ts';
+import { JsonParser } from './json-parser.ts';
+import { LineScanner } from './line-scanner.ts';
+import type { Torn } from './lines.ts';
+import { MalformedHistory, type Position } from './malformed.ts';
 import type { Semantics } from './semantics.ts';
-import type { MalformedHistory } from './malformed.ts';
+import { blocksOf, type Source } from './source.ts';
 
-/** An event in Jepsen's notation, as a plain map. */
-export type JepsenMap = Readonly<Record<string, unknown>>;
+const AS_KNOSSOS: Semantics = { failedCas: 'did not happen', nilRead: 'nothing known' };
 
-export interface JepsenOptions extends Semantics {
-  /** Whether values are pairs of a key and a value, as written by `jepsen.independent`. */
-  readonly keyed: boolean;
-  /** The initial value of registers. Default: nil. */
-  readonly initial?: unknown;
-}
+/** The maps of Jepsen and Knossos, one after another or in a vector. Any file may be such. */
+export const edn: FileFormat = {
+  matches: () => true,
+  takesInitial: true,
+  read: (source, options) => readJepsen(source, 'edn', AS_KNOSSOS, options),
+};
 
-/**
- * Translates Jepsen's events. Client events become {@link HistoryEvent}s, nemesis events become
- * {@link Mark}s. A successful compare-and-set returns `true`. The value of a completed write is dropped,
- * because Jepsen repeats the input there.
- */
-export class JepsenTranslator {
-  readonly #options: JepsenOptions;
-  readonly #initial: string;
-  readonly #clients: Clients;
-  readonly #clock = new RunClock();
-  /** Whether the pending operation of a process is a transaction, regardless of its `:f`. */
-  readonly #inTransaction = new Map<unknown, boolean>();
+/** The same maps in a JSON array, or printed on several lines each. */
+export const jepsenJson: FileFormat = {
+  matches: (beginning) =>
+    /^\s*\[\s*(\{\s*"|\]?\s*$)/.test(beginning) ||
+    (/^\s*\{\s*"[^"]*"\s*:/.test(beginning) && /^\s*\{[^}]*\n/.test(beginning)),
+  takesInitial: true,
+  read: (source, options) => readJepsen(source, 'json', AS_KNOSSOS, options),
+};
 
-  constructor(options: JepsenOptions, clients: Clients) {
-    this.#options = options;
-    this.#clients = clients;
-    this.#initial = canonical(options.initial ?? null);
-  }
+/** Lines of Jepsen's `history.txt` or of its current logs, among any other lines. */
+export const jepsenText: FileFormat = {
+  matches(beginning, source) {
+    // A log may begin with any character that does not begin a map or a vector.
+    if (!/^\s*[^\s{[(;#]/.test(beginning)) return false;
+    for (const { bytes, length } of blocksOf(source))
+      if (/\t:(?:invoke|ok|fail|info)\t:/.test(decodeText(bytes.subarray(0, length)))) return true;
+    return false;
+  },
+  takesInitial: true,
+  read: (source, options) => readJepsen(source, 'log', AS_KNOSSOS, options),
+};
 
-  /** `index` is the position of the event in the history. */
-  translate(
-    map: JepsenMap,
-    index: number,
-    errorAt: (expected: string, field: string) => MalformedHistory,
-  ): HistoryEvent | Mark {
-    const { type, error } = map;
-    const isRenamed = this.#isTransactionByAnotherName(map);
-    const f = isRenamed ? 'txn' : map['f'];
-    const recorded = isRenamed ? (map['process'] ?? 0) : map['process'];
-    const time = this.#clock.read(map['time']);
-    if (typeof f !== 'string') throw errorAt('an operation to have an :f', 'f');
-    if (recorded === undefined) throw errorAt('an event to say its :process', 'process');
-    const process = this.#clients.numberOf(recorded, type);
-    if (process === undefined)
-      return { index, time, type: 'mark', name: f, what: describeMark(f, map['value']) };
-    const { key, value: plain } = this.#splitKey(map, errorAt);
-    let value = this.#replaceInitial(f, f === 'txn' ? shortNames(plain) : plain);
-    let outcome = type;
-    let reason: string | undefined;
-    if (type === 'invoke') {
-      // Writing nil deletes the value. Other operations are invoked with nil if they take no input.
-      if (f === 'write') value ??= null;
-      else if (value === null || (f === 'read' && typeof value !== 'object')) value = undefined;
-    } else if (type === 'ok') {
-      if (f === 'cas') value = value !== false;
-      else if (WITHOUT_OUTPUT.has(f)) value = undefined;
-      else if (f === 'read' && (plain ?? null) === null) {
-        if (this.#options.nilRead === 'initial value') value = null;
-        else [outcome, value, reason] = ['fail', undefined, 'nil: nothing is known of the value'];
-      }
-    } else if (type !== 'fail' && type !== 'info')
-      throw errorAt('a type of :invoke, :ok, :fail or :info', 'type');
-    else if (
-      type === 'fail' &&
-      f === 'cas' &&
-      (this.#options.failedCas === 'refused' || map['refused'] === true)
-    )
-      [outcome, value] = ['ok', false];
-    else {
-      value = undefined;
-      if (error !== undefined && error !== null)
-        reason = typeof error === 'string' ? error : printJson(error);
-    }
-    // Always the same fields, because V8 creates such objects ten times faster.
-    return { index, time, process, type: outcome, f, key, value, error: reason } as HistoryEvent;
-  }
+/** Lines of the old `jepsen.util` logger, among any other lines. They mean what they do in Porcupine's tests. */
+export const jepsenLog: FileFormat = {
+  matches: (beginning) => /jepsen\.util - /.test(beginning),
+  takesInitial: true,
+  read: (source, options) =>
+    readJepsen(source, 'old log', { failedCas: 'refused', nilRead: 'initial value' }, options),
+};
 
-  /**
-   * Elle's examples omit `:f` and `:process`. Other tests, such as Jepsen's long-fork, name a read-only
-   * transaction `:read` and a write-only one `:write`.
-   */
-  #isTransactionByAnotherName({ f, type, value, process }: JepsenMap): boolean {
-    const pending = this.#inTransaction;
-    const wasTransaction = pending.size > 0 && pending.get(process) === true;
-    const isTransaction = isSteps(value, f !== undefined) || (type !== 'invoke' && wasTransaction);
-    if (type === 'invoke' ? isTransaction : wasTransaction) pending.set(process, type === 'invoke');
-    return isTransaction && (f === undefined || f === 'read' || f === 'write');
-  }
+/** Maps with `get`, `put` and `append`, as in Porcupine's test data. */
+export const porcupineKv: FileFormat = {
+  matches: (beginning) => /:f :(get|put|append)\b/.test(beginning) && /:key /.test(beginning),
+  takesInitial: false,
+  read: (source, options) =>
+    readJepsen(source, 'edn', { failedCas: 'did not happen', nilRead: 'initial value' }, options),
+};
 
-  /** Replaces the initial value by `null` in every input and output, as the checkers expect it. */
-  #replaceInitial(f: string, value: unknown): unknown {
-    if (this.#initial === 'null') return value;
-    const replace = (content: unknown): unknown =>
-      canonical(content ?? null) === this.#initial ? null : content;
-    const replaceWritten = (content: unknown): unknown =>
-      (content === null || content === undefined) && this.#options.nilRead !== 'initial value'
-        ? DELETED
-        : replace(content);
-    if (f === 'read' || f === 'get') return replace(value);
-    if (f === 'write' || f === 'put' || f === 'set') return replaceWritten(value);
-    if (!Array.isArray(value)) return value;
-    if (f === 'cas') return value.map(replaceWritten);
-    if (f !== 'txn') return value;
-    return value.map((step: unknown) =>
-      Array.isArray(step) && (step[0] === 'r' || step[0] === 'w')
-        ? [step[0], step[1], replace(step[2])]
-        : step,
+type Notation = 'edn' | 'json' | 'log' | 'old log';
+
+/** The number of events by which it is guessed whether values have keys. */
+const SAMPLE = 1000;
+
+function readJepsen(
+  source: Source,
+  notation: Notation,
+  usual: Semantics,
+  options: FormatOptions,
+): ReadHistory {
+  const { file, initial, failedCas = usual.failedCas, nilRead = usual.nilRead } = options;
+  const values = new KeyedValues();
+  const each = (visit: VisitEvent, encoder?: ValueEncoder): Torn | undefined => {
+    const observe: VisitEvent = (event, progress) => (values.add(event), visit(event, progress));
+    return notation === 'edn' || notation === 'json'
+      ? eachMap(source, file, notation, observe, encoder)
+      : eachLoggedEvent(source, file, notation === 'old log', observe, encoder);
+  };
+  const read = (keyed: boolean): ReadHistory =>
+    fromEvents(
+      {
+        // The translator must see the steps of a transaction to replace an initial value in them.
+        each: (visit, encoder) => each(visit, keyed || (initial ?? null) !== null ? undefined : encoder),
+        translator: (clients) => new JepsenTranslator({ file, initial, failedCas, nilRead, keyed }, clients),
+        hasLines: notation !== 'json',
+      },
+      options,
     );
+  if (options.keyed !== undefined) return read(options.keyed);
+  let count = 0;
+  each(() => ++count < SAMPLE);
+  // Only the whole file shows whether its values have keys. If the guess was wrong, so is its result or error.
+  const guess = values.arePairs;
+  try {
+    const history = read(guess);
+    if (values.arePairs === guess) return history;
+  } catch (error) {
+    if (!(error instanceof MalformedHistory) || values.arePairs === guess) throw error;
   }
-
-  #splitKey(
-    map: JepsenMap,
-    errorAt: (expected: string, field: string) => MalformedHistory,
-  ): { key: Key | undefined; value: unknown } {
-    const { key, value } = map;
-    if (isKey(key)) return { key: keyOf(key), value };
-    // The key of a completion is that of its call.
-    if (!this.#options.keyed || (map['type'] !== 'invoke' && (value ?? null) === null))
-      return { key: undefined, value };
-    // Some tests write a compare-and-set as [key old new] instead of [key [old new]].
-    const isFlat = Array.isArray(value) && value.length === 3 && map['f'] === 'cas';
-    if (!Array.isArray(value) || (value.length !== 2 && !isFlat))
-      throw errorAt('a value of the form [key value]', 'value');
-    const first: unknown = value[0];
-    if (first === null || first === undefined) throw errorAt('a key', 'value');
-    return { key: keyOf(first), value: isFlat ? value.slice(1) : value[1] };
-  }
+  return read(!guess);
 }
 
-/**
- * Whether the values of a file's events are pairs of a key and a value, as by `jepsen.independent`: every operation without input
- * is invoked with a key and nil, and reads return a pair as well. Without such operations: each compare-and-set has the form
- * `[key [old new]]`, and each write the form `[key value]`, with a number or a name as the key.
- */
-export class KeyedValues {
-  #withoutInput = false;
-  #isInvoked = false;
-  #areKeyed = true;
-  #hasCas = false;
-  #areWritesKeyed = true;
+const FIELDS = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'error', 'refused'];
 
-  add({ type, f, process, value }: JepsenMap): void {
-    const pair = isPair(value) ? value : undefined;
-    if (f === 'write' || f === 'cas') {
-      this.#hasCas ||= f === 'cas';
-      this.#areWritesKeyed &&= pair !== undefined && isKey(pair[0]) && (f === 'write' || isPair(pair[1]));
-    } else if (WITHOUT_INPUT.has(f) && !isNemesis(process)) {
-      this.#withoutInput = true;
-      this.#isInvoked ||= type === 'invoke';
-      this.#areKeyed &&=
-        type === 'invoke' ? pair?.[1] === null : type !== 'ok' || f !== 'read' || pair !== undefined;
-    }
-  }
-
-  /** By the events so far. */
-  get arePairs(): boolean {
-    return this.#withoutInput ? this.#isInvoked && this.#areKeyed : this.#hasCas && this.#areWritesKeyed;
-  }
+function eachMap(
+  source: Source,
+  file: string,
+  notation: 'edn' | 'json',
+  visit: VisitEvent,
+  encoder?: ValueEncoder,
+): Torn | undefined {
+  const lines = new LineScanner(source, file, notation, FIELDS, encoder);
+  const parsed = (value: unknown, position: Position): boolean => {
+    // A history without events.
+    if (Array.isArray(value) && value.length === 0) return true;
+    if (!isEvent(value))
+      throw new MalformedHistory(
+        { file, ...position },
+        'a map with :process, :type and :f',
+        printJson(value),
+      );
+    const map: Fields = isRow(value)
+      ? { process: value[0], type: value[1], f: value[2], value: value[3] }
+      : value;
+    const values = FIELDS.map((field) => map[field]);
+    return visit(eventOf(values, position), lines);
+  };
+  const parser = notation === 'json' ? new JsonParser(file) : new EdnParser(file, isEvent);
+  return eachValue(lines, parser, parsed, () => visit(eventOf(lines.values, lines), lines));
 }
 
-const isPair = (value: unknown): value is readonly [unknown, unknown] =>
-  Array.isArray(value) && value.length === 2;
-
-const WITHOUT_INPUT = new Set<unknown>([
-  'read',
-  'get',
-  'dequeue',
-  'drain',
-  'pop',
-  'take',
-  'acquire',
-  'release',
-]);
-
-/** What a register with another initial value than nil holds after a write of nil. */
-const DELETED = 'nil (deleted)';
-
-/** Whether a value is a number or a name, which most keys are. */
-export function isKey(value: unknown): value is string | number | bigint {
-  return typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint';
+/** The event with these values of {@link FIELDS}. */
+function eventOf(values: readonly unknown[], { line, column }: Position): RecordedEvent {
+  return {
+    line,
+    column,
+    index: values[0],
+    time: values[1],
+    process: values[2],
+    type: values[3],
+    f: values[4],
+    key: values[5],
+    value: values[6],
+    error: values[7],
+    refused: values[8],
+  };
 }
 
-/**
- * Whether a value is a list of transaction steps: `[[:r 1 nil] [:append 2 3]]`. With `strictly`, each step
- * must have three parts and a known name.
- */
-export function isSteps(value: unknown, strictly = false): boolean {
-  if (!Array.isArray(value) || !value.every((step: unknown) => Array.isArray(step))) return false;
+type Fields = Readonly<Record<string, unknown>>;
+type Row = readonly [process: unknown, type: string, f: string, value?: unknown];
+
+function isEvent(value: unknown): value is Fields | Row {
+  return Array.isArray(value) ? isRow(value) : typeof value === 'object' && value !== null;
+}
+
+/** Whether a value is an event in Knossos' old notation: `[3 :invoke :write 4]`. */
+function isRow(value: unknown): value is Row {
   return (
-    !strictly ||
-    (value.length > 0 && value.every((step: unknown[]) => step.length === 3 && STEPS.has(step[0])))
+    Array.isArray(value) && /^(invoke|ok|fail|info)$/.test(String(value[1])) && typeof value[2] === 'string'
   );
-}
-
-const STEPS = new Set<unknown>(['r', 'w', 'append', 'read', 'write']);
-
-/** Operations whose `:ok` event repeats the input. */
-const WITHOUT_OUTPUT = new Set(['write', 'add', 'put', 'append']);
-
-/** Abbreviates the step names `:read` and `:write` to the more common `:r` and `:w`. */
-function shortNames(value: unknown): unknown {
-  const isLong = (step: unknown): step is unknown[] =>
-    Array.isArray(step) && (step[0] === 'read' || step[0] === 'write');
-  if (!Array.isArray(value) || !value.some(isLong)) return value;
-  return value.map((step: unknown) => (isLong(step) ? step.with(0, step[0] === 'read' ? 'r' : 'w') : step));
-}
-
-export function describeMark(f: string, value: unknown): string {
-  return value === null || value === undefined ? f : `${f} ${printJson(value)}`;
-}
-
-/** An event in Jepsen's notation, with its position in the file. */
-export interface PlacedEvent {
-  readonly map: JepsenMap;
-  /** Computes the position. Called only for error messages. */
-  readonly position: () => Position;
-  /** The line, in formats with one event a line. */
-  readonly line?: number;
-  /** When a logger wrote it, in ms. */
-  readonly logged?: number;
 }

@@ -21,11 +21,13 @@ import { blocksOf, lengthOf, type Source } from './source.ts';
 export class LineScanner {
   /** The number of the current line, from 1. */
   line = 0;
+  /** After a successful scan, where the record begins. */
+  column = 1;
   /** After a successful scan, the value of each field that was asked for; `undefined` if the line lacks it. */
   readonly values: unknown[];
+  readonly source: Source;
 
   readonly #file: string;
-  readonly #source: Source;
   readonly #fields: readonly string[];
   readonly #isJson: boolean;
   readonly #words: Words;
@@ -57,7 +59,7 @@ export class LineScanner {
     this.#f = fields.indexOf('f');
     this.#stepsField = encoder ? fields.indexOf('value') : -1;
     this.#file = file;
-    this.#source = source;
+    this.source = source;
     this.#fields = fields;
     this.#isJson = notation === 'json';
     this.#words = new Words(fields);
@@ -73,7 +75,7 @@ export class LineScanner {
     visit: () => boolean | void,
     isTear = (error: MalformedHistory): boolean => this.line > 1 && error.expected === 'JSON',
   ): Torn | undefined {
-    for (const block of blocksOf(this.#source)) {
+    for (const block of blocksOf(this.source)) {
       this.#bytesBefore += this.#length;
       this.#decoded.to = 0;
       ({ bytes: this.#bytes, view: this.#view, length: this.#length } = block);
@@ -97,9 +99,10 @@ export class LineScanner {
     return true;
   }
 
-  /** The current line, without its line break. */
-  text(): string {
-    return decodeText(this.#bytes.subarray(this.#start, this.#endOfLine()), this.#file, this.line);
+  /** The current line. Its line break is left out, unless it is asked for. */
+  text(withBreak = false): string {
+    const end = Math.min(this.#endOfLine() + Number(withBreak), this.#length);
+    return decodeText(this.#bytes.subarray(this.#start, end), this.#file, this.line);
   }
 
   /**
@@ -123,7 +126,7 @@ export class LineScanner {
 
   /** How many times the file is longer than its lines so far. */
   get scale(): number {
-    return lengthOf(this.#source) / (this.#bytesBefore + this.#endOfLine() + 1);
+    return lengthOf(this.source) / (this.#bytesBefore + this.#endOfLine() + 1);
   }
 
   #endOfLine(): number {
@@ -149,6 +152,7 @@ export class LineScanner {
     // Jepsen may print the name of its record: `#jepsen.history.Op{…}`.
     if (!isJson && bytes[at] === HASH && isLowerCase(bytes[at + 1])) while (IN_KEYWORD[bytes[++at]] === 1);
     if (bytes[at] !== OPEN_MAP) return false;
+    this.column = at - this.#start + 1;
     for (at = afterSpaces(bytes, at + 1); ;) {
       if (bytes[at] !== (isJson ? QUOTE : COLON)) return false;
       const word = words.find(bytes, view, at);
@@ -180,6 +184,7 @@ export class LineScanner {
       if (bytes[at] === NEWLINE || at >= this.#length) return undefined;
       if (bytes[at] === SPACE || bytes[at] === TAB) first = at + 1;
     }
+    this.column = first - this.#start + 1;
     return this.#columns(first, fields) ? this.#textBefore(first) : undefined;
   }
 

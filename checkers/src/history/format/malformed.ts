@@ -1,3 +1,9 @@
+/** A place in a file. Both count from 1. */
+export interface Position {
+  readonly line: number;
+  readonly column: number;
+}
+
 /**
  * A file does not match its format. The message contains the position, the expected content and the actual
  * one: `history.jsonl:17:42: expected a number after "time", found "soon"`.
@@ -10,7 +16,7 @@ export class MalformedHistory extends Error {
   readonly column: number;
   readonly expected: string;
 
-  constructor(where: { file: string; line: number; column: number }, expected: string, found?: string) {
+  constructor(where: Position & { readonly file: string }, expected: string, found?: string) {
     const tail = found === undefined ? '' : `, found ${excerpt(found)}`;
     super(`${where.file}:${where.line}:${where.column}: expected ${expected}${tail}`);
     this.file = where.file;

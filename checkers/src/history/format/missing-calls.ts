@@ -1,5 +1,6 @@
 import { isNemesis } from './clients.ts';
-import { type PlacedEvent, isSteps, type JepsenMap } from './jepsen.ts';
+import type { RecordedEvent } from './from-events.ts';
+import { isSteps } from './jepsen-translator.ts';
 
 /** The call time of an operation whose call was not recorded. */
 export const UNKNOWN_CALL_TIME: number = -Infinity;
@@ -18,14 +19,15 @@ export const UNKNOWN_CALL_TIME: number = -Infinity;
  * from it. A history with any recorded call, or with other operations than transactions, is returned
  * unchanged.
  */
-export function addMissingCalls(events: readonly PlacedEvent[]): readonly PlacedEvent[] {
-  const clientEvents = events.filter(({ map }) => isClientEvent(map));
-  if (!clientEvents.every(({ map: { type, value } }) => type !== 'invoke' && isSteps(value))) return events;
-  const nextOfProcess = new Map<PlacedEvent, PlacedEvent>();
-  const latestByProcess = new Map<unknown, PlacedEvent>();
-  const firstEvents: PlacedEvent[] = [];
+export function addMissingCalls(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
+  const clientEvents = events.filter(isClientEvent);
+  if (clientEvents.length === 0) return events;
+  if (!clientEvents.every(({ type, value }) => type !== 'invoke' && isSteps(value))) return events;
+  const nextOfProcess = new Map<RecordedEvent, RecordedEvent>();
+  const latestByProcess = new Map<unknown, RecordedEvent>();
+  const firstEvents: RecordedEvent[] = [];
   for (const event of clientEvents) {
-    const { process = 0 } = event.map;
+    const { process = 0 } = event;
     const before = latestByProcess.get(process);
     if (before) nextOfProcess.set(before, event);
     else firstEvents.push(event);
@@ -40,16 +42,17 @@ export function addMissingCalls(events: readonly PlacedEvent[]): readonly Placed
   ];
 }
 
-function isClientEvent({ process, type, value }: JepsenMap): boolean {
+function isClientEvent({ process, type, value }: RecordedEvent): boolean {
+  if (type === 'mark') return false;
   return typeof process === 'number' || (!isNemesis(process) && (type !== 'info' || isSteps(value)));
 }
 
 /** The call of a transaction: its steps, without the results of reads. */
-function callOf({ map, position: place }: PlacedEvent): PlacedEvent {
-  const steps = (map['value'] as readonly (readonly unknown[])[]).map(([f, key, value]) => [
+function callOf(event: RecordedEvent): RecordedEvent {
+  const steps = (event.value as readonly (readonly unknown[])[]).map(([f, key, value]) => [
     f,
     key,
     f === 'r' || f === 'read' ? null : value,
   ]);
-  return { map: { ...map, type: 'invoke', time: UNKNOWN_CALL_TIME, value: steps }, position: place };
+  return { ...event, type: 'invoke', time: UNKNOWN_CALL_TIME, value: steps };
 }

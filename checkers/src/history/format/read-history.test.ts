@@ -272,7 +272,7 @@ test.each([
     'h:2:1: expected a type of :invoke, :ok, :fail or :info, found "\\"gone\\""',
   ],
   ['{:process 0 :type :ok :f :read}', 'edn', 'h:1:1: expected an event that can come next'],
-  ['[1 2]', 'edn', 'h:1:2: expected a map with :process, :type and :f, found "1"'],
+  ['[1 2]', 'edn', 'h:1:1: expected a map with :process, :type and :f, found "[1,2]"'],
   [
     '[{:process 0 :type :invoke :f :read}\n {:process 0 :type :gone :f :read}]',
     'edn',

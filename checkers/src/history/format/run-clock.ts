@@ -15,3 +15,9 @@ export class RunClock {
     return typeof time === 'number' ? time : Number.NaN;
   }
 }
+
+/** Whether {@link RunClock} reads a value as a finite time. */
+export function isTime(value: unknown): boolean {
+  if (typeof value === 'string') return longDecimal(value) !== undefined && Number.isFinite(Number(value));
+  return typeof value === 'bigint' || Number.isFinite(value);
+}

@@ -16,27 +16,3 @@ export interface Semantics {
   readonly failedCas: 'refused' | 'did not happen';
   readonly nilRead: 'initial value' | 'nothing known';
 }
-
-export const FORMAT_SEMANTICS: {
-  readonly [
-    format in
-      | 'edn'
-      | 'jepsen-json'
-      | 'jepsen-text'
-      | 'jepsen-log'
-      | 'porcupine-kv'
-      | 'porcupine-json'
-      | 'neutral'
-      | 'jsonl'
-  ]: Semantics;
-} = {
-  /** A refused compare-and-set is recorded as `ok` with `false`, so a failed one did not take effect. */
-  jsonl: { failedCas: 'did not happen', nilRead: 'initial value' },
-  edn: { failedCas: 'did not happen', nilRead: 'nothing known' },
-  'jepsen-json': { failedCas: 'did not happen', nilRead: 'nothing known' },
-  'jepsen-text': { failedCas: 'did not happen', nilRead: 'nothing known' },
-  'jepsen-log': { failedCas: 'refused', nilRead: 'initial value' },
-  'porcupine-kv': { failedCas: 'did not happen', nilRead: 'initial value' },
-  'porcupine-json': { failedCas: 'did not happen', nilRead: 'initial value' },
-  neutral: { failedCas: 'did not happen', nilRead: 'initial value' },
-};

@@ -13,7 +13,7 @@ export interface Pieces extends Iterable<Uint8Array> {
 export type Source = string | Uint8Array | Pieces;
 
 /** The maximum length of a string in V8, in UTF-16 units. V8's own error message does not name the file. */
-export const TEXT_BYTES_MAX: number = 2 ** 29 - 24;
+const TEXT_BYTES_MAX = 2 ** 29 - 24;
 
 function isPieces(source: Source): source is Pieces {
   return typeof source !== 'string' && !(source instanceof Uint8Array);
@@ -49,7 +49,7 @@ export function wholeOf(source: Source, file = 'history', line = 1): string | Ui
   if (lengthOf(source) > TEXT_BYTES_MAX)
     throw new MalformedHistory(
       { file, line, column: 1 },
-      'less than 512 MiB; only files with one event a line, in order, may be longer. Split the file by key, or at a time when no operation is pending',
+      'less than 512 MiB; only files of text in UTF-8, not compressed, may be longer. Convert or split the file',
     );
   if (!isPieces(source)) return source;
   const whole = new Uint8Array(source.bytes);

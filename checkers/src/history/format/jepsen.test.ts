@@ -1,9 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
-import type { ReadHistory } from './jsonl.ts';
+import type { ReadHistory } from './file-format.ts';
 import { MalformedHistory } from './malformed.ts';
 import { readHistory } from './read-history.ts';
+import type { Source } from './source.ts';
 import { inPieces } from './testing/in-pieces.ts';
 
 const mostly = <T>(common: fc.Arbitrary<T>, rare: fc.Arbitrary<T>): fc.Arbitrary<T> =>
@@ -122,8 +123,8 @@ function contentsOf(read: () => ReadHistory): unknown {
 test.each([
   ['transactions', histories],
   ['registers', registerHistories],
-])('a file of %s is read in pieces as if it was parsed as a whole', (_, texts) => {
-  let inLines = 0;
+])('a file of %s is the same whether it is scanned or parsed, in pieces of any length', (_, texts) => {
+  let accepted = 0;
   const initials = mostly<unknown>(fc.constant(undefined), fc.constant(1));
   fc.assert(
     fc.property(
@@ -133,24 +134,36 @@ test.each([
       initials,
       (text, missing, length, initial) => {
         const part = missing > 300 ? text.slice(0, missing - 300) : text;
-        const options = { format: 'edn', initial } as const;
-        // A file whose first line is that long is always parsed as a whole.
-        const whole = contentsOf(() => readHistory(' '.repeat(2 ** 16) + part, options));
+        const read = (source: Source): unknown =>
+          contentsOf(() => readHistory(source, { format: 'edn', initial }));
+        // No line is scanned if the first one is that long.
+        const spaces = ' '.repeat(2 ** 16);
+        const whole = read(spaces + part);
         const pieces = inPieces(part, length);
-        let passes = 0;
-        const counted = {
-          bytes: pieces.bytes,
-          [Symbol.iterator]: () => (passes++, pieces[Symbol.iterator]()),
+        expect(read(pieces)).toEqual(whole);
+        const afterSpaces = {
+          bytes: spaces.length + pieces.bytes,
+          *[Symbol.iterator]() {
+            yield new TextEncoder().encode(spaces);
+            yield* pieces;
+          },
         };
-        const read = contentsOf(() => readHistory(counted, options));
-        expect(read).toEqual(whole);
-        // For the length of its first line, for the sample, and for the events.
-        if (passes === 3 && 'operations' in (read as object)) inLines++;
+        expect(read(afterSpaces)).toEqual(whole);
+        if ('operations' in (whole as object)) accepted++;
       },
     ),
     { numRuns: runs(600) },
   );
-  expect(inLines).toBeGreaterThan(runs(600) / 10);
+  expect(accepted).toBeGreaterThan(runs(600) / 10);
+});
+
+test('keys in values are detected from the whole file, however it begins', () => {
+  const operation = (f: string, input: string, output: string): string =>
+    `{:process 0 :type :invoke :f :${f} :value ${input}}\n{:process 0 :type :ok :f :${f} :value ${output}}\n`;
+  const writes = operation('write', '[7 1]', '[7 1]').repeat(600);
+  expect(readHistory(writes + operation('read', '[7 nil]', '[7 1]')).history.keys).toEqual([7]);
+  const reads = operation('read', '[7 nil]', '[7 1]').repeat(600);
+  expect(readHistory(reads + operation('read', 'nil', '1')).history.keys).toEqual([]);
 });
 
 test('the lines of history.txt and of logs are scanned as they are parsed', () => {
@@ -175,13 +188,13 @@ test('the lines of history.txt and of logs are scanned as they are parsed', () =
       fc.array(call, { maxLength: 5 }),
       fc.constantFrom('jepsen-text', 'jepsen-log'),
       (calls, format) => {
-        const lines = calls.flatMap(({ prefix, process, f, type, value, end }) =>
-          [':invoke', type].map((shown) => `${prefix}${process}\t${shown}\t${f}\t${value}${end}\n`),
-        );
-        // A file whose first line is that long is always parsed as a whole.
-        const [scanned, parsed] = ['', ' '.repeat(2 ** 16)].map((first) =>
-          contentsOf(() => readHistory(`${first}\n${lines.join('')}`, { format })),
-        );
+        // The scanner gives up at a space after the value.
+        const [scanned, parsed] = ['', ' '].map((space) => {
+          const lines = calls.flatMap(({ prefix, process, f, type, value, end }) =>
+            [':invoke', type].map((shown) => `${prefix}${process}\t${shown}\t${f}\t${value}${space}${end}\n`),
+          );
+          return contentsOf(() => readHistory(lines.join(''), { format }));
+        });
         expect(scanned).toEqual(parsed);
       },
     ),

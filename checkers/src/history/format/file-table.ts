@@ -1,0 +1,16 @@
+import type { Mark } from '../../history.ts';
+import { TableBuilder } from '../builder.ts';
+import { Clients } from './clients.ts';
+import type { ReadHistory } from './file-format.ts';
+import type { Torn } from './lines.ts';
+
+/** What is collected while a file is read. */
+export class FileTable {
+  readonly builder: TableBuilder = new TableBuilder();
+  readonly clients: Clients = new Clients();
+  readonly marks: Mark[] = [];
+
+  finish(torn: Torn | undefined, countedIn?: ReadHistory['countedIn']): ReadHistory {
+    return { ...this.clients.finish(this.builder.finish()), marks: this.marks, countedIn, torn };
+  }
+}

@@ -1,0 +1,180 @@
+import type { HistoryEvent, Mark } from '../../history.ts';
+import { add } from '../tabulate.ts';
+import type { ValueEncoder } from '../values.ts';
+import { isNemesis, type Clients } from './clients.ts';
+import { inOrder, isIndex, LineOrder } from './event-order.ts';
+import type { FormatOptions, ReadHistory } from './file-format.ts';
+import { FileTable } from './file-table.ts';
+import type { Torn } from './lines.ts';
+import { MalformedHistory, type Position } from './malformed.ts';
+import { addMissingCalls } from './missing-calls.ts';
+import { RunClock } from './run-clock.ts';
+
+/** An event as its file has it, with its position there. Any field may be missing or wrong. */
+export interface RecordedEvent extends Position {
+  readonly index?: unknown;
+  readonly time?: unknown;
+  readonly process: unknown;
+  readonly type: unknown;
+  readonly f: unknown;
+  readonly key?: unknown;
+  readonly value: unknown;
+  readonly node?: unknown;
+  readonly error?: unknown;
+  /** Whether a failed compare-and-set found another value. */
+  readonly refused?: unknown;
+  /** When a logger wrote it, in ms. */
+  readonly logged?: number;
+}
+
+/** Receives an event, and the number of times that the file is longer than its lines so far. Returns whether to go on. */
+export type VisitEvent = (event: RecordedEvent, progress: { readonly scale: number }) => boolean;
+
+/** A file that records calls and returns as events of their own. */
+export interface EventFile {
+  /** Visits the events in the order of the file. With an `encoder`, it may encode the steps of transactions. */
+  readonly each: (visit: VisitEvent, encoder?: ValueEncoder) => Torn | undefined;
+  /** Creates what gives events their meaning. It receives them in the order in which they happened. */
+  readonly translator: (clients: Clients) => Translator;
+  /** Whether events without an index are known by their lines. Otherwise they are counted from 0. */
+  readonly hasLines: boolean;
+}
+
+export interface Translator {
+  /** `index` is the position of the event in the history. Throws a {@link MalformedHistory} if it has no meaning. */
+  translate(event: RecordedEvent, index: number, time: number): HistoryEvent | Mark;
+}
+
+/**
+ * The history of a file of events. If they are in order, they go straight into the table, so the file may be longer than
+ * memory. Otherwise they are read again, kept and sorted: see {@link inOrder} and {@link addMissingCalls}. Linear if they are in
+ * order.
+ */
+export function fromEvents(events: EventFile, options: FormatOptions): ReadHistory {
+  return inOrderOfFile(events, options) ?? sorted(events, options);
+}
+
+/** `undefined` if the order of the file is wrong, or if it has no calls. */
+function inOrderOfFile(events: EventFile, options: FormatOptions): ReadHistory | undefined {
+  const table = new EventTable(events, options);
+  const { builder } = table;
+  const order = new FileOrder(events.hasLines);
+  let [isInOrder, hasCall] = [true, false];
+  /** The first error. It stands only if the order of the whole file is right. */
+  let problem: MalformedHistory | undefined;
+  const torn = events.each((event, progress) => {
+    const time = table.clock.read(event.time);
+    const index = order.place(event, time);
+    if (index === undefined) return (isInOrder = false);
+    hasCall ||= event.type === 'invoke';
+    if (problem) return true;
+    try {
+      table.add(event, index, time);
+    } catch (error) {
+      if (!(error instanceof MalformedHistory)) throw error;
+      problem = error;
+    }
+    if (builder.hasSample) builder.expectMore(progress.scale);
+    return true;
+  }, builder.encoder);
+  if (!isInOrder || order.isDoubtful || (problem && !hasCall)) return undefined;
+  if (problem) throw problem;
+  return table.finish(torn, order.countedIn);
+}
+
+/** An event that is kept takes about 300 bytes. */
+const SORTED_MAX = 10_000_000;
+
+function sorted(events: EventFile, options: FormatOptions): ReadHistory {
+  const malformed = ({ line, column }: Position, expected: string, found?: string): MalformedHistory =>
+    new MalformedHistory({ file: options.file, line, column }, expected, found);
+  const recorded: RecordedEvent[] = [];
+  const torn = events.each((event) => {
+    if (recorded.push(event) <= SORTED_MAX) return true;
+    throw malformed(event, 'events in order, one a line, in a file of more than 10 million; sort its lines');
+  });
+  const clock = new RunClock();
+  const { events: ordered, by } = inOrder(
+    recorded,
+    ({ index, time, logged, process, type }) => ({
+      index,
+      time: logged ?? clock.read(time),
+      process,
+      isCall: type === 'invoke',
+    }),
+    malformed,
+  );
+  const all = addMissingCalls(ordered);
+  const byIndex = all === ordered && by === 'index';
+  const byLine =
+    all === ordered &&
+    by === 'line' &&
+    events.hasLines &&
+    all.every(({ line }, i) => i === 0 || line > all[i - 1].line);
+  const table = new EventTable(events, options);
+  for (const [i, event] of all.entries())
+    table.add(
+      event,
+      byIndex ? (event.index as number) : byLine ? event.line : i,
+      table.clock.read(event.time),
+    );
+  return table.finish(torn, byLine ? 'lines' : 'events');
+}
+
+class EventTable extends FileTable {
+  readonly clock = new RunClock();
+  readonly #translator: Translator;
+  readonly #options: FormatOptions;
+
+  constructor(events: EventFile, options: FormatOptions) {
+    super();
+    this.#translator = events.translator(this.clients);
+    this.#options = options;
+  }
+
+  /** Throws a {@link MalformedHistory} if the event cannot come next. */
+  add(recorded: RecordedEvent, index: number, time: number): void {
+    const event = this.#translator.translate(recorded, index, time);
+    if (event.type === 'mark') return void this.marks.push(event);
+    this.#options.onEvent?.(index, recorded);
+    const problem = add(this.builder, event);
+    if (problem !== undefined)
+      throw new MalformedHistory(
+        { file: this.#options.file, line: recorded.line, column: recorded.column },
+        `an event that can come next (${this.clients.withNames(problem)})`,
+      );
+  }
+}
+
+/** Gives events their positions in the history, as long as {@link inOrder} would leave them in the order of the file. */
+class FileOrder extends LineOrder {
+  readonly #hasLines: boolean;
+  /** Whether events have an index of their own, as the first one has. */
+  #isNumbered: boolean | undefined;
+  #last = -1;
+
+  constructor(hasLines: boolean) {
+    super();
+    this.#hasLines = hasLines;
+  }
+
+  get countedIn(): 'events' | 'lines' {
+    return this.#isNumbered === false && this.#hasLines ? 'lines' : 'events';
+  }
+
+  /** The position of the next event of the file, or `undefined` if it belongs elsewhere. */
+  place({ index: own, line, logged, process, type }: RecordedEvent, time: number): number | undefined {
+    this.#isNumbered ??= isIndex(own);
+    const index = this.#isNumbered ? own : this.#hasLines ? line : this.#last + 1;
+    const isLater = isIndex(index) && index > this.#last;
+    // No verdict depends on the place of what is not an operation.
+    if (type === 'mark' || isNemesis(process)) {
+      if (isLater && !this.#isNumbered) this.#last = index;
+      return isIndex(index) ? index : Math.max(0, this.#last);
+    }
+    if (!isLater) return undefined;
+    this.#last = index;
+    const isCall = type === 'invoke';
+    return this.#isNumbered || this.add({ index, time: logged ?? time, process, isCall }) ? index : undefined;
+  }
+}

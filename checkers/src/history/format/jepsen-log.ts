@@ -1,0 +1,93 @@
+import type { ValueEncoder } from '../values.ts';
+import { readEdn } from './edn.ts';
+import type { RecordedEvent, VisitEvent } from './from-events.ts';
+import { LineScanner } from './line-scanner.ts';
+import { MalformedHistory } from './malformed.ts';
+import type { Source } from './source.ts';
+
+const FIELDS = ['process', 'type', 'f', 'value'];
+const COLUMNS = [...FIELDS.keys()];
+
+/**
+ * Visits the events of a log, such as `3 :invoke :write 4`, each after any prefix that a logger wrote. All other lines are
+ * ignored. `isOld` for the logger `jepsen.util`, which wrote the reason of a failure in place of the value.
+ */
+export function eachLoggedEvent(
+  source: Source,
+  file: string,
+  isOld: boolean,
+  visit: VisitEvent,
+  encoder?: ValueEncoder,
+): undefined {
+  const lines = new LineScanner(source, file, 'edn', FIELDS, encoder);
+  lines.eachLine(
+    () => {
+      const event = scanned(lines, isOld) ?? parsed(lines, isOld);
+      return event === undefined || visit(event, lines);
+    },
+    () => false,
+  );
+}
+
+/** The event of the current line, if the scanner can read it as {@link parsed} would. */
+function scanned(lines: LineScanner, isOld: boolean): RecordedEvent | undefined {
+  const prefix = lines.scanColumns(COLUMNS);
+  if (prefix === undefined) return undefined;
+  const { line, column, values } = lines;
+  const [process, type, f, value] = [values[0], values[1], values[2], values[3]];
+  const isPlain =
+    (type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info') &&
+    Number.isInteger(process) &&
+    Math.abs(process as number) < 1e9 &&
+    typeof f === 'string' &&
+    /^[\w-]+$/.test(f) &&
+    (!isOld || (typeof value !== 'string' && endsWithOldLogger(prefix)));
+  return isPlain ? { line, column, process, type, f, value, logged: loggedAt(prefix) } : undefined;
+}
+
+function endsWithOldLogger(prefix: string): boolean {
+  const name = 'jepsen.util - ';
+  return prefix.endsWith(name) && prefix.indexOf(name) === prefix.length - name.length;
+}
+
+const OLD_EVENT = /jepsen\.util - (\S+)\s+:(invoke|ok|fail|info)\s+:([\w-]+)\s*(.*)()$/;
+const EVENT = /(?:^|\s)(\S+)\t:(invoke|ok|fail|info)\t:([\w-]+)\t([^\t]*)\t?(.*)$/;
+
+/** The event of the current line, if it has one. */
+function parsed(lines: LineScanner, isOld: boolean): RecordedEvent | undefined {
+  const text = lines.text().replace(/\r$/, '');
+  const match = (isOld ? OLD_EVENT : EVENT).exec(text);
+  if (!match) return undefined;
+  const [, process, type, f, plain, reason] = match;
+  let value: unknown;
+  try {
+    value = readEdn(plain, 'value').forms[0]?.value;
+  } catch (error) {
+    if (!(error instanceof MalformedHistory)) throw error;
+    throw lines.error(error.expected, plain, text.indexOf(plain) + error.column);
+  }
+  const isReason = isOld && (type === 'fail' || type === 'info') && typeof value === 'string';
+  return {
+    line: lines.line,
+    column: match.index + 1,
+    process: /^-?\d{1,9}$/.test(process) ? Number(process) : process,
+    type,
+    f,
+    value: isReason ? undefined : value,
+    logged: loggedAt(text.slice(0, match.index)),
+    error: (isReason ? value : reason) || undefined,
+  };
+}
+
+const DATE = /\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:[.,]\d+)?/;
+/** Many lines in a row have the same date. */
+let lastDate = { text: '', ms: 0 };
+
+/** The first date in what a logger wrote before an event, in ms. */
+function loggedAt(prefix: string): number | undefined {
+  const text = prefix === '' ? undefined : DATE.exec(prefix)?.[0];
+  if (text === undefined) return undefined;
+  if (text !== lastDate.text)
+    lastDate = { text, ms: Date.parse(`${text.replace(' ', 'T').replace(',', '.')}Z`) };
+  return lastDate.ms;
+}

@@ -1,0 +1,216 @@
+import { printJson } from '../../exact-json.ts';
+import type { HistoryEvent, Key, Mark } from '../../history.ts';
+import { canonical, keyOf } from '../values.ts';
+import { isNemesis, type Clients } from './clients.ts';
+import type { RecordedEvent, Translator } from './from-events.ts';
+import type { Semantics } from './semantics.ts';
+import { MalformedHistory } from './malformed.ts';
+
+export interface JepsenOptions extends Semantics {
+  readonly file: string;
+  /** Whether values are pairs of a key and a value, as written by `jepsen.independent`. */
+  readonly keyed: boolean;
+  /** The initial value of registers. Default: nil. */
+  readonly initial?: unknown;
+}
+
+/**
+ * Translates Jepsen's events. Client events become {@link HistoryEvent}s, nemesis events become
+ * {@link Mark}s. A successful compare-and-set returns `true`. The value of a completed write is dropped,
+ * because Jepsen repeats the input there.
+ */
+export class JepsenTranslator implements Translator {
+  readonly #options: JepsenOptions;
+  readonly #initial: string;
+  readonly #clients: Clients;
+  /** Whether the pending operation of a process is a transaction, regardless of its `:f`. */
+  readonly #inTransaction = new Map<unknown, boolean>();
+
+  constructor(options: JepsenOptions, clients: Clients) {
+    this.#options = options;
+    this.#clients = clients;
+    this.#initial = canonical(options.initial ?? null);
+  }
+
+  translate(event: RecordedEvent, index: number, time: number): HistoryEvent | Mark {
+    const { type, error } = event;
+    const isRenamed = this.#isTransactionByAnotherName(event);
+    const f = isRenamed ? 'txn' : event.f;
+    const recorded = isRenamed ? (event.process ?? 0) : event.process;
+    if (typeof f !== 'string') throw this.#error(event, 'an operation to have an :f', 'f');
+    if (recorded === undefined) throw this.#error(event, 'an event to say its :process', 'process');
+    const process = this.#clients.numberOf(recorded, type);
+    if (process === undefined) return markOf(f, event.value, index, time);
+    const { key, value: plain } = this.#splitKey(event);
+    let value = this.#replaceInitial(f, f === 'txn' ? shortNames(plain) : plain);
+    let outcome = type;
+    let reason: string | undefined;
+    if (type === 'invoke') {
+      // Writing nil deletes the value. Other operations are invoked with nil if they take no input.
+      if (f === 'write') value ??= null;
+      else if (value === null || (f === 'read' && typeof value !== 'object')) value = undefined;
+    } else if (type === 'ok') {
+      if (f === 'cas') value = value !== false;
+      else if (WITHOUT_OUTPUT.has(f)) value = undefined;
+      else if (f === 'read' && (plain ?? null) === null) {
+        if (this.#options.nilRead === 'initial value') value = null;
+        else [outcome, value, reason] = ['fail', undefined, 'nil: nothing is known of the value'];
+      }
+    } else if (type !== 'fail' && type !== 'info')
+      throw this.#error(event, 'a type of :invoke, :ok, :fail or :info', 'type');
+    else if (
+      type === 'fail' &&
+      f === 'cas' &&
+      (this.#options.failedCas === 'refused' || event.refused === true)
+    )
+      [outcome, value] = ['ok', false];
+    else {
+      value = undefined;
+      if (error !== undefined && error !== null)
+        reason = typeof error === 'string' ? error : printJson(error);
+    }
+    // Always the same fields, because V8 creates such objects ten times faster.
+    return { index, time, process, type: outcome, f, key, value, error: reason } as HistoryEvent;
+  }
+
+  /**
+   * Elle's examples omit `:f` and `:process`. Other tests, such as Jepsen's long-fork, name a read-only
+   * transaction `:read` and a write-only one `:write`.
+   */
+  #isTransactionByAnotherName({ f, type, value, process }: RecordedEvent): boolean {
+    const pending = this.#inTransaction;
+    const wasTransaction = pending.size > 0 && pending.get(process) === true;
+    const isTransaction = isSteps(value, f !== undefined) || (type !== 'invoke' && wasTransaction);
+    if (type === 'invoke' ? isTransaction : wasTransaction) pending.set(process, type === 'invoke');
+    return isTransaction && (f === undefined || f === 'read' || f === 'write');
+  }
+
+  /** Replaces the initial value by `null` in every input and output, as the checkers expect it. */
+  #replaceInitial(f: string, value: unknown): unknown {
+    if (this.#initial === 'null') return value;
+    const replace = (content: unknown): unknown =>
+      canonical(content ?? null) === this.#initial ? null : content;
+    const replaceWritten = (content: unknown): unknown =>
+      (content === null || content === undefined) && this.#options.nilRead !== 'initial value'
+        ? DELETED
+        : replace(content);
+    if (f === 'read' || f === 'get') return replace(value);
+    if (f === 'write' || f === 'put' || f === 'set') return replaceWritten(value);
+    if (!Array.isArray(value)) return value;
+    if (f === 'cas') return value.map(replaceWritten);
+    if (f !== 'txn') return value;
+    return value.map((step: unknown) =>
+      Array.isArray(step) && (step[0] === 'r' || step[0] === 'w')
+        ? [step[0], step[1], replace(step[2])]
+        : step,
+    );
+  }
+
+  #error(event: RecordedEvent, expected: string, field: keyof RecordedEvent): MalformedHistory {
+    const { line, column } = event;
+    return new MalformedHistory(
+      { file: this.#options.file, line, column },
+      expected,
+      printJson(event[field]),
+    );
+  }
+
+  #splitKey(event: RecordedEvent): { key: Key | undefined; value: unknown } {
+    const { key, value } = event;
+    if (isKey(key)) return { key: keyOf(key), value };
+    // The key of a completion is that of its call.
+    if (!this.#options.keyed || (event.type !== 'invoke' && (value ?? null) === null))
+      return { key: undefined, value };
+    // Some tests write a compare-and-set as [key old new] instead of [key [old new]].
+    const isFlat = Array.isArray(value) && value.length === 3 && event.f === 'cas';
+    if (!Array.isArray(value) || (value.length !== 2 && !isFlat))
+      throw this.#error(event, 'a value of the form [key value]', 'value');
+    const first: unknown = value[0];
+    if (first === null || first === undefined) throw this.#error(event, 'a key', 'value');
+    return { key: keyOf(first), value: isFlat ? value.slice(1) : value[1] };
+  }
+}
+
+/**
+ * Whether the values of a file's events are pairs of a key and a value, as by `jepsen.independent`: every operation without input
+ * is invoked with a key and nil, and reads return a pair as well. Without such operations: each compare-and-set has the form
+ * `[key [old new]]`, and each write the form `[key value]`, with a number or a name as the key.
+ */
+export class KeyedValues {
+  #withoutInput = false;
+  #isInvoked = false;
+  #areKeyed = true;
+  #hasCas = false;
+  #areWritesKeyed = true;
+
+  add({ type, f, process, value }: RecordedEvent): void {
+    const pair = isPair(value) ? value : undefined;
+    if (f === 'write' || f === 'cas') {
+      this.#hasCas ||= f === 'cas';
+      this.#areWritesKeyed &&= pair !== undefined && isKey(pair[0]) && (f === 'write' || isPair(pair[1]));
+    } else if (WITHOUT_INPUT.has(f) && !isNemesis(process)) {
+      this.#withoutInput = true;
+      this.#isInvoked ||= type === 'invoke';
+      this.#areKeyed &&=
+        type === 'invoke' ? pair?.[1] === null : type !== 'ok' || f !== 'read' || pair !== undefined;
+    }
+  }
+
+  /** By the events so far. */
+  get arePairs(): boolean {
+    return this.#withoutInput ? this.#isInvoked && this.#areKeyed : this.#hasCas && this.#areWritesKeyed;
+  }
+}
+
+const isPair = (value: unknown): value is readonly [unknown, unknown] =>
+  Array.isArray(value) && value.length === 2;
+
+const WITHOUT_INPUT = new Set<unknown>([
+  'read',
+  'get',
+  'dequeue',
+  'drain',
+  'pop',
+  'take',
+  'acquire',
+  'release',
+]);
+
+/** What a register with another initial value than nil holds after a write of nil. */
+const DELETED = 'nil (deleted)';
+
+/** Whether a value is a number or a name, which most keys are. */
+export function isKey(value: unknown): value is string | number | bigint {
+  return typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint';
+}
+
+/**
+ * Whether a value is a list of transaction steps: `[[:r 1 nil] [:append 2 3]]`. With `strictly`, each step
+ * must have three parts and a known name.
+ */
+export function isSteps(value: unknown, strictly = false): boolean {
+  if (!Array.isArray(value) || !value.every((step: unknown) => Array.isArray(step))) return false;
+  return (
+    !strictly ||
+    (value.length > 0 && value.every((step: unknown[]) => step.length === 3 && STEPS.has(step[0])))
+  );
+}
+
+const STEPS = new Set<unknown>(['r', 'w', 'append', 'read', 'write']);
+
+/** Operations whose `:ok` event repeats the input. */
+const WITHOUT_OUTPUT = new Set(['write', 'add', 'put', 'append']);
+
+/** Abbreviates the step names `:read` and `:write` to the more common `:r` and `:w`. */
+function shortNames(value: unknown): unknown {
+  const isLong = (step: unknown): step is unknown[] =>
+    Array.isArray(step) && (step[0] === 'read' || step[0] === 'write');
+  if (!Array.isArray(value) || !value.some(isLong)) return value;
+  return value.map((step: unknown) => (isLong(step) ? step.with(0, step[0] === 'read' ? 'r' : 'w') : step));
+}
+
+/** The mark for an event of the nemesis, or of anything else that is no client. */
+export function markOf(f: string, value: unknown, index: number, time: number): Mark {
+  const what = value === null || value === undefined ? f : `${f} ${printJson(value)}`;
+  return { index, time, type: 'mark', name: f, what };
+}
