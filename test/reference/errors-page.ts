@@ -11,17 +11,18 @@ export const measured = readFileSync(source, 'utf8')
   .filter((line) => line !== '')
   .map((line) => JSON.parse(line) as ErrorsResult);
 
-/** Generate docs/reference/errors.md. Runs of the same system and version are added up. */
+/** Generate docs/reference/errors.md. The runs of a system are added up. */
 export function errorsPage(results: readonly ErrorsResult[]): string {
-  const systems = Map.groupBy(results, ({ system, version = '' }) => `${system} ${version}`.trim());
+  const systems = Map.groupBy(results, ({ system }) => system);
   const sections = [...systems]
-    .toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
+    .toSorted(([a], [b]) => a.localeCompare(b, 'en'))
     .map(([name, runs]) => section(name, runs));
   return `# What errors mean
 
 If a write fails with this error, did it take effect? These are the errors that clients saw while nodes were killed, paused and
 cut off. Each was counted with \`npx labrys errors\`, which writes unique values, waits for 30 s after the faults, and reads
 everything. [The how-to](../how-to/a-system.md#what-an-error-means) explains the command, which also works for your own systems.
+The versions of a system are added up. [errors.jsonl](errors.jsonl) has each run, with its version and its command.
 
 - **took effect**: how many of the writes with this error were found.
 - **client**: what the client in Labrys throws. \`NotApplied\` means that the write had no effect and never will.
@@ -75,15 +76,14 @@ function section(name: string, runs: readonly ErrorsResult[]): string {
     ]);
   const table = [['error', 'took effect', 'client', 'definite?'], ['---', '---', '---', '---'], ...rows];
   const lost = sum('lost') === 0 ? 'none' : formatCount(sum('lost'));
-  return `## ${name}
+  const versions = [...new Set(runs.flatMap(({ version }) => version ?? []))].toSorted((a, b) =>
+    a.localeCompare(b, 'en', { numeric: true }),
+  );
+  return `## ${`${name} ${versions.join(', ')}`.trim()}
 
 ${table.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
 
 ${formatCount(sum('faults'))} faults. Of ${formatCount(sum('acknowledged'))} acknowledged writes, ${lost} were absent at the end.
-
-\`\`\`
-${runs.map(({ reproduce }) => reproduce).join('\n')}
-\`\`\`
 `;
 }
 
