@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { operationsOf, withRejectedWrite } from '../harness/judge/counterexample.ts';
+import { shownOf, withRejectedWrite } from '../harness/judge/counterexample.ts';
 import { comparisonOf } from '../harness/report/counterexample/comparison.ts';
 import { figure } from '../harness/report/counterexample/figure/figure.ts';
 import { barText, layOut } from '../harness/report/counterexample/figure/frame.ts';
@@ -16,11 +16,9 @@ const pictures = picturesOf(
 /** What a report shows of a picture. In its table, `*` follows the marked cells. */
 async function shown(picture: Picture) {
   const { anomaly: found, history } = await describePicture(picture);
-  const anomaly = withRejectedWrite(found, history);
   const proof = proofOf({
     checker: picture.checker,
-    anomaly,
-    ...operationsOf(anomaly, history),
+    ...shownOf(withRejectedWrite(found, history), history),
     faults: [],
   }) as Proof;
   const table = comparisonOf(proof, history);

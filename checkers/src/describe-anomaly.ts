@@ -5,14 +5,14 @@ import { print } from './linearizable/models/print.ts';
 
 /** The explanation, then up to 40 operations with the possible states, and the longest legal order. */
 export function describeAnomaly(
-  { kind, key, operations, explanation, impossible, canBe = [], longestOrder }: Anomaly,
+  { kind, key, operations, explanation, impossible, canBe = [], subject, longestOrder }: Anomaly,
   history?: History,
   countedIn: string = 'events',
 ): string {
   const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
   if (!history) return title;
   const states = ({ states: listed, count }: PossibleStates): string =>
-    `can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
+    `${subject === undefined ? '' : `${subject} `}can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
   const lines = operations.slice(0, 40).flatMap((id) => {
     const line = describeOperation(history.operation(id), countedIn);
     const at = canBe.findLastIndex(({ operation }) => operation === id);

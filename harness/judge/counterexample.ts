@@ -1,5 +1,5 @@
 import type { Anomaly, History, Operation, Verdict } from 'knossos-js';
-import { print } from 'knossos-js/authoring';
+import { print, withRegisterStates } from 'knossos-js/authoring';
 import { describeExtent } from 'knossos-js/results';
 import { keysIn } from '../record/node-reports-check.ts';
 import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
@@ -82,7 +82,7 @@ export function shownOf(
   { longestOrder, ...anomaly }: Anomaly,
   history: History,
 ): Omit<Counterexample, 'checker' | 'faults'> {
-  const shown = { anomaly, ...operationsOf(anomaly, history) };
+  const shown = { anomaly: withRegisterStates(anomaly, history), ...operationsOf(anomaly, history) };
   if (longestOrder === undefined || longestOrder.operations.length === 0) return shown;
   const { operations, lastChanges, state } = longestOrder;
   const last = shownOperations(operations.slice(-lastChanges.length), anomaly, history).map(

@@ -39,6 +39,7 @@ export const Anomaly = recordOf<knossos.Anomaly>({
   impossible: v.optional(number),
   since: v.optional(number),
   canBe: v.optional(list(PossibleStates)),
+  subject: v.optional(string),
   longestOrder: v.optional(
     recordOf<NonNullable<knossos.Anomaly['longestOrder']>>({
       operations: list(number),

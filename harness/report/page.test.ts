@@ -1,5 +1,16 @@
 import { readFile } from 'node:fs/promises';
-import { check, listAppend, tabulate, type HistoryEvent, type Mark } from 'knossos-js';
+import {
+  check,
+  linearizable,
+  listAppend,
+  register,
+  setFull,
+  staleness,
+  tabulate,
+  type Checker,
+  type HistoryEvent,
+  type Mark,
+} from 'knossos-js';
 import { expect, test } from 'vitest';
 import type { Plan } from '../plan/plan.ts';
 import type { Counterexample, ShownOperation } from '../record/result.ts';
@@ -11,11 +22,9 @@ import {
   type SampleName,
   type SampleRun,
 } from './testing/runs.ts';
-import { replay, type SequentialSpec } from './counterexample/replay.ts';
 import { reportPage } from './page.ts';
 import { verdictBlock } from './terminal.ts';
 import { renderRun } from './report.ts';
-import { sequentialSpecOf } from './counterexample/sequential-specs.ts';
 import { NO_PROOF } from './verdict-sentence.ts';
 
 const pages = new Map<SampleName, Promise<string>>();
@@ -36,16 +45,32 @@ const withoutSpace = (text: string) => text.replace(/\s+/g, '');
 const byId = (a: ShownOperation, b: ShownOperation) => a.id - b.id;
 
 test.each(['staleRead', 'lostElement', 'staleness', 'hostile'] as const)(
-  '%s: the figure shows the counterexample of result.json, which is impossible by itself',
+  '%s: the figure shows the counterexample of result.json',
   async (name) => {
     const shown = operationsInFigure(await pageOf(name));
     expect(shown.toSorted(byId)).toEqual(runs[name]().result.counterexample?.operations.toSorted(byId));
-    expect(replay(shown, sequentialSpecOf(shown) as SequentialSpec)?.impossible).toBeDefined();
     expect(names.filter((one) => runs[one]().result.counterexample !== undefined)).toHaveLength(5);
   },
 );
 
-test('a cycle of transactions is shown with a reason for each edge, and is impossible by itself', async () => {
+test.each([
+  ['staleRead', linearizable(register)],
+  ['lostElement', setFull()],
+  ['staleness', staleness({ k: 3 })],
+  ['longFork', listAppend({ level: 'serializable' })],
+] as const)('%s: the operations in the figure are a violation by themselves', async (name, checker) => {
+  const shown = operationsInFigure(await pageOf(name));
+  const events = shown.flatMap(({ process, f, input, output, call, return: end }) => [
+    { time: call, process, type: 'invoke' as const, f, value: input },
+    { time: end as number, process, type: 'ok' as const, f, value: output },
+  ]);
+  const { history } = tabulate(
+    events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ index, ...event })),
+  );
+  expect((await check(history, checker as Checker)).valid).toBe(false);
+});
+
+test('a cycle of transactions is shown with a reason for each edge', async () => {
   const page = await pageOf('longFork');
   const { counterexample } = runs.longFork().result;
   const shown = operationsInFigure(page);
@@ -61,14 +86,6 @@ test('a cycle of transactions is shown with a reason for each edge, and is impos
     'Strongest satisfied: strong session parallel snapshot isolation and strong read committed.',
   );
   expect(text).toContain('violates snapshot isolation');
-  const events = shown.flatMap(({ process, f, input, output, call, return: end }) => [
-    { time: call, process, type: 'invoke' as const, f, value: input },
-    { time: end as number, process, type: 'ok' as const, f, value: output },
-  ]);
-  const { history } = tabulate(
-    events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ index, ...event })),
-  );
-  expect((await check(history, listAppend({ level: 'serializable' }))).valid).toBe(false);
 });
 
 test.each(names.slice(0, -1))(
@@ -97,7 +114,7 @@ test('a violation has times, the active fault and the command to check it again'
     'Client 5 reads x246 from n1 and gets 14 , the value of client 33’s write that completed at 9.395.',
     'From now on x246 can be only 15.',
     'Observed: n3 leads in term 4.',
-    'only 15, until the next write',
+    '14 or 15',
     '✗ 2 of 14,801 reads',
     'npx labrys check results/2026-11-21T02-14-07-toykv-register-4711',
   ])

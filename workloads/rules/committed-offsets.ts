@@ -114,9 +114,10 @@ function skipped(
   const known = commit
     ? `no entry after ${print(commit.input)} had been committed`
     : 'no entry had been committed';
-  return anomaly(
+  const found = anomaly(
     'skipped entry',
     [...(commit ? [commit] : []), resume, read],
     `${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${print(entries[to])} first, not ${print(entries[from])}, although ${known}.`,
   );
+  return { ...found, impossible: resume.id };
 }

@@ -1,13 +1,22 @@
 import {
   combine,
+  ILLEGAL,
   type Anomaly,
   type Checker,
   type Verdict,
   type History,
   type Key,
+  type Model,
   type Operations,
 } from 'knossos-js';
-import { extentsByKind, print, rowsByKey, decode, defineChecker } from 'knossos-js/authoring';
+import {
+  extentsByKind,
+  print,
+  rowsByKey,
+  decode,
+  defineChecker,
+  withPossibleStates,
+} from 'knossos-js/authoring';
 import { verdictOn } from './verdict-on.ts';
 
 /**
@@ -69,11 +78,24 @@ function check(history: History): Verdict {
     instances++;
   }
   const parts = rules.map(([promise], i) => ({
-    ...verdictOn(promise, found[i], extentsByKind(found[i], decided, 'decisions', EFFECTS)),
+    ...verdictOn(promise, found[i], extentsByKind(found[i], decided, 'decisions', EFFECTS), (example) =>
+      withPossibleStates(example, history, decidedValue),
+    ),
     ...(found[i].length > 0 && { disproves: ['consensus'] }),
   }));
   return { ...combine('consensus', parts), facts: { instances, decided, ...proposalFacts(history) } };
 }
+
+/** The decided value of one instance, as text. Any operation that returns a decision may be the one that makes it. */
+const decidedValue: Model<Operations, string | null> = {
+  name: 'decision',
+  initial: null,
+  step(decided, { output, outcome }) {
+    if (outcome !== 'ok' || output === null || output === undefined) return decided;
+    return decided === null || decided === print(output) ? print(output) : ILLEGAL;
+  },
+  describe: (decided) => decided ?? 'undecided',
+};
 
 /** What each kind of anomaly means for a decision. */
 const EFFECTS = {

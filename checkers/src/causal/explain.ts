@@ -65,13 +65,14 @@ export function describeStale(
   const members = [...path];
   const why = constraints ? explainConstraints(base, path, constraints, new Set(), members) : [];
   const key = keyName(base.txns, base.txns.key[stale.micro]);
-  return anomaly(
+  const found = anomaly(
     base,
     kind,
     members,
     `${nameOf(base.txns, reader)} read the initial value of ${key}, although ${nameOf(base.txns, stale.skipped)}, which wrote to it, happened before (${[describePath(base, path), ...why].join('; ')}).`,
     `${describeSkippedWrite(base, stale.micro, reader, stale.skipped, -1)}${describeEvidence(base, path)}.`,
   );
+  return { ...found, impossible: base.txns.operation[reader] };
 }
 
 /**

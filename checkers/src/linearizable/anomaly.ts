@@ -9,6 +9,7 @@ import { longestOrder, possibleStates } from './describe-states.ts';
 import { explain, explainAnswer, operationPhrase } from './explain.ts';
 import type { Evidence } from './judgement.ts';
 import { behaviourOf } from './models/named.ts';
+import { fromOlderValue } from './possible-states.ts';
 import { deadEnd, refutationOf, type DeadEnd, type Refutation } from './refutation.ts';
 import type { Moment } from './sweep.ts';
 
@@ -87,17 +88,17 @@ export function anomalyOf<Ops extends Operations>(
 
   const operations = minimal.rows.map((row) => ids[row]);
   if (takesTooLong(operations)) return unminimised(operations);
-  const follow = (some: History<Ops>, steps: number): DeadEnd<Ops, unknown> | undefined => {
+  const follow = (some: History<Ops>, steps: number, by = model): DeadEnd<Ops, unknown> | undefined => {
     // A limit on the steps also limits the memory, to a few megabytes.
     const budget = new Budget(steps === Infinity ? forStates : { ...context, memoryBytes: Infinity });
-    const found = some.length > steps ? undefined : deadEnd(some, model, budget, steps);
+    const found = some.length > steps ? undefined : deadEnd(some, by, budget, steps);
     return found === 'legal' ? undefined : found;
   };
-  const inSet = follow(select(history, operations), EXTRA_STEPS);
+  const set = minimal.rows.map((row) => part.operation(row));
+  const inSet = follow(select(history, operations), EXTRA_STEPS, fromOlderValue(model, set));
   const shown =
     inSet && described(history, model, inSet, { since: 0, rows: [...operations.keys()] }, operations);
   const inWhole = follow(object, needsOrder ? Infinity : EXTRA_STEPS);
-  const set = minimal.rows.map((row) => part.operation(row));
   const known = explain(set, object, model);
   // A known pattern may name another operation than the one that leaves no possible state.
   const isOther = known && shown && ids[known.impossible] !== shown.impossible;

@@ -89,7 +89,7 @@ function shortened(text: string): string {
 }
 
 /** A register operation with the values that it read and wrote, as text. */
-interface Access {
+export interface Access {
   readonly op: Operation;
   readonly read?: string;
   readonly written?: string;
@@ -101,7 +101,7 @@ function explainRegister(
   actions: { readonly [f: string]: RegisterAction },
   initial: unknown,
 ): Explanation | undefined {
-  const accesses = set.map((op) => access(op, actions)).toSorted((a, b) => a.op.call - b.op.call);
+  const accesses = set.map((op) => accessOf(op, actions)).toSorted((a, b) => a.op.call - b.op.call);
   const start = print(initial);
   for (const { op, read } of accesses) {
     if (read === undefined || read === start || op.outcome !== 'ok') continue;
@@ -137,7 +137,7 @@ function explainRegister(
     : undefined;
 }
 
-function access(op: Operation, actions: { readonly [f: string]: RegisterAction }): Access {
+export function accessOf(op: Operation, actions: { readonly [f: string]: RegisterAction }): Access {
   // A failed operation may have any name and input.
   if (!Object.hasOwn(actions, op.f)) return { op };
   const action = actions[op.f];
@@ -160,7 +160,7 @@ function describeUnwritten(
     // A refused compare-and-set or a failed operation writes nothing, but it does name the value.
     const refused = other.outcome === 'ok' && other.output === false;
     const attempt: Operation = refused ? { ...other, output: true } : other;
-    if (!(refused || other.outcome === 'fail') || access(attempt, actions).written !== read) continue;
+    if (!(refused || other.outcome === 'fail') || accessOf(attempt, actions).written !== read) continue;
     const why = other.error === undefined ? '' : ` (${other.error})`;
     return {
       kind: 'aborted read',

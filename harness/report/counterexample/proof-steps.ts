@@ -3,7 +3,6 @@ import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { html, type Html } from '../html.ts';
 import { replyOf, type Proof } from './proof.ts';
-import { omitsWrites } from './sequential-specs.ts';
 import { surroundings, type ProofStep } from './surroundings.ts';
 import {
   formatInvocation,
@@ -91,8 +90,10 @@ function origin(operation: ShownOperation, { operations, decimals, counterexampl
   const returned = printJson(operation.output);
   const source = operations.find((other) => other !== operation && printJson(writtenBy(other)) === returned);
   if (returned === '' || !revealsState(operation)) return '';
+  // A counterexample of several reads alone leaves out their writes.
+  const omitsWrites = operations.length > 1 && operations.every(({ f }) => f === 'read');
   if (source === undefined)
-    return operation.f === 'read' && typeof operation.output !== 'object' && !omitsWrites(operations)
+    return operation.f === 'read' && typeof operation.output !== 'object' && !omitsWrites
       ? html`, which none of these operations wrote`
       : '';
   if (operation.return !== undefined && source.call > operation.return)
@@ -119,16 +120,14 @@ function delay({ contradicted }: Proof): Html | '' {
 }
 
 /** The possible states of the object after this step, if the step changed them. */
-function newStates(operation: ShownOperation, { object, stateChanges, steps }: Proof): Html | '' {
+function newStates(operation: ShownOperation, { object, stateChanges }: Proof): Html | '' {
   const returned = stateChanges.findIndex(
     ({ cause }) => cause?.operation === operation && cause.edge === 'return',
   );
   const i = returned < 0 ? stateChanges.findIndex(({ cause }) => cause?.operation === operation) : returned;
   const now = stateChanges[i];
   if (object === undefined || now === undefined) return '';
-  const step = steps.find((one) => returned >= 0 && one.operation === operation && one.before !== one.after);
-  const inWords = (state: string): string => object.formatStates([state], STATES).replace(/^only /, '');
-  const change = now.change ?? (step && `${inWords(step.before)} → ${inWords(step.after)}`);
+  const { change } = now;
   const changed = change === undefined ? '' : html` Change: <code>${formatName(change, STATES)}</code>.`;
   const before = stateChanges.findLast(({ cause }, j) => j < i && cause?.operation !== operation);
   if (
@@ -136,9 +135,8 @@ function newStates(operation: ShownOperation, { object, stateChanges, steps }: P
     [...before.states].toSorted().join('\n') === [...now.states].toSorted().join('\n')
   )
     return changed;
-  const limit = now.count === undefined ? 40 : 60;
   return html`${changed} From now on ${object.subject} can be
-  ${object.formatStates(now.states, limit, now.count)}.`;
+  ${object.formatStates(now.states, 60, now.count)}.`;
 }
 
 /** `write 15 to x246`, `cas 3 → 4 on x246`. */

@@ -1,32 +1,19 @@
+import { checkers, type Verdict } from 'knossos-js';
 import { expect, test } from 'vitest';
-import type { FaultInterval, ShownOperation } from '../../record/result.ts';
+import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
+import { shownOf } from '../../judge/counterexample.ts';
+import type { FaultInterval } from '../../record/result.ts';
 import { textOf } from '../testing/parse.ts';
 import { render } from '../html.ts';
 import { proofOf, type Proof } from './proof.ts';
 import { proofSteps } from './proof-steps.ts';
 
-let id = 0;
-const operation = (
-  process: number,
-  f: string,
-  [call, end]: readonly [number, number?],
-  { input, output }: { input?: unknown; output?: unknown },
-): ShownOperation => ({
-  id: id++,
-  process,
-  node: `n${process}`,
-  f,
-  key: 'x',
-  ...(input !== undefined && { input }),
-  ...(output !== undefined && { output }),
-  outcome: end === undefined ? 'info' : 'ok',
-  call,
-  ...(end !== undefined && { return: end }),
-});
-
-function proof(operations: readonly ShownOperation[], faults: readonly FaultInterval[] = []): Proof {
-  const anomaly = { kind: 'stale read', operations: operations.map((one) => one.id), explanation: '' };
-  return proofOf({ checker: 'linearizable', anomaly, operations, faults }) as Proof;
+/** The first anomaly that a checker finds in a picture, in which a column is a millisecond. */
+function proof(checker: string, picture: string, faults: readonly FaultInterval[] = []): Proof {
+  const history = historyFromPicture(picture);
+  const context = { deadline: Infinity, now: () => 0, memoryBytes: 1e9 };
+  const [anomaly] = (checkers.get(checker)!({}).check(history, context) as Verdict).anomalies;
+  return proofOf({ checker, ...shownOf(anomaly!, history), faults }) as Proof;
 }
 
 const describe = (shown: Proof) =>
@@ -37,78 +24,87 @@ const describe = (shown: Proof) =>
   );
 
 test('a value from the future contradicts the write that had not begun', () => {
-  const read = operation(1, 'read', [4.1, 4.104], { output: 9 });
-  const write = operation(2, 'write', [4.116, 4.12], { input: 9 });
-  const shown = proof([read, write]);
-  expect(shown.impossible).toBe(read);
-  expect(shown.contradicted).toEqual({ operation: write, relation: 'before', from: 4.104, to: 4.116 });
+  const shown = proof('register', 'n1 |─ x: read → 9 ─|\nn2                     |─ x: write 9 ─|');
+  expect(shown.impossible.f).toBe('read');
+  expect(shown.contradicted).toMatchObject({
+    operation: { f: 'write' },
+    relation: 'before',
+    from: 0.019,
+    to: 0.023,
+  });
   expect(describe(shown)[0]).toBe(
-    'Client 1 reads x from n1 and gets 9, 12 ms before client 2 began write 9 to x.',
+    'Client 0 reads x from n1 and gets 9, 4.0 ms before client 1 began write 9 to x.',
   );
 });
 
 test('a compare-and-set counts as the origin of the value that it wrote', () => {
-  const first = operation(4, 'write', [0, 0.5], { input: 1 });
-  const cas = operation(1, 'cas', [1, 2], { input: [1, 9], output: true });
-  const write = operation(2, 'write', [3, 4], { input: 5 });
-  const read = operation(3, 'read', [5, 6], { output: 9 });
-  expect(describe(proof([first, cas, write, read])).at(-1)).toContain('gets 9, the value of client 1’s cas');
+  const shown = proof('cas-register', 'A |─ write 1 ─| |─ cas [1,9] → true ─| |─ write 5 ─| |─ read → 9 ─|');
+  expect(describe(shown).at(-1)).toContain('gets 9, the value of client 0’s cas');
 });
 
 test.each([
-  ['write', 5, 4, 'Change: an older value → 5. From now on x can be only 5.'],
-  ['add', 5, 4, 'Change: 0 → 5. From now on x can be only 5.'],
-  ['add', 5, [], 'Change: absent → present. From now on element 5 can be only present.'],
-])('the steps say what %s %j changed before a read of %j', (f, input, output, expected) => {
-  const shown = proof([operation(1, f, [1, 2], { input }), operation(2, 'read', [3, 4], { output })]);
-  expect(describe(shown)[0]).toContain(expected);
+  ['register', '|─ x: write 4 ─| |─ x: write 5 ─| |─ x: read → 4 ─|', 'x', ['5']],
+  ['counter-bounds', '|─ x: add 5 ─| |─ x: read → 4 ─|', 'x', ['5']],
+  ['set-full', '|─ x: add 5 ─| |─ x: read → [] ─|', 'element 5', ['present']],
+])('the states are those of the checker %s', (checker, picture, subject, states) => {
+  const shown = proof(checker, picture);
+  expect(shown.object?.subject).toBe(subject);
+  expect(shown.stateChanges.at(-1)).toMatchObject({
+    states,
+    cause: { operation: shown.impossible, edge: 'call' },
+  });
+});
+
+test('a step says what its operation changed', () => {
+  const shown = proof('counter-bounds', 'A |─ x: add 5 ─| |─ x: read → 4 ─|');
+  expect(describe(shown)[0]).toContain('Change: 0 → 5. From now on x can be only 5.');
 });
 
 test('a value that no operation wrote is reported as such', () => {
-  expect(describe(proof([operation(1, 'read', [1, 2], { output: 9 })]))).toEqual([
-    'Client 1 reads x from n1 and gets 9, which none of these operations wrote.',
+  expect(describe(proof('register', 'n1 |─ x: read → 9 ─|'))).toEqual([
+    'Client 0 reads x from n1 and gets 9, which none of these operations wrote.',
   ]);
 });
 
-test('of several reads without their writes, the last is impossible', () => {
-  const reads = [1, 2, 1].map((output, i) => operation(2, 'read', [i, i + 0.5], { output }));
-  const shown = proof(reads);
-  expect(shown.impossible).toBe(reads[2]);
+test('without the checker’s word, the last read is marked, and there are no states', () => {
+  const history = historyFromPicture('A |─ read → 1 ─| |─ read → 2 ─| |─ read → 1 ─|');
+  const anomaly = { kind: 'monotonic reads', operations: [0, 1, 2], explanation: '' };
+  const shown = proofOf({ checker: 'own', ...shownOf(anomaly, history), faults: [] }) as Proof;
+  expect(shown.impossible.id).toBe(2);
   expect(shown.object).toBeUndefined();
   expect(describe(shown).at(-1)).not.toContain('wrote');
 });
 
 test('a write without an answer may take effect at any later time, until a read returns its value', () => {
-  const operations = [
-    operation(1, 'write', [1, 1.01], { input: 1 }),
-    operation(2, 'write', [1.2], { input: 2 }),
-    operation(3, 'read', [3, 3.1], { output: 2 }),
-    operation(4, 'read', [3.2, 3.3], { output: 1 }),
-  ];
-  const shown = proof(operations);
-  expect(shown.impossible).toBe(operations[3]);
-  expect(shown.contradicted?.operation).toBe(operations[2]);
+  const shown = proof(
+    'register',
+    `n1 |─ x: write 1 ─|
+     n2                  |─ x: write 2 ─?
+     n3                                    |─ x: read → 2 ─| |─ x: read → 1 ─|`,
+  );
+  expect([shown.contradicted?.operation.id, shown.impossible.id]).toEqual([2, 3]);
   expect(describe(shown).slice(1, 3)).toEqual([
-    'Client 2 invokes write 2 to x on n2 and gets no answer. It may take effect at any later time. From now on x can be 1 or 2.',
-    'Client 3 reads x from n3 and gets 2. From now on x can be only 2.',
+    'Client 1 invokes write 2 to x on n2 and gets no answer. It may take effect at any later time. From now on x can be 1 or 2.',
+    'Client 2 reads x from n3 and gets 2. From now on x can be only 2.',
   ]);
 });
 
 test('only faults that were active when the impossible operation was invoked are listed', () => {
-  const read = operation(1, 'read', [4, 5], { output: 9 });
-  const shown = proof(
-    [read],
-    [fault('kill', 1, 2), fault('pause', 3, 4.5), fault('partition', 4.2), fault('kill', 0)],
-  );
-  expect(shown.activeFaults.map(({ name, from }) => `${name} ${from}`)).toEqual(['pause 3', 'kill 0']);
+  const faults = [fault('kill', 1, 2), fault('pause', 3, 5), fault('partition', 5), fault('kill', 0)];
+  expect(proof('register', 'A   |─ read → 9 ─|', faults).activeFaults).toEqual([faults[1], faults[3]]);
 });
 
 test('times have enough digits to be distinct', () => {
-  const write = operation(1, 'write', [1.000_01, 1.000_02], { input: 1 });
-  const read = operation(2, 'read', [1.000_04, 1.000_05], { output: 2 });
-  expect(proof([write, read]).decimals).toBe(5);
+  const { counterexample } = proof('counter-bounds', 'A |─ add 5 ─| |─ read → 4 ─|');
+  const operations = counterexample.operations.map((each, i) => ({
+    ...each,
+    call: 1.000_01 + i * 3e-5,
+    return: 1.000_02 + i * 3e-5,
+  }));
+  expect(proofOf({ ...counterexample, operations })?.decimals).toBe(5);
 });
 
+/** Times are in milliseconds. */
 function fault(name: string, from: number, to?: number): FaultInterval {
-  return { name, what: 'n1', nodes: ['n1'], from, ...(to !== undefined && { to }) };
+  return { name, what: 'n1', nodes: ['n1'], from: from / 1000, to: to && to / 1000 };
 }

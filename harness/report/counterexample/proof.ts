@@ -1,15 +1,12 @@
-import type { Anomaly } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { Counterexample, FaultInterval, ShownOperation } from '../../record/result.ts';
 import { accusedKeys } from './accused-keys.ts';
-import { replay, type ReplayStep, type StateChange, type ShownObject } from './replay.ts';
-import { omitsWrites, sequentialSpecOf } from './sequential-specs.ts';
-import { modelStates } from './model-states.ts';
+import { statesOf, type ShownObject, type StateChange } from './states.ts';
 import { compareLists } from './compared-lists.ts';
 import { holdsOf, type Hold } from './holds.ts';
 import { formatResponse, revealsState, type FormatList } from '../format.ts';
 
-/** A counterexample with the reason why it is impossible. The states are the checker's, or computed by {@link replay}. */
+/** A counterexample prepared for its figures and its text. The states are the checker's. */
 export interface Proof {
   readonly counterexample: Counterexample;
   /** In order of call. */
@@ -20,8 +17,6 @@ export interface Proof {
   readonly contradicted?: Contradiction;
   readonly object?: ShownObject;
   readonly stateChanges: readonly StateChange[];
-  /** The order that {@link replay} found. The checker's states have their changes already. */
-  readonly steps: readonly ReplayStep[];
   /** The faults that were active when the impossible operation was invoked. */
   readonly activeFaults: readonly FaultInterval[];
   /** Who held a lock or a lease when. */
@@ -45,12 +40,8 @@ interface Contradiction {
 export function proofOf(counterexample: Counterexample): Proof | undefined {
   const operations = counterexample.operations.toSorted((a, b) => a.call - b.call || a.id - b.id);
   const { anomaly } = counterexample;
-  const states = guessedStates(counterexample, operations) ?? modelStates(anomaly, operations);
-  const impossible =
-    operations.find(({ id }) => id === anomaly.impossible) ??
-    states?.impossible ??
-    tooEarly(anomaly, operations) ??
-    lastToReturn(operations);
+  const states = statesOf(anomaly, operations);
+  const impossible = operations.find(({ id }) => id === anomaly.impossible) ?? lastToReturn(operations);
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   // Two holds contradict each other by their overlap, not by their order.
@@ -62,7 +53,6 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
     ...(contradicted && { contradicted }),
     ...(states && { object: states.object }),
     stateChanges: states?.stateChanges ?? [],
-    steps: states?.steps ?? [],
     activeFaults: [...counterexample.faults, ...(counterexample.otherFaults ?? [])].filter(
       ({ from, to }) => from <= impossible.call && (to === undefined || to > impossible.call),
     ),
@@ -72,51 +62,17 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   };
 }
 
-/** The states of an object that is known by the names of its operations, unless the checker has followed the whole history. */
-function guessedStates({ anomaly, omitted }: Counterexample, operations: readonly ShownOperation[]) {
-  // The possible states would depend on the operations that are left out.
-  const isComplete = anomaly.since === undefined && omitted === undefined && !omitsWrites(operations);
-  const object = isComplete ? sequentialSpecOf(operations) : undefined;
-  const replayed = object && replay(operations, object);
-  // If the replay explains every response, the violated model is not linearizability. Showing possible states would then
-  // seem to contradict the verdict.
-  if (replayed?.impossible === undefined || object === undefined) return undefined;
-  return (anomaly.impossible ?? replayed.impossible.id) === replayed.impossible.id
-    ? { object, ...replayed }
-    : undefined;
-}
-
-/** The response, in the short form of its object if there is one. */
-export function replyOf({ object, formatList, counterexample }: Proof, operation: ShownOperation): string {
+/** The response, shortened so that the parts remain which the anomaly is about. */
+export function replyOf({ formatList, counterexample }: Proof, operation: ShownOperation): string {
   const { anomaly, operations } = counterexample;
   const named = [...accusedKeys(anomaly, operations), ...(anomaly.offsets ?? []).map(String)];
-  return object?.formatResponse?.(operation) ?? formatResponse(operation, 24, formatList, new Set(named));
+  return formatResponse(operation, 24, formatList, new Set(named));
 }
 
-/** In these anomalies an early response is wrong. Later operations only show what was true at that time. */
-function tooEarly(
-  { kind, summary }: Anomaly,
-  operations: readonly ShownOperation[],
-): ShownOperation | undefined {
-  if (kind === 'WriteHBInitRead') return operations.find(({ id }) => summary?.startsWith(`T${id} `));
-  return ['not empty', 'out of order', 'read from the future'].includes(kind)
-    ? operations.find(revealsState)
-    : undefined;
-}
-
-/**
- * Without its last response, a minimal counterexample would be legal. So the last one is called impossible; of several
- * reads of a set, the last that lacks an element which was added. If a consumer resumed a log, reads show only its entries.
- */
+/** If the checker names no impossible operation, the figure marks the last response that reveals a state. */
 function lastToReturn(operations: readonly ShownOperation[]): ShownOperation | undefined {
-  const resumed = operations.filter(({ f }) => f === 'resume');
-  const reads = resumed.length > 0 ? resumed : operations.filter(revealsState);
-  const added = operations.flatMap(({ f, input }) => (f === 'add' || f === 'broadcast' ? [input] : []));
-  const lacking = reads.filter(
-    ({ output }) =>
-      Array.isArray(output) && added.some((element) => !output.some((found) => same(found, element))),
-  );
-  return (lacking.length > 0 ? lacking : reads.length > 0 ? reads : operations)
+  const reads = operations.filter(revealsState);
+  return (reads.length > 0 ? reads : operations)
     .toSorted((a, b) => (a.return ?? Infinity) - (b.return ?? Infinity))
     .at(-1);
 }

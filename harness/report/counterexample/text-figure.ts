@@ -1,7 +1,7 @@
 import { escapeControls } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { replyOf, type Proof } from './proof.ts';
-import type { StateChange } from './replay.ts';
+import type { StateChange } from './states.ts';
 import { formatFault } from '../verdict-sentence.ts';
 import { formatInvocation, formatTime, formatName } from '../format.ts';
 
@@ -141,15 +141,20 @@ function isConcurrent(operation: ShownOperation, { operations }: Proof): boolean
   );
 }
 
-/** The possible states after a row. Those of a model, which are counted, may fill the `room`. */
+/** The possible states after a row. They may fill the `room`. */
 function formatStates({ object }: Proof, { states: now }: Row, room: number): string {
   if (now === undefined || object === undefined) return '';
-  return object.formatStates(now.states, now.count === undefined ? 22 : room, now.count);
+  return object.formatStates(now.states, room, now.count);
 }
 
-/** What the operation of a row changed, as a line below it. */
-function changeLine({ states }: Row, indent: number, room: number): StyledText[][] {
-  if (states?.change === undefined) return [];
+/** What the operation of a row changed, as a line below it. States that follow from the shown operations alone are small enough to compare. */
+function changeLine(
+  { counterexample }: Proof,
+  { states }: Row,
+  indent: number,
+  room: number,
+): StyledText[][] {
+  if (states?.change === undefined || counterexample.anomaly.since === undefined) return [];
   return [
     [{ text: `${' '.repeat(indent)}  changes ${formatName(states.change, room - 10)}`, style: 'quiet' }],
   ];
@@ -197,7 +202,7 @@ function inColumns(
     const states = formatStates(proof, row, room);
     return [
       [time, blank, text, { text: states, style: states.startsWith('only') ? 'good' : 'quiet' }],
-      ...changeLine(row, time.text.length + indent, body - indent + room),
+      ...changeLine(proof, row, time.text.length + indent, body - indent + room),
     ];
   });
   return [head, ...lines];
@@ -224,7 +229,7 @@ function inLines(proof: Proof, rows: readonly Row[], lead: number, width: number
         { text: row.text, style: row.style },
         { text: states === '' ? '' : `${start}${states})`, style: 'quiet' },
       ],
-      ...changeLine(row, indent, width - indent),
+      ...changeLine(proof, row, indent, width - indent),
     ];
   });
 }

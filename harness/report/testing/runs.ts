@@ -7,6 +7,7 @@ import {
   tabulate,
   type TransactionVerdict,
   type Anomaly,
+  type History,
   type HistoryEvent,
   type MapLine,
   type Mark,
@@ -14,6 +15,7 @@ import {
   type Operation,
   type Verdict,
 } from 'knossos-js';
+import { withRegisterStates } from 'knossos-js/authoring';
 import { inferredMap } from 'knossos-js/results';
 import type { Plan } from '../../plan/plan.ts';
 import { quoted } from '../../support/shell-words.ts';
@@ -136,10 +138,12 @@ function load(): GeneratedLoad {
   ));
 }
 
+let tabulated: History | undefined;
+const historyOfLoad = (): History => (tabulated ??= tabulate(load().events).history);
+
 /** The planted operations of a key, as in a counterexample. */
 function plantedOn(key: string): ShownOperation[] {
-  const { history } = tabulate(load().events);
-  return [...history].filter((operation) => operation.key === key).map(shownOperation);
+  return [...historyOfLoad()].filter((operation) => operation.key === key).map(shownOperation);
 }
 
 function shownOperation(operation: Operation): ShownOperation {
@@ -269,7 +273,7 @@ export function staleRead(): SampleRun {
         '0.014 % of reads returned outdated values (2 of 14,801). Client 5 read x246 at 12.343 s and got 14, although client 24’s write of 15 had completed 196 ms earlier.',
       counterexample: {
         checker: 'linearizable',
-        anomaly: anomalies[0] as Anomaly,
+        anomaly: withRegisterStates(anomalies[0] as Anomaly, historyOfLoad()),
         operations,
         faults: [faultInterval(faults[0] as PlannedFault)],
       },
@@ -332,10 +336,19 @@ export function lostElement(): SampleRun {
   ];
   const { events } = load();
   const measured = metrics(events);
-  const anomaly = {
+  const anomaly: Anomaly = {
     kind: 'lost element',
     operations: [310, 2041],
     explanation: 'Element 117 was acknowledged at 8.431 s, and no later read contains it.',
+    impossible: 2041,
+    subject: 'element 117',
+    canBe: [
+      { states: ['absent'], count: 1 },
+      { operation: 310, edge: 'call', states: ['absent', 'present'], count: 2 },
+      { operation: 310, edge: 'return', states: ['present'], count: 1, change: 'absent → present' },
+      { operation: 2041, edge: 'call', states: ['present'], count: 1 },
+      { operation: 2041, edge: 'return', states: [], count: 0 },
+    ],
   };
   return {
     plan: {
@@ -569,7 +582,18 @@ export function hostile(): SampleRun {
       reason: hostileText,
       counterexample: {
         checker: hostileText,
-        anomaly: { kind: hostileText, key: hostileText, operations: [], explanation: hostileText },
+        anomaly: {
+          kind: hostileText,
+          key: hostileText,
+          operations: [],
+          explanation: hostileText,
+          subject: hostileText,
+          canBe: counterexample.anomaly.canBe?.map((each) => ({
+            ...each,
+            states: each.states.map((state) => hostileText + state),
+            change: hostileText,
+          })),
+        },
         operations,
         faults: [{ name: hostileText, what, nodes: [hostileText], from: 10 }],
       },

@@ -1,6 +1,15 @@
-import { combine, type Anomaly, type Checker, type Verdict, type History, type Operations } from 'knossos-js';
-import { extentsByKind, defineChecker } from 'knossos-js/authoring';
+import {
+  combine,
+  type Anomaly,
+  type Checker,
+  type Verdict,
+  type History,
+  type Key,
+  type Operations,
+} from 'knossos-js';
+import { extentsByKind, defineChecker, withPossibleStates } from 'knossos-js/authoring';
 import { agreement, effects, stability, termination, validity } from './rules.ts';
+import { decisionFrom } from './decision.ts';
 import { inDoubtPeriods, type InDoubtPeriod } from './in-doubt.ts';
 import { transactionRecords, type TransactionRecord } from './transaction-records.ts';
 import { verdictOn } from '../verdict-on.ts';
@@ -53,6 +62,8 @@ export function atomicCommit<Ops extends Operations = Operations>(): Checker<Ops
 function check(history: History): Verdict {
   const found = RULES.map((): Anomaly[] => []);
   const tally = new Tally();
+  /** The transactions that can only abort: a node votes no, or no request took effect. */
+  const doomed = new Set<Key | undefined>();
 
   for (const transaction of transactionRecords(history)) {
     for (const [i, [, rule]] of RULES.entries()) {
@@ -60,9 +71,17 @@ function check(history: History): Verdict {
       if (anomaly) found[i]?.push(anomaly);
     }
     tally.add(transaction);
+    if (transaction.noVoter !== null || transaction.requestId < 0) doomed.add(transaction.key);
   }
+  const withStates = (example: Anomaly): Anomaly =>
+    withPossibleStates(example, history, decisionFrom(doomed.has(example.key) ? 'abort' : 'undecided'));
   const parts = RULES.map(([promise], i) => ({
-    ...verdictOn(promise, found[i], extentsByKind(found[i], tally.transactions, 'transactions', EFFECTS)),
+    ...verdictOn(
+      promise,
+      found[i],
+      extentsByKind(found[i], tally.transactions, 'transactions', EFFECTS),
+      withStates,
+    ),
     ...(found[i].length > 0 && { disproves: ['atomic commitment'] }),
   }));
   return {

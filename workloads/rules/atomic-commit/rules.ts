@@ -134,19 +134,21 @@ export function termination(transaction: TransactionRecord): Anomaly | undefined
     else if (!begin) open.set(report.node, report);
     else if (report.returnTime - begin.callTime >= DECISION_TIMEOUT_MS * 1e6) {
       const since = `${at(report)}, ${elapsed(begin, report)} after all faults were healed`;
-      return commit && report.state === 'unknown'
-        ? anomaly(
-            'in doubt after healing',
-            transaction,
-            [commit, begin, report],
-            `${report.node} still had no record of ${transaction.key} at ${since}, although ${describeReport(commit)}.`,
-          )
-        : anomaly(
-            'in doubt after healing',
-            transaction,
-            [begin, report],
-            `${report.node} was still in doubt about ${transaction.key} at ${since}.`,
-          );
+      const found =
+        commit && report.state === 'unknown'
+          ? anomaly(
+              'in doubt after healing',
+              transaction,
+              [commit, begin, report],
+              `${report.node} still had no record of ${transaction.key} at ${since}, although ${describeReport(commit)}.`,
+            )
+          : anomaly(
+              'in doubt after healing',
+              transaction,
+              [begin, report],
+              `${report.node} was still in doubt about ${transaction.key} at ${since}.`,
+            );
+      return { ...found, impossible: report.id };
     }
   }
   return undefined;

@@ -4,11 +4,13 @@ import { elementsOf, updateValue, isRemoval } from './contents.ts';
 import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
 import { counterBounds } from '../counter-bounds/counter-bounds.ts';
 import { print } from '../../linearizable/models/print.ts';
+import { withElementStates } from '../../linearizable/possible-states.ts';
 import { regularRegister } from '../../registers/regular/regular.ts';
 import { select } from '../../history/table.ts';
 import { atTime, joinNames, keyPhrase, subject } from '../../phrases.ts';
+import { withOriginalIds } from '../../restrict-to.ts';
 import { replicaOf, type Replicas } from './replicas.ts';
-import { anomaly } from '../../verdict-from.ts';
+import { anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 
 /** Final reads that contradict acknowledged updates, by the rules of the object kind, and what they may lack unseen. */
 export function judgeFinalReads(
@@ -20,14 +22,11 @@ export function judgeFinalReads(
     return { anomalies: elementAnomalies(history, replicas) };
   const rows = Int32Array.from([...replicas.updates, ...replicas.finalReads.values()]).sort();
   const checker = replicas.kind === 'register' ? regularRegister() : counterBounds();
-  const { anomalies, unseen } = checker.check(select(history, rows), context) as Verdict;
-  return {
-    anomalies: anomalies.map((found) => ({
-      ...found,
-      operations: found.operations.map((id) => rows[id]),
-    })),
-    ...(unseen && { unseen }),
-  };
+  const { anomalies, unseen } = withOriginalIds(
+    checker.check(select(history, rows), context) as Verdict,
+    rows,
+  );
+  return { anomalies, ...(unseen && { unseen }) };
 }
 
 /** The number of acknowledged elements of a set or list, of those that some node lacked in the end, and of all found. */
@@ -75,7 +74,8 @@ function elementAnomalies(history: History, { updates, finalReads, lastUpdate }:
       continue;
     const update = history.operation(row);
     const what = `${subject(update)}’s ${update.f} of ${print(update.input)}${keyPhrase(update, 'on')} was acknowledged${atTime(update.returnTime)}`;
-    anomalies.push(anomaly('lost', [update, ...reads], `${what}; in the end ${nodes} did not have it.`));
+    const lost = anomaly('lost', [update, ...reads], `${what}; in the end ${nodes} did not have it.`);
+    anomalies.push(anomalies.length < EXPLAINED_PER_KIND ? withElementStates(lost, history, element) : lost);
   }
   for (const [element, row] of found) {
     if (added.has(element)) continue;

@@ -4,6 +4,7 @@ import { groupBy } from '../../tools/groups.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
+import { withElementStates } from '../../linearizable/possible-states.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { canonical } from '../../history/values.ts';
 import { duration, keyPhrase } from '../../phrases.ts';
@@ -223,11 +224,16 @@ function divergence(history: History, replicas: Replicas, row: number, other: nu
   const what = differs
     ? `${differs.from === row ? otherNode : node} lacked ${differs.element}${keyPhrase(a, 'in')}, which ${differs.from === row ? node : otherNode} had`
     : `${node} had ${truncated(a.output)}${keyPhrase(a, 'in')} and ${otherNode} ${truncated(b.output)}`;
-  return anomaly(
+  const found = anomaly(
     'diverged',
     [a, b, ...[lastUpdate, ...sources].map((update) => history.operation(update))],
     `In the end${when}, ${what}.`,
   );
+  if (!differs) return found;
+  return {
+    impossible: differs.from === row ? other : row,
+    ...withElementStates(found, history, differs.element),
+  };
 }
 
 /** An element that one of two reads returned and the other did not. */

@@ -1,10 +1,12 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { decimalSum } from '../../decimal-sum.ts';
 import { extent } from '../../extent.ts';
-import type { History, Operation } from '../../history.ts';
+import type { History, Operation, Operations } from '../../history.ts';
 import { densePositions, rowsAt } from '../../linearizable/register/positions.ts';
 import { amountOf, counter, SUMMAND } from '../../linearizable/models/counter.ts';
 import { print } from '../../linearizable/models/print.ts';
+import { withPossibleStates } from '../../linearizable/possible-states.ts';
+import { ILLEGAL, type Model } from '../../model.ts';
 import { decode } from '../../history/values.ts';
 import { atTime, keyPhrase, subject } from '../../phrases.ts';
 import { anomaly, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
@@ -44,6 +46,14 @@ interface BoundedRead {
   readonly high: number;
 }
 
+/** A counter that ignores the results of additions, as this checker does. */
+const plainCounter: Model<Operations, number> = {
+  name: 'counter',
+  initial: 0,
+  step: (total, { f, input, output }) =>
+    f === 'read' && decimalSum(Number(output)) !== total ? ILLEGAL : decimalSum(total + amountOf(f, input)),
+};
+
 function check(history: History): Verdict {
   const counts = { adds: 0, reads: 0, 'reads that could only be one value': 0, 'too low': 0, 'too high': 0 };
   const amounts = amountsOf(history);
@@ -62,7 +72,7 @@ function check(history: History): Verdict {
   const anomalies = [
     ...low.map((read) => tooLow(history, amounts.of, read)),
     ...high.map((read) => tooHigh(history, amounts.of, read)),
-  ];
+  ].map((found) => withPossibleStates(found, history, plainCounter));
   return verdictFrom('counter bounds', {
     anomalies,
     reason:

@@ -268,7 +268,9 @@ function judgeLog(
     for (const each of all) affected.add(kind, of, each);
     if (found.has(kind)) return;
     const offsets = [...all.flatMap((each) => ('offset' in each ? each.offset : [])), ...others].map(Number);
-    found.set(kind, { ...anomaly(kind, operations, explanation), key, offsets });
+    // The send that follows such a poll is not at fault.
+    const impossible = kind === 'read from the future' && { impossible: operations[1].id };
+    found.set(kind, { ...anomaly(kind, operations, explanation), key, offsets, ...impossible });
   };
   const places = new Map<Offset, Place>();
   const place = (op: Operation, { offset, value }: Entry): Place => {

@@ -1,6 +1,8 @@
 import type { Anomaly } from '../../checker.ts';
 import type { History, Operation } from '../../history.ts';
+import { canonical } from '../../history/values.ts';
 import { print } from '../../linearizable/models/print.ts';
+import { withElementStates } from '../../linearizable/possible-states.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { NONE, type ElementRecords } from './element-records.ts';
 import { anomaly } from '../../verdict-from.ts';
@@ -9,6 +11,13 @@ export type Kind = 'lost' | 'stale' | 'duplicated' | 'unexpected';
 
 /** A minimal set of operations that proves an anomaly of an element, and the explanation. */
 export function explain(history: History, records: ElementRecords, element: number, kind: Kind): Anomaly {
+  const { lastMissed, duplicatedIn, known } = records;
+  const wrongReads = { lost: lastMissed, stale: lastMissed, duplicated: duplicatedIn, unexpected: known };
+  const found = { ...describe(history, records, element, kind), impossible: wrongReads[kind][element] };
+  return withElementStates(found, history, canonical(records.values[element] ?? null));
+}
+
+function describe(history: History, records: ElementRecords, element: number, kind: Kind): Anomaly {
   const value = print(records.values[element]);
   const row = (column: readonly number[]): number => column[element];
   const operation = (column: readonly number[]): Operation => history.operation(row(column));

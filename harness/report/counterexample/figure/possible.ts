@@ -1,7 +1,7 @@
 import { html, type Html } from '../../html.ts';
 import { colour } from '../../palette.ts';
 import type { Proof } from '../proof.ts';
-import type { StateChange, ShownObject } from '../replay.ts';
+import type { StateChange, ShownObject } from '../states.ts';
 import { element, rect, text } from '../../svg.ts';
 import { truncate } from '../../format.ts';
 import { SANS, type Frame } from './frame.ts';
@@ -38,7 +38,7 @@ export function possibleStates(proof: Proof, frame: Frame): Html | '' {
 /** One cell for each change of the possible states. */
 function cellsOf(stateChanges: readonly StateChange[], { axis, right }: Frame): Cell[] {
   const changes = stateChanges.filter(({ states }, i) => !same(states, stateChanges[i - 1]?.states));
-  return changes.map(({ from, states, count = states.length }, i) => {
+  return changes.map(({ from, states, count }, i) => {
     const next = changes[i + 1];
     return {
       from: axis.x(from),
@@ -57,13 +57,11 @@ function box(
   crossAt: number,
   { size }: Frame,
 ): Html {
-  const certain = states.length === 1;
-  const good = last && certain && object.formatStates(states, 60).startsWith('only');
+  const certain = count === 1;
+  const good = last && certain;
   // The label of the last cell is to the left of the cross.
   const room = Math.floor(((last ? crossAt - 12 : to) - from - 14) / SANS);
-  const shown = object.formatStates(states, Math.max(8, room), count);
-  const until = object.changedBy === undefined ? '' : `, until ${object.changedBy}`;
-  const label = good && room >= shown.length + until.length ? `${shown}${until}` : shown;
+  const label = object.formatStates(states, Math.max(8, room), count);
   const width = label.length * SANS + 10;
   const centre = last ? from + 12 + width / 2 : (from + to) / 2;
   const fits = label.length <= room;

@@ -1,14 +1,28 @@
-import type { Anomaly } from 'knossos-js';
+import type { Anomaly, PossibleStates } from 'knossos-js';
 import { partsOfState } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
-import { formatKey, formatName, joinWords } from '../format.ts';
-import type { Replay, ShownObject, StateChange } from './replay.ts';
+import { formatKey, formatName, formatValue, joinWords } from '../format.ts';
 
-/** The possible states as the checker reports them, in the words of the model. */
-export function modelStates(
-  { canBe = [], key, since }: Anomaly,
+/** The possible states from a call or return until the next one. `from` is in seconds since the run began. */
+export interface StateChange extends Pick<PossibleStates, 'states' | 'count' | 'change'> {
+  readonly from: number;
+  /** Absent at the beginning, and after operations that the counterexample leaves out. */
+  readonly cause?: { readonly operation: ShownOperation; readonly edge: 'call' | 'return' };
+}
+
+/** The object whose states are shown. */
+export interface ShownObject {
+  /** Its name: `x246`, `element 17`. */
+  readonly subject: string;
+  /** Formats some of `count` possible states in at most `limit` characters: `14 or 15`. */
+  formatStates(states: readonly string[], limit: number, count: number): string;
+}
+
+/** The possible states that the checker has given, with their times. `undefined` if it has given none. */
+export function statesOf(
+  { canBe = [], key, subject, since }: Anomaly,
   operations: readonly ShownOperation[],
-): (Replay & { readonly object: ShownObject }) | undefined {
+): { readonly object: ShownObject; readonly stateChanges: readonly StateChange[] } | undefined {
   // The last entry is the impossible answer.
   const known = canBe.flatMap(
     ({ operation: id, edge, ...rest }): (Omit<StateChange, 'from'> & { at?: number })[] => {
@@ -27,16 +41,22 @@ export function modelStates(
     // Otherwise the first state is the initial one, and not that of the object at that time.
     .slice(since === undefined ? 1 : 0);
   const brief = withoutCommonParts(canBe.flatMap(({ states }) => states));
-  const formatStates = (states: readonly string[], limit: number, count = states.length): string => {
+  const formatStates = (states: readonly string[], limit: number, count: number): string => {
     const join = (texts: readonly string[]): string =>
       count === 1
         ? `only ${texts[0]}`
         : joinWords([...texts, ...(count > texts.length ? [`${count - texts.length} more`] : [])], 'or');
-    const fitting = [join(states), join(states.map(brief))].find(({ length }) => length <= limit);
+    const fitting = [join(states.map(inWords)), join(states.map(brief))].find(
+      ({ length }) => length <= limit,
+    );
     return formatName(fitting ?? (count === 1 ? join(states.map(brief)) : `one of ${count} states`), limit);
   };
-  return { object: { subject: formatKey(key) || 'the state', formatStates }, stateChanges };
+  const name = subject === undefined ? formatKey(key ?? operations[0]?.key) : formatName(subject, 40);
+  return { object: { subject: name || 'the state', formatStates }, stateChanges };
 }
+
+/** The report's word for `null`, as in responses. */
+const inWords = (state: string): string => (state === '∅' ? formatValue(null) : state);
 
 /** Shortens a state to the parts that not all of these have: `{…, b: 2}`. */
 function withoutCommonParts(all: readonly string[]): (state: string) => string {

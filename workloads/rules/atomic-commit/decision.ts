@@ -1,0 +1,22 @@
+import { ILLEGAL, type Model, type Operations } from 'knossos-js';
+
+type Decision = 'undecided' | 'commit' | 'abort';
+
+/**
+ * The decision on one transaction, for the possible states of a counterexample. Any operation that returns a decision may be the
+ * one that makes it. A node stores the value if and only if the transaction is committed.
+ */
+export const decisionFrom = (initial: Decision): Model<Operations, Decision> => ({
+  name: 'transaction',
+  initial,
+  step(decision, { output, outcome }) {
+    if (outcome !== 'ok') return decision;
+    const [state, value] = [output].flat();
+    const hasValue = value !== null && value !== undefined;
+    if (state === 'commit' ? value === null : state === 'abort' && hasValue) return ILLEGAL;
+    const reported = hasValue ? 'commit' : state;
+    if (reported !== 'commit' && reported !== 'abort') return decision;
+    return decision === 'undecided' || decision === reported ? reported : ILLEGAL;
+  },
+  describe: (decision) => decision,
+});
