@@ -11,6 +11,9 @@ export const measured = readFileSync(source, 'utf8')
   .filter((line) => line !== '')
   .map((line) => JSON.parse(line) as ErrorsResult);
 
+/** A rarer error is listed only if one of its writes took effect. */
+const LISTED_WRITES = 20;
+
 /** Generate docs/reference/errors.md. The runs of a system are added up. */
 export function errorsPage(results: readonly ErrorsResult[]): string {
   const systems = Map.groupBy(results, ({ system }) => system);
@@ -37,7 +40,8 @@ In Garage, a write that has failed may have reached one of three copies, so that
 
 memcached is not in the list: a cache that was restarted is empty, so a value that is absent proves nothing.
 
-An error that is not listed did not occur in these runs. Some need other conditions: when the database of etcd is full, some of
+An error that is not listed did not occur in these runs, or fewer than ${LISTED_WRITES} times and without an effect.
+Some need other conditions: when the database of etcd is full, some of
 the puts that it refuses with \`mvcc: database space exceeded\` [take effect](../../findings/etcd-space-exceeded.sh).
 The [findings](../../findings/README.md#errors-and-confirmations) have more such errors, of MariaDB, CouchDB and others.
 
@@ -67,6 +71,7 @@ function section(name: string, runs: readonly ErrorsResult[]): string {
   const sum = (count: 'acknowledged' | 'lost' | 'faults'): number =>
     runs.reduce((total, run) => total + run[count], 0);
   const rows = [...errors.values()]
+    .filter(({ writes, applied }) => applied > 0 || writes >= LISTED_WRITES)
     .toSorted((a, b) => b.writes - a.writes)
     .map((error) => [
       `\`${error.error.replaceAll(/[`|\s]+/g, ' ')}\``,
