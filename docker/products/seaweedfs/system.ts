@@ -95,6 +95,8 @@ function commandsOf(self: Member, members: readonly Member[]): readonly (readonl
   return Object.entries(servers).map(([server, flags]) => [
     ...(server === 'filer' && previous ? ['bash', '-c', AFTER_PREVIOUS, previous] : []),
     'weed',
+    // Otherwise, each process leaves copies of its log in the temporary folder.
+    '-logtostderr',
     server,
     ...Object.entries({ ip: self.host, port: portOf(server), ...flags }).map(
       ([name, value]) => `-${name}=${value}`,

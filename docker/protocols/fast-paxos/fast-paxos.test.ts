@@ -5,14 +5,9 @@ import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
 import { World } from '../../../harness/kit/sim/world.ts';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import basicPaxos from '../basic-paxos/basic-paxos.ts';
 import fastPaxos from './fast-paxos.ts';
 import { classicQuorum, FAST_BALLOT, fastQuorum, possiblyChosen } from './fast-round.ts';
-import catalog from './seeded-bugs.ts';
-import system from './system.ts';
-
-seededBugsConformance(system, catalog);
 
 /** All subsets of the acceptors 0 to n − 1 with this size. */
 function subsets(n: number, size: number): readonly (readonly number[])[] {

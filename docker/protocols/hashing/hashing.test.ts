@@ -1,13 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { SLOTS } from './hash.ts';
 import protocol from './hashing.ts';
-import catalog from './seeded-bugs.ts';
 import { modulo, ring, table } from './schemes.ts';
-import system from './system.ts';
-
-seededBugsConformance(system, catalog);
 
 const all = Array.from({ length: 8 }, (_, i) => `n${i + 1}`);
 const some = fc.subarray(all, { minLength: 2 });

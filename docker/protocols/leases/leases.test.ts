@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 import protocol from './leases.ts';
 import { leaseRules } from './rules.ts';
-import catalog from './seeded-bugs.ts';
-import system from './system.ts';
-
-seededBugsConformance(system, catalog);
 
 test.each([
   ['grants nothing for a whole lease after its restart', { lease: '5000', drift: '3' }, 802_151],

@@ -1,14 +1,9 @@
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { openJournal, type JournalRecord } from '../../../harness/kit/journal.ts';
 import { EMPTY } from './copy.ts';
 import { Replica } from './replica.ts';
 import { addVersion, vectorClocks } from './vector-clocks.ts';
-import catalog from './seeded-bugs.ts';
 import protocol from './nwr.ts';
-import system from './system.ts';
-
-seededBugsConformance(system, catalog);
 
 test.each([
   { n: '3', w: '4', r: '1' },

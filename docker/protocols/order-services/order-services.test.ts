@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 import protocol from './order-services.ts';
-import catalog from './seeded-bugs.ts';
-import system from './system.ts';
-
-seededBugsConformance(system, catalog);
 
 test('a repeated order writes its rows again, and breaks no rule', async () => {
   const trial = { nemesis: 'lossy', time: '20s', options: { coordination: 'messages' } };

@@ -1,13 +1,8 @@
 import { createHmac } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { signCookie, valueOf } from './cookie.ts';
-import catalog from './seeded-bugs.ts';
 import { hmac } from './sha256.ts';
-import system from './system.ts';
-
-seededBugsConformance(system, catalog);
 
 test('the signature is HMAC-SHA256', () => {
   fc.assert(

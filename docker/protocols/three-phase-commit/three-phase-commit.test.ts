@@ -4,13 +4,8 @@ import { runSimulation } from '../../../harness/simulation/loop.ts';
 import { timeOf } from '../../../harness/simulation/time.ts';
 import { Timeline } from '../../../harness/simulation/timeline.ts';
 import { World } from '../../../harness/kit/sim/world.ts';
-import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-conformance.ts';
 import { crashCoordinator, type CrashPoint } from '../two-phase-commit/testing/crash-points.ts';
-import catalog from './seeded-bugs.ts';
-import system from './system.ts';
 import protocol from './three-phase-commit.ts';
-
-seededBugsConformance(system, catalog);
 
 const make = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
 

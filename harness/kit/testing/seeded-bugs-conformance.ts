@@ -9,9 +9,6 @@ const SEEDS = 12;
 const SHORT_TIME = '20s';
 /** A short time for the trials of the correct protocol. `npm run calibrate` runs them in full, with five seeds. */
 const CLEAN_TIME = '15s';
-/** `npm test` runs one trial of each kind, `npm test -- all` runs all of them. */
-const isQuick = process.env['LABRYS_TESTS'] === 'quick';
-const leftOut = '(skipped: `npm test -- all` runs it)';
 /** On a busy machine a simulated minute takes several seconds. */
 const TIMEOUT_MS = 120_000;
 
@@ -30,12 +27,6 @@ export function seededBugsConformance(system: System, catalog: BugCatalog): void
 
     const reproductions = Object.keys({ ...bugs, ...flaws });
     const trials = clean.map((trial) => [JSON.stringify(trial), trial] as const);
-    if (isQuick) {
-      test.skip.each(reproductions.splice(1))(`%s is found ${leftOut}`, () => expect.unreachable());
-      test.skip.each(trials.splice(1))(`the correct protocol passes %s ${leftOut}`, () =>
-        expect.unreachable(),
-      );
-    }
 
     test.each(reproductions)('%s is found', { timeout: TIMEOUT_MS }, async (reproduction) => {
       const { shows, ...trial } = { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
