@@ -6,6 +6,7 @@ import { LongestFirst } from './test/longest-first.ts';
 const alone = ['nemesis/healing.local.test.ts', 'harness/provision/local/{local,*.local}.test.ts'];
 /** The files whose tests wait for real nodes or browsers, by what they need. `scripts/test.ts` describes how they run. */
 const waiting = {
+  smoke: ['**/*.smoke.test.ts'],
   local: ['**/{local,*.local}.test.ts'],
   alone,
   e2e: ['**/*.e2e.test.ts'],

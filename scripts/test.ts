@@ -1,7 +1,7 @@
 /**
  * Runs the tests.
  *
- *     npm test                    the checks and the unit tests, with one run on real nodes
+ *     npm test                    the checks, the unit tests and one run on real nodes
  *     npm test -- all             everything, as CI does
  *     npm test -- unit docker     some parts
  *
@@ -35,7 +35,7 @@ const canEnter = spawnSync(process.execPath, [...inside, 'true'], { stdio: 'igno
 const inNamespaces = canEnter ? [process.execPath, ...inside] : [];
 /** Without a cluster, all tests of the part `kubernetes` would be skipped. */
 const hasCluster = Boolean(process.env['KUBECONFIG'] || process.env['LABRYS_TEST_CLUSTER']);
-const asked = process.argv.length > 2 ? process.argv.slice(2) : ['check', 'unit'];
+const asked = process.argv.length > 2 ? process.argv.slice(2) : ['check', 'unit', 'smoke'];
 const isAll = asked.includes('all');
 
 const check = (name: string): Part => ({
@@ -52,6 +52,7 @@ const project = (name: string, through: readonly string[] = [], ...filters: read
 const parts: readonly Part[] = [
   ...['types', 'lint', 'format', 'unused'].map(check),
   project('unit'),
+  project('smoke'),
   project('slow'),
   project('browser'),
   project('local', inNamespaces),

@@ -40,6 +40,8 @@ const vitest = spawn(
     'run',
     '--project',
     'unit',
+    '--project',
+    'slow',
     '--testTimeout',
     '7200000',
     ...(paths.length > 0 ? paths : ['checkers', 'test/formats']),

@@ -11,7 +11,7 @@ const LONG = [
   'nemesis/faults.docker.test.ts',
   'test/integration/fresh-clone.e2e.test.ts',
   'test/integration/bad-luck.e2e.test.ts',
-  'test/integration/bad-input.test.ts',
+  'test/integration/bad-input.slow.test.ts',
 ];
 
 /** Start the slowest files first, so that none of them runs alone at the end. */

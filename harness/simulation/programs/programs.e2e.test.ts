@@ -201,8 +201,8 @@ const vitest = [
   join(root, 'node_modules/vitest/vitest.mjs'),
   'run',
   '--project',
-  'unit',
-  join(import.meta.dirname, 'programs.test.ts'),
+  'slow',
+  join(import.meta.dirname, 'programs.slow.test.ts'),
 ];
 
 test('programs do not see the time zone and the locale of the machine', async () => {

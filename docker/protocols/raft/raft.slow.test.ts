@@ -28,7 +28,7 @@ describe('with random faults, in the simulation', () => {
 
   /**
    * These require membership changes, a scenario, or a crash at a certain moment. They are covered by
-   * `safety.test.ts`, by the test below, and by the reproductions in `seeded-bugs.ts`.
+   * `safety.slow.test.ts`, by the test below, and by the reproductions in `seeded-bugs.ts`.
    */
   const notByRandomFaults: readonly Bug[] = [
     'early-change',
