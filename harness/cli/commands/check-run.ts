@@ -14,7 +14,7 @@ import { requireOwnFiles } from '../../plan/own-files.ts';
 import { loadWorkload, workloadFile } from '../../plan/plugins.ts';
 import { printResult } from '../print.ts';
 import { record, writeReport } from '../../run/run-test.ts';
-import { folderOf } from './report.ts';
+import { folderOf } from '../../record/run-folders.ts';
 import { printError } from '../../support/output.ts';
 import { command } from '../../support/hints.ts';
 

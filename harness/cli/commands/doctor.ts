@@ -1,24 +1,16 @@
 import { styleText } from 'node:util';
-import type { Config } from '../../config.ts';
 import type { Diagnosis } from '../../runtime.ts';
-import { allFaults, supportOf, type Support } from '../../plan/fault-support.ts';
 import { readConfig } from '../../plan/load-config.ts';
-import { allMaintenance, allRuntimes } from '../../plan/select-runtime.ts';
-import { leftovers } from './clean.ts';
 import { printOut } from '../../support/output.ts';
 import { command } from '../../support/hints.ts';
+import { diagnose, type Faults } from '../../run/diagnose.ts';
 
 /** `labrys doctor`: try out what this machine supports, and say what to install for the rest. */
 export async function doctor(options: { json?: boolean; config?: string }): Promise<number> {
-  const runtimes: Record<string, readonly Diagnosis[]> = {};
-  const config = await readConfig(options.config);
-  for (const { name, maintenance } of await allMaintenance(config))
-    runtimes[name] = await maintenance.diagnose();
-  const faults = await supportByRuntime(runtimes, config);
-  const { found, unseen } = await leftovers(options.config);
-  const remains = found.map(({ what, run, inUse }) => ({ what, run, inUse }));
+  const findings = await diagnose(await readConfig(options.config));
+  const { runtimes, faults, leftovers, unseen } = findings;
   if (options.json) {
-    printOut(`${JSON.stringify({ runtimes, faults, leftovers: remains, unseen })}\n`);
+    printOut(`${JSON.stringify(findings)}\n`);
     return 0;
   }
   for (const [name, lines] of Object.entries(runtimes)) {
@@ -27,27 +19,12 @@ export async function doctor(options: { json?: boolean; config?: string }): Prom
     printOut(formatFaults(faults[name] ?? {}, lines));
   }
   for (const line of unseen) printOut(`\nCould not list ${line}\n`);
-  const dead = remains.filter(({ inUse }) => !inUse);
+  const dead = leftovers.filter(({ inUse }) => !inUse);
   if (dead.length > 0) {
     printOut(`\nLeft behind by killed runs:\n${dead.map(({ what }) => `  ${what}\n`).join('')}`);
     printOut(`To remove them: ${command('clean')}\n`);
   }
   return 0;
-}
-
-type Faults = Readonly<Record<string, Support>>;
-
-/** For each runtime and fault, whether it is supported according to the diagnoses. */
-async function supportByRuntime(
-  tried: Readonly<Record<string, readonly Diagnosis[]>>,
-  config: Config,
-): Promise<Readonly<Record<string, Faults>>> {
-  const faults = await allFaults();
-  const on = (await allRuntimes(config)).map((runtime) => [
-    runtime.name,
-    Object.fromEntries(faults.map((fault) => [fault.name, supportOf(fault, runtime, tried[runtime.name])])),
-  ]);
-  return Object.fromEntries(on) as Record<string, Faults>;
 }
 
 /** Format the supported faults as one line, and the others grouped by reason. Nothing for a runtime that does not work. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { UsageError } from '../../errors.ts';
 import { readPlan } from '../../plan/files.ts';
 import { exportEdn } from '../../report/export/export.ts';
-import { folderOf } from './report.ts';
+import { folderOf } from '../../record/run-folders.ts';
 import { printOut } from '../../support/output.ts';
 import { command } from '../../support/hints.ts';
 

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
@@ -11,6 +11,7 @@ import { isPath, loadAll, loadSystem, workloadFile, type AnyWorkload } from '../
 import { table } from '../table.ts';
 import { printOut } from '../../support/output.ts';
 import { command } from '../../support/hints.ts';
+import { runsWith } from '../../record/run-folders.ts';
 
 interface ListEntry {
   readonly name: string;
@@ -152,12 +153,7 @@ const plugins = async (kind: 'system' | 'workload' | 'fault'): Promise<unknown[]
 
 /** The newest run first. A run without a verdict was killed, and can still be checked. */
 async function runs(results: string): Promise<readonly ListEntry[]> {
-  if (!existsSync(results)) return [];
-  const folders = readdirSync(results)
-    .filter((run) => existsSync(join(results, run, 'plan.json')))
-    .toSorted()
-    .toReversed()
-    .map((run) => join(results, run));
+  const folders = runsWith('plan.json', results).toReversed();
   return Promise.all(folders.map(async (name) => ({ name, about: escapeControls(await outcomeOf(name)) })));
 }
 

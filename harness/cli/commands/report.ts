@@ -1,11 +1,10 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { escapeControls } from 'knossos-js/results';
-import { LabrysError, UsageError } from '../../errors.ts';
+import { LabrysError } from '../../errors.ts';
 import { renderRun } from '../../report/report.ts';
 import { renderResults } from '../../nightly/overview/overview.ts';
 import { printError, printOut } from '../../support/output.ts';
-import { command } from '../../support/hints.ts';
+import { folderOf, runsWith } from '../../record/run-folders.ts';
 
 /**
  * `labrys report`: render the reports of recorded runs. Verdicts are not changed. A run whose files are invalid
@@ -16,7 +15,8 @@ export async function report(
   options: { results?: string; json?: boolean },
 ): Promise<number> {
   const results = options.results ?? 'results';
-  const folders = runs.length > 0 ? runs.map((run) => folderOf(run, results)) : checkedRuns(results);
+  const folders =
+    runs.length > 0 ? runs.map((run) => folderOf(run, results)) : runsWith('result.json', results);
   const pages: string[] = [];
   let exitCode = 0;
   for (const folder of folders) {
@@ -41,25 +41,3 @@ export async function report(
   );
   return exitCode;
 }
-
-/**
- * Find a run's folder by its path, or by its id in `results`. Throws a {@link UsageError} if there is none.
- */
-export function folderOf(run: string, results: string): string {
-  const folder = [run, join(results, run)].find((path) => existsSync(join(path, 'plan.json')));
-  if (folder === undefined)
-    throw new UsageError(
-      existsSync(run) ? `${run} is not a run: it has no plan.json` : `there is no run ${run}`,
-      {
-        hint: `\`${command('list', 'runs')}\` shows all runs.`,
-      },
-    );
-  return folder;
-}
-
-const checkedRuns = (results: string): string[] =>
-  existsSync(results)
-    ? readdirSync(results)
-        .map((run) => join(results, run))
-        .filter((folder) => existsSync(join(folder, 'result.json')))
-    : [];

@@ -10,7 +10,7 @@ import { parseTest } from '../../nightly/read-tests.ts';
 import { requireOwnFiles } from '../../plan/own-files.ts';
 import { NIGHT_VARIABLE } from '../../run/run-test.ts';
 import { reduce, repeatedShows, simulatedShows, wordsOf, type Reduced } from '../../run/shrink/shrink.ts';
-import { folderOf } from './report.ts';
+import { folderOf } from '../../record/run-folders.ts';
 import { printError } from '../../support/output.ts';
 
 interface ShrinkOptions {

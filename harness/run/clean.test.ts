@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Leftover } from '../../runtime.ts';
+import type { Leftover } from '../runtime.ts';
 import { selectLeftovers } from './clean.ts';
 
 const leftover = (what: string, run: string, more: Partial<Leftover> = {}): Leftover => ({
