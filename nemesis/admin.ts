@@ -19,7 +19,7 @@ const admin: Fault = {
   injectionMs: 500,
   async inject(context, variant): Promise<Injection> {
     const { nodes, impaired, random, time } = context;
-    const operation = context.adminOperations?.[variant];
+    const operation = context.features.admin?.[variant];
     if (operation === undefined) return nothing(`this system has no operator command ${variant}`);
     const well = random.shuffle(nodes).filter(({ name }) => !impaired.has(name));
     const [any] = well;

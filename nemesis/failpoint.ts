@@ -23,15 +23,16 @@ const failpoint: Fault = {
   variants: [],
   variantsOf: ({ failpoints }) => Object.keys(failpoints?.names ?? {}),
   async inject(context, variant): Promise<Injection> {
-    const { armFailpoint, random } = context;
-    if (armFailpoint === undefined) return nothing('this system has no failpoints');
+    const { random } = context;
+    const { failpoints } = context.features;
+    if (failpoints === undefined) return nothing('this system has no failpoints');
     const targets = await randomTargets(context, random.fork('whom').pick(['one', 'leader']));
     if ('none' in targets) return nothing(targets.none);
     const node = targets.nodes[0] as Node; // both variants select one node
-    await armFailpoint(node, variant);
+    await failpoints.arm(node, variant);
     let reached = await died(context, node, reachedMs);
     if (!reached) {
-      await armFailpoint(node, '');
+      await failpoints.arm(node, '');
       // It may have reached the failpoint just before it was disarmed.
       reached = await died(context, node, 200);
     }

@@ -19,10 +19,14 @@ async function countKills(reachesFailpoints: boolean) {
     const armed: string[] = [];
     const context = {
       ...faultContexts(testbed).context(seed),
-      failpoints: FAILPOINTS,
-      armFailpoint: async (_: unknown, name: string) => {
-        armed.push(name);
-        if (reachesFailpoints && name !== '') await node?.kill();
+      features: {
+        failpoints: {
+          names: FAILPOINTS,
+          arm: async (_: unknown, name: string) => {
+            armed.push(name);
+            if (reachesFailpoints && name !== '') await node?.kill();
+          },
+        },
       },
     };
     const { evidence, heal } = await kill.inject(context, 'one');

@@ -28,22 +28,23 @@ export default nodeFault({
   heal: restartAll,
 });
 
-function randomFailpoint({ failpoints = [], random }: FaultContext): string | undefined {
+function randomFailpoint({ features, random }: FaultContext): string | undefined {
+  const names = features.failpoints?.names ?? [];
   const [chance, place] = [random.fraction(), random.fraction()];
-  return chance < 0.5 ? failpoints[Math.floor(place * failpoints.length)] : undefined;
+  return chance < 0.5 ? names[Math.floor(place * names.length)] : undefined;
 }
 
 async function crashedAt(
   failpoint: string,
   node: Node,
-  { armFailpoint, time }: FaultContext,
+  { features: { failpoints }, time }: FaultContext,
 ): Promise<boolean> {
   try {
-    await armFailpoint?.(node, failpoint);
+    await failpoints?.arm(node, failpoint);
     for (const end = time.now() + reachedMs * 1e6; time.now() < end; await time.sleep(lookMs))
       if ((await node.state()) === 'dead') return true;
     // Disarm it, or the node would crash again after its restart.
-    await armFailpoint?.(node, '');
+    await failpoints?.arm(node, '');
   } catch {
     // The caller kills the node anyway.
   }

@@ -33,7 +33,7 @@ const membership: Fault = {
   needsFeatures: ['membership'],
   variants: ['one', 'minority', 'leader', 'replace', 'learner'],
   async inject(context, variant): Promise<Injection> {
-    const { members } = context;
+    const { members } = context.features;
     if (members === undefined) return nothing('this system does not support membership changes');
     if (variant === 'learner' && !members.learners) return nothing('this system has no learners');
     const replaces = variant === 'replace' || variant === 'learner';

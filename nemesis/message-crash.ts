@@ -23,15 +23,15 @@ const messageCrash: Fault = {
   needsFeatures: ['failpoints'],
   variants: ['one', 'leader', 'pair'],
   async inject(context, variant): Promise<Injection> {
-    const { armFailpoint, messageFailpoint, random, time } = context;
-    if (armFailpoint === undefined || messageFailpoint === undefined)
-      return nothing('this system has no failpoint for messages');
+    const { random, time } = context;
+    const { failpoints } = context.features;
+    if (failpoints?.atMessage === undefined) return nothing('this system has no failpoint for messages');
     const targets = await randomTargets(context, variant === 'pair' ? 'majority' : variant);
     if ('none' in targets) return nothing(targets.none);
     const [first, second] = random.shuffle(targets.nodes) as [Node, Node?];
-    await armFailpoint(first, messageFailpoint);
+    await failpoints.arm(first, failpoints.atMessage);
     if (!(await died(context, first, arrivesMs))) {
-      await armFailpoint(first, '').catch(() => {});
+      await failpoints.arm(first, '').catch(() => {});
       // It may have crashed just before it was disarmed.
       if ((await first.state()) !== 'dead')
         return nothing(`no message of the chosen kind reached ${first.name} in ${arrivesMs / 1000} s`);

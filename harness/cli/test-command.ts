@@ -131,9 +131,11 @@ function addRunOptions(
     .option('--with <name=value>', 'set an option of the workload (repeatable)', collect)
     .option('--bug <name>', 'activate a seeded bug of the system')
     .addOption(
-      new Option('--quorum <lost>', 'whether faults may take down a majority')
-        .choices(['never', 'always', 'mix'])
-        .default('mix'),
+      new Option('--quorum <lost>', 'whether faults may take down a majority (default: mix)').choices([
+        'never',
+        'always',
+        'mix',
+      ]),
     );
 }
 

@@ -268,81 +268,6 @@ test('an exclusive fault waits until the previous one has been healed', async ()
   expect(second?.details?.['since']).toBeGreaterThanOrEqual(healed?.time as number);
 });
 
-/** Kills n2 and isolates another node for a second each, overlapping, and leaves the second fault to the harness. */
-const composed = (end: () => Promise<void> = async () => {}): Fault => ({
-  name: 'composed',
-  about: 'is made of other faults',
-  needs: [],
-  madeOf: ['kill', 'cut'],
-  variants: ['once'],
-  inject: async ({ nodes, injectAt, time }) => {
-    const heal = await injectAt?.(nodes.slice(1, 2), ['kill']);
-    await time.sleep(500);
-    await injectAt?.(nodes.slice(0, 1), ['cut']);
-    await time.sleep(500);
-    heal?.();
-    await time.sleep(500);
-    await end();
-    return { what: '', nodes: [], evidence: { outcome: 'confirmed', how: '' }, heal: async () => {} };
-  },
-});
-const parts = ['kill', 'isolate'];
-
-test.each([
-  ['returns', async () => {}, []],
-  ['throws', () => Promise.reject(new Error('a mistake')), [['failed', 'composed', 7, 3]]],
-])('the faults of a scenario are recorded one by one, and healed when it %s', async (_, end, failure) => {
-  const { marks } = await driven(
-    { faults: [{ ...scheduled(7, 'composed', 1000, 100), parts }] },
-    { faults: [faults.kill, faults.isolate, composed(end)] },
-  );
-  const events = marks.filter(({ details }) => details?.['fault'] !== undefined);
-  const since = events[0]?.time ?? 0;
-  expect(
-    events.map(({ name, time, details = {} }) => [
-      name,
-      details['fault'],
-      details['number'],
-      Math.round(ms(time - since) / 500),
-    ]),
-  ).toEqual([
-    ['step', 'composed', 7, 0],
-    ['fault', 'kill', 8, 0],
-    ['fault', 'isolate', 9, 1],
-    ['heal', 'kill', 8, 2],
-    ...failure,
-    ['heal', 'isolate', 9, 3],
-  ]);
-  expect(events[1]?.nodes).toEqual(['n2']);
-});
-
-test('a scenario waits for all earlier faults, and is omitted if they outlast its duration', async () => {
-  const { marks, summary } = await driven(
-    {
-      faults: [
-        scheduled(0, 'isolate', 500, 2000),
-        scheduled(1, 'kill', 600, 100),
-        { ...scheduled(2, 'composed', 1000, 1000), parts },
-        { ...scheduled(3, 'composed', 1500, 1500), parts },
-      ],
-    },
-    { faults: [faults.kill, faults.isolate, composed()] },
-  );
-  const begun = marks.filter(({ name }) => name === 'step');
-  const healed = marks.find(({ name, details }) => name === 'heal' && details?.['number'] === 0);
-  expect(begun.map(({ details, time }) => [details?.['number'], time])).toEqual([[3, healed?.time]]);
-  expect(summary.faults.missed).toBe(1);
-});
-
-test('a scenario that never returns does not keep the run from ending, nor its faults from being healed', async () => {
-  const { marks, summary } = await driven(
-    { faults: [{ ...scheduled(0, 'composed', 1000, 100), parts }] },
-    { faults: [faults.kill, faults.isolate, composed(() => new Promise(() => {}))] },
-  );
-  expect(summary.failure).toBeUndefined();
-  expect(marks.filter(({ name }) => name === 'heal')).toHaveLength(2);
-});
-
 test('a fault that targets the leader waits up to a second for an election, and delays no other fault', async () => {
   const depose = (electedAtMs: number): Fault => ({
     ...faults.sticky,
@@ -1107,7 +1032,7 @@ test('paused clients invoke nothing, and the steps of a scenario are in the hist
     about: 'pauses the clients of one node',
     needs: [],
     variants: ['first'],
-    inject: async ({ clients, note, time, acknowledgedWrites: sofar }) => {
+    inject: async ({ clients, note, time, scenario: { acknowledgedWrites: sofar } }) => {
       const before = sofar();
       const resume = clients.pause([{ name: 'n1' }]);
       note('pause the clients of n1', ['n1']);

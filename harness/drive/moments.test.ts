@@ -17,7 +17,7 @@ test('a rare kind of event is waited for about as often as a frequent one, at it
     repeat(3, 'append');
     repeat(200, 'vote');
     const all: (Moment | undefined)[] = [];
-    for (let seed = 0; seed < 300; seed++) all.push(await moments.next(seeded(seed), signal));
+    for (let seed = 0; seed < 300; seed++) all.push(await moments.next('any', 500, seeded(seed), signal));
     return all;
   });
   const share = (isOne: (moment: Moment) => boolean): number =>
@@ -32,7 +32,10 @@ test('a rare kind of event is waited for about as often as a frequent one, at it
 
 test('without events, the wait ends after 1.5 s', async () => {
   const time = virtualTime();
-  const ended = await time.run(async () => [await new Moments(time).next(seeded(1), signal), time.now()]);
+  const ended = await time.run(async () => [
+    await new Moments(time).next('any', 500, seeded(1), signal),
+    time.now(),
+  ]);
   expect(ended).toEqual([undefined, 1.5e9]);
 });
 
@@ -42,7 +45,7 @@ test('a wait for one kind ends at the next event of that kind, however rare it i
     const moments = new Moments(time);
     for (const kind of ['append', 'vote']) moments.happened(kind, 'n1');
     const all = Array.from({ length: 200 }, async (_, seed) => {
-      await moments.nextOfOneKind(seeded(seed), 1000, signal);
+      await moments.next('one kind', 1000, seeded(seed), signal);
       return time.now() / 1e6;
     });
     for (let ms = 1; ms <= 500; ms++)
@@ -56,11 +59,11 @@ test('a wait for one kind ends at the next event of that kind, however rare it i
 test('an unusual event is one of the first of a rare kind', async () => {
   const time = virtualTime();
   const found = await time.run(async () => {
-    const moments = new Moments(time, true);
+    const moments = new Moments(time, 'write');
     for (let ms = 1; ms <= 500; ms++)
       time.after(ms, () => moments.happened(ms % 100 === 0 ? 'truncate' : 'append', 'n1'));
     return Promise.all(
-      Array.from({ length: 50 }, (_, seed) => moments.nextUnusual(seeded(seed), 1000, signal)),
+      Array.from({ length: 50 }, (_, seed) => moments.next('unusual', 1000, seeded(seed), signal)),
     );
   });
   expect(new Set(found.map((moment) => moment?.kind))).toEqual(new Set(['truncate']));

@@ -1,4 +1,5 @@
 import { Kinds } from './kinds.ts';
+import type { EventKind } from '../fault.ts';
 import { logUniform, type Random } from '../random.ts';
 import type { Reaction } from '../runtime.ts';
 import type { Time } from '../time.ts';
@@ -18,7 +19,7 @@ export interface Moment {
 const MAX_WAIT = 3;
 /** Otherwise the first message of an election would always be chosen, and never a later one. */
 const MAX_CHANCE = 0.3;
-/** An event is chosen as unusual with this chance at most. After `count` events of its kind, the chance falls quadratically. */
+/** An event whose kind has at most `share` of all is chosen as unusual, with `chance` at most. After `count` events of its kind, the chance falls quadratically. */
 const UNUSUAL = { chance: 0.8, count: 3, share: 0.1 } as const;
 const AFTER_MS = [1, 100] as const;
 
@@ -29,7 +30,7 @@ const AFTER_MS = [1, 100] as const;
 export class Moments {
   readonly #time: Time;
   readonly #began: number;
-  readonly #isExact: boolean;
+  readonly #reaction: Reaction | undefined;
   readonly #ofReaction: Partial<Record<Reaction, Moments>> = {};
   readonly #kinds = new Kinds();
   readonly #waiting = new Set<(kind: string, weight: number, nodes: readonly string[]) => void>();
@@ -37,16 +38,16 @@ export class Moments {
   /** How many events there have been. */
   count = 0;
 
-  /** @param isExact whether every wait ends at its event. Otherwise half of them last up to 100 ms longer. */
-  constructor(time: Time, isExact = false) {
+  /** @param reaction the only events that it gets. Default: messages, operations and changes of role. */
+  constructor(time: Time, reaction?: Reaction) {
     this.#time = time;
     this.#began = time.now();
-    this.#isExact = isExact;
+    this.#reaction = reaction;
   }
 
-  /** Reactions are counted apart. A fault that comes a little later would find the writes synced. */
+  /** Reactions are counted apart. */
   ofReaction(event: Reaction): Moments {
-    return (this.#ofReaction[event] ??= new Moments(this.#time, true));
+    return (this.#ofReaction[event] ??= new Moments(this.#time, event));
   }
 
   /** @param sender for a message that has arrived at `node`. */
@@ -58,58 +59,49 @@ export class Moments {
   }
 
   /**
-   * Wait for an event, of each kind as likely as of any other. Resolves with
-   * `undefined` if none was chosen in time, or the signal is aborted.
-   *
-   * @param meanMs the mean time until an event is chosen
+   * See {@link ScenarioContext.next}. Half of the waits last up to 100 ms longer than their event, except those for an election or a
+   * reaction. Resolves with `undefined` if no event was chosen in time, or the signal is aborted.
    */
-  next(random: Random, signal: AbortSignal, meanMs = 500): Promise<Moment | undefined> {
-    const isChosen = (_: string, weight: number): boolean =>
-      random.fraction() < Math.min(MAX_CHANCE, (1000 / meanMs) * weight);
-    return this.#wait(isChosen, random, MAX_WAIT * meanMs, signal);
-  }
-
-  /** As {@link next}, but the kind is chosen beforehand. That suits a caller who has just provoked rare events, such as an election. */
-  async nextOfOneKind(random: Random, withinMs: number, signal: AbortSignal): Promise<void> {
-    const { names } = this.#kinds;
-    const wanted = names[random.below(names.length)];
-    await this.#wait((kind) => kind === wanted, random, withinMs, signal);
-  }
-
-  /** Resolves with the next node that becomes a leader, in that instant. */
-  async nextLeader(random: Random, withinMs: number, signal: AbortSignal): Promise<string | undefined> {
-    return (await this.#wait((kind) => kind === 'became leader', random, withinMs, signal, true))?.node;
-  }
-
-  /** Wait for one of the first few events of a kind that has at most this `share` of all. Code that seldom runs has caused it. */
-  nextUnusual(
+  async next(
+    wanted: EventKind,
+    ms: number,
     random: Random,
-    withinMs: number,
     signal: AbortSignal,
-    share: number = UNUSUAL.share,
   ): Promise<Moment | undefined> {
-    const isChosen = (kind: string): boolean =>
-      this.#kinds.countOf(kind) <= share * this.count &&
-      random.fraction() < Math.min(UNUSUAL.chance, (UNUSUAL.count / this.#kinds.countOf(kind)) ** 2);
-    return this.#wait(isChosen, random, withinMs, signal);
-  }
-
-  async #wait(
-    isChosen: (kind: string, weight: number) => boolean,
-    random: Random,
-    withinMs: number,
-    signal: AbortSignal,
-    isExact = this.#isExact,
-  ): Promise<Moment | undefined> {
+    const isChosen = this.#chooser(wanted, ms, random);
+    // A fault that comes a little later would find the writes synced, or the leader established.
+    const isExact = this.#reaction !== undefined || wanted === 'election';
     const afterMs = isExact || random.fraction() < 0.5 ? 0 : Math.round(logUniform(...AFTER_MS, random));
     const { promise, resolve } = Promise.withResolvers<Moment>();
     const offer = (kind: string, weight: number, nodes: readonly string[]): void => {
       if (isChosen(kind, weight)) resolve({ kind, node: random.pick(nodes), afterMs });
     };
     this.#waiting.add(offer);
+    const withinMs = wanted === 'any' ? MAX_WAIT * ms : ms;
     const moment = await withTimeout(this.#time, withinMs, signal, () => promise).catch(() => undefined);
     this.#waiting.delete(offer);
     if (moment && afterMs > 0) await this.#time.sleep(afterMs, signal).catch(() => {});
     return moment;
+  }
+
+  #chooser(wanted: EventKind, ms: number, random: Random): (kind: string, weight: number) => boolean {
+    switch (wanted) {
+      case 'any':
+        return (_, weight) => random.fraction() < Math.min(MAX_CHANCE, (1000 / ms) * weight);
+      case 'one kind': {
+        const { names } = this.#kinds;
+        const drawn = names[random.below(names.length)];
+        return (kind) => kind === drawn;
+      }
+      case 'unusual': {
+        // Every write for a late message is unusual.
+        const share = this.#reaction === 'late write' ? 1 : UNUSUAL.share;
+        return (kind) =>
+          this.#kinds.countOf(kind) <= share * this.count &&
+          random.fraction() < Math.min(UNUSUAL.chance, (UNUSUAL.count / this.#kinds.countOf(kind)) ** 2);
+      }
+      case 'election':
+        return (kind) => kind === 'became leader';
+    }
   }
 }

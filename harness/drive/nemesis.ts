@@ -4,9 +4,10 @@ import {
   type Evidence,
   type Fault,
   type FaultContext,
+  type Features,
   type Injection,
   roleIn,
-  type Tolerated,
+  type ScenarioContext,
 } from '../fault.ts';
 import type { Plan, ScheduledFault } from '../plan/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
@@ -15,7 +16,6 @@ import type { HealJournal } from '../record/heal-journal.ts';
 import type { MarkExtra } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Cluster, Node } from '../runtime.ts';
-import { hasElections } from '../system.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
@@ -37,6 +37,8 @@ const healStaggerMs = 1000;
 /** A fault that targets the leader waits this long for an election to end. Other faults are not delayed. */
 const electionWaitMs = 1000;
 const retryMs = 50;
+/** An aimed fault waits this long for an event, on average. */
+const aimMs = 500;
 /** An exclusive fault waits this long for the earlier ones to be healed. */
 const exclusiveWaitMs = 10_000;
 
@@ -72,18 +74,10 @@ export interface NemesisRequest {
   readonly restart: (node: Node) => Promise<void>;
   /** How long {@link restart} may take. */
   readonly restartMs: () => number;
-  /** See {@link FaultContext.maxElectionMs}. */
-  readonly maxElectionMs: number;
-  /** How long a scenario that is made of other faults waits for an election. */
-  readonly successorMs: number;
-  /** See {@link FaultContext.tolerated}. */
-  readonly tolerated: ReadonlySet<Tolerated>;
-  /** See {@link FaultContext.acknowledgedWrites}. */
-  readonly acknowledgedWrites: () => number;
+  readonly scenario: Omit<ScenarioContext, 'next'>;
   /** Returns the load generator's control. A function, because the load generator is created later. */
   readonly clients: () => ClientControl;
-  /** The system's optional features. */
-  readonly features: Pick<FaultContext, 'members' | 'adminOperations' | 'failpoints' | 'armFailpoint'>;
+  readonly features: Features;
 }
 
 export interface FaultCounts {
@@ -111,7 +105,7 @@ interface InjectedFault {
   failure?: string;
 }
 
-/** A fault that is due: an entry of the plan, or a step of a scenario that is made of other faults. */
+/** An entry of the plan that is due. */
 interface DueFault extends ScheduledFault {
   readonly random: Random;
   readonly quorum: FaultContext['quorum'];
@@ -139,7 +133,6 @@ export class Nemesis {
   readonly #stack: InjectedFault[] = [];
   readonly #activeFaults: ActiveFaults;
   readonly #returning: ReturningNodes;
-  readonly #electionsMs: number[] = [];
   readonly #counts = { confirmed: 0, unconfirmed: 0, skipped: 0, missed: 0 };
   /** When each fault was healed, in ns. */
   readonly healedAt: number[] = [];
@@ -298,25 +291,22 @@ export class Nemesis {
 
   async #execute(scheduled: ScheduledFault, signal: AbortSignal, earlier: Promise<unknown>): Promise<void> {
     const { time, plan } = this.#request;
-    const { number, atMs, durationMs, parts, exclusive } = scheduled;
+    const { number, atMs, durationMs, exclusive } = scheduled;
     try {
       await time.sleep(atMs, signal);
-      if (parts) await withTimeout(time, durationMs, signal, () => earlier);
       if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
     } catch {
       this.#counts.missed++;
       return;
     }
     const random = seeded(plan.seed).fork(`strike ${number}`);
-    // Most scenarios that are made of other faults are pointless if a majority stays up.
     const keepsMajority =
-      plan.quorum === 'mix' ? !parts && random.fork('quorum').fraction() < 0.5 : plan.quorum === 'never';
+      plan.quorum === 'mix' ? random.fork('quorum').fraction() < 0.5 : plan.quorum === 'never';
     const due: DueFault = { ...scheduled, random, quorum: keepsMajority ? 'never' : 'always' };
     // Otherwise a fault that directly follows a heal would be skipped.
-    const readyBy = keepsMajority && (parts || exclusive) ? time.now() + exclusiveWaitMs * 1e6 : 0;
+    const readyBy = keepsMajority && exclusive ? time.now() + exclusiveWaitMs * 1e6 : 0;
     while (this.#returning.notReady.length > 0 && time.now() < readyBy && !signal.aborted)
       await time.sleep(retryMs, signal).catch(() => {});
-    if (parts) return this.#play(due, signal);
     const fault = await this.#injectOrRetry(scheduled.aimed ? await this.#aim(due, signal) : due, signal);
     if (!fault) return;
     if (fault.injection.finished !== true) await time.sleep(durationMs, signal).catch(() => {});
@@ -328,52 +318,11 @@ export class Nemesis {
 
   /** Wait for a moment. If the fault hits one node, it is that of the moment, unless that is down. */
   async #aim(due: DueFault, signal: AbortSignal): Promise<DueFault> {
-    const moment = await this.#request.moments.next(due.random.fork('moment'), signal);
+    const moment = await this.#request.moments.next('any', aimMs, due.random.fork('moment'), signal);
     if (moment === undefined) return due;
     const isDown = this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(moment.node);
     const targets = this.#request.cluster.nodes.filter(({ name }) => name === moment.node);
     return { ...due, moment, ...(due.variant === 'one' && !isDown && { targets }) };
-  }
-
-  /**
-   * Run a scenario that is made of other faults. The history records these faults, and of the scenario only its beginning, so
-   * that the judge and the report know which nodes were unavailable at each time.
-   */
-  async #play(due: DueFault, signal: AbortSignal): Promise<void> {
-    const { time, log, successorMs } = this.#request;
-    const { number, fault: name, variant, quorum, parts = [] } = due;
-    const injections: Promise<InjectedFault | undefined>[] = [];
-    const heal = async (part: InjectedFault | undefined): Promise<void> => {
-      if (part && !signal.aborted) await this.#heal(part);
-    };
-    const injectAt: FaultContext['injectAt'] = async (targets, preferred) => {
-      const random = due.random.fork(`part ${injections.length}`);
-      const best = parts.filter((part) =>
-        this.#faultNamed(part).needs.some((need) => preferred.includes(need)),
-      );
-      const fault = random.pick(best.length > 0 ? best : parts);
-      const part = { number: ++this.#lastNumber, fault, variant: targets.length > 1 ? 'all' : 'one' };
-      injections.push(
-        this.#injectOrRetry({ ...part, atMs: 0, durationMs: 0, random, quorum, targets }, signal),
-      );
-      const injected = await injections.at(-1);
-      return () => void heal(injected);
-    };
-    // Its elections may have begun during earlier faults, so their times say nothing about the system.
-    const elections = { maxElectionMs: successorMs, electionsMs: [], recordElection: () => {} };
-    const context = { ...this.#contextFor(due, signal), ...elections, injectAt };
-    const since = time.now();
-    context.note(`begin the scenario ${name}`, []);
-    try {
-      const { evidence } = await withTimeout(time, injectTimeoutMs + 4 * successorMs, signal, () =>
-        this.#faultNamed(name).inject(context, variant),
-      );
-      if (evidence.outcome === 'indeterminate') throw new Error(evidence.reason);
-      log({ number, fault: name, variant, evidence });
-    } catch (error) {
-      if (!signal.aborted) this.#recordFailure(due, error, since);
-    }
-    await Promise.all(injections.map(async (injected) => heal(await injected)));
   }
 
   /** See {@link Fault.mayEndPrograms}. After the phase, all dead nodes are restarted anyway. */
@@ -429,7 +378,7 @@ export class Nemesis {
       const fault = this.#faultNamed(scheduled.fault);
       journal.begun({ number, fault: scheduled.fault, variant });
       let abandoned = false;
-      const limitMs = injectTimeoutMs + this.#request.maxElectionMs;
+      const limitMs = injectTimeoutMs + this.#request.scenario.maxElectionMs;
       const injection = await withTimeout(time, limitMs, undefined, async () => {
         const result = await fault.inject(this.#contextFor(scheduled, signal), variant);
         if (abandoned) await result.heal();
@@ -483,7 +432,6 @@ export class Nemesis {
       since,
       ...(cuts && { cuts }),
       ...(finished && { finished }),
-
       ...(fault.leaves && { leaves: fault.leaves }),
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
@@ -565,13 +513,12 @@ export class Nemesis {
   }
 
   #contextFor(scheduled: DueFault, signal: AbortSignal): FaultContext {
-    const { cluster, time, monitor, moments, restart } = this.#request;
+    const { cluster, time, monitor, moments, restart, features, scenario } = this.#request;
     const { random, quorum, targets = cluster.nodes } = scheduled;
     const spared = cluster.nodes.filter((node) => !targets.includes(node)).map(({ name }) => name);
     return {
       nodes: cluster.nodes,
       network: cluster.network,
-      delays: cluster.delays,
       cut: this.#cut,
       shape: this.#shape,
       random,
@@ -582,32 +529,22 @@ export class Nemesis {
       // An isolated node may also be killed.
       impaired: this.#activeFaults.nodesAffectedBy(['kill', 'pause']).union(new Set(spared)),
       leaders: (among) => monitor.leaders(signal, among),
-      maxElectionMs: this.#request.maxElectionMs,
-      electionsMs: this.#electionsMs,
-      recordElection: (ms) => void this.#electionsMs.push(ms),
       inRole: (role, among) => monitor.inRole(role, signal, among),
-      acknowledgedWrites: this.#request.acknowledgedWrites,
-      successorMs: this.#request.successorMs,
-      nextEvent: (withinMs) => moments.nextOfOneKind(random, withinMs, signal),
-      nextMoment: async (meanMs, at) =>
-        (await (at ? moments.ofReaction(at) : moments).next(random, signal, meanMs))?.node,
-      nextLeader: (withinMs) => moments.nextLeader(random, withinMs, signal),
-      nextUnusual: async (at, withinMs) => {
-        const [events, share] = cluster.watchReactions
-          ? [moments.ofReaction(at), at === 'late write' ? 1 : undefined]
-          : [moments];
-        return (await events.nextUnusual(random, withinMs, signal, share))?.node;
-      },
-      hasElections: hasElections(this.#request.readiness.system),
-      tolerated: this.#request.tolerated,
       clients: this.#request.clients(),
-      ...this.#request.features,
       note: (what, nodes) =>
         void this.#mark('step', what, {
           nodes,
           details: { fault: scheduled.fault, number: scheduled.number },
         }),
       restart,
+      features,
+      scenario: {
+        ...scenario,
+        async next(kind, ms, at) {
+          const events = at && cluster.watchReactions ? moments.ofReaction(at) : moments;
+          return (await events.next(kind, ms, random, signal))?.node;
+        },
+      },
     };
   }
 

@@ -7,7 +7,7 @@ import type { Phase } from '../plan/plan.ts';
 import { seeded, type Random } from '../random.ts';
 import { noJournal } from '../record/heal-journal.ts';
 import type { Node } from '../runtime.ts';
-import { intolerancesOf, maxElectionMs } from '../system.ts';
+import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
 import { Load } from './load.ts';
 import { restoreMembers } from './members.ts';
@@ -40,7 +40,7 @@ const maxOpenTimeoutMs = 3000;
 const startLimitMs = ({ restartedBy }: Node): number =>
   restartedBy === undefined ? startTimeoutMs : externalStartTimeoutMs;
 
-/** See {@link FaultContext.tolerated}. */
+/** See {@link ScenarioContext.tolerated}. */
 function toleratedIn({
   system,
   settings,
@@ -113,13 +113,18 @@ export class Run {
       restart: (node) => this.#restart(node),
       restartMs: () =>
         Math.max(...cluster.nodes.map(startLimitMs)) + readySeconds(request.system, request.time) * 1000,
-      maxElectionMs: maxElectionMs(request.system),
-      successorMs:
-        request.system.fixedLeader || request.system.simulation
-          ? quickSuccessorMs
-          : maxElectionMs(request.system),
-      tolerated: toleratedIn(request),
-      acknowledgedWrites: () => this.#load.acknowledgedWrites,
+      scenario: {
+        acknowledgedWrites: () => this.#load.acknowledgedWrites,
+        hasElections: hasElections(request.system),
+        maxElectionMs: maxElectionMs(request.system),
+        electionsMs: [],
+        successorMs:
+          request.system.fixedLeader || request.system.simulation
+            ? quickSuccessorMs
+            : maxElectionMs(request.system),
+        tolerated: toleratedIn(request),
+        delays: cluster.delays,
+      },
       clients: () => this.#load.clients,
       features: featuresOf(request, cluster.nodes),
     });

@@ -1,4 +1,4 @@
-import type { FaultContext } from '../fault.ts';
+import type { Features } from '../fault.ts';
 import type { Node } from '../runtime.ts';
 import { membersOf } from './members.ts';
 import type { Readiness } from './ready.ts';
@@ -9,16 +9,10 @@ const adminTimeoutMs = 10_000;
 const armTimeoutMs = 3000;
 
 /** The system's optional features, bound to the nodes of this run, with a timeout for each request. */
-export function featuresOf(
-  readiness: Readiness,
-  nodes: readonly Node[],
-): Pick<
-  FaultContext,
-  'members' | 'adminOperations' | 'failpoints' | 'messageFailpoint' | 'armFailpoint' | 'files'
-> {
+export function featuresOf(readiness: Readiness, nodes: readonly Node[]): Features {
   const { system, settings, time } = readiness;
-  const members = membersOf(readiness, nodes);
-  const adminOperations = Object.entries(system.admin ?? {}).map(([name, { atLeader = false, run }]) => [
+  const { admin, failpoints } = system;
+  const operations = Object.entries(admin ?? {}).map(([name, { atLeader = false, run }]) => [
     name,
     {
       atLeader,
@@ -26,21 +20,17 @@ export function featuresOf(
         withTimeout(time, adminTimeoutMs, undefined, (signal) => run(at, { settings, time, signal })),
     },
   ]);
-  const { failpoints } = system;
-  const files = settings.options['files']?.split(',') ?? system.files;
   return {
-    ...(files && { files }),
-    ...(members && { members }),
-    ...(system.admin && {
-      adminOperations: Object.fromEntries(adminOperations) as NonNullable<FaultContext['adminOperations']>,
-    }),
-    ...(failpoints && {
-      failpoints: Object.keys(failpoints.names),
-      ...(failpoints.atMessage !== undefined && { messageFailpoint: failpoints.atMessage }),
-      armFailpoint: (node, name, passes = 0) =>
+    members: membersOf(readiness, nodes),
+    admin: admin && (Object.fromEntries(operations) as Features['admin']),
+    files: settings.options['files']?.split(',') ?? system.files,
+    failpoints: failpoints && {
+      names: Object.keys(failpoints.names),
+      atMessage: failpoints.atMessage,
+      arm: (node, name) =>
         withTimeout(time, armTimeoutMs, undefined, (signal) =>
-          failpoints.arm(node, name, { settings, time, signal, passes }),
+          failpoints.arm(node, name, { settings, time, signal }),
         ),
-    }),
+    },
   };
 }

@@ -95,13 +95,11 @@ export async function simulation(
     const requested = named.find(({ name }) => name === fault.name)?.variant;
     return requested === undefined ? (fault.variantsOf?.(prepared.system) ?? fault.variants) : [requested];
   };
-  const variants = [...prepared.faults.values()]
-    .filter(({ madeOf }) => !madeOf)
-    .flatMap((fault) =>
-      variantsOf(fault)
-        .filter((variant) => variant !== 'leader' || prepared.system.leaders !== undefined)
-        .map((variant) => ({ fault: fault.name, variant })),
-    );
+  const variants = [...prepared.faults.values()].flatMap((fault) =>
+    variantsOf(fault)
+      .filter((variant) => variant !== 'leader' || prepared.system.leaders !== undefined)
+      .map((variant) => ({ fault: fault.name, variant })),
+  );
   const arbitraries = {
     operations: fc.subarray([...pool]),
     faults:

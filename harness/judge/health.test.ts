@@ -117,7 +117,7 @@ test('silence is the time without an acknowledged write in which a majority was 
   expect(health([...around, ...refusals(5, 25), ...oneIsDown]).silence?.healthy).toBe(21);
   const twoAreDown = fault('kill', ['n1', 'n2'], 8, 20);
   expect(health([...around, ...refusals(5, 25), ...twoAreDown]).silence?.healthy).toBe(9);
-  const scenario = fault('revolving-leaders', ['n1'], 8, 20, { finished: true });
+  const scenario = fault('shifting-leaders', ['n1'], 8, 20, { finished: true });
   expect(health([...around, ...refusals(5, 25), ...scenario]).silence?.healthy).toBe(9);
   // The only client is connected to the dead node.
   expect(health([...around, ...refusals(8, 20, ['n1']), ...oneIsDown]).silence).toBeUndefined();
@@ -170,7 +170,7 @@ test('throughput is compared before the first fault and after the last', () => {
   const givenUp: Event = {
     type: 'mark',
     name: 'skipped',
-    what: 'figure-eight default',
+    what: 'zombie-leader default',
     time: 29.5e9,
     details: { since: 20e9, evidence: { outcome: 'skipped', reason }, finished: true },
   };

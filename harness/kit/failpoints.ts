@@ -12,10 +12,5 @@ export const FAILPOINTS = {
 export const AT_MESSAGE = 'at-message';
 export type Failpoint = keyof typeof FAILPOINTS | typeof AT_MESSAGE;
 
-/** Parse `before-sync`, or `before-sync 2`: crash when the failpoint is reached for the third time. */
-export function parseFailpoint(text: string): { readonly point: string; readonly passes: number } {
-  const [point = '', passes = '0'] = text.trim().split(' ');
-  return { point, passes: Number(passes) };
-}
 /** After so many messages of other kinds, a node crashes at the next one, whatever its kind. */
 export const MAX_OTHER_MESSAGES = 30;

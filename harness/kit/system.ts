@@ -124,8 +124,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
     failpoints: {
       names: FAILPOINTS,
       atMessage: AT_MESSAGE,
-      arm: async (node, name, { passes = 0, signal }) => {
-        const failpoint = passes === 0 ? name : `${name} ${passes}`;
+      arm: async (node, failpoint, { signal }) => {
         if (node.ask) return void (await node.ask(-1, 'failpoint', '', failpoint, { signal }));
         if (node.write === undefined) throw new Error(`no file can be written into ${node.name}`);
         await node.write({ [FAILPOINT_FILE]: failpoint });

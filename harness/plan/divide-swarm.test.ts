@@ -9,24 +9,17 @@ test('a simulated swarm is divided into tests of about 15 s with consecutive see
       ...options,
       time: '15s',
       seed,
-      ...(seed !== '31' && { outages: false }),
+      outages: seed === '31',
     })),
   );
   expect(divideSwarm({ ...options, time: '10s', seed: '7' })).toEqual([
-    { ...options, time: '10s', seed: '7' },
+    { ...options, time: '10s', seed: '7', outages: true },
   ]);
   expect(divideSwarm({ runtime: 'sim', nemesis: 'swarm' })).toHaveLength(240);
+  expect(divideSwarm({ ...options, outages: true }).filter(({ outages }) => !outages)).toEqual([]);
   const long = divideSwarm({ ...options, time: '10m' });
   expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => '15s'));
   expect(new Set(long.map(({ seed }) => seed)).size).toBe(40);
-});
-
-test('after the first sixteen, most tests that are not dense come last', () => {
-  const seeds = divideSwarm({ runtime: 'sim', nemesis: 'swarm', time: '10m', seed: '0' }).map(({ seed }) =>
-    Number(seed),
-  );
-  expect(seeds.slice(0, 16)).toEqual([...Array(16).keys()]);
-  expect(seeds.slice(-6)).toEqual([38, 19, 23, 31, 35, 39]);
 });
 
 test('expensive tests end a swarm sooner, but it has at least twelve', () => {

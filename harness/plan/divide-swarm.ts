@@ -1,7 +1,6 @@
 import { parseDuration, printDuration } from './parse.ts';
 import type { RunVerdict } from '../record/result.ts';
 import { parseInteger } from './options.ts';
-import { sortOfTest } from './swarm.ts';
 import { TIME, type TestOptions } from '../cli/test-command.ts';
 
 /** The approximate duration of each test. */
@@ -15,17 +14,11 @@ const BUDGET = {
   perElement: 1 / 40,
 } as const;
 const MIN_TESTS = 12;
-/** These include each short scenario once. Further tests that are not dense find a third as much, so five of six come last. */
-const TESTS_FOR_ALL_SCENARIOS = 16;
-const isDeferred = (seed: number): boolean => {
-  const { isDense, turn } = sortOfTest(seed, 'sim');
-  return !isDense && turn % 6 !== 0;
-};
 
 /**
  * In the simulation, `--nemesis swarm` divides its time among several tests, and the seed draws each of them anew: what a
  * test can find depends more on its shape than on its duration. Returns the options of all tests, in their order. Any other
- * test is returned alone. Only every ninth test, counted from the last, looks for lasting damage.
+ * test is returned alone. Without `--outages`, only every ninth test, counted from the last, looks for lasting damage.
  */
 export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   const { nemesis, runtime, time = TIME.swarm } = options;
@@ -33,16 +26,13 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   const seed = seedOf(options);
   const ms = parseDuration(time, '--time');
   const count = Math.max(1, Math.round(ms / TEST_MS));
-  const tests = Array.from({ length: count }, (_, i) => ({
+  return Array.from({ length: count }, (_, i) => ({
     ...options,
     time: printDuration(Math.round(ms / count)),
-    // Consecutive seeds draw different tests, see `drawTest`.
     seed: String((seed * count + i) % 2 ** 32),
     // Killing each node once takes a third of a short test.
-    ...((count - 1 - i) % 9 !== 0 && { outages: false }),
+    outages: options.outages ?? (count - 1 - i) % 9 === 0,
   }));
-  const deferred = tests.slice(TESTS_FOR_ALL_SCENARIOS).filter((test) => isDeferred(Number(test.seed)));
-  return [...tests.filter((test) => !deferred.includes(test)), ...deferred];
 }
 
 /** What a simulated test has cost. Node programs are a hundred times as expensive as protocols on the kit. */

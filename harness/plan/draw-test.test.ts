@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { drawTest } from './draw-test.ts';
-import { loadSystem } from './plugins.ts';
+import { loadSystem, loadWorkload } from './plugins.ts';
+import type { System } from '../system.ts';
 import type { TestOptions } from '../cli/test-command.ts';
 
 test('an option is drawn to suit those that were given or drawn before it', async () => {
   const nwr = await loadSystem('nwr');
   const sloppy = async (given: TestOptions = {}): Promise<Set<string>> => {
     const tests = await Promise.all(
-      Array.from({ length: 40 }, (_, seed) => drawTest(nwr, { runtime: 'sim', ...given }, seed)),
+      Array.from({ length: 100 }, (_, seed) => drawTest(nwr, { runtime: 'sim', ...given }, seed)),
     );
     return new Set(
       tests
@@ -26,9 +27,40 @@ test('an option is drawn to suit those that were given or drawn before it', asyn
       expect((await drawTest(nwr, { runtime: 'sim', workload }, seed)).option).toContain('versions=vector');
 });
 
-test('a setting of the workload that the system has fixed is not drawn', async () => {
-  const serf = await loadSystem('serf');
-  for (let seed = 0; seed < 6; seed++) expect((await drawTest(serf, {}, seed)).with).toContain('second=0');
+const drawsOf = (system: System, given: TestOptions): Promise<TestOptions[]> =>
+  Promise.all(Array.from({ length: 40 }, (_, seed) => drawTest(system, { runtime: 'sim', ...given }, seed)));
+
+test.each([
+  ['values', { hold: '7' }],
+  ['a function', () => ({ hold: '7' })],
+])('what a system presets for a workload with %s is not drawn', async (_, preset) => {
+  expect(Object.keys((await loadWorkload('lock')).variations ?? {})).toEqual(['locks', 'hold']);
+  const system = { ...(await loadSystem('leases')), workloads: { lock: { workload: 'lock', with: preset } } };
+  for (const drawn of await drawsOf(system, {}))
+    expect(drawn.with).toEqual([expect.stringMatching(/^locks=/)]);
+});
+
+test('the rate of a system is not drawn, nor the size of one that is not on the kit', async () => {
+  const system = { ...(await loadSystem('raft')), simulation: undefined, rate: 7, size: 2 };
+  for (const drawn of await drawsOf(system, {})) expect(drawn).toMatchObject({ rate: '7', nodes: undefined });
+});
+
+test('nothing that the user has set is drawn', async () => {
+  const given = {
+    workload: 'lock',
+    nodes: '8',
+    clients: '2',
+    time: '1h',
+    quorum: 'mix',
+    outages: false,
+  } as const;
+  const raft = await loadSystem('raft');
+  for (const drawn of await drawsOf(raft, { ...given, with: ['hold=7'], option: ['batch=3'] })) {
+    expect(drawn).toMatchObject(given);
+    expect(drawn.with?.filter((pair) => pair.startsWith('hold='))).toEqual(['hold=7']);
+    expect(drawn.option?.filter((pair) => pair.startsWith('batch='))).toEqual(['batch=3']);
+  }
+  for (const { rate } of await drawsOf(raft, { rate: '7' })) expect(rate).toBe('7');
 });
 
 const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
@@ -42,6 +74,6 @@ test.each([
 ])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, option, more) => {
   const system = await loadSystem(name);
   const drawn = new Set<string | undefined>();
-  for (let seed = 0; seed < 64; seed++) drawn.add((await drawTest(system, { option }, seed)).workload);
+  for (let seed = 0; seed < 200; seed++) drawn.add((await drawTest(system, { option }, seed)).workload);
   expect(drawn).toEqual(new Set([...ALWAYS, ...more]));
 });

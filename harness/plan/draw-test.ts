@@ -1,152 +1,121 @@
-import { parseDuration, printDuration } from './parse.ts';
-import { seeded } from '../random.ts';
-import { hasElections, type System } from '../system.ts';
+import { seeded, type Random } from '../random.ts';
+import type { System } from '../system.ts';
 import { parsePairs, systemOptions } from './options.ts';
 import { workloadIn } from './bound-workload.ts';
 import { loadWorkload, type AnyWorkload } from './plugins.ts';
-import { isOfScenarios, needsMoreNodes, sortOfTest } from './swarm.ts';
+import { swarmTarget, wantsScenario } from './swarm.ts';
 import type { TestOptions } from '../cli/test-command.ts';
 
-/**
- * Larger clusters take longer to simulate, and real ones need more of the machine. With four nodes, two halves are no
- * majorities.
- */
-const SIZES = { sim: [3, 3, 3, 3, 5, 5, 5, 4, 4, 7, 'small', 'large'], real: [3, 5, 3] } as const;
-const RARE_SIZES = { small: [1, 2, 3], large: [6, 8, 9] } as const;
-const CLIENTS = [8, 20, 30] as const;
-/** Simulated operations per second. Some orders of events need a busy cluster, and others a quiet one. */
-const RATES = [10, 30, 30, 30, 30, 30, 30, 50, 50, 100, 300, 1000] as const;
-/** A higher rate would shorten the test so much that its scenarios do not fit. */
-const SCENARIO_RATES = RATES.map((rate) => Math.min(rate, 50));
-/** See {@link sortOfTest}. */
-const DENSE = {
-  sizes: {
-    // Three nodes find about twice as much for their cost as five.
-    withElections: [3, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5],
-    // The size of a majority changes between four and three voters. Only five nodes can lose two members while a third is down.
-    larger: [3, 4, 4, 5, 5, 5, 5],
-    others: [3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 4],
-  },
+/** The choices for the size of a test. Rates are operations per second. */
+interface Shape {
+  readonly nodes: readonly number[];
+  readonly clients: (nodes: number) => readonly number[];
+  /** Default: the system's rate. */
+  readonly rates?: readonly number[];
+}
+
+const anyClients = (): readonly number[] => [8, 20, 30];
+/** Small and quiet, so that many fit into a swarm. Three nodes find about twice as much for their cost as five. */
+const SIMULATED_SCENARIO: Shape = {
+  nodes: [3, 3, 3, 3, 3, 3, 3, 4, 5, 5],
+  clients: (nodes) => [3 * nodes],
   rates: [15, 15, 25, 35, 60],
-  clientsPerNode: 3,
-  workloads: [0, 0, 1, 1, 2, 2, 2],
-} as const;
-/** With a rate that the seed has drawn, a simulated test is shortened to this many operations times nodes. */
-const MOST_WORK = 6000;
-const MIN_SECONDS = 2;
+};
+/** These find the bugs that need a cluster of an unusual size, or a busy one. */
+const SIMULATED_MIX: Shape = {
+  nodes: [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7, 9],
+  clients: anyClients,
+  rates: [10, 30, 30, 30, 30, 50, 50, 100, 300],
+};
+const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
 /**
- * Let the seed choose everything that the command line leaves open: the workload and its settings, the
- * system's settings, the number of nodes and of clients, and in the simulation the rate. Many bugs need one particular shape of test. The
- * result contains all choices as options, so that the command that repeats the run contains them as well.
+ * Let the seed choose what the command line and the system leave open: the workload and its settings, the system's settings, the number
+ * of nodes and of clients, and in the simulation the rate. Many bugs need one particular shape of test. The result contains all choices
+ * as options, so that the command that repeats the run contains them as well.
  */
-export async function drawTest(system: System, given: TestOptions, ofRun: number): Promise<TestOptions> {
-  const { runtime = 'local', quorum = 'mix' } = given;
-  const { isDense, turn: seed } = sortOfTest(ofRun, runtime);
-  const isSmall = isDense && runtime === 'sim';
-  const drawn = (values: Readonly<Record<string, readonly unknown[] | undefined>>, name: string): string[] =>
-    Object.entries(values).flatMap(([option, choices = []]) =>
-      choices.length === 0 ? [] : `${option}=${String(drawInTurn(choices, `${name} ${option}`, seed))}`,
-    );
-  /** What is given takes precedence. */
-  const withDrawn = (pairs: readonly string[], explicit: readonly string[]): string[] => {
-    const names = Object.keys(parsePairs('', explicit));
-    return [...explicit, ...pairs.filter((pair) => !names.some((name) => pair.startsWith(`${name}=`)))];
-  };
+export async function drawTest(system: System, given: TestOptions, seed: number): Promise<TestOptions> {
+  const { runtime = 'local' } = given;
+  const random = seeded(seed).fork('test');
+  const target = swarmTarget(system, runtime);
+  const hasScenario = wantsScenario(seed, target);
+  const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : SIMULATED_MIX;
+  const option = drawSystemOptions(system, given, random.fork('options'));
+  const options = systemOptions(system, parsePairs('--option', option));
+  const workload =
+    given.workload ?? drawWorkload(system, options, target === 'real', random.fork('workload'));
   // The size of a real product may be part of its design, and over ssh the machines determine it.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
-  let option = given.option ?? [];
-  const optionsSoFar = () => systemOptions(system, parsePairs('--option', option));
-  for (const [name, { variations: some = [] }] of Object.entries(system.options ?? {}))
-    option = withDrawn(
-      drawn({ [name]: typeof some === 'function' ? some(optionsSoFar(), given.workload) : some }, 'option'),
-      option,
-    );
-  const options = optionsSoFar();
-  const chosen = given.workload ?? drawWorkload(system, options, seed, isSmall);
-  const alias = system.workloads?.[chosen ?? ''];
-  const name = alias?.workload ?? chosen;
-  const { variations = {} } =
-    name === undefined
-      ? {}
-      : ((workloadIn(system, name) as AnyWorkload | undefined) ?? (await loadWorkload(name)));
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
-  const elects = hasElections(system);
-  const isLarger = (!elects || system.membership) && needsMoreNodes(seed, elects);
-  const denseSizes = DENSE.sizes[isLarger ? 'larger' : elects ? 'withElections' : 'others'];
-  const size =
-    (runtime === 'sim' ? drawInTurn(isDense ? denseSizes : SIZES.sim, 'nodes', seed) : undefined) ??
-    pickInTurn(SIZES.real, seed);
-  const nodes = hasFixedSize
-    ? undefined
-    : String(
-        Math.max(
-          minNodes,
-          typeof size === 'number' ? size : seeded(seed).fork('size').pick(RARE_SIZES[size]),
-        ),
-      );
-  const rates = isDense ? DENSE.rates : isOfScenarios(ofRun) ? SCENARIO_RATES : RATES;
+  const nodes =
+    given.nodes ??
+    (hasFixedSize ? undefined : String(Math.max(minNodes, random.fork('nodes').pick(shape.nodes))));
+  const rate = system.rate ?? (shape.rates && random.fork('rate').pick(shape.rates));
   return {
-    outages: true,
     ...given,
-    ...(isDense && quorum === 'mix' && { quorum: 'always' }),
-    ...(chosen !== undefined && { workload: chosen }),
-    ...(nodes !== undefined && given.nodes === undefined && { nodes }),
-    clients:
-      given.clients ??
-      String(
-        isSmall
-          ? DENSE.clientsPerNode * Number(given.nodes ?? nodes ?? system.size)
-          : drawInTurn(CLIENTS, 'clients', seed),
-      ),
-    ...(runtime === 'sim' &&
-      given.rate === undefined &&
-      drawRate(rates, given.time, Number(given.nodes ?? nodes) || 3, seed)),
+    workload,
     option,
-    with: withDrawn(drawn(variations, 'with'), [
-      ...Object.entries(alias?.with ?? {}).map(([name, value]) => `${name}=${value}`),
-      ...(given.with ?? []),
-    ]),
+    with: await drawWorkloadOptions(system, workload, options, given.with ?? [], random.fork('with')),
+    nodes,
+    clients:
+      given.clients ?? String(random.fork('clients').pick(shape.clients(Number(nodes ?? system.size)))),
+    rate: given.rate ?? rate?.toString(),
+    // Most steps of scenarios take a majority down.
+    quorum: given.quorum ?? (hasScenario ? 'always' : undefined),
+    outages: given.outages ?? true,
   };
 }
 
-function drawRate(
-  rates: readonly number[],
-  time: string | undefined,
-  nodes: number,
-  seed: number,
-): Pick<TestOptions, 'rate' | 'time'> {
-  const rate = drawInTurn(rates, 'rate', seed) as number;
-  const mostMs = Math.max(MIN_SECONDS, Math.round(MOST_WORK / Math.max(3, nodes) / rate)) * 1000;
-  const isLong = time !== undefined && parseDuration(time, '--time') > mostMs;
-  return { rate: String(rate), ...(isLong && { time: printDuration(mostMs) }) };
+/** The given options, and a variation of each other one that suits those before it. */
+function drawSystemOptions(system: System, given: TestOptions, random: Random): readonly string[] {
+  const pairs = [...(given.option ?? [])];
+  for (const [name, { variations = [] }] of Object.entries(system.options ?? {})) {
+    const soFar = parsePairs('--option', pairs);
+    const choices =
+      typeof variations === 'function'
+        ? variations(systemOptions(system, soFar), given.workload)
+        : variations;
+    if (!Object.hasOwn(soFar, name) && choices.length > 0)
+      pairs.push(`${name}=${random.fork(name).pick(choices)}`);
+  }
+  return pairs;
 }
 
+/** A system lists first the workloads that find most. The first three get most simulated tests, and the first one half of the real ones. */
 function drawWorkload(
   { clients, swarmWorkloads }: System,
   options: Readonly<Record<string, string>>,
-  seed: number,
-  isSmall: boolean,
+  isReal: boolean,
+  random: Random,
 ): string | undefined {
   const workloads = (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ?? [
     ...new Set(clients.map(({ workload }) => workload)),
   ];
-  const [first, ...others] = workloads;
-  if (isSmall) return workloads[(drawInTurn(DENSE.workloads, 'workload', seed) as number) % workloads.length];
-  // The first one finds most, so it gets five of eight seeds. In the simulation, the others get each kind of faults once.
-  const position = (seed % 8) - 2;
-  return position < 0 || position > 2 || others.length === 0
-    ? first
-    : drawInTurn(others, 'workload', 3 * Math.floor(seed / 8) + position);
+  if (workloads.length === 0) return undefined;
+  const [first, share] = isReal ? [1, 0.5] : [3, 0.85];
+  return random.pick(random.fraction() < share ? workloads.slice(0, first) : workloads);
 }
 
-/** Consecutive seeds get all choices before one is repeated. */
-function pickInTurn<T>(choices: readonly T[], seed: number): T {
-  return choices[seed % choices.length] as T;
-}
-
-/** As {@link pickInTurn}, but in another random order each time, so that two settings with as many choices are independent. */
-function drawInTurn<T>(choices: readonly T[], name: string, seed: number): T | undefined {
-  const round = Math.floor(seed / choices.length);
-  return seeded(round).fork(name).shuffle(choices)[seed % choices.length];
+/** The given options of a workload, and a variation of each other one that the system has not preset. */
+async function drawWorkloadOptions(
+  system: System,
+  requested: string | undefined,
+  options: Readonly<Record<string, string>>,
+  given: readonly string[],
+  random: Random,
+): Promise<readonly string[]> {
+  if (requested === undefined) return given;
+  const { workload, with: preset } = system.workloads?.[requested] ?? { workload: requested };
+  const { variations = {} } =
+    (workloadIn(system, workload) as AnyWorkload | undefined) ?? (await loadWorkload(workload));
+  const set = {
+    ...(typeof preset === 'function' ? preset(options) : preset),
+    ...parsePairs('--with', given),
+  };
+  const drawn = Object.entries(variations).flatMap(([name, choices = []]) =>
+    Object.hasOwn(set, name) || choices.length === 0
+      ? []
+      : `${name}=${String(random.fork(name).pick(choices))}`,
+  );
+  return [...given, ...drawn];
 }

@@ -17,8 +17,6 @@ export interface PossibleFault {
   readonly injectionMs?: number;
   /** See {@link Fault.continuous}. */
   readonly continuous?: true;
-  /** See {@link ScheduledFault.parts}. */
-  readonly parts?: readonly string[];
 }
 
 const windowMs = 5_000;
@@ -77,8 +75,7 @@ export function scheduleFaults(
 /** Half of the faults of a mix wait for a moment. Most of these hit the node at which it happens, if they can hit a single one. */
 function aimed(entry: Entry, faults: readonly PossibleFault[], random: Random, leastLongMs: number): Entry {
   // A long fault is there for what follows it, such as a failover, and keeps its target.
-  if (entry.exclusive || entry.parts || entry.durationMs >= leastLongMs || random.fraction() < 0.5)
-    return entry;
+  if (entry.exclusive || entry.durationMs >= leastLongMs || random.fraction() < 0.5) return entry;
   const canHitOne = faults.some(
     ({ name, variant, variants }) =>
       name === entry.fault && variant === undefined && variants.includes('one'),
@@ -176,19 +173,16 @@ function scenariosInTurn(
   const remaining: PossibleFault[] = [];
   return ({ from, until }) => {
     for (let at = from; at < until;) {
-      // Those that were selected by name come first, so that a short run has them.
-      if (remaining.length === 0)
-        remaining.push(...random.shuffle(scenarios).toSorted((a, b) => Number(!b.parts) - Number(!a.parts)));
-      const { name, variant, variants, injectionMs = 0, parts } = remaining.shift() as PossibleFault;
+      if (remaining.length === 0) remaining.push(...random.shuffle(scenarios));
+      const { name, variant, variants, injectionMs = 0 } = remaining.shift() as PossibleFault;
       schedule.push({
         fault: name,
         variant: variant ?? random.pick(variants),
         atMs: Math.round(at),
-        ...(parts
-          ? { durationMs: Math.ceil(until - at), parts }
-          : { durationMs: injectionMs, exclusive: true }),
+        durationMs: injectionMs,
+        exclusive: true,
       });
-      const needsPause = isSlow || (scenarios.length === 1 && !parts);
+      const needsPause = isSlow || scenarios.length === 1;
       at += needsPause ? injectionMs + recoveryMs : 0.4 * injectionMs + recoveryMs / 2;
     }
   };
@@ -231,10 +225,7 @@ function randomVariant({ variant, variants }: PossibleFault, random: Random): st
   return variant ?? (isAtLeader && variants.includes('leader') ? 'leader' : other);
 }
 
-/**
- * Schedule each requested fault at least once, if the schedule is long enough. It replaces a repeated fault of a mix, or else a
- * scenario that is made of other faults.
- */
+/** Schedule each requested fault at least once, if the schedule is long enough. It replaces a repeated fault of a mix. */
 function includeEveryFault(
   schedule: readonly Entry[],
   faults: readonly PossibleFault[],
@@ -244,18 +235,13 @@ function includeEveryFault(
   const count = (name: string): number => entries.filter(({ fault }) => fault === name).length;
   for (const { name, variants, variant } of faults) {
     if (count(name) > 0) continue;
-    const repeated = entries.filter(
-      ({ fault, exclusive, parts }) => !exclusive && !parts && count(fault) > 1,
-    );
-    const spare = repeated.length > 0 ? repeated : entries.filter(({ parts }) => parts);
-    if (spare.length === 0) break;
-    const replaced = random.pick(spare);
-    const { atMs, durationMs, parts } = replaced;
+    const repeated = entries.filter(({ fault, exclusive }) => !exclusive && count(fault) > 1);
+    if (repeated.length === 0) break;
+    const replaced = random.pick(repeated);
     entries[entries.indexOf(replaced)] = {
+      ...replaced,
       fault: name,
       variant: variant ?? random.pick(variants),
-      atMs,
-      durationMs: parts ? Math.min(durationMs, mixDurationsMs[1]) : durationMs,
     };
   }
   return entries;

@@ -11,11 +11,11 @@ export interface Support {
 /** Kept, because a swarm asks for each of its tests. */
 let builtIn: ReturnType<typeof loadAll> | undefined;
 
-/** All built-in faults that have effects of their own, sorted by name. */
+/** All built-in faults, sorted by name. */
 export const allFaults = async (): Promise<readonly Fault[]> =>
-  [...((await (builtIn ??= loadAll('fault'))) as ReadonlyMap<string, Fault>).values()]
-    .filter(({ madeOf }) => !madeOf)
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  [...((await (builtIn ??= loadAll('fault'))) as ReadonlyMap<string, Fault>).values()].toSorted((a, b) =>
+    a.name < b.name ? -1 : 1,
+  );
 
 /**
  * Compare what a fault needs with what a runtime provides. With the diagnoses of a machine, the answer

@@ -148,34 +148,8 @@ test('with all faults, each is injected by itself first, and then they are mixed
   );
 });
 
-test('scenarios that are made of the selected faults alternate with mixes, in which every fault remains', () => {
-  const parts = ['partition'];
-  const faults = [...request.faults, { name: 'failover', variants: ['default'], injectionMs: 1000, parts }];
-  fc.assert(
-    fc.property(anyRequest, (asked) => {
-      const plan = createPlan({ ...asked, faults, ms: 20_000 + asked.ms });
-      expect(problemsOfPlan(plan)).toEqual([]);
-      const { faults: schedule } = plan;
-      expect(new Set(schedule.map(({ fault }) => fault)).size).toBe(3);
-      const scenarios = schedule.filter(({ fault }) => fault === 'failover');
-      // A fault that occurs once may have taken the place of a scenario. The failover of slow systems was added later.
-      const drawn = schedule.slice(asked.system.electionMs === undefined ? 0 : 1);
-      const others = schedule.filter(
-        (it) => !it.parts && drawn.some((other) => other !== it && other.fault === it.fault),
-      );
-      for (const { atMs, durationMs, ...scenario } of scenarios) {
-        expect(scenario.parts).toEqual(parts);
-        // No other fault is active at any time at which it may begin.
-        expect(
-          others.filter((it) => it.atMs + 2 < atMs + durationMs && it.atMs + it.durationMs > atMs + 1),
-        ).toEqual([]);
-      }
-    }),
-  );
-});
-
 test('scenarios follow each other, beside other faults in their own windows, and each is scheduled', () => {
-  const scenarios = ['zombie-leader', 'lagging-successor', 'hasty-return'].map((name) => ({
+  const scenarios = ['zombie-leader', 'lagging-successor', 'failover'].map((name) => ({
     name,
     variants: ['default'],
     injectionMs: 3000,

@@ -28,11 +28,6 @@ export const ScheduledFault = record({
   /** When to inject it, in ms since the main phase began. */
   atMs: fromZero,
   durationMs: fromZero,
-  /**
-   * For a scenario that is made of other faults: those that it may inject. It begins when all earlier faults have been healed, and
-   * is omitted if that takes longer than `durationMs`.
-   */
-  parts: v.optional(list(text)),
   /** Wait, for a few seconds at most, until all earlier faults have been healed. */
   exclusive: v.optional(flag),
   /**

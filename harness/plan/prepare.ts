@@ -12,7 +12,6 @@ import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
 import { selectFaults } from './select-faults.ts';
 import { checkRecipes } from './check-recipes.ts';
-import { withComposedScenarios } from './composed-scenarios.ts';
 import { readConfig } from './load-config.ts';
 import { seedOf } from './divide-swarm.ts';
 import { drawTest } from './draw-test.ts';
@@ -110,7 +109,6 @@ export async function prepare(
     text === undefined ? undefined : parseNumbers(flag, text);
   // Faults of files call it. The first call loads a module that uses `Math.random`, which a running simulation forbids.
   if (runtime === 'sim' && needFailingDisks(faults.values())) matchesGlob('', '');
-  const all = await withComposedScenarios({ faults, possible }, system);
   const plan = createPlan({
     now: new Date(),
     seed,
@@ -132,7 +130,7 @@ export async function prepare(
       finalWaitMs: workload.final && (workload.finalWaitMs?.(chosenOptions) ?? 0),
     },
     runtime,
-    faults: all.possible,
+    faults: possible,
     oneByOne: everyFault !== undefined,
     hasLeader: system.leaders !== undefined,
     nodes,
@@ -175,7 +173,7 @@ export async function prepare(
     system,
     workload,
     workloadFile: file,
-    faults: all.faults,
+    faults,
     unavailableFaults: unavailable ?? [],
     settings,
     environment,

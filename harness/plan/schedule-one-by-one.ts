@@ -32,7 +32,7 @@ export function scheduleOneByOne(
   // Spare time extends the pauses between the faults.
   const stretch = Math.max(1, (0.7 * ms) / totalMs(possible));
   let at = startMs;
-  const single = stream.shuffle(alone(possible)).map((fault) => {
+  const single = stream.shuffle(possible).map((fault) => {
     const { name, variant, variants } = hasLeader ? fault : withoutLeaderVariant(fault);
     const scheduled = {
       fault: name,
@@ -55,9 +55,6 @@ export function scheduleOneByOne(
 export const minOneByOneMs = (possible: readonly PossibleFault[]): number =>
   startMs + totalMs(possible) + mixedMs;
 
-/** A scenario that is made of other faults has no effect of its own to show. */
-const alone = (possible: readonly PossibleFault[]): readonly PossibleFault[] =>
-  possible.filter(({ parts }) => parts === undefined);
 const totalMs = (possible: readonly PossibleFault[]): number =>
-  alone(possible).reduce((sum, fault) => sum + slotMs(fault), 0);
+  possible.reduce((sum, fault) => sum + slotMs(fault), 0);
 const slotMs = ({ injectionMs = durationMs }: PossibleFault): number => injectionMs + overheadMs;

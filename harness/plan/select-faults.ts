@@ -5,7 +5,7 @@ import type { Capability, Runtime } from '../runtime.ts';
 import { intolerancesOf, type Settings, type System } from '../system.ts';
 import { supportedFaults } from './supported-faults.ts';
 import { allFaults } from './fault-support.ts';
-import { randomSwarm } from './swarm.ts';
+import { drawFaults, swarmTarget } from './swarm.ts';
 
 /** The faults that `--nemesis` selects. */
 export interface SelectedFaults {
@@ -38,12 +38,12 @@ export async function selectFaults(
           (fault) => fault.name === 'clock' && !supported.includes(fault),
         )
       : [];
+    const target = swarmTarget(system, runtime.name);
     // To a simulated node of the kit, a fault of its disk is a kill or a slow sync, and the swarm has those already.
-    const isOnKit = runtime.name === 'sim' && system.simulation !== undefined;
     const applicable = supported.filter(
-      ({ minNodes = 1, needs }) => minNodes <= nodes && !(isOnKit && needs.includes('disk')),
+      ({ minNodes = 1, needs }) => minNodes <= nodes && !(target === 'kit' && needs.includes('disk')),
     );
-    const named = randomSwarm([...applicable, ...wallClock], seed, runtime.name === 'sim' ? 'sim' : 'real');
+    const named = drawFaults([...applicable, ...wallClock], seed, target, nodes);
     return {
       named: named.flatMap((fault): readonly NamedFault[] =>
         wallClock.includes(fault)

@@ -1,89 +1,58 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Fault } from '../fault.ts';
 import { allFaults } from './fault-support.ts';
-import { randomSwarm } from './swarm.ts';
+import { drawFaults, wantsScenario, type SwarmTarget } from './swarm.ts';
 
 const faults = await allFaults();
-const scenarios = faults.filter(({ injectionMs }) => injectionMs !== undefined).map(({ name }) => name);
-const swarm = (seed: number, supported = faults): string[] =>
-  randomSwarm(supported, seed).map(({ name }) => name);
+const isScenario = ({ injectionMs }: Fault): boolean => injectionMs !== undefined;
+const TARGETS = ['kit', 'programs', 'real'] as const;
+const SEEDS = 2000;
 
-test('on real nodes, odd seeds shift the leader or the majority, as far as the system has elections', () => {
-  const dense = (supported: typeof faults): string[] =>
-    [1, 3, 5, 7].flatMap((seed) => swarm(seed, supported));
-  const [leaders, majorities] = ['shifting-leaders', 'shifting-majorities'];
-  expect(dense(faults)).toEqual([leaders, leaders, majorities, leaders]);
-  expect(new Set(dense(faults.filter(({ needsFeatures }) => !needsFeatures)))).toEqual(new Set([majorities]));
-});
+/** For each fault, the share of the tests that have it. */
+function shares(supported: readonly Fault[], target: SwarmTarget, nodes = 3): (name: string) => number {
+  const drawn = Array.from({ length: SEEDS }, (_, seed) => drawFaults(supported, seed, target, nodes)).flat();
+  return (wanted) => drawn.filter(({ name }) => name === wanted).length / SEEDS;
+}
 
-test('the seed determines a swarm, and three consecutive even seeds get the three kinds', () => {
-  const seen = new Set<string>();
-  for (let turn = 0; turn < 300; turn++) {
-    const names = swarm(2 * turn);
-    expect(swarm(2 * turn)).toEqual(names);
-    expect(new Set(names).size).toBe(names.length);
-    expect(names.length).toBeLessThan(faults.length / 2);
-    for (const name of names) seen.add(name);
-    expect(names.some((name) => scenarios.includes(name))).toBe(turn % 3 === 2);
-    if (turn % 3 === 0) expect(names).toEqual(expect.arrayContaining(['kill', 'partition', 'pause']));
-    if (turn % 3 === 0) expect(names).toContain('slow-disk');
-    if (turn % 3 !== 1) continue;
-    if (names[0] === 'membership') expect(names).toEqual(['membership', 'kill', 'partition', 'pause']);
-    else expect(names.length).toBeLessThanOrEqual(3);
-  }
-  expect(seen.size).toBe(faults.filter(({ continuous }) => !continuous).length);
-});
-
-test('thirty consecutive seeds have every scenario for real nodes, and 32 every one for a simulation with elections', () => {
-  const missing = (seeds: number, runtime: 'real' | 'sim'): string[] => {
-    const seen = new Set(
-      Array.from({ length: seeds }, (_, i) => randomSwarm(faults, 480 + i, runtime)).flatMap((some) =>
-        some.map(({ name }) => name),
-      ),
-    );
-    return scenarios.filter((name) => !seen.has(name));
-  };
-  expect(missing(30, 'real')).toEqual(
-    faults.filter((one) => one.continuous && one.forSimulation).map(({ name }) => name),
+test('the seed determines a test, which has one supported scenario or some supported plain faults', () => {
+  fc.assert(
+    fc.property(
+      fc.subarray([...faults], { minLength: 1 }),
+      fc.nat(),
+      fc.constantFrom(...TARGETS),
+      fc.integer({ min: 1, max: 9 }),
+      (supported, seed, target, nodes) => {
+        const drawn = drawFaults(supported, seed, target, nodes);
+        expect(drawFaults(supported, seed, target, nodes)).toEqual(drawn);
+        expect(drawn).not.toEqual([]);
+        expect(supported.filter((fault) => drawn.includes(fault))).toEqual(drawn);
+        if (drawn.some(isScenario)) expect(drawn).toHaveLength(1);
+        if (supported.some(isScenario) && !supported.every(isScenario))
+          expect(drawn.some(isScenario)).toBe(wantsScenario(seed, target));
+      },
+    ),
   );
-  expect(missing(32, 'sim')).toEqual(['cascade', 'shifting-leaders']);
+  expect(drawFaults([], 1, 'real', 3)).toEqual([]);
 });
 
-test.each<[string, (fault: Fault) => boolean, string]>([
-  ['elections', () => true, 'majorities|brief-leaders'],
-  ['fixed members', ({ needsFeatures }) => !needsFeatures?.includes('membership'), 'majorities'],
-  ['no leader', ({ needsFeatures }) => !needsFeatures, 'chaos|ambush'],
-  ['no pauses', ({ needs }) => !needs.includes('pause'), 'flapping|ambush'],
-  ['crashes only', ({ needs }) => needs.every((need) => need === 'kill'), 'chaos|cascade'],
-])('with %s, three of four simulated tests are dense', (_, isSupported, most) => {
-  const dense = Array.from({ length: 400 }, (_, seed) => randomSwarm(faults.filter(isSupported), seed, 'sim'))
-    .flat()
-    .filter(({ continuous }) => continuous);
-  expect(dense).toHaveLength(300);
-  expect(dense.filter(({ name }) => name.match(most)).length).toBeGreaterThan(100);
+test.each(TARGETS)('for %s, every fault is drawn', (target) => {
+  const share = shares(faults, target);
+  expect(faults.map(({ name }) => name).filter((name) => share(name) === 0)).toEqual([]);
 });
 
-test('without scenarios, consecutive seeds have all main faults', () => {
-  const others = faults.filter(({ name }) => !scenarios.includes(name));
-  for (const [runtime, seeds] of [
-    ['real', 18],
-    ['sim', 36],
-  ] as const) {
-    const focused = Array.from({ length: seeds }, (_, seed) => randomSwarm(others, seed, runtime)).filter(
-      (some) => some.length <= 3,
-    );
-    expect(new Set(focused.map(([main]) => main?.name)).size).toBe(5);
-  }
+test('most tests of the kit have a continuous scenario, and on real nodes many shift the leader', () => {
+  const share = shares(faults, 'kit');
+  const continuous = faults.filter((fault) => fault.continuous);
+  expect(continuous.reduce((sum, { name }) => sum + share(name), 0)).toBeGreaterThan(0.8);
+  const real = faults.filter(({ forSimulation }) => !forSimulation);
+  expect(shares(real, 'real')('shifting-leaders')).toBeGreaterThan(1 / 3);
 });
 
-test('without scenarios, an odd seed does not repeat the faults of the seed before it', () => {
-  const others = faults.filter(({ name }) => !scenarios.includes(name));
-  for (let seed = 0; seed < 24; seed += 2) expect(swarm(seed + 1, others)).not.toEqual(swarm(seed, others));
-});
-
-test('a swarm has only supported faults', () => {
-  const few = faults.filter(({ name }) => ['kill', 'slow'].includes(name));
-  const seeds = Array.from({ length: 20 }, (_, seed) => seed);
-  expect(new Set(seeds.flatMap((seed) => swarm(seed, few)))).toEqual(new Set(['kill', 'slow']));
-  for (const seed of [0, 1, 2]) expect(swarm(seed, [])).toEqual([]);
+test('members change more often in larger clusters, and crashes alone are rarer with elections', () => {
+  expect(shares(faults, 'kit', 5)('former-members')).toBeGreaterThan(
+    3 * shares(faults, 'kit')('former-members'),
+  );
+  const leaderless = faults.filter(({ needsFeatures }) => !needsFeatures);
+  expect(shares(leaderless, 'kit')('chaos')).toBeGreaterThan(3 * shares(faults, 'kit')('chaos'));
 });

@@ -292,7 +292,7 @@ export const nameOfSystem = ({ name, system }: Pick<Plan, 'name' | 'system'>): s
 
 /** The kinds of faults that a run may inject. */
 export const faultNamesOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] => [
-  ...new Set(faults.flatMap(({ fault, parts }) => parts ?? fault)),
+  ...new Set(faults.map(({ fault }) => fault)),
 ];
 
 /** `value % 2 = 0` for `["mod", 2, 0]`. Other predicates are shown as they are. */

@@ -61,8 +61,8 @@ export default scenario({
 
     /** Returns the node of the last event, if it has waited for one. */
     const partOfFailover = async (): Promise<Node | undefined> => {
-      if (happens(0.4)) return cluster.unusual('sync', 600);
-      if (happens(0.4)) return cluster.moment(250);
+      if (happens(0.4)) return cluster.next('unusual', 600, 'sync');
+      if (happens(0.4)) return cluster.next('any', 250);
       await leader(successorMs);
       await cluster.sleep(logUniform(1, 80, random));
     };
@@ -101,7 +101,7 @@ export default scenario({
       cluster.burst();
       if (happens(0.7))
         cluster.stallSyncs([random.pick(nodes)], logUniform(...STALL_MS, random)).catch(orGiveUp);
-      const suspect = await cluster.unusual(reaction, logUniform(...WAIT_MS, random));
+      const suspect = await cluster.next('unusual', logUniform(...WAIT_MS, random), reaction);
       endDelays();
       // Some strikes hit a healthy cluster instead.
       if (suspect || (happens(0.3) && (await serves(successorMs))) || time.now() >= end)

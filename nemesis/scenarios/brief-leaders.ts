@@ -61,7 +61,8 @@ export default scenario({
       heal = await cluster.cut(linksBetween(outside, inside()));
       if (leader) invokeAt([leader]);
       using _ = slowSyncs(cluster, hasSlowDisks ? inside() : []);
-      leader = (await cluster.election(successorMs)) ?? (await cluster.leader(inside(), 0).catch(orGiveUp));
+      leader =
+        (await cluster.next('election', successorMs)) ?? (await cluster.leader(inside(), 0).catch(orGiveUp));
     };
 
     while (time.now() < end) {

@@ -41,7 +41,7 @@ async function cascade(cluster: ScenarioCluster): Promise<void> {
   const slowDown = clients.fullSpeed();
   await cluster.sleep(logUniform(2, 40, random));
   slowDown();
-  let next = await cluster.moment(10, 'write');
+  let next = await cluster.next('any', 10, 'write');
   const resumeClients = clients.pause(nodes);
   const down: Node[] = [];
   /** A node may need the others to become ready. One that does not start is tried again when the scenario ends. */
@@ -71,7 +71,7 @@ async function cascade(cluster: ScenarioCluster): Promise<void> {
     if (down.length > 1 && happens(0.4)) start(down.shift() as Node);
     // The first reactions are to broken connections, and the later ones to timeouts.
     if (left > 1 && happens(0.4)) await cluster.sleep(200);
-    if (left > 1) next = await cluster.unusual('write', RECOVERY_MS);
+    if (left > 1) next = await cluster.next('unusual', RECOVERY_MS, 'write');
   }
   await cluster.sleep(logUniform(RECOVERY_MS / 5, RECOVERY_MS, random));
   while (down.length > 0) {

@@ -144,7 +144,7 @@ export default scenario({
         await cluster.cut(linksBetween(order.splice(0, nodes.length >> 1), order));
       }
       for (let last: Node | undefined; time.now() < end;) {
-        const node = await cluster.moment(gapMs);
+        const node = await cluster.next('any', gapMs);
         if (happens(gapMs / lateMs)) cluster.delayMessages();
         if (running.size > minority) continue;
         last = (happens(SAME_NODE) ? last : node) ?? random.pick(nodes);

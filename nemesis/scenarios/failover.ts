@@ -1,4 +1,19 @@
-import { scenario } from '../shared/scenario.ts';
+import type { Node } from '../../harness/runtime.ts';
+import { scenario, type ScenarioCluster, type Undo } from '../shared/scenario.ts';
+import { linksBetween } from '../shared/scenario-cluster.ts';
+
+/** The variants. Each makes a node fail, and returns what brings it back. */
+const FAILURES = {
+  cut: (cluster, node) => cluster.cut(linksBetween([node], cluster.nodes)),
+  async kill(cluster, node) {
+    await cluster.kill(node);
+    return () => cluster.restart(node);
+  },
+  async pause(cluster, node) {
+    await cluster.pause(node);
+    return () => cluster.resume(node);
+  },
+} satisfies Record<string, (cluster: ScenarioCluster, node: Node) => Promise<Undo>>;
 
 /**
  * The leader fails until another node leads, and then returns. Soon after, the same happens to its successor.
@@ -13,20 +28,20 @@ import { scenario } from '../shared/scenario.ts';
  */
 export default scenario({
   name: 'failover',
-  about: 'makes the leader fail until another node leads, and then its successor',
-  needs: [],
-  madeOf: ['kill', 'pause', 'cut'],
+  about: 'isolates, kills or pauses the leader until another node leads, and then its successor',
+  needs: ['cut', 'kill', 'pause'],
   needsFeatures: ['leaders'],
+  variants: Object.keys(FAILURES),
   durationMs: 2000,
-  async run(cluster) {
+  async run(cluster, variant) {
     const { random } = cluster;
     for (let turn = 0; turn < 2; turn++) {
       const leader = await cluster.leader();
       const followers = await cluster.followers();
-      const heal = await cluster.fail([leader]);
+      const heal = await FAILURES[variant as keyof typeof FAILURES](cluster, leader);
       await cluster.leader(followers);
       await cluster.sleep(random.pick([0, 100, 300, 1000]));
-      heal();
+      await heal();
       await cluster.sleep(random.pick([50, 100, 200]));
     }
   },

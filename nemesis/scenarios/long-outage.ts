@@ -33,7 +33,7 @@ export default scenario({
     const happens = (share: number): boolean => random.fraction() < share;
     await cluster.sleep(logUniform(...BEGIN_MS, random));
     cluster.burst();
-    const node = (await cluster.moment(10, 'write')) ?? random.pick(nodes);
+    const node = (await cluster.next('any', 10, 'write')) ?? random.pick(nodes);
     const others = random.shuffle(nodes).filter((other) => other !== node);
     const isKilled = !tolerated.has('cut') || happens(SHARES.killed);
     const most = keepsMajority ? nodes.length - majorityOf(nodes.length) : nodes.length >> 1;

@@ -32,7 +32,7 @@ export function backgroundFaults(
   const { random, tolerated, keepsMajority } = cluster;
   let isOver = false;
   const repeat = (gapMs: number, at: Reaction | undefined, fault: (node: Node) => Promise<unknown>): void =>
-    void cluster.moment(gapMs, at).then(
+    void cluster.next('any', gapMs, at).then(
       (node) => {
         if (isOver) return;
         if (node) tryOn(node, () => fault(node));

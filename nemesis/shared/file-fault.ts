@@ -31,7 +31,7 @@ export function fileFault(
     async inject(context, variant): Promise<Injection> {
       const targets = await randomTargets(context, variant);
       if ('none' in targets) return nothing(targets.none);
-      const { files: globs = ['**'] } = context;
+      const { files: globs = ['**'] } = context.features;
       const chosen = new Map<Node, { readonly path: string; readonly size: number }>();
       for (const node of targets.nodes) {
         const random = context.random.fork(`file of ${node.name}`);

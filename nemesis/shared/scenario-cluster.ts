@@ -1,4 +1,10 @@
-import type { ClientControl, Evidence, FaultContext, Tolerated } from '../../harness/fault.ts';
+import type {
+  ClientControl,
+  EventKind,
+  Evidence,
+  FaultContext,
+  ScenarioContext,
+} from '../../harness/fault.ts';
 import {
   correctClock,
   CLIENTS,
@@ -22,13 +28,12 @@ import { leaderAmong } from './targets.ts';
  * The cluster as a scenario sees it. Every effect lasts until the scenario undoes it, or ends. See
  * {@link scenario}.
  */
-export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' | 'time' | 'hasElections'> {
+export interface ScenarioCluster
+  extends
+    Pick<FaultContext, 'nodes' | 'random' | 'time'>,
+    Pick<ScenarioContext, 'hasElections' | 'successorMs' | 'tolerated'> {
   /** Whether a majority must stay up and connected. */
   readonly keepsMajority: boolean;
-  /** See {@link FaultContext.successorMs}. */
-  readonly successorMs: number;
-  /** See {@link FaultContext.tolerated}. */
-  readonly tolerated: ReadonlySet<Tolerated>;
   /** Steers client traffic. Undone when the scenario ends. */
   readonly clients: ClientControl;
   /**
@@ -37,12 +42,6 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
   pause(...nodes: readonly Node[]): Promise<void>;
   resume(...nodes: readonly Node[]): Promise<void>;
   kill(...nodes: readonly Node[]): Promise<void>;
-  /**
-   * Kill each node at its next disk write, before the write is durable, or after `skip` more writes. A node
-   * that writes nothing within `withinMs` is killed anyway. Resolves when all are dead. Needs the system
-   * feature `failpoints`.
-   */
-  killAtNextWrite(nodes: readonly Node[], withinMs: number, skip?: number): Promise<void>;
   /**
    * Let the syncs of these nodes hang for `ms`, and wait that long. Nodes of the kit that are killed right afterwards lose all that they have
    * written meanwhile. Does nothing unless pauses are {@link tolerated}.
@@ -75,23 +74,11 @@ export interface ScenarioCluster extends Pick<FaultContext, 'nodes' | 'random' |
   returnMember(node: Node, as: MemberRole): Promise<void>;
   /** Let a clock of these nodes jump, or run at another speed. */
   skewClock(clock: ClockName, skew: Skew, ...nodes: readonly Node[]): Promise<Undo>;
-  /**
-   * In a scenario with `madeOf`: make these nodes fail by one of the faults that were selected for the run, if possible by one
-   * that needs a `preferred` capability. The result begins the heal, and does not wait for it: a restarted node may need others
-   * to become ready.
-   */
-  fail(nodes: readonly Node[], ...preferred: readonly Capability[]): Promise<() => void>;
   /** For each link, whether a message sent now arrives. Takes about 100 ms if one does not. */
   probe(links: readonly Link[]): Promise<readonly boolean[]>;
   sleep(ms: number): Promise<void>;
-  /** See {@link FaultContext.nextEvent}. */
-  event(withinMs: number): Promise<void>;
-  /** See {@link FaultContext.nextMoment}. */
-  moment(meanMs: number, at?: Reaction): Promise<Node | undefined>;
-  /** See {@link FaultContext.nextUnusual}. */
-  unusual(at: Reaction, withinMs: number): Promise<Node | undefined>;
-  /** See {@link FaultContext.nextLeader}. */
-  election(withinMs: number): Promise<Node | undefined>;
+  /** See {@link ScenarioContext.next}. */
+  next(kind: EventKind, ms: number, at?: Reaction): Promise<Node | undefined>;
   /** Let every idle client invoke an operation now. */
   burst(): void;
   /** Call `look` until it returns a value. Aborts the scenario after `withinMs` milliseconds. */
@@ -114,6 +101,8 @@ export class ScenarioAborted extends Error {
   override readonly name = 'ScenarioAborted';
 }
 
+const timeIsOver = (): Error => new ScenarioAborted('the time for faults was over');
+
 /** For `catch`: go on if a condition has not occurred in time. */
 export function orGiveUp(error: unknown): undefined {
   if (!(error instanceof ScenarioAborted)) throw error;
@@ -135,7 +124,7 @@ export function linksBetween(these: readonly Node[], those: readonly Node[]): re
 }
 
 /** If elections are known to be faster, waiting longer is pointless: there may be no electable node. */
-const electionTimeoutMs = ({ maxElectionMs, electionsMs }: FaultContext): number =>
+const electionTimeoutMs = ({ maxElectionMs, electionsMs }: ScenarioContext): number =>
   electionsMs.length === 0
     ? maxElectionMs
     : Math.min(maxElectionMs, Math.max(1500, 4 * Math.max(...electionsMs)));
@@ -148,7 +137,8 @@ const POLL_MS = 15;
  * reverted; it may be called again for those.
  */
 export async function openScenarioCluster(context: FaultContext, needs: readonly Capability[]) {
-  const { nodes, time, signal, random, network, delays, tolerated = new Set<Tolerated>() } = context;
+  const { nodes, time, signal, random, network, scenario } = context;
+  const { delays, tolerated } = scenario;
   const pending = new Map<object, Undo>();
   const unblocks: Undo[] = [];
   const down = new Set<Node>();
@@ -258,17 +248,8 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
 
   const sleep = async (ms: number): Promise<void> => {
     await time.sleep(ms, signal).catch(() => {
-      throw new ScenarioAborted('the time for faults was over');
+      throw timeIsOver();
     });
-  };
-  /** If the context cannot wait for such events, this waits for `ms`. */
-  const nodeOfEvent = async (
-    event: Promise<string | undefined> | undefined,
-    ms: number,
-  ): Promise<Node | undefined> => {
-    const name = await event;
-    if (signal.aborted || event === undefined) await sleep(ms);
-    return cluster.nodes.find((node) => node.name === name);
   };
   const until: ScenarioCluster['until'] = async (what, look, withinMs) => {
     for (const end = time.now() + withinMs * 1e6; ; await sleep(POLL_MS)) {
@@ -288,9 +269,9 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     nodes: nodes.filter(({ name }) => !context.impaired.has(name)),
     random,
     time,
-    successorMs: context.successorMs ?? context.maxElectionMs,
+    successorMs: scenario.successorMs,
     tolerated,
-    hasElections: context.hasElections ?? false,
+    hasElections: scenario.hasElections,
     keepsMajority: context.quorum === 'never',
     clients: {
       pause: (on) => registered(clients.pause(on)),
@@ -310,25 +291,6 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       ),
     resume: (...on) => bringBack('resume', on),
     kill: (...on) => takeDown('kill', on, 'dead', (node) => node.kill(), restart),
-    killAtNextWrite: (on, withinMs, skip) =>
-      takeDown(
-        'kill',
-        on,
-        'dead',
-        async (node) => {
-          const { armFailpoint, failpoints: [beforeWrite] = [] } = context;
-          if (armFailpoint === undefined || beforeWrite === undefined)
-            throw new Error('this system has no failpoints');
-          const died = async (): Promise<true | undefined> => (await node.state()) === 'dead' || undefined;
-          await armFailpoint(node, beforeWrite, skip);
-          await until(`the crash of ${node.name}`, died, withinMs).catch(async () => {
-            // Disarm it first, or the node would crash again after its restart.
-            await armFailpoint(node, '');
-            await node.kill();
-          });
-        },
-        restart,
-      ),
     killWhileSending: async (node, peers, ms) => {
       if (node.mute && peers.length > 0) {
         node.mute(peers.map(({ name }) => name));
@@ -383,7 +345,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       return undo;
     },
     removeMember: (node, at) => {
-      const { members } = context;
+      const { members } = context.features;
       if (members === undefined) throw new Error('this system does not support membership changes');
       const asked = members.remove(node, at).catch(() => {});
       removed.set(
@@ -395,7 +357,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       return asked;
     },
     returnMember: (node, as) => {
-      const { members } = context;
+      const { members } = context.features;
       if (members === undefined) throw new Error('this system does not support membership changes');
       const rejoin = async (asked?: Promise<void>): Promise<void> => {
         await asked;
@@ -435,25 +397,16 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       else unconfirmed.push(evidence.reason);
       return undo;
     },
-    fail: async (on, ...preferred) => {
-      if (context.injectAt === undefined) throw new Error('`fail` needs a scenario with `madeOf`');
-      if (on.length === 0) return () => {};
-      const heal = await context.injectAt(on, preferred);
-      effects.push(...on.map(({ name }) => `${name} failed`));
-      return heal;
-    },
     probe: (links) => network.probe(links),
     sleep,
-    event: async (withinMs) => {
-      await context.nextEvent?.(withinMs);
-      if (signal.aborted || !context.nextEvent) await sleep(withinMs);
+    next: async (kind, ms, at) => {
+      const name = await scenario.next(kind, ms, at);
+      if (signal.aborted) throw timeIsOver();
+      return cluster.nodes.find((node) => node.name === name);
     },
-    moment: (meanMs, at) => nodeOfEvent(context.nextMoment?.(meanMs, at), meanMs),
-    unusual: (at, withinMs) => nodeOfEvent(context.nextUnusual?.(at, withinMs), withinMs),
-    election: (withinMs) => nodeOfEvent(context.nextLeader?.(withinMs), withinMs),
     burst: () => clients.fullSpeed()(),
     until,
-    leader: async (among = cluster.nodes, withinMs = electionTimeoutMs(context)) => {
+    leader: async (among = cluster.nodes, withinMs = electionTimeoutMs(scenario)) => {
       const since = time.now();
       const found = await until(
         `an election of ${among.map(({ name }) => name).join(' or ')}`,
@@ -465,7 +418,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         withinMs,
       );
       // Among all nodes there may have been a leader already, so only this case measures an election.
-      if (among.length < nodes.length && withinMs > 0) context.recordElection((time.now() - since) / 1e6);
+      if (among.length < nodes.length && withinMs > 0) scenario.electionsMs.push((time.now() - since) / 1e6);
       return found;
     },
     followers: async () => {
@@ -475,12 +428,12 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       return random.shuffle(cluster.nodes).filter(({ name }) => !leading.has(name));
     },
     writes: async (count, withinMs = WRITES_MS) => {
-      const enough = context.acknowledgedWrites() + count;
+      const enough = scenario.acknowledgedWrites() + count;
       const undo = clients.allowBlockedWrites();
       try {
         await until(
           `the acknowledgement of ${count} writes`,
-          () => (context.acknowledgedWrites() >= enough ? true : undefined),
+          () => (scenario.acknowledgedWrites() >= enough ? true : undefined),
           withinMs,
         );
       } finally {
@@ -516,7 +469,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       for (const [node, asked] of removed) {
         try {
           await asked;
-          await context.members?.join(node, 'voter', context.note);
+          await context.features.members?.join(node, 'voter', context.note);
           removed.delete(node);
         } catch (error) {
           failures.push(messageOf(error));

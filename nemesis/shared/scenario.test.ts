@@ -10,22 +10,14 @@ import briefLeaders from '../scenarios/brief-leaders.ts';
 import cascade from '../scenarios/cascade.ts';
 import formerMembers from '../scenarios/former-members.ts';
 import longOutage from '../scenarios/long-outage.ts';
-import contestedElection from '../scenarios/contested-election.ts';
 import deafLeader from '../scenarios/deaf-leader.ts';
-import etcd20418 from '../scenarios/etcd-20418.ts';
-import figureEight from '../scenarios/figure-eight.ts';
+import failover from '../scenarios/failover.ts';
 import restartedSuccessor from '../scenarios/restarted-successor.ts';
-import hastyReturn from '../scenarios/hasty-return.ts';
 import laggingSuccessor from '../scenarios/lagging-successor.ts';
-import returningLeader from '../scenarios/returning-leader.ts';
-import revolvingLeaders from '../scenarios/revolving-leaders.ts';
-import rivalChanges from '../scenarios/rival-changes.ts';
 import shiftingLeaders from '../scenarios/shifting-leaders.ts';
 import flappingMajorities from '../scenarios/flapping-majorities.ts';
 import shiftingMajorities from '../scenarios/shifting-majorities.ts';
 import shiftingMembers from '../scenarios/shifting-members.ts';
-import slowLeader from '../scenarios/slow-leader.ts';
-import unaskedLeader from '../scenarios/unasked-leader.ts';
 import zombieLeader from '../scenarios/zombie-leader.ts';
 import { allLinks } from './shapes.ts';
 import { linksBetween, linksTo, type ScenarioCluster } from './scenario-cluster.ts';
@@ -34,16 +26,9 @@ const capabilities = new Set<Capability>(['kill', 'pause', 'cut', 'shape', 'cloc
 const threeNodeScenarios = [
   zombieLeader,
   deafLeader,
-  etcd20418,
+  failover,
   laggingSuccessor,
-  figureEight,
-  hastyReturn,
-  returningLeader,
-  revolvingLeaders,
-  slowLeader,
-  unaskedLeader,
   restartedSuccessor,
-  contestedElection,
   shiftingLeaders,
   shiftingMajorities,
   flappingMajorities,
@@ -54,14 +39,7 @@ const threeNodeScenarios = [
 ];
 for (const fault of threeNodeScenarios)
   faultConformance(fault, async () => memoryTestbed(3), { capabilities });
-for (const fault of [
-  zombieLeader,
-  rivalChanges,
-  contestedElection,
-  shiftingMajorities,
-  shiftingMembers,
-  formerMembers,
-])
+for (const fault of [zombieLeader, shiftingMajorities, shiftingMembers, formerMembers])
   faultConformance(fault, async () => memoryTestbed(5), { capabilities });
 
 /**
@@ -122,7 +100,7 @@ async function runScenario(
 }
 
 test('a scenario with too few healthy nodes is skipped with a reason', async () => {
-  for (const fault of [...threeNodeScenarios, rivalChanges])
+  for (const fault of threeNodeScenarios)
     for (const impaired of [['n1'], ['n3'], ['n1', 'n3']]) {
       const { evidence } = await fault.inject(
         faultContexts(memoryTestbed(3)).context(1, { impaired }),
@@ -236,41 +214,6 @@ test('paused and dead nodes are not considered as leaders', async () => {
     expect([first, third]).toContain(await cluster.leader());
   });
   expect(evidence.outcome).toBe('confirmed');
-});
-
-test('killAtNextWrite kills a node at its failpoint, or after the timeout if it does not reach it', async () => {
-  const testbed = memoryTestbed(3);
-  const armed: string[] = [];
-  const context: FaultContext = {
-    ...faultContexts(testbed).context(1),
-    failpoints: ['before-write', 'after-write'],
-    armFailpoint: async (node, failpoint, passes) => {
-      armed.push(`${node.name} ${failpoint} ${passes}`);
-      if (node.name === 'n1') await node.kill();
-    },
-  };
-  const states: NodeState[] = [];
-  const fault = scenario({
-    name: 'test',
-    about: 'for a test',
-    needs: [...capabilities],
-    durationMs: 1000,
-    async run(cluster) {
-      await cluster.killAtNextWrite([n1(cluster), n2(cluster)], 300, 2);
-      states.push(await n1(cluster).state(), await n2(cluster).state());
-    },
-  });
-  const { evidence } = await fault.inject(context, 'default');
-  expect({ armed, states }).toEqual({
-    armed: ['n1 before-write 2', 'n2 before-write 2', 'n2  undefined'],
-    states: ['dead', 'dead'],
-  });
-  expect(evidence).toEqual({ outcome: 'confirmed', how: 'probed: n1 dead, n2 dead' });
-  expect(await Promise.all(testbed.nodes.map((node) => node.state()))).toEqual([
-    'running',
-    'running',
-    'running',
-  ]);
 });
 
 test('steps without effect are not confirmed', async () => {

@@ -37,8 +37,6 @@ export interface Scenario {
   readonly about: string;
   readonly needs: Fault['needs'];
   readonly needsFeatures?: NonNullable<Fault['needsFeatures']>;
-  /** If it uses `cluster.fail` and has no other effects, so that `needs` is empty. See {@link Fault.madeOf}. */
-  readonly madeOf?: NonNullable<Fault['madeOf']>;
   readonly forSimulation?: true;
   readonly continuous?: true;
   /** Default: one variant, `default`. */

@@ -195,8 +195,8 @@ export async function shiftMajorities(cluster: ScenarioCluster, style: Style): P
           await cluster.writes(surges.pop() as number, withinMs).catch(orGiveUp);
           slowDown();
         }
-        await (happens(0.3) ? cluster.event(withinMs / 10) : cluster.sleep(0));
-      } else await cluster.event(style.turnMs ?? withinMs / 2);
+        await (happens(0.3) ? cluster.next('one kind', withinMs / 10) : cluster.sleep(0));
+      } else await cluster.next('one kind', style.turnMs ?? withinMs / 2);
     } while (time.now() < end);
   } finally {
     for (const undo of blocks) await undo();

@@ -45,18 +45,26 @@ export function faultContexts(testbed: Testbed): {
       leaders: async (among = cluster.nodes) =>
         ((await testbed.leaders?.()) ?? []).filter(({ node }) => among.some(({ name }) => name === node)),
       inRole: async (role, among) => among.filter(({ name }) => testbed.roles?.[name] === role),
-      acknowledgedWrites: () => Math.floor(time.now() / 1e6),
-      maxElectionMs: 5000,
-      electionsMs: [],
-      recordElection: () => {},
       clients: noClients,
-      ...(testbed.members && { members: testbed.members }),
-      ...(testbed.adminOperations && { adminOperations: testbed.adminOperations }),
-      ...(testbed.armFailpoint && {
-        armFailpoint: testbed.armFailpoint,
-        failpoints: ['before-write'],
-        messageFailpoint: 'at-message',
-      }),
+      features: {
+        members: testbed.members,
+        admin: testbed.adminOperations,
+        failpoints: testbed.armFailpoint && {
+          names: ['before-write'],
+          atMessage: 'at-message',
+          arm: testbed.armFailpoint,
+        },
+      },
+      scenario: {
+        // Without clients and messages, there are no events.
+        next: async (_, ms) => void (await time.sleep(ms)),
+        acknowledgedWrites: () => Math.floor(time.now() / 1e6),
+        hasElections: false,
+        maxElectionMs: 5000,
+        electionsMs: [],
+        successorMs: 5000,
+        tolerated: new Set(),
+      },
       note: () => {},
       restart: (node) => testbed.restart(node),
       cut,

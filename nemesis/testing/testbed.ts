@@ -1,4 +1,4 @@
-import type { FaultContext, Members } from '../../harness/fault.ts';
+import type { Features, Members } from '../../harness/fault.ts';
 import type { Cluster, Node } from '../../harness/runtime.ts';
 import type { Leader } from '../../harness/system.ts';
 import type { Time } from '../../harness/time.ts';
@@ -13,9 +13,9 @@ export interface Testbed extends AsyncDisposable {
   /** Present if the membership can be changed. */
   readonly members?: Members;
   /** Present if the system has admin operations. */
-  readonly adminOperations?: NonNullable<FaultContext['adminOperations']>;
+  readonly adminOperations?: Features['admin'];
   /** Present if the system has failpoints. */
-  readonly armFailpoint?: NonNullable<FaultContext['armFailpoint']>;
+  readonly armFailpoint?: (node: Node, name: string) => Promise<void>;
   /** Start a killed node and wait until it is ready. */
   restart(node: Node): Promise<void>;
 }

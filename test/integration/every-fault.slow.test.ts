@@ -27,8 +27,6 @@ test('with --nemesis all, each supported fault is injected by itself and confirm
     .map((line) => JSON.parse(line) as Mark);
   for (const { number, fault } of single) {
     const mark = marks.find(({ name, details }) => name !== 'step' && details?.['number'] === number);
-    // It needs more nodes.
-    const outcome = fault === 'rival-changes' ? 'skipped' : 'confirmed';
-    expect([fault, mark?.details?.['evidence']]).toMatchObject([fault, { outcome }]);
+    expect([fault, mark?.details?.['evidence']]).toMatchObject([fault, { outcome: 'confirmed' }]);
   }
 }, 120_000);

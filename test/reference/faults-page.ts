@@ -1,8 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Fault } from '../../harness/fault.ts';
 import type { Runtime } from '../../harness/runtime.ts';
-import { STANDARD_SCENARIOS } from '../../harness/plan/composed-scenarios.ts';
-import { loadFault } from '../../harness/plan/plugins.ts';
 import { supportOf } from '../../harness/plan/fault-support.ts';
 
 /**
@@ -17,12 +15,11 @@ export const measured = JSON.parse(
 ) as Costs;
 
 /** Generate docs/reference/faults.md from the faults, the runtimes and the measured times. */
-export async function page(
+export function page(
   faults: readonly Fault[],
   runtimes: readonly Omit<Runtime, 'provision'>[],
   costs: Costs,
-): Promise<string> {
-  const standard = await Promise.all(STANDARD_SCENARIOS.map(loadFault));
+): string {
   return `# The faults
 
 All built-in faults, the runtimes that support them, the mechanisms, and the probes that confirm them. \`npx labrys doctor\` shows the same for your
@@ -42,20 +39,6 @@ ${table(
     effect(fault),
     fault.variants.map(code).join(' ') || 'defined by the system',
     ...runtimes.map((runtime) => (supportOf(fault, runtime).works ? '✓' : '–')),
-  ]),
-)}
-## Standard scenarios
-
-These scenarios are [made of the other selected faults](../how-to/a-scenario.md#scenarios-made-of-other-faults), and inject nothing else.
-They get half of the time of a run that has a suitable fault without a variant, such as \`--nemesis kill,partition\`. Random mixes get the other half.
-
-${table(
-  ['scenario', 'effect', 'variants', 'needs a fault that can'],
-  standard.map((fault) => [
-    code(fault.name),
-    effect(fault),
-    fault.variants.map(code).join(' '),
-    fault.madeOf?.join(' or ') ?? '',
   ]),
 )}
 ## Mechanisms and probes

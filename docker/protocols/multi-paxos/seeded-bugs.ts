@@ -3,19 +3,15 @@ import type { Bug } from './bugs.ts';
 
 const workload = 'register';
 const nemesis = 'partition,kill,pause';
-
-/**
- * A set still shows errors of the first second at the end of the run. At this rate a diverged node is not
- * soon replaced by a snapshot.
- */
-const revolving = { workload: 'set', nemesis: 'revolving-leaders', rate: 100 };
+/** Scenarios with many faults per second need few operations. */
+const quiet = { workload, quorum: 'always', rate: 30, time: '20s' } as const;
 
 const catalog: BugCatalog<Bug> = {
   bugs: {
     'ignores-accepted': { workload, nemesis: 'lagging-successor,kill:leader', shows },
-    'breaks-promise': { ...revolving, nodes: 5, shows: ['lost', 'stale'] },
-    'learns-any-ballot': { ...revolving, shows: ['lost', 'stale'] },
-    'shared-ballots': { workload, nemesis: 'contested-election:bridged', shows },
+    'breaks-promise': { ...quiet, workload: 'set', nemesis: 'flapping-majorities', shows: ['lost', 'stale'] },
+    'learns-any-ballot': { ...quiet, workload: 'set', nemesis: 'brief-leaders', shows: ['lost', 'stale'] },
+    'shared-ballots': { ...quiet, nemesis: 'flapping-majorities', shows },
     'minority-quorum': { workload, nemesis: 'partition:leader', shows },
     'snapshot-too-new': {
       workload: 'list-append',
@@ -30,7 +26,7 @@ const catalog: BugCatalog<Bug> = {
     { workload, nemesis, time: '30s', nodes: 5 },
     { workload: 'list-append', nemesis, time: '30s' },
     { workload: 'queue', nemesis, time: '30s' },
-    revolving,
+    { ...quiet, workload: 'set', nemesis: 'flapping-majorities,brief-leaders' },
   ],
 };
 export default catalog;

@@ -9,6 +9,7 @@ const [outbox, messages, tcc, saga] = [
   coordinatedBy('tcc'),
   coordinatedBy('saga'),
 ];
+const chaos = { nemesis: 'chaos', quorum: 'always', rate: 30, time: '20s' } as const;
 const disagreement = ['orders and payments disagree', 'unfinished order'];
 
 const catalog: BugCatalog<Bug> = {
@@ -17,13 +18,13 @@ const catalog: BugCatalog<Bug> = {
     'marks-before-sending': { ...outbox, nemesis: 'kill:@queue', shows: disagreement },
     'no-deduplication': { ...outbox, nemesis: 'partition,kill', shows: ['charged twice', 'refunded twice'] },
     'gives-up': { ...outbox, nemesis: 'partition,kill', time: '30s', shows: disagreement },
-    'commits-first': { ...messages, nemesis: 'hasty-return', time: '30s', shows: disagreement },
+    'commits-first': { ...messages, ...chaos, shows: disagreement },
     'no-check-back': { ...messages, nemesis: 'kill:@queue', shows: disagreement },
-    'unknown-is-commit': { ...messages, nemesis: 'hasty-return', shows: disagreement },
+    'unknown-is-commit': { ...messages, ...chaos, shows: disagreement },
     'forgets-cancel': { ...tcc, nemesis: 'pause:@queue', shows: ['hold not released'] },
     'hold-expires': { ...tcc, nemesis: 'partition,kill', time: '30s', shows: disagreement },
     'confirms-once': { ...tcc, nemesis: 'partition,kill', time: '30s', shows: ['hold not released'] },
-    'confirms-before-sync': { ...tcc, nemesis: 'hasty-return', time: '30s', shows: disagreement },
+    'confirms-before-sync': { ...tcc, ...chaos, shows: disagreement },
     'refunds-twice': { ...saga, nemesis: 'partition,kill', shows: ['refunded twice'] },
     'skips-uncertain-step': { ...saga, nemesis: 'partition,kill', shows: disagreement },
     'forgets-saga': { ...saga, nemesis: 'kill', shows: disagreement },

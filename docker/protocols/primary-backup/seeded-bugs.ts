@@ -2,6 +2,8 @@ import { NOT_LINEARIZABLE as shows, type BugCatalog } from '../../../harness/kit
 import type { Bug } from './bugs.ts';
 
 const workload = 'register';
+/** Scenarios with many faults per second need few operations. */
+const quiet = { workload, quorum: 'always', rate: 30, time: '20s' } as const;
 
 const catalog: BugCatalog<Bug> = {
   bugs: {
@@ -10,16 +12,10 @@ const catalog: BugCatalog<Bug> = {
     'answers-before-backups': { workload, nemesis: 'kill:leader,partition:leader', shows },
     'acknowledges-early': { workload, nemesis: 'lagging-successor', quorum: 'always', shows },
     'stale-read': { workload, nemesis: 'partition:leader', shows },
-    'counts-old-answers': { workload, nemesis: 'unasked-leader', shows },
+    'counts-old-answers': { ...quiet, nemesis: 'ambush', shows },
     'ack-before-sync': { workload, nemesis: 'kill:all', quorum: 'always', shows },
-    'compares-lengths': { workload, nemesis: 'returning-leader', quorum: 'always', rate: 20, shows },
-    'ignores-restarts': {
-      workload,
-      with: { zipf: '2' },
-      nemesis: 'hasty-return',
-      quorum: 'always',
-      shows,
-    },
+    'compares-lengths': { ...quiet, nemesis: 'brief-leaders', shows },
+    'ignores-restarts': { ...quiet, nemesis: 'chaos', shows },
     'promotes-anyone': { workload, nemesis: 'partition,kill', quorum: 'always', shows },
   },
   flaws: {
@@ -34,7 +30,7 @@ const catalog: BugCatalog<Bug> = {
     'leases under wrong clocks': {
       workload,
       options: { reads: 'lease' },
-      nemesis: 'slow-leader',
+      nemesis: 'clock:monotonic-slow,partition:leader',
       // A read waits for unreplicated writes to its key. With many writes, no read would complete.
       with: { read: '9', cas: '0', write: '1', keys: '3', zipf: '0' },
       rate: 40,
@@ -48,8 +44,8 @@ const catalog: BugCatalog<Bug> = {
     { workload, nemesis: 'partition,kill,pause,clock', time: '30s', nodes: 5 },
     { workload, nemesis: 'partition,kill,pause', time: '30s', options: { reads: 'lease' } },
     { workload: 'set', nemesis: 'partition,kill,pause', time: '30s' },
-    { workload, nemesis: 'slow-leader,lagging-successor', time: '30s' },
-    { workload, nemesis: 'hasty-return', quorum: 'always', time: '30s' },
+    { workload, nemesis: 'clock:monotonic-slow,partition:leader,lagging-successor', time: '30s' },
+    { ...quiet, nemesis: 'chaos,ambush' },
   ],
 };
 export default catalog;

@@ -3,20 +3,22 @@ import type { Bug } from './bugs.ts';
 
 const workload = 'register';
 const nemesis = 'partition,kill,pause';
+/** Scenarios with many faults per second need few operations. */
+const quiet = { workload, quorum: 'always', rate: 30, time: '20s' } as const;
 
 const catalog: BugCatalog<Bug> = {
   bugs: {
     'stale-read': { workload, nemesis: 'partition:leader', shows },
-    'long-lease': { workload, nemesis: 'unasked-leader', shows },
+    'long-lease': { ...quiet, nemesis: 'ambush', shows },
     'vote-not-persisted': { workload, nemesis: 'partition,kill:leader', nodes: 5, shows },
-    'vote-before-sync': { workload, nemesis: 'contested-election:forgotten', shows },
+    'vote-before-sync': { ...quiet, nemesis: 'flapping-majorities', shows },
     'votes-for-anyone': { workload, nemesis, shows },
-    'compares-lengths': { workload, nemesis: 'returning-leader', quorum: 'always', shows },
+    'compares-lengths': { ...quiet, nemesis: 'brief-leaders', shows },
     'counts-old-terms': {
+      ...quiet,
       workload: 'set',
       options: { batch: '1' },
-      nemesis: 'figure-eight',
-      rate: 30,
+      nemesis: 'brief-leaders',
       shows: ['lost', 'stale'],
     },
     'ack-before-commit': { workload, nemesis: 'partition:leader', shows },
@@ -25,8 +27,8 @@ const catalog: BugCatalog<Bug> = {
     'snapshot-loses-tail': { workload: 'set', shows: ['lost', 'stale'] },
     'counts-sent': { workload, options: { pipeline: '8' }, nemesis: 'partition:leader', shows },
     'transfer-without-vote': { workload, options: { transfer: '1000' }, shows },
-    'early-change': { workload, nodes: 4, nemesis: 'rival-changes', shows },
-    'overlapping-changes': { workload, nodes: 5, nemesis: 'rival-changes', shows },
+    'early-change': { ...quiet, nodes: 4, nemesis: 'former-members', shows },
+    'overlapping-changes': { ...quiet, nodes: 5, nemesis: 'former-members', shows },
   },
   clean: [
     { workload, nemesis },
@@ -36,9 +38,9 @@ const catalog: BugCatalog<Bug> = {
     { workload, nemesis, options: { pipeline: '8', transfer: '1500' } },
     { workload, nemesis, nodes: 5 },
     { workload, nemesis: 'membership,partition,kill,pause' },
-    { workload, nemesis: 'rival-changes', nodes: 4 },
-    { workload, nemesis: 'revolving-leaders' },
-    { workload: 'set', nemesis: 'figure-eight' },
+    { ...quiet, nemesis: 'former-members', nodes: 4 },
+    { ...quiet, nemesis: 'flapping-majorities' },
+    { ...quiet, workload: 'set', nemesis: 'brief-leaders' },
   ],
 };
 export default catalog;

@@ -16,22 +16,25 @@ const notSequential = [
   'G-SI-process',
   'lost update',
 ];
+/** Scenarios with many faults per second need few operations. */
+const quiet = { workload, quorum: 'always', rate: 30, time: '20s' } as const;
 
 const catalog: BugCatalog<Bug> = {
   bugs: {
     'ack-before-log': { workload, nemesis: 'kill:all', quorum: 'always', shows: stale },
-    'acks-before-history': { workload, nemesis: 'contested-election:unsaved', shows: stale },
-    'epoch-before-history': { workload, nemesis: 'contested-election:halfway', shows: stale },
+    'acks-before-history': { ...quiet, nemesis: 'shifting-majorities', shows: stale },
+    'epoch-before-history': { ...quiet, nemesis: 'shifting-majorities', shows: stale },
     'begins-early': {
+      ...quiet,
       workload: 'list-append',
       options: { reads: 'local' },
       with: { level: 'strong session serializable' },
-      nemesis: 'contested-election:unsaved',
+      nemesis: 'brief-leaders',
       shows: ['incompatible order'],
     },
     'counts-promises-twice': {
-      workload,
-      nemesis: 'contested-election:forgotten',
+      ...quiet,
+      nemesis: 'flapping-majorities',
       nodes: 5,
       shows: stale,
     },
@@ -43,7 +46,7 @@ const catalog: BugCatalog<Bug> = {
       nemesis: 'partition:leader',
       shows: ['lost', 'stale'],
     },
-    'forgets-epochs': { workload, nemesis: 'contested-election:forgotten', shows: stale },
+    'forgets-epochs': { ...quiet, nemesis: 'flapping-majorities', shows: stale },
     'sync-trusts-lead': { workload, nemesis: 'partition:leader', shows: stale },
     'serves-before-synced': { ...local, nemesis: 'kill', shows: notSequential },
     'delivers-proposals': { ...local, nemesis: 'partition:halves', nodes: 5, shows: notSequential },
@@ -73,7 +76,7 @@ const catalog: BugCatalog<Bug> = {
     },
     { workload: 'list-append', nemesis, time: '30s' },
     { workload: 'set', nemesis, time: '30s' },
-    { workload, nemesis: 'contested-election', time: '30s', nodes: 5 },
+    { ...quiet, nemesis: 'flapping-majorities,shifting-majorities', nodes: 5 },
   ],
 };
 export default catalog;

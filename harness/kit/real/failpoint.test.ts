@@ -57,14 +57,6 @@ test.each(Object.keys(FAILPOINTS))(
   },
 );
 
-test('a process can pass a failpoint a given number of times before it is killed', () => {
-  writeFileSync(join(folder, FAILPOINT_FILE), 'before-append 2');
-  const result = writeRecords(['first', 'second', 'third']);
-  expect(result).toMatchObject({ signal: 'SIGKILL', stdout: 'kept\nkept\n' });
-  expect(existsSync(join(folder, FAILPOINT_FILE))).toBe(false);
-  expect(writeRecords('another')).toMatchObject({ signal: null, stdout: 'kept\n' });
-});
-
 test('at-message a process is killed by the next message of one kind, unless it is disarmed', () => {
   const receive = (failpoint: string, kinds: readonly string[]) => {
     writeFileSync(join(folder, FAILPOINT_FILE), failpoint);

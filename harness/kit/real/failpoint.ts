@@ -1,13 +1,10 @@
 import { randomInt } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { AT_MESSAGE, MAX_OTHER_MESSAGES, parseFailpoint, type Failpoint } from '../failpoints.ts';
+import { AT_MESSAGE, MAX_OTHER_MESSAGES, type Failpoint } from '../failpoints.ts';
 
 /** The file in a node's folder that names the armed failpoint. */
 export const FAILPOINT_FILE = 'failpoint';
-
-/** The file's content when it was last read, and how often this process has passed the failpoint since. */
-let [lastText, passes] = ['', 0];
 
 /**
  * Kill this process if the file names this failpoint, and delete the file. Called around each sync of the
@@ -15,11 +12,7 @@ let [lastText, passes] = ['', 0];
  */
 export function passFailpoint(folder: string, point: Failpoint): void {
   const file = join(folder, FAILPOINT_FILE);
-  if (!existsSync(file)) return;
-  const text = readFileSync(file, 'utf8');
-  if (text !== lastText) [lastText, passes] = [text, 0];
-  const failpoint = parseFailpoint(text);
-  if (failpoint.point !== point || passes++ < failpoint.passes) return;
+  if (!existsSync(file) || readFileSync(file, 'utf8').trim() !== point) return;
   // Disarm it, so that the next process does not crash here again.
   rmSync(file);
   writeSync(2, `failpoint ${point}: this process ends here\n`);

@@ -252,7 +252,7 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
           });
         // Messages that are sent before the next event still leave the node, as in a real process, which
         // reaches its failpoint slightly later.
-        if (!machine.failpoint.point.startsWith('before')) return write();
+        if (!machine.failpoint.startsWith('before')) return write();
         machine.schedule(0, () => {
           if (!machine.crashesAt('before-append', 'before-sync')) write();
         });

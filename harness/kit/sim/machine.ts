@@ -1,6 +1,6 @@
 import { Clocks } from '../../simulation/clocks.ts';
 import type { Random } from '../../random.ts';
-import { AT_MESSAGE, MAX_OTHER_MESSAGES, parseFailpoint, type Failpoint } from '../failpoints.ts';
+import { AT_MESSAGE, MAX_OTHER_MESSAGES, type Failpoint } from '../failpoints.ts';
 import { replay, type Contents, type JournalRecord } from '../journal.ts';
 import type { Messages, Node, Status, Timer } from '../kit.ts';
 import type { SimContext } from './context.ts';
@@ -29,7 +29,7 @@ export class Machine {
   /** Only in a run with disk faults. Other runs cannot change a synced record, so they skip encoding the journal. */
   file: SimulatedJournalFile | undefined;
   /** The armed failpoint. It is disarmed by a restart. */
-  failpoint: Readonly<ReturnType<typeof parseFailpoint>> = parseFailpoint('');
+  failpoint = '';
   /** The kinds of messages that have arrived, and the one at which the node crashes. */
   readonly #messageKinds = new Set<string>();
   #awaitedMessage: string | undefined;
@@ -68,7 +68,7 @@ export class Machine {
     this.handles = 'start';
     this.incarnation++;
     this.status = undefined;
-    this.failpoint = parseFailpoint('');
+    this.failpoint = '';
     const { incarnation } = this;
     this.#enter = nodeContext((error) => this.#crash(error, incarnation));
     const node = this.#make(this);
@@ -133,14 +133,10 @@ export class Machine {
    * records are in memory until they are appended to the journal file.
    */
   crashesAt(...points: readonly Failpoint[]): boolean {
-    const { point, passes } = this.failpoint;
-    if (!points.some((reached) => reached === point)) return false;
-    if (passes > 0) this.failpoint = { point, passes: passes - 1 };
-    else {
-      if (point === 'before-append') this.disk.records.length = this.disk.durable;
-      this.kill();
-    }
-    return passes === 0;
+    if (!points.some((reached) => reached === this.failpoint)) return false;
+    if (this.failpoint === 'before-append') this.disk.records.length = this.disk.durable;
+    this.kill();
+    return true;
   }
 
   /**
@@ -150,7 +146,7 @@ export class Machine {
   messageArrived(name: string): void {
     this.handles = name;
     this.#messageKinds.add(name);
-    if (this.failpoint.point !== AT_MESSAGE) {
+    if (this.failpoint !== AT_MESSAGE) {
       this.#awaitedMessage = undefined;
       this.#otherMessages = 0;
       return;

@@ -188,18 +188,6 @@ test.each([
   },
 );
 
-test('a node can pass a failpoint a given number of times before it crashes', async () => {
-  await withCluster(async (_, [n1]) => {
-    await ask(n1, 'failpoint', 'before-append 2');
-    await ask(n1, 'append', 'first');
-    await ask(n1, 'append', 'second');
-    expect(await outcome(ask(n1, 'append', 'third'))).toContain('n1 died');
-    await n1.start();
-    expect(await ask(n1, 'records')).toEqual(['first', 'second']);
-    await ask(n1, 'append', 'later');
-  });
-});
-
 test('at-message a node crashes when a message of a kind that it knows has arrived', async () => {
   await withCluster(async (_, [n1, n2]) => {
     await ask(n2, 'call', 'n1');

@@ -2,7 +2,6 @@ import { isMistake } from '../../support/inspect-error.ts';
 import type { Random } from '../../random.ts';
 import { CLIENTS } from '../../runtime.ts';
 import { copyJson } from '../copy-json.ts';
-import { parseFailpoint } from '../failpoints.ts';
 import { NotApplied, Unreachable, type Key, type MakeNode, type Messages, type Status } from '../kit.ts';
 import { clientMethod } from '../method.ts';
 import { ReportLog } from '../report-log.ts';
@@ -89,7 +88,7 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
   ask(node: string, f: string, key: Key, value: unknown, call?: Abortable, client = -1): Promise<unknown> {
     const machine = this.machine(node);
     // These are no messages to the node.
-    if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = parseFailpoint(value as string)));
+    if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = value as string));
     if (f === 'reports') return Promise.resolve(this.reportsOf(node).collect(value as string));
     const argument = copyJson(value) ?? null;
     return new Promise((resolve, reject) => {

@@ -73,6 +73,7 @@ export async function withPrograms<Name extends string, T>(
         random: seeded(faultSeed),
         time: timeOf(timeline),
         restart: (node) => node.start(),
+        features: {},
       };
       return fault.inject(context as FaultContext, 'all');
     },

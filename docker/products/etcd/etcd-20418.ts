@@ -1,6 +1,5 @@
-import type { Node } from '../../harness/runtime.ts';
-import { scenario } from '../shared/scenario.ts';
-import { linksTo } from '../shared/scenario-cluster.ts';
+import type { Node } from 'labrys';
+import { linksTo, scenario } from 'labrys/nemesis';
 
 /**
  * Reproduces etcd-io/etcd#20418: linearizable reads that return stale data after pauses. Use it to see
