@@ -7,7 +7,7 @@ import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
 
 const pages = {
-  'faults.md': await page(await allFaults(), await allRuntimes(), measured),
+  'faults.md': page(await allFaults(), await allRuntimes(), measured),
   'errors.md': errorsPage(errorRuns),
 };
 for (const [name, text] of Object.entries(pages)) {
