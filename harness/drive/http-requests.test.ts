@@ -65,6 +65,16 @@ test('a request that may have arrived counts, also if a repetition is refused', 
   server.close();
 });
 
+test('a refused request counts for its own call, also if another call began to connect', async () => {
+  const { server, address } = await listen();
+  const refusing = await refusingAddress();
+  await using http = new HttpClient();
+  const refused = () => http.request({ address: refusing, path: '/', signal: new AbortController().signal });
+  const both = [() => Promise.any([refused(), put(address)]), refused];
+  expect(await Promise.all(both.map(areAllUnsent))).toEqual([false, true]);
+  server.close();
+});
+
 test('an error without any HTTP request says nothing', async () => {
   expect(await areAllUnsent(() => Promise.reject(new Error('connect ECONNREFUSED 127.0.0.1:1')))).toBe(false);
 });

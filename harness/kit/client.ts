@@ -1,7 +1,6 @@
-import { request } from 'node:http';
 import type { Key, Operations } from 'knossos-js';
 import { NotApplied, type Call, type Client, type ClientBinding, type Connection } from '../client.ts';
-import { HttpClient, wasConnecting, type HttpRequest } from '../support/http.ts';
+import { HttpClient, type HttpRequest } from '../support/http.ts';
 import type { Node } from '../runtime.ts';
 import type { MessageBatch, NodeReport, ReportBatch } from '../system.ts';
 import type { Workload } from '../workload.ts';
@@ -62,11 +61,8 @@ async function askByHttp(
   { key, value, signal }: { key: Key; value: unknown; signal: AbortSignal },
   http?: HttpClient,
 ): Promise<unknown> {
-  const address = node.address('client');
-  const content = JSON.stringify({ key, value, process });
-  const { code, body } = http
-    ? await sendOperation(http, { address, path: `/${f}`, body: content, signal })
-    : await sendRequest(`http://${address}/${f}`, { method: 'POST', agent: false, signal }, content);
+  const request = { path: `/${f}`, body: JSON.stringify({ key, value, process }), signal };
+  const { code, body } = await sendRequest(node, request, http);
   if (code === 200) return body['value'];
   const error = `${node.name}: ${typeof body['error'] === 'string' ? body['error'] : `HTTP ${code}`}`;
   if (code === 409) throw new Refused(error, body['leader'] as string | undefined);
@@ -84,18 +80,14 @@ export async function statusOf(
   signal: AbortSignal,
 ): Promise<{ readonly role?: string; readonly term?: number; readonly leader?: string }> {
   if (node.ask) return (await node.ask(-1, 'status', '', undefined, { signal })) as object;
-  const { code, body } = await sendRequest(`http://${node.address('client')}/status`, {
-    agent: false,
-    signal,
-  });
+  const { code, body } = await sendRequest(node, { path: '/status', signal });
   if (code !== 200) throw new Error(`${node.name} answered /status with ${code}`);
   return body;
 }
 
 /** The messages that a node has sent and received since `cursor`. */
 export async function messagesOf(node: Node, cursor: string, signal: AbortSignal): Promise<MessageBatch> {
-  const url = `http://${node.address('client')}/messages?${cursor}`;
-  const { code, body } = await sendRequest(url, { agent: false, signal });
+  const { code, body } = await sendRequest(node, { path: `/messages?${cursor}`, signal });
   const { at, next, events } = body;
   if (code !== 200 || typeof at !== 'number' || typeof next !== 'string' || !Array.isArray(events))
     throw new Error(`${node.name} answered /messages with ${code}`);
@@ -106,21 +98,11 @@ export async function messagesOf(node: Node, cursor: string, signal: AbortSignal
 /** What a node has told about itself since `cursor`. */
 export async function reportsOf(node: Node, cursor: string, signal: AbortSignal): Promise<ReportBatch> {
   if (node.ask) return (await node.ask(-1, 'reports', '', cursor, { signal })) as ReportBatch;
-  const url = `http://${node.address('client')}/reports?${cursor}`;
-  const { code, body } = await sendRequest(url, { agent: false, signal });
+  const { code, body } = await sendRequest(node, { path: `/reports?${cursor}`, signal });
   const { at, next, events } = body;
   if (code !== 200 || typeof at !== 'number' || typeof next !== 'string' || !Array.isArray(events))
     throw new Error(`${node.name} answered /reports with ${code}`);
   return { at, next, events: events as NodeReport[] };
-}
-
-async function sendOperation(http: HttpClient, request: HttpRequest): Promise<Response> {
-  const { status, text } = await http.request(request);
-  try {
-    return { code: status, body: JSON.parse(text) as Response['body'] };
-  } catch (cause) {
-    throw new Error(`the response from ${request.address} is not JSON`, { cause });
-  }
 }
 
 interface Response {
@@ -128,28 +110,17 @@ interface Response {
   readonly body: Record<string, unknown>;
 }
 
-/** Send one HTTP request. If the connection is refused, the operation was certainly not applied. */
-function sendRequest(
-  url: string,
-  options: { method?: string; agent: false; signal: AbortSignal },
-  content?: string,
-): Promise<Response> {
-  return new Promise((resolve, reject) => {
-    const sent = request(url, options, (response) => {
-      const chunks: Buffer[] = [];
-      response
-        .on('data', (chunk: Buffer) => chunks.push(chunk))
-        .on('error', reject)
-        .on('end', () => {
-          try {
-            const body = JSON.parse(Buffer.concat(chunks).toString('utf8')) as Record<string, unknown>;
-            resolve({ code: response.statusCode ?? 0, body });
-          } catch (cause) {
-            reject(new Error(`the response from ${url} is not JSON`, { cause }));
-          }
-        });
-    });
-    sent.on('error', (error) => reject(wasConnecting(error) ? new NotApplied(error.message) : error));
-    sent.end(content);
-  });
+/** Send one HTTP request, by default over a connection of its own. */
+async function sendRequest(node: Node, request: Omit<HttpRequest, 'address'>, http?: HttpClient): Promise<Response> {
+  if (!http) {
+    await using own = new HttpClient();
+    return await sendRequest(node, request, own);
+  }
+  const address = node.address('client');
+  const { status, text } = await http.request({ address, ...request });
+  try {
+    return { code: status, body: JSON.parse(text) as Response['body'] };
+  } catch (cause) {
+    throw new Error(`the response from ${address} is not JSON`, { cause });
+  }
 }

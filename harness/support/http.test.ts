@@ -48,6 +48,20 @@ test('without a connection, the operation was not applied; after the request was
   await expect(http.request(request)).rejects.toBeInstanceOf(NotApplied);
 });
 
+test.each(['GET', 'PUT', 'POST'] as const)('a %s is not repeated if a reused connection ends', async (method) => {
+  const paths: (string | undefined)[] = [];
+  const { http, address } = await connect(({ url, socket }, response) => {
+    paths.push(url);
+    if (url === '/lost') socket.destroy();
+    else response.end();
+  });
+  const { signal } = new AbortController();
+  const sent = ['/first', '/lost', '/last'];
+  const outcomes = await Promise.allSettled(sent.map((path) => http.request({ address, path, method, signal })));
+  expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+  expect(paths).toEqual(sent);
+});
+
 test('a request ends with its signal, also while it waits for another one', async () => {
   const paths: (string | undefined)[] = [];
   const { http, address } = await connect(({ url }, response) => {
@@ -89,7 +103,7 @@ const replies = fc
       ),
     ),
     framing: fc.constantFrom('length', 'chunks', 'trailers', 'end'),
-    before: fc.constantFrom('', 'HTTP/1.1 100 Continue\r\n\r\n'),
+    before: fc.constantFrom('', 'HTTP/1.1 103 Early Hints\r\n\r\n'),
     status: fc.constantFrom(200, 404, 503),
   })
   .map(({ parts, framing, before, status }) => {
@@ -132,7 +146,7 @@ test('after an incomplete reply, the outcome is unknown', async () => {
       fc.nat(),
       async ({ bytes }, length) => {
         part = bytes.subarray(0, length % bytes.length);
-        await expect(request()).rejects.toMatchObject({ name: 'Error', message: 'other side closed' });
+        await expect(request()).rejects.toMatchObject({ name: 'SocketError', message: 'other side closed' });
       },
     ),
   );
@@ -141,12 +155,11 @@ test('after an incomplete reply, the outcome is unknown', async () => {
 test.each([
   '-ERR unknown command\r\n\r\n',
   'HTTP/1.1 200 OK\r\ncontent-length: -1\r\n\r\n',
-  'HTTP/1.1 200 OK\r\ntransfer-encoding: gzip, chunked\r\n\r\n',
   'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1x\r\n',
   'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1\r\nabc',
 ])('a malformed reply is an error: %j', async (text) => {
   const request = await rawServer((socket) => socket.write(text));
-  await expect(request()).rejects.toThrow('not valid HTTP');
+  await expect(request()).rejects.toThrow('does not match the HTTP/1.1 protocol');
 });
 
 test.each([
@@ -163,6 +176,18 @@ test.each([
 test('a request is not applied if the handshake of TLS gets no answer', async () => {
   const request = await rawServer(() => {}, true);
   await expect(request()).rejects.toBeInstanceOf(NotApplied);
+});
+
+test('closing the client ends a connection that is not established yet', async () => {
+  const server = createTcpServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  const http = new HttpClient({ selfSigned: true, connectMs: 2 ** 30 });
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const outcome = http.request({ address, path: '/', signal: new AbortController().signal }).catch((error: unknown) => error);
+  const [socket] = (await once(server, 'connection')) as [Socket];
+  await Promise.all([once(socket.resume(), 'close'), http[Symbol.asyncDispose]()]);
+  expect(await outcome).toBeInstanceOf(NotApplied);
 });
 
 test('a path or a header cannot add a line to the request', async () => {

@@ -1,8 +1,7 @@
-import { channel } from 'node:diagnostics_channel';
+import { connect, isIP, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { buildConnector, Client } from 'undici';
 import { NotApplied } from '../client.ts';
-import { HttpConnection, type HttpReply } from './http-connection.ts';
-
-export type { HttpReply };
 
 export interface HttpRequest {
   /** `host:port`, as a node's `address` returns it. */
@@ -17,18 +16,21 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-/** See `HttpRequests` in drive/http-requests.ts. */
-const [made, unconnected] = [channel('labrys:request:create'), channel('labrys:request:unconnected')];
+export interface HttpReply {
+  readonly status: number;
+  readonly text: string;
+}
 
 /**
- * An HTTP client for the operations of one process. It keeps one connection to each node, over which requests are sent one
- * after another, and takes a fraction of the processor time of `node:http` or `fetch`, so that two cores generate more load.
+ * An HTTP/1.1 client for the operations of one process. It keeps one connection to each node, over which requests are sent one
+ * after another.
  *
  * A request is never repeated. It rejects with {@link NotApplied} if no connection was established, because nothing was sent
  * then. After any other error, the outcome is unknown.
  */
 export class HttpClient implements AsyncDisposable {
-  readonly #connections = new Map<string, HttpConnection>();
+  readonly #connections = new Map<string, Promise<Client>>();
+  readonly #closed = new AbortController();
   readonly #connectMs: number;
   readonly #selfSigned: boolean;
 
@@ -45,55 +47,81 @@ export class HttpClient implements AsyncDisposable {
   }
 
   async request(request: HttpRequest): Promise<HttpReply> {
-    const { address, signal } = request;
-    const message = messageOf(request);
-    let connection = this.#connections.get(address);
-    if (!connection)
-      this.#connections.set(
-        address,
-        (connection = new HttpConnection(address, this.#connectMs, this.#selfSigned)),
-      );
-    made.publish(request);
-    try {
-      return await connection.send(message, signal);
-    } catch (error) {
-      if (error instanceof NotApplied) unconnected.publish(request);
-      throw error;
-    }
+    const { address, path } = request;
+    if (!/^\/[!-~]*$/.test(path))
+      throw new TypeError(`the path ${JSON.stringify(path)} must begin with /, and be percent-encoded`);
+    const connection = this.#connections.get(address) ?? this.#open(address);
+    this.#connections.set(address, connection);
+    return send(await connection, request);
   }
 
   /** Closes all connections, and ends their requests. */
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const connection of this.#connections.values()) connection.close();
+    await Promise.allSettled(this.#connections.values().map(async (one) => (await one).destroy()));
+    this.#closed.abort();
+  }
+
+  async #open(address: string): Promise<Client> {
+    // The package's main module would replace the dispatcher of the user's `fetch`. It is loaded on demand, because a simulated
+    // program loads its modules again for each seed.
+    // @ts-expect-error -- Only the main module has types.
+    const undici = (await import('undici/lib/dispatcher/client.js')) as { readonly default: typeof Client };
+    return new undici.default(`${this.#selfSigned ? 'https' : 'http'}://${address}`, {
+      connect: (options, done) => connectWithin(this.#connectMs, options, this.#closed.signal, done),
+      pipelining: 1,
+      // The signal of each request limits its time.
+      headersTimeout: 0,
+      bodyTimeout: 0,
+    });
   }
 }
 
-function messageOf({
-  address,
-  path,
-  body,
-  method = body === undefined ? 'GET' : 'POST',
-  headers = {},
-}: HttpRequest): string {
-  if (!/^\/[!-~]*$/.test(path))
-    throw new TypeError(`the path ${JSON.stringify(path)} must begin with /, and be percent-encoded`);
-  let fields = '';
-  let host = address;
-  for (const name in headers) {
-    const value = headers[name] as string;
-    if (!/^[\w-]+$/.test(name) || /[\r\n]/.test(value))
-      throw new TypeError(`the header ${JSON.stringify(name)} is invalid`);
-    if (/^host$/i.test(name)) host = value;
-    else if (!/^content-length$/i.test(name)) fields += `${name}: ${value}\r\n`;
-  }
-  if (body !== undefined || method.startsWith('P'))
-    fields += `content-length: ${Buffer.byteLength(body ?? '')}\r\n`;
-  return `${method} ${path} HTTP/1.1\r\nhost: ${host}\r\n${fields}\r\n${body ?? ''}`;
+function send(connection: Client, request: HttpRequest): Promise<HttpReply> {
+  const { path, body, headers, signal, method = body === undefined ? 'GET' : 'POST' } = request;
+  signal.throwIfAborted();
+  const { promise, resolve, reject } = Promise.withResolvers<HttpReply>();
+  const chunks: Buffer[] = [];
+  let status = 0;
+  let sent: { abort(reason: Error): void } | undefined;
+  const onAbort = (): void => {
+    reject(signal.reason);
+    sent?.abort(signal.reason as Error);
+  };
+  signal.addEventListener('abort', onAbort);
+  connection.dispatch(
+    { path, method, headers, body },
+    {
+      onRequestStart(controller) {
+        // undici sends a request again if it has itself closed the connection.
+        if (sent || signal.aborted) controller.abort(new Error('the request was given up'));
+        else sent = controller;
+      },
+      onResponseStart: (_, code) => void (status = code),
+      onResponseData: (_, chunk) => void chunks.push(chunk),
+      onResponseEnd: () => resolve({ status, text: Buffer.concat(chunks).toString() }),
+      onResponseError(_, cause: NodeJS.ErrnoException) {
+        if (cause.code === 'UND_ERR_INVALID_ARG') reject(new TypeError(cause.message));
+        else reject(sent ? cause : new NotApplied(cause.message || cause.code, { cause }));
+      },
+    },
+  );
+  return promise.finally(() => signal.removeEventListener('abort', onAbort));
 }
 
-/** Whether an error occurred before there was a connection, to any of the addresses that were tried. */
-export function wasConnecting(error: unknown): boolean {
-  if (error instanceof AggregateError) return error.errors.length > 0 && error.errors.every(wasConnecting);
-  const { syscall, code } = error as NodeJS.ErrnoException;
-  return syscall === 'connect' || code === 'UND_ERR_CONNECT_TIMEOUT';
+/** undici's own timeout is late by up to a second, by which time the operation has an unknown outcome instead of none. */
+function connectWithin(ms: number, to: buildConnector.Options, signal: AbortSignal, done: buildConnector.Callback): Socket {
+  const isTls = to.protocol === 'https:';
+  const options = { host: to.hostname, port: Number(to.port || (isTls ? 443 : 80)), signal };
+  const servername = isIP(to.hostname) ? undefined : to.hostname;
+  const socket = isTls ? connectTls({ ...options, servername, rejectUnauthorized: false }) : connect(options);
+  const onError = (error: Error): void => done(error, null);
+  const onTimeout = (): void => {
+    const error = new Error(`no connection to ${to.host} in ${ms} ms`);
+    socket.destroy(Object.assign(error, { code: 'ETIMEDOUT', syscall: 'connect' }));
+  };
+  return socket
+    .setNoDelay()
+    .setTimeout(ms, onTimeout)
+    .once('error', onError)
+    .once(isTls ? 'secureConnect' : 'connect', () => done(null, socket.setTimeout(0).off('error', onError)));
 }
