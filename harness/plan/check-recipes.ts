@@ -8,7 +8,7 @@ import type { Member } from '../runtime.ts';
 import { nodeCommand } from '../simulation/programs/command.ts';
 import { locatedMessage, locationOf } from '../support/source-location.ts';
 import type { Settings, System } from '../system.ts';
-import { problemsOfRecipe } from './validate.ts';
+import { problemsOfRecipe } from './plugin-schemas.ts';
 
 /**
  * Call the system's `recipe` before anything is started, with members like those of the run. Throws a

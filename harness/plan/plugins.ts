@@ -15,7 +15,7 @@ import {
   problemsOfSpecification,
   problemsOfSystem,
   problemsOfWorkload,
-} from './validate.ts';
+} from './plugin-schemas.ts';
 import { command, docs } from '../support/hints.ts';
 
 /**

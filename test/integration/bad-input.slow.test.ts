@@ -186,17 +186,12 @@ test('all problems of a malformed system file are reported at once', async () =>
     file,
     `export default { name: 'My System', ports: { http: 99999 }, recipe: 'run.sh', ready: async () => {}, clients: [] };\n`,
   );
-  const first = await labrysInProcess('test', file, '--runtime', 'docker');
-  expect(first.stderr).toMatch(/recipe: is a string; it should be a function/);
-  writeFileSync(
-    file,
-    `export default { name: 'My System', ports: { http: 99999 }, recipe: () => ({ command: ['true'] }), ready: async () => {}, clients: [] };\n`,
-  );
   const { stderr, code } = await labrys('test', file, '--runtime', 'docker');
   expect(code).toBe(64);
-  expect(stderr).toMatch(/name: "My System"/);
-  expect(stderr).toMatch(/ports\.http: 99999/);
-  expect(stderr).toMatch(/clients: is empty/);
+  expect(stderr).toMatch(/name: .*"My System"/);
+  expect(stderr).toMatch(/recipe: should be a function/);
+  expect(stderr).toMatch(/ports\.http: .*99999/);
+  expect(stderr).toMatch(/clients: .*at least one/);
 });
 
 test('a mistake in a recipe is reported with its position before anything is started', async () => {
@@ -228,7 +223,7 @@ test('a mistake in a recipe is reported with its position before anything is sta
   }
   expect(seen).toEqual({
     throws: expect.stringMatching(/the recipe of mine failed: .*throws\.ts:\d+:\d+: Cannot read properties/),
-    text: expect.stringMatching(/text\.ts:2:\d+: .*command: is a string; .*\["my-server","--port","1"\]/s),
+    text: expect.stringMatching(/text\.ts:2:\d+: .*command: should be a list of words, \["my-server","--port","1"\]/s),
     missing: expect.stringMatching(/no-such-server: not on PATH Install it/),
     relative: expect.stringMatching(/names the file \.\/package\.json, but nodes run in their data folders/),
     script: expect.stringMatching(/script needs no-such-language, which is not installed/),

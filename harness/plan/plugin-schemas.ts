@@ -1,0 +1,88 @@
+/**
+ * Validates plug-ins and reports all problems at once. The compiler reports the same, but not everybody runs
+ * it.
+ */
+import * as v from 'valibot';
+import { list, mapOf, parse, record, string, type Schema } from '../support/schema.ts';
+
+const func = v.function('a function');
+const object = record({});
+const anyList = list(v.unknown());
+
+const port = v.message(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65535)), 'a port from 1 to 65535');
+const client = v.custom(
+  (value) => v.is(record({ workload: string, open: func }), value),
+  "a result of clientFor(workload, open) with an imported workload (import register from 'labrys/workloads/register')",
+);
+
+export const problemsOfSystem = defaultExport('defineSystem({ … })', {
+  name: v.message(
+    v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]*$/)),
+    'a name of lower-case letters, digits and dashes, for folders and containers',
+  ),
+  ports: mapOf(port),
+  recipe: func,
+  ready: func,
+  clients: v.message(v.pipe(v.array(client), v.nonEmpty()), 'a list with at least one clientFor(workload, open)'),
+  packages: v.optional(func),
+  replacedPackages: v.optional(object),
+  setup: v.optional(func),
+  repair: v.optional(func),
+  leaders: v.optional(func),
+  specification: v.optional(func),
+  printedReports: v.optional(v.union([v.literal('json'), func], "'json', or a function from a line to its reports")),
+  options: v.optional(object),
+  bugs: v.optional(object),
+  roles: v.optional(object),
+  membership: v.optional(object),
+  admin: v.optional(object),
+  failpoints: v.optional(object),
+  workloads: v.optional(object),
+});
+
+export const problemsOfWorkload = defaultExport('a Workload', {
+  name: string,
+  about: string,
+  defaults: object,
+  reads: anyList,
+  main: func,
+  final: v.optional(func),
+  checkers: func,
+});
+
+export const problemsOfFault = defaultExport('a Fault', {
+  name: string,
+  about: string,
+  needs: anyList,
+  variants: anyList,
+  inject: func,
+});
+
+export const problemsOfSpecification = defaultExport('a Specification', {
+  name: string,
+  initial: func,
+  actions: object,
+  unrecorded: v.optional(func),
+  invariants: v.optional(object),
+});
+
+const command = v.message(v.pipe(v.array(string), v.nonEmpty()), ({ input }) =>
+  typeof input === 'string'
+    ? `a list of words, ${JSON.stringify(input.trim().split(/\s+/))}`
+    : 'a list of the program and its arguments',
+);
+const recipe = record({ command, env: v.optional(mapOf(string)), files: v.optional(mapOf(string)) });
+
+/** List everything that prevents starting a node with this value, which a system's `recipe` returned. */
+export const problemsOfRecipe = (value: unknown): readonly string[] =>
+  value instanceof Promise ? ['it is a promise; `recipe` must not be async'] : problemsOf(recipe, value, 'an object with a command');
+
+function defaultExport(what: string, members: v.ObjectEntries): (plugin: unknown) => readonly string[] {
+  return (plugin) =>
+    plugin === undefined ? [`it has no default export; export default ${what}`] : problemsOf(record(members), plugin, what);
+}
+
+function problemsOf(schema: Schema<unknown>, value: unknown, what: string): readonly string[] {
+  if (v.is(object, value)) return parse(schema, value).problems ?? [];
+  return [`it is ${value === null ? 'null' : Array.isArray(value) ? 'a list' : typeof value}, not ${what}`];
+}
