@@ -111,7 +111,11 @@ interface Response {
 }
 
 /** Send one HTTP request, by default over a connection of its own. */
-async function sendRequest(node: Node, request: Omit<HttpRequest, 'address'>, http?: HttpClient): Promise<Response> {
+async function sendRequest(
+  node: Node,
+  request: Omit<HttpRequest, 'address'>,
+  http?: HttpClient,
+): Promise<Response> {
   if (!http) {
     await using own = new HttpClient();
     return await sendRequest(node, request, own);

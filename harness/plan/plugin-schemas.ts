@@ -9,7 +9,10 @@ const func = v.function('a function');
 const object = record({});
 const anyList = list(v.unknown());
 
-const port = v.message(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65535)), 'a port from 1 to 65535');
+const port = v.message(
+  v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65535)),
+  'a port from 1 to 65535',
+);
 const client = v.custom(
   (value) => v.is(record({ workload: string, open: func }), value),
   "a result of clientFor(workload, open) with an imported workload (import register from 'labrys/workloads/register')",
@@ -23,14 +26,19 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   ports: mapOf(port),
   recipe: func,
   ready: func,
-  clients: v.message(v.pipe(v.array(client), v.nonEmpty()), 'a list with at least one clientFor(workload, open)'),
+  clients: v.message(
+    v.pipe(v.array(client), v.nonEmpty()),
+    'a list with at least one clientFor(workload, open)',
+  ),
   packages: v.optional(func),
   replacedPackages: v.optional(object),
   setup: v.optional(func),
   repair: v.optional(func),
   leaders: v.optional(func),
   specification: v.optional(func),
-  printedReports: v.optional(v.union([v.literal('json'), func], "'json', or a function from a line to its reports")),
+  printedReports: v.optional(
+    v.union([v.literal('json'), func], "'json', or a function from a line to its reports"),
+  ),
   options: v.optional(object),
   bugs: v.optional(object),
   roles: v.optional(object),
@@ -75,11 +83,15 @@ const recipe = record({ command, env: v.optional(mapOf(string)), files: v.option
 
 /** List everything that prevents starting a node with this value, which a system's `recipe` returned. */
 export const problemsOfRecipe = (value: unknown): readonly string[] =>
-  value instanceof Promise ? ['it is a promise; `recipe` must not be async'] : problemsOf(recipe, value, 'an object with a command');
+  value instanceof Promise
+    ? ['it is a promise; `recipe` must not be async']
+    : problemsOf(recipe, value, 'an object with a command');
 
 function defaultExport(what: string, members: v.ObjectEntries): (plugin: unknown) => readonly string[] {
   return (plugin) =>
-    plugin === undefined ? [`it has no default export; export default ${what}`] : problemsOf(record(members), plugin, what);
+    plugin === undefined
+      ? [`it has no default export; export default ${what}`]
+      : problemsOf(record(members), plugin, what);
 }
 
 function problemsOf(schema: Schema<unknown>, value: unknown, what: string): readonly string[] {

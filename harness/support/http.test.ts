@@ -48,19 +48,24 @@ test('without a connection, the operation was not applied; after the request was
   await expect(http.request(request)).rejects.toBeInstanceOf(NotApplied);
 });
 
-test.each(['GET', 'PUT', 'POST'] as const)('a %s is not repeated if a reused connection ends', async (method) => {
-  const paths: (string | undefined)[] = [];
-  const { http, address } = await connect(({ url, socket }, response) => {
-    paths.push(url);
-    if (url === '/lost') socket.destroy();
-    else response.end();
-  });
-  const { signal } = new AbortController();
-  const sent = ['/first', '/lost', '/last'];
-  const outcomes = await Promise.allSettled(sent.map((path) => http.request({ address, path, method, signal })));
-  expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
-  expect(paths).toEqual(sent);
-});
+test.each(['GET', 'PUT', 'POST'] as const)(
+  'a %s is not repeated if a reused connection ends',
+  async (method) => {
+    const paths: (string | undefined)[] = [];
+    const { http, address } = await connect(({ url, socket }, response) => {
+      paths.push(url);
+      if (url === '/lost') socket.destroy();
+      else response.end();
+    });
+    const { signal } = new AbortController();
+    const sent = ['/first', '/lost', '/last'];
+    const outcomes = await Promise.allSettled(
+      sent.map((path) => http.request({ address, path, method, signal })),
+    );
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+    expect(paths).toEqual(sent);
+  },
+);
 
 test('a request ends with its signal, also while it waits for another one', async () => {
   const paths: (string | undefined)[] = [];
@@ -184,7 +189,9 @@ test('closing the client ends a connection that is not established yet', async (
   onTestFinished(() => void server.close());
   const http = new HttpClient({ selfSigned: true, connectMs: 2 ** 30 });
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const outcome = http.request({ address, path: '/', signal: new AbortController().signal }).catch((error: unknown) => error);
+  const outcome = http
+    .request({ address, path: '/', signal: new AbortController().signal })
+    .catch((error: unknown) => error);
   const [socket] = (await once(server, 'connection')) as [Socket];
   await Promise.all([once(socket.resume(), 'close'), http[Symbol.asyncDispose]()]);
   expect(await outcome).toBeInstanceOf(NotApplied);

@@ -109,7 +109,12 @@ function send(connection: Client, request: HttpRequest): Promise<HttpReply> {
 }
 
 /** undici's own timeout is late by up to a second, by which time the operation has an unknown outcome instead of none. */
-function connectWithin(ms: number, to: buildConnector.Options, signal: AbortSignal, done: buildConnector.Callback): Socket {
+function connectWithin(
+  ms: number,
+  to: buildConnector.Options,
+  signal: AbortSignal,
+  done: buildConnector.Callback,
+): Socket {
   const isTls = to.protocol === 'https:';
   const options = { host: to.hostname, port: Number(to.port || (isTls ? 443 : 80)), signal };
   const servername = isIP(to.hostname) ? undefined : to.hostname;

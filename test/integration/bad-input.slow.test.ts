@@ -223,7 +223,9 @@ test('a mistake in a recipe is reported with its position before anything is sta
   }
   expect(seen).toEqual({
     throws: expect.stringMatching(/the recipe of mine failed: .*throws\.ts:\d+:\d+: Cannot read properties/),
-    text: expect.stringMatching(/text\.ts:2:\d+: .*command: should be a list of words, \["my-server","--port","1"\]/s),
+    text: expect.stringMatching(
+      /text\.ts:2:\d+: .*command: should be a list of words, \["my-server","--port","1"\]/s,
+    ),
     missing: expect.stringMatching(/no-such-server: not on PATH Install it/),
     relative: expect.stringMatching(/names the file \.\/package\.json, but nodes run in their data folders/),
     script: expect.stringMatching(/script needs no-such-language, which is not installed/),

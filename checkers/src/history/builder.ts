@@ -2,12 +2,11 @@ import { availableMemory } from '../available-memory.ts';
 import type { History, Key, Operations } from '../history.ts';
 import { sharedBuffer } from './packed-lists.ts';
 import { NOTHING, NULL, ValueEncoder } from './values.ts';
-import { NEVER, mapColumns, type Columns, historyWithTimes } from './table.ts';
-import { TimeColumn } from './time-column.ts';
+import { NEVER, mapColumns, type Columns, historyWith } from './table.ts';
 import { numberIn } from '../tools/groups.ts';
 
-/** The columns take 29 to 34 bytes for each operation, and the check of many registers 2. */
-const BYTES_PER_ROW = 35;
+/** The columns take 50 bytes for each operation, and the check of many registers 2. */
+const BYTES_PER_ROW = 52;
 const SAMPLE_ROWS = 1000;
 
 /** A history does not fit into memory. */
@@ -35,8 +34,6 @@ export class TableBuilder<Ops extends Operations = Operations> {
   readonly errors: Dictionary<string> = new Dictionary();
   #length = 0;
   #columns = emptyColumns();
-  readonly #callTime = new TimeColumn();
-  readonly #returnTime = new TimeColumn();
   /** The row of each process's last operation while it is pending, otherwise −1. After an `info`, it is `-2 - row`. */
   readonly #pending = new Map<number, number>();
   #last = -1;
@@ -92,10 +89,8 @@ export class TableBuilder<Ops extends Operations = Operations> {
     to.output[row] = NOTHING;
     to.node[row] = node;
     to.error[row] = -1;
-    if (to.process[row] !== process) this.#widen('process', row, process);
-    if (to.key[row] !== key) this.#widen('key', row, key);
-    if (to.node[row] !== node) this.#widen('node', row, node);
-    this.#callTime.set(row, time);
+    to.callTime[row] = time;
+    to.returnTime[row] = Infinity;
     this.#pending.set(process, row);
     return undefined;
   }
@@ -129,28 +124,15 @@ export class TableBuilder<Ops extends Operations = Operations> {
     if (outcome === 0)
       to.output[row] = output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
     to.error[row] = error;
-    if (to.error[row] !== error) this.#widen('error', row, error);
-    this.#returnTime.set(row, time);
+    to.returnTime[row] = time;
     return undefined;
   }
 
-  /** Stores a number that does not fit into its column, in a wider one. */
-  #widen(name: 'process' | 'key' | 'node' | 'error', row: number, value: number): void {
-    const narrow = this.#columns[name];
-    if (narrow instanceof Int32Array) return;
-    const Wider = (value << 16) >> 16 === value ? Int16Array : Int32Array;
-    const wider = new Wider(sharedBuffer(narrow.length * Wider.BYTES_PER_ELEMENT) as ArrayBuffer);
-    wider.set(narrow.subarray(0, this.#length));
-    wider[row] = value;
-    this.#columns[name] = wider;
-  }
-
   finish(): History<Ops> {
-    for (const row of this.#pending.values()) if (row >= 0) this.#returnTime.set(row, Infinity);
     // The first access to memory is slow, so columns are not copied. That of further rows was never used, and therefore does not exist.
     const columns = mapColumns(this.#columns, (column) => column.subarray(0, this.#length));
     const lists = this.encoder.lists.finish();
-    const data = {
+    return historyWith({
       length: this.#length,
       names: this.names.entries,
       keys: this.keys.entries,
@@ -158,8 +140,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
       errors: this.errors.entries,
       values: lists ? Object.assign(this.encoder.values, { lists }) : this.encoder.values,
       ...columns,
-    };
-    return historyWithTimes(data, { callTime: this.#callTime, returnTime: this.#returnTime });
+    });
   }
 
   /** Makes room for another row, and returns its number. Replaces the columns if they are full. */
@@ -173,8 +154,6 @@ export class TableBuilder<Ops extends Operations = Operations> {
         larger.set(column);
         return larger;
       });
-      this.#callTime.grow(rows);
-      this.#returnTime.grow(rows);
     }
     return this.#length++;
   }
@@ -207,14 +186,16 @@ export class Dictionary<T extends string | number> {
 function emptyColumns(): Columns {
   return {
     f: new Uint8Array(),
-    process: new Int8Array(),
-    key: new Int8Array(),
+    process: new Int32Array(),
+    key: new Int32Array(),
     outcome: new Uint8Array(),
     call: new Int32Array(),
     return: new Int32Array(),
+    callTime: new Float64Array(),
+    returnTime: new Float64Array(),
     input: new Int32Array(),
     output: new Int32Array(),
-    node: new Int8Array(),
-    error: new Int8Array(),
+    node: new Int32Array(),
+    error: new Int32Array(),
   };
 }

@@ -1,5 +1,4 @@
 import type { History, Key, Operation, Operations, Outcome } from '../history.ts';
-import type { TimeColumn } from './time-column.ts';
 import { decode } from './values.ts';
 import { membersOf, grouped } from '../tools/groups.ts';
 
@@ -13,19 +12,15 @@ const COLUMNS = [
   'outcome',
   'call',
   'return',
+  'callTime',
+  'returnTime',
   'input',
   'output',
   'node',
   'error',
 ] as const;
-/** The columns of integers. */
 export type Columns = { -readonly [Name in (typeof COLUMNS)[number]]: History[Name] };
 type Column = Columns[keyof Columns];
-
-const TIMES = ['callTime', 'returnTime'] as const;
-type Times = Record<(typeof TIMES)[number], TimeColumn>;
-/** The times of the histories that {@link historyWithTimes} returned. */
-const packedTimes = new WeakMap<object, Times>();
 
 /** By their numbers in {@link History.outcome}. */
 export const OUTCOMES: readonly Outcome[] = ['ok', 'fail', 'info'];
@@ -39,31 +34,10 @@ export function historyWith<Ops extends Operations = Operations>(data: TableData
   return { ...data, operation, byKey, [Symbol.iterator]: operations } as unknown as History<Ops>;
 }
 
-/** The same with times that become arrays when they are first used. */
-export function historyWithTimes<Ops extends Operations>(
-  data: Omit<TableData, keyof Times>,
-  times: Times,
-): History<Ops> {
-  const history = Object.defineProperties(historyWith<Ops>(data as TableData), TIME_PROPERTIES);
-  packedTimes.set(history, times);
-  return history;
-}
-
-/** Enumerable, so that a copy of a history has the arrays. */
-const TIME_PROPERTIES = Object.fromEntries(
-  TIMES.map((name) => {
-    function get(this: History): Float64Array {
-      return (packedTimes.get(this) as Times)[name].expand(this.length);
-    }
-    return [name, { get, enumerable: true }];
-  }),
-);
-
 function operation(this: History, id: number): Operation {
   if (!(id >= 0 && id < this.length))
     throw new RangeError(`there is no operation ${id} in a history of ${this.length} operations`);
   const [key, node, error] = [this.key[id], this.node[id], this.error[id]];
-  const times = packedTimes.get(this);
   return {
     id,
     process: this.process[id],
@@ -75,8 +49,8 @@ function operation(this: History, id: number): Operation {
     outcome: OUTCOMES[this.outcome[id]],
     call: this.call[id],
     return: this.return[id] === NEVER ? Infinity : this.return[id],
-    callTime: times ? times.callTime.at(id) : this.callTime[id],
-    returnTime: times ? times.returnTime.at(id) : this.returnTime[id],
+    callTime: this.callTime[id],
+    returnTime: this.returnTime[id],
     error: error < 0 ? undefined : this.errors[error],
   } as Operation;
 }
@@ -99,13 +73,6 @@ export function mapColumns(columns: Columns, replace: (column: Column) => Column
 export function select<Ops extends Operations>(history: History<Ops>, rows: ArrayLike<number>): History<Ops> {
   const { names, keys, nodes, errors, values } = history;
   const columns = mapColumns(history, (column) => gather(column, rows));
-  const [callTime, returnTime] = TIMES.map((name) => {
-    const packed = packedTimes.get(history)?.[name];
-    if (!packed) return gather(history[name], rows);
-    const times = new Float64Array(rows.length);
-    for (let i = 0; i < rows.length; i++) times[i] = packed.at(rows[i]);
-    return times;
-  });
   return historyWith({
     length: rows.length,
     names,
@@ -114,8 +81,6 @@ export function select<Ops extends Operations>(history: History<Ops>, rows: Arra
     errors,
     values,
     ...columns,
-    callTime,
-    returnTime,
     origin: new Int32Array(rows),
   });
 }
@@ -150,7 +115,7 @@ export function rowsByKey(
 }
 
 /** The entries of a column at the given rows. */
-export function gather<T extends Column | Float64Array>(from: T, rows: ArrayLike<number>): T {
+export function gather<T extends Column>(from: T, rows: ArrayLike<number>): T {
   const to = new (from.constructor as new (length: number) => T)(rows.length);
   for (let i = 0; i < rows.length; i++) to[i] = from[rows[i]];
   return to;

@@ -90,7 +90,7 @@ test('an answer after an info completes the operation, at the time when it came'
     ).toThrow(`event ${type === 'ok' ? 3 : 2}: process 3 ends write, but has no pending operation`);
 });
 
-test('columns widen for any processes, times and numbers of names, and lose nothing', () => {
+test('columns hold any processes, times and numbers of names, and lose nothing', () => {
   const time = fc.oneof(fc.nat(), fc.integer(), fc.maxSafeInteger(), fc.double()).map((any) => any + 0);
   const process = fc.oneof(
     fc.integer(),
@@ -104,8 +104,8 @@ test('columns widen for any processes, times and numbers of names, and lose noth
     type: fc.constantFrom('ok', 'fail', 'info', 'none'),
   });
   const rows = fc.uniqueArray(row, { minLength: 1, selector: (one) => one.process });
-  // Earlier rows fill the columns up to where they must widen or grow.
-  const filled = fc.constantFrom(0, 60, 125, 1020);
+  // Earlier rows fill the columns up to where they must grow.
+  const filled = fc.constantFrom(0, 1020);
   const losesNothing = (
     drawn: typeof rows extends fc.Arbitrary<infer Rows> ? Rows : never,
     before: number,
@@ -136,9 +136,8 @@ test('columns widen for any processes, times and numbers of names, and lose noth
     const last = select(history, [...all.keys()].slice(from));
     expect([...last]).toMatchObject(expected.slice(from));
     expect([...history].slice(from)).toMatchObject(expected.slice(from));
-    // A copy has the times as arrays, and afterwards the history itself.
-    for (const expanded of [historyWith(dataOf(history)), history])
-      expect([0, from].map((id) => expanded.operation(id))).toMatchObject([expected[0], expected[from]]);
+    const copy = historyWith(dataOf(history));
+    expect([0, from].map((id) => copy.operation(id))).toMatchObject([expected[0], expected[from]]);
     expect([...history.callTime].join()).toBe(expected.map((one) => one.callTime).join());
     expect([...history.returnTime].join()).toBe(expected.map((one) => one.returnTime).join());
   };
@@ -150,5 +149,5 @@ test('a history that does not fit into memory is refused before it is read', () 
   const builder = new TableBuilder();
   builder.expect(1e6);
   expect(() => builder.expect(1e12)).toThrow(HistoryTooLong);
-  expect(() => builder.expect(1e12)).toThrow(/1000000 million operations.* 35000 GB/);
+  expect(() => builder.expect(1e12)).toThrow(/1000000 million operations.* 52000 GB/);
 });
