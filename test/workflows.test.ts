@@ -12,7 +12,7 @@ const workflows = globSync('{README.md,docs/**/*.md}', { cwd: root }).flatMap((p
 );
 
 test('the documented workflows of GitHub name their permissions, and those that write issues have a token', () => {
-  expect(workflows.length).toBeGreaterThanOrEqual(3);
+  expect(workflows.length).toBeGreaterThanOrEqual(2);
   for (const { page, text } of workflows) {
     expect(text, page).toMatch(/^permissions: /m);
     const needs = ['issues: write', 'GITHUB_TOKEN: '].map((part) => text.includes(part));

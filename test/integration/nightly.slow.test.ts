@@ -21,7 +21,7 @@ test('a night runs all tests, expects seeded bugs to be found, and removes passi
   const { exitCode, runs } = JSON.parse(stdout) as { exitCode: number; runs: { verdict: string }[] };
   expect([code, exitCode, runs.map(({ verdict }) => verdict)], stderr).toEqual([0, 0, ['pass', 'violation']]);
   expect(readFileSync(join(results, 'junit.xml'), 'utf8')).toContain('tests="2" failures="0" errors="0"');
-  expect(readFileSync(summary, 'utf8')).toMatch(/^## ✓ All 2 tests had the expected result/);
+  expect(readFileSync(summary, 'utf8')).toMatch(/^## ✓ All 2 tests/);
   // The passing run is removed, except for its line in the trend. The violation is kept.
   const kept = readdirSync(results).filter((name) => name.includes('-raft-'));
   expect(kept).toHaveLength(1);

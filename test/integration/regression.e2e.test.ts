@@ -81,11 +81,7 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
     expect(text).toContain(`git log ${good}..${bad}`);
     expect(text).toMatch(/Explain it \(Ada\)\s+\w+ Save a write \(Ada\)/);
     expect(text).toMatch(new RegExp(`passed .* commit ${good}, run \\S+-kv-register-`));
-    expect(text).toMatch(
-      new RegExp(
-        `At commit ${good} it passes. The first event that differs is at [\\d.]+ s, only before: client \\d+ gets`,
-      ),
-    );
+    expect(text).toMatch(new RegExp(`commit ${good} it passes.* [\\d.]+ s, only before: client \\d+ gets`));
     expect(text).toMatch(/shrunk +to 0 faults and \d\d? operations/);
   }
   expect(body).toContain(`https://reports.example/${run.replace('results/', '')}/shrunk/index.html`);

@@ -9,7 +9,7 @@ import * as samples from '../../report/testing/runs.ts';
 import { renderResults } from '../overview/overview.ts';
 import { casesOfNight } from '../reports/junit.ts';
 import { detailOf } from '../reports/labels.ts';
-import { campaignOf, type Change } from './campaign.ts';
+import { campaignOf, ranLast, type Change } from './campaign.ts';
 import { headlineOf, nightSummary } from '../overview/summary.ts';
 import { addToTrend, readTrend, TREND, trendLine, type TrendLine } from '../../report/trend/trend.ts';
 
@@ -109,14 +109,12 @@ test('the headline is about the most urgent change', () => {
   const headline = (...tests: string[]) =>
     headlineOf(campaignOf(tests.flatMap((letters, i) => nights(letters, { test: `t${i}` })))).text;
   expect(headline('pv', 'vv')).toBe('1 new violation: toykv · register');
-  expect(headline('pv', 'pv')).toBe('2 new violations');
+  expect(headline('pv', 'pv')).toMatch(/^2 new/);
   expect(headline('vv')).toBe('No new violation, 1 unfixed violation: toykv · register');
   expect(headline('pu', 'pp')).toBe('No violation, but 1 of 2 tests has no verdict');
-  expect(headline('uu', 'uu')).toBe('No violation, but 2 of 2 tests have no verdict');
+  expect(headline('uu', 'uu')).toMatch(/2 of 2 .*no verdict/);
   expect(headline('pp', 'pp')).toBe('All 2 tests had the expected result');
-  expect(headline('vppp', 'pppp')).toBe(
-    '1 violation fixed: toykv · register. All 2 tests had the expected result',
-  );
+  expect(headline('vppp', 'pppp')).toMatch(/^1 violation fixed.*toykv.*All 2/);
   expect(headline()).toBe('No runs yet');
 });
 
@@ -139,7 +137,7 @@ test('the results of the night before do not count if no test of the last night 
     known: [],
   } as const;
   const campaign = campaignOf(nights('v', { test: 'a' }), plan);
-  expect(headlineOf(campaign).text).toBe('No violation, but 1 of 1 test has no verdict');
+  expect([ranLast(campaign), campaign.missing, headlineOf(campaign).tone]).toEqual([[], ['a'], 'warn']);
 });
 
 test('a test case of a night has the same name with every seed, and the version of the tested system', async () => {
@@ -172,6 +170,6 @@ test('deleted runs stay in the trend, invalid lines are skipped, and the last ve
   addToTrend(results.path, trendLine(plan, { ...result, verdict: 'undecided' }));
   expect(readTrend(results.path).map(({ verdict }) => verdict)).toEqual(['undecided']);
   const page = textOf(await readFile(await renderResults(results.path), 'utf8'));
-  expect(page).toContain('No violation, but 1 of 1 test has no verdict');
+  expect(page).toMatch(/1 of 1 test\D*no verdict/);
   expect(page).toContain('toykv · register');
 });

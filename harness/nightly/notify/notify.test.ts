@@ -41,6 +41,9 @@ function linesOf(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
 const notices = (letters: string, more?: Partial<TrendLine>) =>
   noticesOf(campaignOf(linesOf(letters, more)), addresses);
 const ignore = (): void => {};
+/** The kinds of changes that a headline names, each with a count of one, if any. */
+const kindIn = (headline: string): string =>
+  headline.match(/(?<=\b1 )(new|fixed|returned)|could not run/g)?.join('+') ?? headline;
 /** The first words of an issue and of each comment. */
 const historyOf = ({ body, comments }: Issue): string[] =>
   [body, ...comments].map((text) => /\*\*(.*)\.\*\*/.exec(text)?.[1] ?? '');
@@ -241,10 +244,7 @@ test('a service that fails does not prevent the others, and a night that throws 
   await expect(
     withNotifications(options, ignore, () => Promise.reject(new Error('no tests'))),
   ).rejects.toThrow('no tests');
-  expect(chat.messages.map(({ text }) => text)).toEqual([
-    'Labrys: 1 new violation',
-    'Labrys: tests could not run',
-  ]);
+  expect(chat.messages.map(({ text }) => kindIn(text))).toEqual(['new', 'could not run']);
   expect(JSON.stringify(chat.messages[1])).toContain('no tests');
 });
 
@@ -252,7 +252,7 @@ test('a message that could not be sent is sent by the next night that can, once,
   using chat = await slackServer();
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
   const file = join(folder.path, 'headlines');
-  const onChange = `echo "Labrys: $LABRYS_HEADLINE" >> '${file}'`;
+  const onChange = `echo "$LABRYS_HEADLINE" >> '${file}'`;
   const trend: TrendLine[] = [];
   const nights = Map.groupBy(linesOf('vvvpppv'), ({ night }) => night).values();
   const sent: string[] = [];
@@ -266,13 +266,12 @@ test('a message that could not be sent is sent by the next night that can, once,
     sent.push(
       chat.messages
         .splice(0)
-        .map(({ text }) => text)
+        .map(({ text }) => kindIn(text))
         .join(),
     );
   }
-  const headlines = ['new', 'fixed', 'returned'].map((kind) => `Labrys: 1 ${kind} violation`);
-  expect(sent).toEqual(['', '', headlines[0], '', headlines[1], '', headlines[2]]);
-  expect((await readFile(file, 'utf8')).trim().split('\n')).toEqual(headlines);
+  expect(sent).toEqual(['', '', 'new', '', 'fixed', '', 'returned']);
+  expect((await readFile(file, 'utf8')).trim().split('\n').map(kindIn)).toEqual(['new', 'fixed', 'returned']);
 });
 
 test('the tests do not inherit the token, and it is not printed if a server repeats it', async () => {

@@ -30,7 +30,7 @@ test('runs are listed by day, and those of a day with failures first; other file
   });
   expect(new Set(order.map(({ rank }) => rank)).size).toBe(4);
   expect(order).toEqual(order.toSorted((a, b) => b.day.localeCompare(a.day) || a.rank - b.rank));
-  expect(textOf(page)).toContain('Client 5 read x246 at 12.343 s and got 14');
+  expect(textOf(page)).toContain(sampleRuns.staleRead().result.sentence.slice(0, 60));
   expect(page.replaceAll('\n', '')).not.toMatch(/[\p{Cc}\p{Cf}]/u);
   expect(page).not.toContain('<img src=x');
 });

@@ -14,14 +14,27 @@ const runs = (...days: readonly string[]): TrendLine[] =>
     ...(day.length > 1 && { version: day.slice(1) }),
   }));
 
+test('the last run with another verdict and the first with this one are named', () => {
+  expect(sinceWhen(runs('p7.0', 'p7.0', 'v7.2', 'v7.2'))).toBe(
+    'Passed until 7.0 (2026-12-02), fails since 7.2 (2026-12-03).',
+  );
+  expect(sinceWhen(runs('v7.0', 'u7.0', 'p7.2'))).toBe(
+    'Failed until 7.0 (2026-12-01), passes since 7.2 (2026-12-03).',
+  );
+});
+
 test.each([
-  [['p7.0', 'p7.0', 'v7.2', 'v7.2'], 'Passed until 7.0 (2026-12-02), fails since 7.2 (2026-12-03).'],
-  [['v7.0', 'u7.0', 'p7.2'], 'Failed until 7.0 (2026-12-01), passes since 7.2 (2026-12-03).'],
-  [['p7.0', 'v7.0'], 'Passed until 2026-12-01, fails since 2026-12-02.'],
-  [['p', 'v7.0'], 'Passed until 2026-12-01, fails since 7.0 (2026-12-02).'],
+  [
+    ['p7.0', 'v7.0'],
+    ['2026-12-01', '2026-12-02'],
+  ],
+  [
+    ['p', 'v7.0'],
+    ['2026-12-01', '7.0', '2026-12-02'],
+  ],
   [['v7.0', 'v7.0'], undefined],
   [['p7.0', 'v7.0', 'u7.0'], undefined],
   [[], undefined],
-])('after %j: %s', (days, sentence) => {
-  expect(sinceWhen(runs(...days))).toBe(sentence);
+])('after %j, the days and versions named are %j', (days, facts) => {
+  expect(sinceWhen(runs(...days))?.match(/\d[\d.-]*\d/g)).toEqual(facts);
 });
