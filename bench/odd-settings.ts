@@ -5,7 +5,7 @@
  */
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { TestOptions } from '../harness/cli/test-command.ts';
+import type { Pairs, TestOptions } from '../harness/plan/test-options.ts';
 import { logUniform, seeded } from '../harness/random.ts';
 
 const CONDITION = '--conditions=@labrys/source';
@@ -15,7 +15,7 @@ if (!process.execArgv.includes(CONDITION))
   process.execve?.(process.execPath, [process.execPath, CONDITION, ...process.argv.slice(1)], process.env);
 
 const { prepare } = await import('../harness/plan/prepare.ts');
-const { resultOfSimulated, simulateTest } = await import('../harness/run/simulate.ts');
+const { runTest } = await import('../harness/run/run-test.ts');
 
 /** The options that are numbers, with their limits. A swarm draws the others. */
 const RANGES: Readonly<Record<string, Readonly<Record<string, readonly [number, number]>>>> = {
@@ -32,18 +32,18 @@ const protocols = selection?.split(',') ?? all.toSorted();
 async function drawOptions(protocol: string, seed: number): Promise<TestOptions> {
   const random = seeded(seed).fork('odd settings');
   const between = (low: number, high: number): number => Math.round(logUniform(low, high, random));
-  const option = Object.entries(RANGES[protocol] ?? {}).map(
-    ([name, range]) => `${name}=${between(...range)}`,
+  const options = Object.fromEntries(
+    Object.entries(RANGES[protocol] ?? {}).map(([name, range]) => [name, between(...range)]),
   );
-  const swarm = { runtime: 'sim', nemesis: 'swarm', seed: String(random.below(2 ** 31)), option } as const;
+  const swarm = { runtime: 'sim', nemesis: 'swarm', seed: random.below(2 ** 31), options } as const;
   const { system, settings } = await prepare(protocol, swarm);
   const seconds = between(3, 40);
   return {
     ...swarm,
-    nodes: String(Math.max(system.minNodes?.(settings) ?? 1, 1 + random.below(9))),
-    clients: String(between(1, 90)),
-    rate: String(between(5, Math.min(1000, MOST_OPERATIONS / seconds))),
-    time: `${seconds}s`,
+    nodes: Math.max(system.minNodes?.(settings) ?? 1, 1 + random.below(9)),
+    clients: between(1, 90),
+    rate: between(5, Math.min(1000, MOST_OPERATIONS / seconds)),
+    time: seconds * 1000,
     outages: random.below(4) === 0,
     quorum: random.pick(['mix', 'always', 'never'] as const),
   };
@@ -55,23 +55,16 @@ async function prepareRun(protocol: string, seed: number): ReturnType<typeof pre
   const one = await prepare(protocol, options);
   if (seeded(seed).below(3) > 0) return one;
   const { name: workload, options: chosen } = one.plan.workload;
-  const same = {
-    ...options,
-    workload,
-    with: Object.entries(chosen).map(([name, value]) => `${name}=${String(value)}`),
-    option: Object.entries(one.settings.options).map(([name, value]) => `${name}=${value}`),
-  };
-  const other = await prepare(protocol, { ...same, seed: String(seed) });
-  const faults = [one, other].flatMap(
-    ({ plan }) => /--nemesis (\S+)/.exec(plan.reproduce)?.[1]?.split(',') ?? [],
-  );
+  const same = { ...options, workload, with: chosen as Pairs, options: one.settings.options };
+  const other = await prepare(protocol, { ...same, seed });
+  const faults = [one, other].flatMap((test) => test.options.nemesis?.split(',') ?? []);
   return faults.length === 0 ? one : prepare(protocol, { ...same, nemesis: [...new Set(faults)].join(',') });
 }
 
 const counts = { pass: 0, undecided: 0, violation: 0, 'could-not-run': 0 };
 for (let seed = Number(first); seed < Number(first) + Number(runs); seed++) {
   const prepared = await prepareRun(protocols[seed % protocols.length] as string, seed);
-  const { verdict, checks, evidence } = resultOfSimulated(prepared, await simulateTest(prepared));
+  const { verdict, checks, evidence } = (await runTest(prepared)).result;
   counts[verdict]++;
   if (verdict === 'pass' || verdict === 'undecided') continue;
   const anomaly = checks.find(({ valid }) => valid === false)?.anomalies[0];

@@ -9,7 +9,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { simulateSwarm } from '../harness/run/simulate.ts';
+import { wordsOf } from '../harness/plan/command-line.ts';
+import type { Pairs } from '../harness/plan/test-options.ts';
+import { searchSwarm } from '../harness/run/search.ts';
 import { bugCatalogs } from '../test/calibration/bug-catalogs.ts';
 import { timeCommand } from './commands.ts';
 
@@ -19,20 +21,30 @@ const command = process.argv.slice(2);
 const results = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
 
 /** Returns whether it has found a violation, and its processor time in seconds. */
-type Attempt = (protocol: string, seed: number, option: string[], bug?: string) => Promise<[boolean, number]>;
+type Attempt = (protocol: string, seed: number, options: Pairs, bug?: string) => Promise<[boolean, number]>;
 
-const inProcess: Attempt = async (protocol, seed, option, bug) => {
+const inProcess: Attempt = async (protocol, seed, options, bug) => {
   const before = process.cpuUsage();
-  const swarm = { runtime: 'sim', nemesis: 'swarm', time: '15s', seed: String(seed), option } as const;
-  const [test] = await Array.fromAsync(simulateSwarm(protocol, { ...swarm, ...(bug && { bug }) }));
+  const swarm = { runtime: 'sim', nemesis: 'swarm', time: 15_000, seed, options, bug } as const;
+  const [test] = await Array.fromAsync(searchSwarm({ system: protocol, options: swarm }));
   const { user, system } = process.cpuUsage(before);
   return [test?.result.verdict === 'violation', (user + system) / 1e6];
 };
 
-const byCommand: Attempt = async (protocol, seed, option, bug) => {
-  const test = `test ${protocol} --runtime sim --nemesis swarm --json --quiet --seed ${seed}`.split(' ');
-  const more = [...option.flatMap((pair) => ['--option', pair]), ...(bug ? ['--bug', bug] : [])];
-  const { output, seconds } = timeCommand([...command, ...test, ...more, '--results', results]);
+const byCommand: Attempt = async (protocol, seed, options, bug) => {
+  const test = wordsOf({
+    system: protocol,
+    options: { runtime: 'sim', nemesis: 'swarm', seed, options, bug },
+  });
+  const { output, seconds } = timeCommand([
+    ...command,
+    'test',
+    ...test,
+    '--json',
+    '--quiet',
+    '--results',
+    results,
+  ]);
   // A run also writes a page of all earlier ones.
   rmSync(results, { recursive: true, force: true });
   return [output.includes('"verdict":"violation"'), seconds];
@@ -43,12 +55,11 @@ const times: number[] = [];
 for (const { protocol, catalog, isProduct } of await bugCatalogs()) {
   if (isProduct) continue;
   for (let seed = 1; command.length === 0 && seed <= 12; seed++)
-    if ((await attempt(protocol, seed, []))[0]) throw new Error(`${protocol} is accused with seed ${seed}`);
+    if ((await attempt(protocol, seed, {}))[0]) throw new Error(`${protocol} is accused with seed ${seed}`);
   for (const [bug, { options = {} }] of Object.entries(catalog.bugs)) {
-    const option = Object.entries(options).map(([name, value]) => `${name}=${value}`);
     let [isFound, total] = [false, 0];
     for (let seed = 1; !isFound && total < MAX_SECONDS; seed++) {
-      const [found, seconds] = await attempt(protocol, seed, option, bug);
+      const [found, seconds] = await attempt(protocol, seed, options, bug);
       [isFound, total] = [found, total + seconds];
     }
     times.push(isFound ? total : Infinity);

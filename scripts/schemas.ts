@@ -22,7 +22,7 @@ const MODULES = [
   'harness/record/result.ts',
   'harness/record/verdict.ts',
   'harness/judge/write-errors.ts',
-  'harness/cli/errors-result.ts',
+  'harness/run/errors-result.ts',
   'harness/report/trend/trend.ts',
   'harness/plan/config-schema.ts',
 ];

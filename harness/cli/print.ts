@@ -1,9 +1,28 @@
+import { dirname } from 'node:path';
 import { styleText } from 'node:util';
+import { updateOverview } from '../nightly/overview/overview.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Result } from '../record/result.ts';
 import { verdictBlock } from '../report/terminal.ts';
+import type { Judged } from '../run/check-run.ts';
 import { displayPath } from '../support/source-location.ts';
-import { printOut } from '../support/output.ts';
+import { printError, printOut } from '../support/output.ts';
+
+/** Prints lines of progress to stderr, unless `--quiet` is given. */
+export const progress =
+  ({ quiet }: { readonly quiet?: boolean }) =>
+  (line: string): void =>
+    void (quiet || printError(`${line}\n`));
+
+/** Bring the page of all runs up to date, which is beside this one. */
+export const refreshOverview = ({ folder }: Judged): Promise<void> =>
+  updateOverview(dirname(folder), progress({}));
+
+/** End a command that has given a run its verdict. */
+export async function printRun(run: Judged, options: { readonly json?: boolean }): Promise<void> {
+  await refreshOverview(run);
+  printResult(run.plan, run.result, run.folder, options);
+}
 
 /** Print the result to stdout: as text, or as one JSON object. */
 export function printResult(

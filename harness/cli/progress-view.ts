@@ -1,14 +1,14 @@
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import { createLogUpdate } from 'log-update';
-import type { Progress } from '../drive/request.ts';
 import { printError } from '../support/output.ts';
+import type { Observer, Progress } from '../run/run-test.ts';
 
 /**
  * Shows the progress of a run on stderr: a live view in a terminal, otherwise a line every ten seconds. With
  * `--quiet`, nothing.
  */
-export interface ProgressView extends AsyncDisposable {
+export interface ProgressView extends Observer, AsyncDisposable {
   /** Print a line that stays above the live view. */
   print(line: string): void;
   update(now: Progress): void;

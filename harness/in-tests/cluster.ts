@@ -1,19 +1,12 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createConnection, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
+import { createServer, type AddressInfo } from 'node:net';
 import { EnvironmentError, UsageError } from '../errors.ts';
-import { registerRun } from '../provision/run-registry.ts';
-import type { Result } from '../record/result.ts';
+import type { NodeAction, ReadyNode } from '../run/child-protocol.ts';
+import { Child, type ChildOptions } from '../run/child.ts';
 import type { NodeState } from '../runtime.ts';
-import { flagsOf, type RunOptions } from './options.ts';
-import { SOCKETS, type ClusterReady, type NodeAction, type Reply, type Request } from './protocol.ts';
-import { completedRun, type TestRun } from './run.ts';
+import { completedRun, testOf, type RunOptions, type TestRun } from './run.ts';
 
-export type { RunOptions } from './options.ts';
-export type { TestRun } from './run.ts';
+export type { RunOptions, TestRun } from './run.ts';
 
 /** A node of a {@link TestCluster}. */
 export interface TestNode {
@@ -41,12 +34,6 @@ export interface TestCluster extends AsyncDisposable {
   run(): Promise<TestRun>;
 }
 
-const MAIN = fileURLToPath(new URL('../cli/main.ts', import.meta.url));
-/** In an installed package, which has no sources, `bin.js` also tells if Node is too old. */
-const PROGRAM = MAIN.endsWith('.ts')
-  ? ['--conditions=@labrys/source', MAIN]
-  : [join(MAIN, '../../../../harness/cli/bin.js')];
-
 /**
  * Run a test as `labrys test` does: start the cluster, run the workload under faults, and check the history.
  *
@@ -56,12 +43,9 @@ const PROGRAM = MAIN.endsWith('.ts')
  * @param system a name from `labrys list systems`, or the path of a file
  */
 export async function runTest(system: string | URL, options: RunOptions = {}): Promise<TestRun> {
-  const child = launch(system, options);
-  try {
-    return await child.finished;
-  } finally {
-    await child.end();
-  }
+  const { child, finished } = launch(system, options);
+  await using _ = child;
+  return await finished;
 }
 
 /**
@@ -71,38 +55,29 @@ export async function runTest(system: string | URL, options: RunOptions = {}): P
  */
 export async function startCluster(system: string | URL, options: RunOptions = {}): Promise<TestCluster> {
   await using started = new AsyncDisposableStack();
-  const { folder: sockets } = started.use(await registerRun({ run: 'startCluster', folders: [] }));
-  const server = createServer().listen(join(sockets, 'test'));
-  started.defer(() => void server.close());
-  const child = launch(system, options, { [SOCKETS]: sockets });
-  started.defer(child.end);
-  const failed = child.finished.then(({ sentence }) => {
-    throw new EnvironmentError(`the cluster did not start: ${sentence}`);
-  });
-  failed.catch(() => {});
-  const [socket] = (await Promise.race([once(server, 'connection'), failed])) as [Socket];
-  started.defer(() => void socket.destroy());
-  const control = new Control(socket);
-  const { nodes } = await Promise.race([control.ready, failed]);
-  const reachable: TestNode[] = [];
-  for (const { name, addresses } of nodes) {
+  const ready = Promise.withResolvers<readonly ReadyNode[]>();
+  const begun = Promise.withResolvers<void>();
+  const { child, finished } = launch(system, options, (nodes) => (ready.resolve(nodes), begun.promise));
+  started.use(child);
+  finished.then(
+    ({ sentence }) => ready.reject(new EnvironmentError(`the cluster did not start: ${sentence}`)),
+    ready.reject,
+  );
+  const nodes: TestNode[] = [];
+  for (const { name, addresses } of await ready.promise) {
     const local: Record<string, string> = {};
-    for (const [port, address] of Object.entries(addresses)) {
-      const listener = await forwardTo(join(sockets, 'nodes'), address);
-      started.defer(() => void listener.close());
-      local[port] = `127.0.0.1:${(listener.address() as AddressInfo).port}`;
-    }
-    reachable.push(nodeOf(name, local, control, options.runtime === 'sim'));
+    for (const [port, address] of Object.entries(addresses)) local[port] = await forwardTo(child, address);
+    nodes.push(nodeOf(name, local, child, options.runtime === 'sim'));
   }
   const resources = started.move();
   let hasRun = false;
   return {
-    nodes: reachable,
+    nodes,
     run() {
       if (hasRun) throw new UsageError('a cluster runs one test; start another one for the next');
       hasRun = true;
-      control.send({ begin: true });
-      return child.finished;
+      begun.resolve();
+      return finished;
     },
     [Symbol.asyncDispose]: () => resources.disposeAsync(),
   };
@@ -111,10 +86,13 @@ export async function startCluster(system: string | URL, options: RunOptions = {
 function nodeOf(
   name: string,
   addresses: Readonly<Record<string, string>>,
-  control: Control,
+  { call }: Child,
   isSimulated: boolean,
 ): TestNode {
-  const ask = (action: NodeAction) => async () => (await control.ask(name, action)) as never;
+  const ask = (action: NodeAction) => async () => {
+    if (call.$closed) throw new EnvironmentError(`${name}: its cluster has ended`);
+    return (await call.control(name, action)) as never;
+  };
   return {
     name,
     address(port) {
@@ -137,109 +115,24 @@ function nodeOf(
   };
 }
 
-/** The connection to the process with the cluster. */
-class Control {
-  readonly ready: Promise<ClusterReady>;
-  readonly #socket: Socket;
-  readonly #waiting = new Map<
-    number,
-    { resolve(state: NodeState | undefined): void; reject(error: Error): void }
-  >();
-  #lastId = 0;
-
-  constructor(socket: Socket) {
-    this.#socket = socket;
-    this.ready = new Promise((resolve) => {
-      createInterface({ input: socket }).on('line', (line) => {
-        const message = JSON.parse(line) as ClusterReady | Reply;
-        if ('nodes' in message) return resolve(message);
-        const waiting = this.#waiting.get(message.id);
-        this.#waiting.delete(message.id);
-        if (message.error === undefined) waiting?.resolve(message.state);
-        else waiting?.reject(new EnvironmentError(message.error));
-      });
-    });
-    socket
-      .on('error', () => {})
-      .on('close', () => {
-        for (const { reject } of this.#waiting.values())
-          reject(new EnvironmentError('the cluster has ended'));
-      });
-  }
-
-  send(request: Request): void {
-    this.#socket.write(`${JSON.stringify(request)}\n`);
-  }
-
-  ask(node: string, action: NodeAction): Promise<NodeState | undefined> {
-    if (this.#socket.destroyed)
-      throw new EnvironmentError(`${node}: nodes can be controlled only before the run begins`);
-    const id = ++this.#lastId;
-    return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { resolve, reject });
-      this.send({ id, node, action });
-    });
-  }
-}
-
-/** Listen on a free port of 127.0.0.1, and forward its connections to a node. */
-async function forwardTo(socket: string, address: string): Promise<Server> {
-  const server = createServer({ allowHalfOpen: true }, (client) => {
-    const node = createConnection({ path: socket, allowHalfOpen: true });
-    node.write(`${address}\n`);
-    node.on('error', () => client.destroy()).on('close', () => client.destroy());
-    client.on('error', () => node.destroy()).on('close', () => node.destroy());
-    client.pipe(node).pipe(client);
-  });
-  server.listen(0, '127.0.0.1').unref();
+/** A free port of 127.0.0.1 whose connections lead to a node's address. */
+async function forwardTo(child: Child, address: string): Promise<string> {
+  const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
-  return server;
-}
-
-interface Launched {
-  readonly finished: Promise<TestRun>;
-  /** End the run as after Ctrl-C, and wait until everything is removed. */
-  readonly end: () => Promise<void>;
+  const { port } = server.address() as AddressInfo;
+  await child.forward(server, address);
+  return `127.0.0.1:${port}`;
 }
 
 function launch(
   system: string | URL,
   { signal, ...options }: RunOptions,
-  env: Readonly<Record<string, string>> = {},
-): Launched {
-  const path = system instanceof URL ? fileURLToPath(system) : system;
-  const argv = [...PROGRAM, 'test', path, ...flagsOf(options), '--json', '--quiet'];
-  const child = spawn(process.execPath, argv, {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    // If this process is killed, the run ends, too.
-    env: { ...process.env, ...env, LABRYS_DIES_WITH: String(process.pid) },
-  });
-  let [stdout, stderr] = ['', ''];
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-  const closed = once(child, 'close');
-  const stop = (): void =>
-    void (child.exitCode === null && child.signalCode === null && child.kill('SIGTERM'));
-  if (signal?.aborted) stop();
-  signal?.addEventListener('abort', stop, { once: true });
-  void closed.then(() => signal?.removeEventListener('abort', stop));
-  const finished = closed.then(() => {
-    const result = (stdout === '' ? {} : JSON.parse(stdout)) as Partial<Result> & { readonly hint?: string };
-    if (result.run === undefined)
-      throw new UsageError(
-        result.sentence ?? `labrys test ended without a result: ${stderr.trim().replace(/^labrys: /, '')}`,
-        {
-          ...(result.hint !== undefined && { hint: result.hint }),
-        },
-      );
-    return completedRun(result as Result, join(resolve(options.results ?? 'results'), result.run));
-  });
-  finished.catch(() => {}); // The caller may only end it.
-  return {
-    finished,
-    async end() {
-      stop();
-      await closed;
-    },
-  };
+  beforeLoad?: ChildOptions['beforeLoad'],
+): { readonly child: Child; readonly finished: Promise<TestRun> } {
+  const test = testOf(system, options);
+  signal?.throwIfAborted();
+  const { runtime } = test.options;
+  const child = new Child({ runtime, interrupts: { stop: signal }, showsOutput: true, beforeLoad });
+  const judged = child.call.test({ ...test, waitsForParent: beforeLoad !== undefined });
+  return { child, finished: judged.then(({ result, folder }) => completedRun(result, folder)) };
 }

@@ -1,24 +1,16 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { rmSync } from 'node:fs';
 import * as fc from 'fast-check';
-import { registerMap, type Operations } from 'knossos-js';
-import { inferredMap } from 'knossos-js/results';
-import { prepare, type PreparedTest } from '../plan/prepare.ts';
-import { selectRuntime } from '../plan/select-runtime.ts';
-import { resultOfSimulated, simulateTest, type SimulatedRun } from '../run/simulate.ts';
+import type { Operations } from 'knossos-js';
 import { generatorOf } from '../drive/source.ts';
 import type { Fault } from '../fault.ts';
-import { writeResult } from '../judge/write-result.ts';
-import { writePlan } from '../plan/files.ts';
 import { parseNemesis } from '../plan/parse.ts';
 import type { Plan, ScheduledFault } from '../plan/plan.ts';
-import type { Result } from '../record/result.ts';
-import { renderRun } from '../report/report.ts';
-import { shellPath } from '../support/source-location.ts';
+import { prepare, type PreparedTest } from '../plan/prepare.ts';
+import { selectRuntime } from '../plan/select-runtime.ts';
+import { runTest, type Run } from '../run/run-test.ts';
+import { tryTest } from '../run/search.ts';
 import type { Invocation } from '../workload.ts';
-import type { RunOptions } from './options.ts';
-import { completedRun, type TestRun } from './run.ts';
+import { completedRun, testOf, type RunOptions, type TestRun } from './run.ts';
 
 /** What happens in a simulated run. Plain data: the same scenario always gives the same history. */
 export interface Scenario {
@@ -34,7 +26,7 @@ export type ScenarioFault = Pick<ScheduledFault, 'fault' | 'variant' | 'atMs' | 
 
 export interface SimulationOptions extends Pick<
   RunOptions,
-  'workload' | 'with' | 'nemesis' | 'nodes' | 'options' | 'bug' | 'results'
+  'workload' | 'with' | 'nemesis' | 'nodes' | 'options' | 'bug' | 'checkBudget' | 'results'
 > {
   /** The most operations in a scenario. Default 200. */
   readonly operations?: number;
@@ -74,20 +66,9 @@ export async function simulation(
   system: string | URL,
   { operations = 200, faults = 5, clients = 6, results = 'results', ...options }: SimulationOptions = {},
 ): Promise<Simulation> {
-  const pairs = (values: RunOptions['options'] = {}): string[] =>
-    Object.entries(values).map(([name, value]) => `${name}=${value}`);
-  const prepared = await prepare(system instanceof URL ? fileURLToPath(system) : system, {
-    runtime: 'sim',
-    seed: '1',
-    time: '10s',
-    ...(options.workload !== undefined && { workload: options.workload }),
-    ...(options.nemesis !== undefined && { nemesis: options.nemesis }),
-    ...(options.nodes !== undefined && { nodes: String(options.nodes) }),
-    ...(options.bug !== undefined && { bug: options.bug }),
-    option: pairs(options.options),
-    with: pairs(options.with),
-  });
-  const simulated = new SimulatedSystem(prepared, clients, resolve(results));
+  const test = testOf(system, { ...options, clients, results, runtime: 'sim', seed: 1, time: '10s' });
+  const prepared = await prepare(test.system, test.options);
+  const simulated = new SimulatedSystem(prepared, results);
   const pool = await simulated.recordOperations(operations);
   const lengthMs = Math.round((1000 * pool.length) / RATE);
   const named = parseNemesis(options.nemesis ?? 'none');
@@ -126,14 +107,12 @@ export async function simulation(
 
 class SimulatedSystem {
   readonly #prepared: PreparedTest;
-  readonly #clients: number;
   readonly #results: string;
-  /** The run's folder with the last violation. */
-  #violation: { readonly folder: string; readonly plan: Plan } | undefined;
+  /** The recorded run with the last violation. */
+  #violation: Run | undefined;
 
-  constructor(prepared: PreparedTest, clients: number, results: string) {
+  constructor(prepared: PreparedTest, results: string) {
     this.#prepared = prepared;
-    this.#clients = clients;
     this.#results = results;
   }
 
@@ -141,8 +120,8 @@ class SimulatedSystem {
   async recordOperations(count: number): Promise<readonly ScenarioOperation[]> {
     const { workload } = this.#prepared;
     const recorded: ScenarioOperation[] = [];
-    const clients = this.#clients;
-    await this.#drive({ seed: 1, faults: [] }, RATE, (options, random) => {
+    const { clients } = this.#prepared.plan;
+    const test = await this.#testOf({ seed: 1, faults: [] }, RATE, (options, random) => {
       const generator = generatorOf(workload.main(options, random));
       // The run may be repeated.
       recorded.length = 0;
@@ -159,12 +138,14 @@ class SimulatedSystem {
         observe: (event) => generator.observe?.(event),
       };
     });
+    const { failure } = await tryTest(test);
+    if (failure) throw failure;
     return recorded;
   }
 
   async run({ operations, ...scenario }: Scenario): Promise<TestRun> {
-    const clients = this.#clients;
-    const { plan, ...simulated } = await this.#drive(scenario, POLL_RATE, (options, random) => {
+    const { clients } = this.#prepared.plan;
+    const main: PreparedTest['workload']['main'] = (options, random) => {
       const generator = generatorOf(this.#prepared.workload.main(options, random));
       const remaining = Map.groupBy(operations, ({ client }) => client);
       return {
@@ -181,72 +162,45 @@ class SimulatedSystem {
         },
         observe: (event) => generator.replay && generator.observe?.(event),
       };
+    };
+    const { result, failure } = await tryTest(await this.#testOf(scenario, POLL_RATE, main), {
+      needsMap: true,
     });
-    const result = await this.#check(plan, simulated);
+    if (failure) throw failure;
     // A part of the operations may show nothing, such as writes without reads. Shrinking must not take that for the violation.
     if (result.verdict === 'undecided')
       throw Object.assign(new fc.PreconditionFailure(), { message: result.sentence });
-    if (result.verdict !== 'violation') {
-      const { report: _, reproduce: __, ...run } = completedRun(result, '');
-      return run;
-    }
-    const folder = await this.#keep(plan, simulated.text, result);
-    const { reproduce: _, ...run } = completedRun(result, folder);
-    return run;
+    if (result.verdict === 'violation') await this.#keep(await this.#testOf(scenario, POLL_RATE, main));
+    const folder = result.verdict === 'violation' ? this.#violation?.folder : undefined;
+    // fast-check prints the seed and the path that repeat the scenario.
+    return { ...completedRun(result, folder), reproduce: undefined };
   }
 
-  async #drive(
+  async #testOf(
     { seed, faults }: Omit<Scenario, 'operations'>,
     perSecond: number,
     main: PreparedTest['workload']['main'],
-  ): Promise<SimulatedRun & { readonly plan: Plan }> {
-    const { system, settings, workload } = this.#prepared;
+  ): Promise<PreparedTest> {
+    const { system, settings, workload, plan: usual } = this.#prepared;
     const plan: Plan = {
-      ...this.#prepared.plan,
+      ...usual,
+      run: this.#violation?.plan.run ?? usual.run,
       seed,
-      clients: this.#clients,
-      phases: this.#prepared.plan.phases.map(({ seconds, ...phase }) =>
-        phase.name === 'main'
-          ? { ...phase, perSecond }
-          : { ...phase, ...(seconds !== undefined && { seconds }) },
-      ),
+      phases: usual.phases.map((phase) => (phase.name === 'main' ? { ...phase, perSecond } : phase)),
       faults: faults
         .toSorted((a, b) => a.atMs - b.atMs)
         .map((fault, i): ScheduledFault => ({ number: i + 1, ...fault })),
-      // fast-check prints the seed and the path that repeat the scenario.
+      requires: { ...usual.requires, allowLittleEvidence: true },
       reproduce: 'npx vitest',
     };
     const environment = await selectRuntime(system, plan.system, seed, settings);
-    const simulated = await simulateTest({
-      ...this.#prepared,
-      plan,
-      environment,
-      workload: { ...workload, main },
-    });
-    return { plan, ...simulated };
+    return { ...this.#prepared, plan, environment, workload: { ...workload, main } };
   }
 
-  async #check(plan: Plan, simulated: SimulatedRun): Promise<Result> {
-    const { history, verdicts } = simulated;
-    const result = resultOfSimulated({ ...this.#prepared, plan }, simulated);
-    // Few operations are no reason against a pass.
-    if (result.verdict === 'undecided' && verdicts.every(({ valid }) => valid === true))
-      return { ...result, verdict: 'pass', sentence: 'This scenario has no violation.' };
-    return result.verdict === 'violation' && inferredMap(verdicts)?.some(({ proof }) => proof === 'unknown')
-      ? { ...result, map: await registerMap(history, { seconds: 5 }, verdicts) }
-      : result;
-  }
-
-  /** Write the run's folder, which replaces the previous violation: fast-check ends with the smallest one. */
-  async #keep(plan: Plan, history: string, result: Result): Promise<string> {
-    this.#violation ??= writePlan(this.#results, plan);
-    const { folder, plan: written } = this.#violation;
-    const { run } = written;
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'plan.json'), `${JSON.stringify({ ...plan, run }, null, 2)}\n`);
-    writeFileSync(join(folder, 'history.jsonl'), history);
-    writeResult(folder, { ...result, run, recheck: `npx labrys check ${shellPath(folder)}` });
-    await renderRun(folder);
-    return folder;
+  /** Run a violation again with a folder, which replaces that of the previous one: fast-check ends with the smallest. */
+  async #keep(test: PreparedTest): Promise<void> {
+    const previous = this.#violation?.folder;
+    if (previous !== undefined) rmSync(previous, { recursive: true, force: true });
+    this.#violation = await runTest(test, { results: this.#results });
   }
 }

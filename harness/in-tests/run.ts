@@ -1,6 +1,24 @@
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { MapLine, Verdict } from 'knossos-js';
+import type { Test } from '../plan/command-line.ts';
+import { parseOptions, type GivenOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
+
+/**
+ * The options of `labrys test`, which its `--help` explains: `{ nemesis: 'partition,kill:leader', time: '10s', nodes: 5 }`. `options` has
+ * the settings of the system, as `--option`, and `with` those of the workload.
+ */
+export interface RunOptions extends GivenOptions {
+  /** Ends the run, as Ctrl-C does. */
+  readonly signal?: AbortSignal;
+}
+
+/** Throws a {@link UsageError} if an option is wrong. */
+export const testOf = (system: string | URL, options: GivenOptions): Test => ({
+  system: system instanceof URL ? fileURLToPath(system) : system,
+  options: parseOptions(options),
+});
 
 /** A completed run, for the matchers of `labrys/vitest`. */
 export interface TestRun {
@@ -18,16 +36,8 @@ export interface TestRun {
   readonly result?: Result;
 }
 
-export function completedRun(result: Result, folder: string): TestRun {
-  const { verdict, sentence, checks, map = [], files, reproduce } = result;
-  const report = files['report'];
-  return {
-    verdict,
-    sentence,
-    checks,
-    map,
-    reproduce,
-    result,
-    ...(report !== undefined && { report: join(folder, report) }),
-  };
+export function completedRun(result: Result, folder: string | undefined): TestRun {
+  const { verdict, sentence, checks, map = [], reproduce } = result;
+  const report = folder === undefined ? undefined : join(folder, 'index.html');
+  return { verdict, sentence, checks, map, reproduce, result, report };
 }

@@ -3,7 +3,6 @@ import { appendList, linearizable, tabulate, type History, type HistoryEvent } f
 import { expect, test } from 'vitest';
 import { checkedOf } from './checked.ts';
 import { withDecisiveAppends } from './decisive-appends.ts';
-import { checkContext } from './examine.ts';
 
 /** An append of this number, or a read of this list, and the number of later steps that begin before it ends. */
 type Step = readonly [content: number | readonly number[], overlaps?: number];
@@ -43,7 +42,7 @@ test.each<[string, Step[], number[]]>([
   ],
 ])('of 62 appends, only the decisive ones are shown: %s', async (explanation, steps, operations) => {
   const history = historyOf(steps);
-  const context = checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 });
+  const context = { deadline: Infinity, now: () => 0, memoryBytes: 2 ** 28 };
   const verdict = await linearizable(appendList).check(history as never, context);
   expect(verdict.anomalies[0]?.operations.length).toBeGreaterThan(60);
   expect(checkedOf(verdict, history, []).shown?.anomaly).toMatchObject({ explanation, operations });

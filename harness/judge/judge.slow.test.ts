@@ -19,14 +19,18 @@ import { seeded } from '../random.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Limits } from '../system.ts';
 import type { ShownOperation } from '../record/result.ts';
+import { readPlan } from '../plan/files.ts';
+import type { AnyWorkload } from '../workload.ts';
 import { judge, type JudgeOptions } from './judge.ts';
+import { readHistory } from './read-history.ts';
+import { writeResult } from './write-result.ts';
 import misbehaving from './testing/misbehaving.ts';
 import { plan, runFolder, withFault, type UnnumberedEvent } from './testing/run.ts';
 
 const root = join(import.meta.dirname, '../..');
 
 /** The options come from a plan in JSON, and each workload knows its own. */
-const any = (workload: unknown): JudgeOptions['workload'] => workload as JudgeOptions['workload'];
+const any = (workload: unknown): AnyWorkload => workload as AnyWorkload;
 const registerWorkload = { workload: any(register), file: join(root, 'workloads/register.ts') };
 const confirmed = { outcome: 'confirmed', how: '4 cut links probed blocked, 2 others probed open' };
 const faults: Plan['faults'] = [{ number: 0, fault: 'partition', variant: 'one', atMs: 10, durationMs: 50 }];
@@ -64,11 +68,20 @@ function eventsOf(operations: readonly ShownOperation[]): HistoryEvent[] {
 
 async function judged(
   events: readonly UnnumberedEvent[] | undefined,
-  { how, tail, ...some }: Partial<Plan> & { how?: Partial<JudgeOptions>; tail?: string } = {},
+  {
+    how,
+    tail,
+    ...some
+  }: Partial<Plan> & { how?: JudgeOptions & Partial<typeof registerWorkload>; tail?: string } = {},
 ) {
   const folder = await runFolder(events, some, tail);
   onTestFinished(() => rm(folder, { recursive: true }));
-  const result = await judge(folder, { ...registerWorkload, ...how });
+  const { workload, file, ...options } = { ...registerWorkload, ...how };
+  const result = await judge({ plan: readPlan(folder), workload, workloadFile: file }, readHistory(folder), {
+    ...options,
+    folder,
+    onResult: (known) => writeResult(folder, known),
+  });
   expect(JSON.parse(await readFile(join(folder, 'result.json'), 'utf8'))).toEqual(
     JSON.parse(JSON.stringify(result)),
   );
@@ -533,10 +546,6 @@ test('a malformed history is refused with the position of the error', async () =
   await expect(judged(load(), { tail: 'no JSON\n' })).rejects.toThrow(/history\.jsonl:3001:2: expected JSON/);
 });
 
-test('a folder without a plan is refused', async () => {
-  await expect(judge(root, registerWorkload)).rejects.toThrow('is not a run: it has no plan.json');
-});
-
 test.each([
   ['throws', 'unexpected value'],
   ['exits', 'it ended with exit code 3'],
@@ -564,7 +573,7 @@ test.each(['hoards', 'hoards buffers'])(
   'a checker that %s is terminated at its memory limit',
   async (name) => {
     const result = await misbehaved([name], { memoryBytes: 2 ** 26, seconds: 90 });
-    expect(result).toMatchObject({ verdict: 'undecided', reason: 'it needed more than 577 MiB' });
+    expect(result).toMatchObject({ verdict: 'undecided', reason: 'it needed more than 576 MiB' });
   },
   120_000,
 );

@@ -13,7 +13,6 @@ import {
 } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { checkedOf } from './checked.ts';
-import { checkContext } from './examine.ts';
 import { lostWrites } from './lost-writes.ts';
 
 interface Step {
@@ -66,7 +65,7 @@ const write = (value: number): Step => ({ f: 'write', value });
 const through = (...values: (number | null)[]) => values.map((value, i) => [`n${i + 1}`, value] as const);
 
 async function checked({ history, marks }: ReturnType<typeof recorded>) {
-  const context = checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 });
+  const context = { deadline: Infinity, now: () => 0, memoryBytes: 2 ** 28 };
   return checkedOf(await linearizable(casRegister).check(history as never, context), history, marks);
 }
 
@@ -114,7 +113,7 @@ test.each([
     );
     const { history } = tabulate(events as HistoryEvent[]);
     const marks = [{ index: 5, time: 5, type: 'mark', name: 'phase', what: 'final' }] as Mark[];
-    const found = await setFull().check(history, checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 }));
+    const found = await setFull().check(history, { deadline: Infinity, now: () => 0, memoryBytes: 2 ** 28 });
     expect(checkedOf(found, history, marks).verdict.extents?.[0]).toMatchObject({ affected: 1, effect });
   },
 );
@@ -188,10 +187,11 @@ test.each([
       })),
     );
     const { history } = tabulate(events as HistoryEvent[]);
-    const found = await checker.check(
-      history as never,
-      checkContext({ deadline: Infinity, memoryBytes: 2 ** 28 }),
-    );
+    const found = await checker.check(history as never, {
+      deadline: Infinity,
+      now: () => 0,
+      memoryBytes: 2 ** 28,
+    });
     const { verdict, shown } = checkedOf(found, history, []);
     expect(verdict.extents?.[0]).toMatchObject({ affected: 1, effect: 'were lost' });
     expect(shown?.anomaly).toMatchObject({

@@ -1,10 +1,27 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readJsonl, type ReadHistory } from 'knossos-js';
+import { HistoryTooLong, MalformedHistory, readJsonl, type ReadHistory } from 'knossos-js';
 import { piecesOf } from 'knossos-js/cli';
+import { UsageError } from '../errors.ts';
 
-/** Read the history of a run. If the run has none, because it never started, the result is empty. */
-export function readHistory(folder: string): ReadHistory {
-  const path = join(folder, 'history.jsonl');
-  return existsSync(path) ? readJsonl(piecesOf(path), path) : readJsonl('');
+/** The folder of a run, or the contents of its `history.jsonl`. */
+export type HistorySource = string | Uint8Array;
+
+/**
+ * Read the history of a run. If the run has none, because it never started, the result is empty. Throws a {@link UsageError} if
+ * it is malformed, or too long for this machine's memory.
+ */
+export function readHistory(source: HistorySource): ReadHistory {
+  try {
+    if (typeof source !== 'string') return readJsonl(source);
+    const path = join(source, 'history.jsonl');
+    return existsSync(path) ? readJsonl(piecesOf(path), path) : readJsonl('');
+  } catch (cause) {
+    if (cause instanceof HistoryTooLong) throw new UsageError(cause.message, { cause });
+    if (!(cause instanceof MalformedHistory)) throw cause;
+    throw new UsageError(cause.message, {
+      cause,
+      hint: 'results/README.md describes the format of a history.',
+    });
+  }
 }

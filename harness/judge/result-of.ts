@@ -16,7 +16,8 @@ import type { Checked } from './checked.ts';
 
 /** The input for {@link resultOf}. */
 export interface JudgedRun {
-  readonly folder: string;
+  /** Undefined for a run in memory. */
+  readonly folder: string | undefined;
   readonly plan: Plan;
   readonly survey: Survey;
   /** Why the history could not be read, if it could not. */
@@ -45,7 +46,7 @@ export function resultOf(judged: JudgedRun): Result {
         ...otherChecks([...survey.violations, ...exceededLimits(evidence)]),
       ];
   const verdicts = checks.map((one) => one.verdict);
-  const verdict = verdictOf(verdicts, evidence, cutShort);
+  const verdict = verdictOf(verdicts, plan.requires.allowLittleEvidence ? [] : evidence, cutShort);
   const violated = checks.find(({ shown }) => shown !== undefined);
   const shown = violated?.shown;
   return {
@@ -79,8 +80,8 @@ export function resultOf(judged: JudgedRun): Result {
     metrics: { ...survey.metrics, checkMs },
     environment: plan.versions,
     reproduce: plan.reproduce,
-    recheck: `npx labrys check ${shellPath(folder)}`,
-    files: filesOf(folder),
+    recheck: folder === undefined ? '' : `npx labrys check ${shellPath(folder)}`,
+    files: folder === undefined ? {} : filesOf(folder),
   };
 }
 

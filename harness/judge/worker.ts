@@ -1,124 +1,66 @@
-import { once } from 'node:events';
+/** The program of a thread that runs checkers. See threads.ts. */
 import { pathToFileURL } from 'node:url';
-import { parentPort, workerData } from 'node:worker_threads';
-import {
-  dataOf,
-  HistoryTooLong,
-  historyWith,
-  MalformedHistory,
-  registerMap,
-  type MapLine,
-  type ReadHistory,
-  type TableData,
-  type Verdict,
-} from 'knossos-js';
+import { parentPort } from 'node:worker_threads';
+import { historyWith, registerMap, type MapLine, type Mark, type TableData, type Verdict } from 'knossos-js';
 import { workloadIn } from '../plan/bound-workload.ts';
-import type { Requirements } from '../plan/plan.ts';
-import type { Checked } from './checked.ts';
-import { checkHistory, surveyRun, type AnyWorkload, type Budget, type CheckPart } from './examine.ts';
-import { readHistory } from './read-history.ts';
 import { redirectConsole } from '../support/output.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
-import type { Survey } from './survey.ts';
-import { realTime } from '../support/time-real.ts';
-import { watchHistory } from './watch-history.ts';
+import type { AnyWorkload } from '../workload.ts';
+import { check, firstViolation, type Budget, type Subject } from './check.ts';
+import type { Checked } from './checked.ts';
+import { readHistory, type HistorySource } from './read-history.ts';
 
-/**
- * A task for a worker thread. The worker reads the run's folder and imports the workload itself, because
- * checkers are functions and cannot be sent to it, and histories are large.
- */
-export interface Task {
-  readonly folder: string;
-  /** The file with the workload as its default export, or with a system that has a client for `workloadName`. */
-  readonly workload: string;
+/** Checkers are functions and cannot be sent to a thread, so it imports the workload itself. */
+export interface NamedSubject extends Omit<Subject, 'workload'> {
+  /** The file with the workload as its default export, or with a system that has a client for it. */
+  readonly workloadFile: string;
   readonly workloadName: string;
-  readonly options: Readonly<Record<string, unknown>>;
-  readonly nodes: readonly string[];
-  readonly clients: number;
-  readonly requires: Requirements;
-  /** Whether the main thread has the history, and sends it. Otherwise the thread of the survey reads it. */
-  readonly isRead: boolean;
-  /** `watch`: check the history until it has a violation, while another thread records it. */
-  readonly part: 'survey' | 'watch' | CheckPart | MapPart;
 }
 
-/** Complete the consistency map, given the verdicts so far. */
-export interface MapPart extends Budget {
-  readonly known: readonly Verdict[];
+/** The columns of a history are in shared memory, so that a task does not copy them. */
+export type Task =
+  | (NamedSubject & Budget & { kind: 'check'; checker: number; history: TableData; marks: readonly Mark[] })
+  | (NamedSubject & { kind: 'watch'; source: HistorySource; ms: number; memoryBytes: number })
+  | (Budget & { kind: 'map'; history: TableData; known: readonly Verdict[] });
+
+export interface Answers {
+  check: Checked;
+  watch: string | undefined;
+  map: readonly MapLine[];
 }
 
-export type Answer =
-  | { readonly survey: Survey }
-  | { readonly read: SharedHistory }
-  | { readonly checked: Checked }
-  | { readonly violation: string }
-  | { readonly map: readonly MapLine[] }
-  | { readonly unreadable: string; readonly hint?: string }
-  | { readonly failed: string };
+export type Reply<Answer> = { readonly answer: Answer } | { readonly failed: string };
 
-/** A history as sent to another thread. Its columns are in shared memory. */
-export type SharedHistory = Omit<ReadHistory, 'history'> & { readonly history: TableData };
-
-async function perform({
-  folder,
-  workload: file,
-  workloadName,
-  options,
-  nodes,
-  clients,
-  requires,
-  isRead,
-  part,
-}: Task): Promise<Answer> {
-  redirectConsole();
-  resolveOwnPackages();
-  const imported = (await import(pathToFileURL(file).href)) as { default: unknown };
-  const workload = workloadIn(imported.default, workloadName) as AnyWorkload;
-  try {
-    if (part === 'watch') {
-      const environment = { time: realTime(), outside: <T>(work: () => Promise<T>) => work() };
-      const read = (): ReadHistory => readHistory(folder);
-      return { violation: await watchHistory(read, workload, options, nodes, environment) };
+async function perform(task: Task): Promise<Answers[Task['kind']]> {
+  switch (task.kind) {
+    case 'check': {
+      const read = { history: historyWith(task.history), marks: task.marks };
+      return check(await subjectOf(task), task.checker, read, task);
     }
-    const read = await historyFor(folder, part, isRead);
-    if (part === 'survey')
-      return { survey: surveyRun(folder, read, workload, options, { nodes, clients, requires }) };
-    if ('known' in part) {
-      const limits = { seconds: (part.deadline - Date.now()) / 1000, memoryBytes: part.memoryBytes };
-      return { map: await registerMap(read.history, limits, part.known) };
+    case 'watch': {
+      const [subject, soFar] = [await subjectOf(task), readHistory(task.source)];
+      return firstViolation(subject, soFar, {
+        deadline: Date.now() + task.ms,
+        memoryBytes: task.memoryBytes,
+      });
     }
-    return { checked: await checkHistory(workload, options, read, { ...part, nodes }) };
-  } catch (error) {
-    if (error instanceof HistoryTooLong) return { unreadable: error.message };
-    if (error instanceof MalformedHistory)
-      return {
-        unreadable: error.message,
-        hint: 'results/README.md describes the format of a history.',
-      };
-    throw error;
+    case 'map': {
+      const limits = { seconds: (task.deadline - Date.now()) / 1000, memoryBytes: task.memoryBytes };
+      return registerMap(historyWith(task.history), limits, task.known);
+    }
   }
 }
 
-/**
- * The history, which only one thread reads. It sends it to the others by way of the main thread, which answers `undefined` if
- * that thread failed.
- */
-async function historyFor(folder: string, part: Task['part'], isRead: boolean): Promise<ReadHistory> {
-  if ((part !== 'survey' || isRead) && parentPort) {
-    const [shared] = (await once(parentPort, 'message')) as [SharedHistory | undefined];
-    if (shared) return { ...shared, history: historyWith(shared.history) };
-  }
-  const read = readHistory(folder);
-  if (part === 'survey')
-    parentPort?.postMessage({ read: { ...read, history: dataOf(read.history) } } satisfies Answer);
-  return read;
+async function subjectOf({ workloadFile, workloadName, options, nodes }: NamedSubject): Promise<Subject> {
+  const imported = (await import(pathToFileURL(workloadFile).href)) as { default: unknown };
+  return { workload: workloadIn(imported.default, workloadName) as AnyWorkload, options, nodes };
 }
 
-if (parentPort) {
-  const port = parentPort;
-  perform(workerData as Task).then(
-    (answer) => port.postMessage(answer),
-    (error: unknown) =>
-      port.postMessage({ failed: error instanceof Error ? error.message : String(error) } satisfies Answer),
-  );
-}
+redirectConsole();
+resolveOwnPackages();
+const reply = (one: Reply<unknown>): void => parentPort?.postMessage(one);
+parentPort?.on('message', (task: Task) => {
+  perform(task)
+    .then((answer) => reply({ answer }))
+    .catch((error: unknown) => reply({ failed: error instanceof Error ? error.message : String(error) }));
+});

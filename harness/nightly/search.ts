@@ -1,29 +1,14 @@
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import type { RunVerdict } from '../record/result.ts';
-import type { Searched } from '../report/trend/trend.ts';
 import { jointVerdict, recordedOf } from '../plan/divide-swarm.ts';
-import type { TestOptions } from '../cli/test-command.ts';
-import { startNode } from './run-test.ts';
+import type { RunVerdict } from '../record/result.ts';
+import { signaturesOf } from '../report/trend/signature.ts';
+import type { Searched } from '../report/trend/trend.ts';
+import { Child } from '../run/child.ts';
+import type { Tried as TriedRun } from '../run/search.ts';
+import type { NightTest } from './schedule/read-tests.ts';
 
-/** The arguments of a simulated `labrys test`, with its seed. */
-export interface SearchRequest {
-  readonly system: string;
-  readonly options: TestOptions;
-  /** See {@link TrendLine.test}. */
-  readonly test: string;
-}
-
-/** What remains of a simulated test that was judged without leaving files. */
-export interface Tried {
-  readonly verdict: RunVerdict;
+/** A simulated test that left no files, with the signatures of its violation. */
+export interface Tried extends Omit<TriedRun, 'violation'> {
   readonly signatures: readonly string[];
-  /** Of virtual time. */
-  readonly seconds: number;
-  readonly elections: number;
-  /** The name of each injected fault. */
-  readonly faults: readonly string[];
-  readonly states: readonly string[];
 }
 
 const FAILED: Tried = {
@@ -35,15 +20,12 @@ const FAILED: Tried = {
   states: [],
 };
 
-/** Fewer full garbage collections, and no threads for them, because every processor runs a test. They save 7 % together. */
-const V8_FLAGS = ['--initial-old-space-size=256', '--single-threaded-gc'];
-
 /**
  * Processes that run simulated tests, one for each concurrent request. They are kept for the next request, because a new one
  * spends most of a test's time on loading and compiling code.
  */
 export class Searchers implements AsyncDisposable {
-  readonly #idle = new Set<ChildProcess>();
+  readonly #idle: Child[] = [];
   readonly #stop: AbortSignal;
 
   /** @param stop ends the tests that are under way. They count as `could-not-run`, as do those whose process dies. */
@@ -51,32 +33,27 @@ export class Searchers implements AsyncDisposable {
     this.#stop = stop;
   }
 
-  /** The tests that `labrys test` runs for these arguments. See {@link recordedOf}. */
-  async try(request: SearchRequest): Promise<readonly Tried[]> {
-    const [child = this.#start()] = this.#idle;
-    this.#idle.delete(child);
-    const { promise, resolve } = Promise.withResolvers<readonly Tried[] | undefined>();
-    const fail = (): void => resolve(undefined);
-    this.#stop.addEventListener('abort', fail);
-    child.on('message', resolve).on('exit', fail).on('error', fail).send(request);
-    const tried = await promise;
-    child.off('message', resolve).off('exit', fail).off('error', fail);
-    this.#stop.removeEventListener('abort', fail);
-    if (tried === undefined) child.kill('SIGKILL');
-    else this.#idle.add(child);
-    return tried ?? [FAILED];
-  }
-
-  #start(): ChildProcess {
-    const program = new URL('./search-process.ts', import.meta.url);
-    const child = startNode(program, [], ['ignore', 'ignore', 'ignore', 'ipc'], { flags: V8_FLAGS });
-    return child.on('exit', () => this.#idle.delete(child));
+  /** The tests that `labrys test` runs with this seed. See {@link recordedOf}. */
+  async try({ system, options, test }: NightTest, seed: number): Promise<readonly Tried[]> {
+    const child = this.#idle.pop() ?? new Child({ runtime: 'sim', interrupts: { stop: this.#stop } });
+    try {
+      const tried = await child.call.search({ system, options: { ...options, seed } });
+      this.#idle.push(child);
+      return tried.map(({ violation, ...figures }) => ({
+        ...figures,
+        signatures: violation
+          ? signaturesOf({ ...violation.plan, night: { name: '', test } }, violation.result)
+          : [],
+      }));
+    } catch {
+      // The recorded run with the same seed explains it.
+      await child[Symbol.asyncDispose]();
+      return [FAILED];
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const ended = [...this.#idle].map((child) => once(child, 'exit'));
-    for (const child of this.#idle) child.kill('SIGKILL');
-    await Promise.all(ended);
+    await Promise.all(this.#idle.map((child) => child[Symbol.asyncDispose]()));
   }
 }
 

@@ -3,22 +3,22 @@ import type { RunVerdict } from '../record/result.ts';
 import { divideSwarm, isBudgetSpent, recordedOf, type Work } from './divide-swarm.ts';
 
 test('a simulated swarm is divided into tests of about 15 s with consecutive seeds', () => {
-  const options = { runtime: 'sim', nemesis: 'swarm', time: '60s', nodes: '5' } as const;
-  expect(divideSwarm({ ...options, seed: '7' })).toEqual(
-    ['28', '29', '30', '31'].map((seed) => ({
+  const options = { runtime: 'sim', nemesis: 'swarm', time: 60_000, nodes: 5 } as const;
+  expect(divideSwarm({ ...options, seed: 7 })).toEqual(
+    [28, 29, 30, 31].map((seed) => ({
       ...options,
-      time: '15s',
+      time: 15_000,
       seed,
-      outages: seed === '31',
+      outages: seed === 31,
     })),
   );
-  expect(divideSwarm({ ...options, time: '10s', seed: '7' })).toEqual([
-    { ...options, time: '10s', seed: '7', outages: true },
+  expect(divideSwarm({ ...options, time: 10_000, seed: 7 })).toEqual([
+    { ...options, time: 10_000, seed: 7, outages: true },
   ]);
   expect(divideSwarm({ runtime: 'sim', nemesis: 'swarm' })).toHaveLength(240);
   expect(divideSwarm({ ...options, outages: true }).filter(({ outages }) => !outages)).toEqual([]);
-  const long = divideSwarm({ ...options, time: '10m' });
-  expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => '15s'));
+  const long = divideSwarm({ ...options, time: 600_000 });
+  expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => 15_000));
   expect(new Set(long.map(({ seed }) => seed)).size).toBe(40);
 });
 
@@ -49,8 +49,8 @@ test.each([
 
 test('other tests are not divided', () => {
   for (const options of [
-    { runtime: 'sim', nemesis: 'kill', time: '60s' },
-    { runtime: 'local', nemesis: 'swarm', time: '60s' },
+    { runtime: 'sim', nemesis: 'kill', time: 60_000 },
+    { runtime: 'local', nemesis: 'swarm', time: 60_000 },
   ] as const)
     expect(divideSwarm(options)).toEqual([options]);
 });

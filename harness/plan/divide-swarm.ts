@@ -1,7 +1,5 @@
-import { parseDuration, printDuration } from './parse.ts';
 import type { RunVerdict } from '../record/result.ts';
-import { parseInteger } from './options.ts';
-import { TIME, type TestOptions } from '../cli/test-command.ts';
+import { seedOf, TIME_MS, type TestOptions } from './test-options.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
@@ -21,15 +19,14 @@ const MIN_TESTS = 12;
  * test is returned alone. Without `--outages`, only every ninth test, counted from the last, looks for lasting damage.
  */
 export function divideSwarm(options: TestOptions): readonly TestOptions[] {
-  const { nemesis, runtime, time = TIME.swarm } = options;
-  if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [{ time: TIME.test, ...options }];
+  const { nemesis, runtime, time: ms = TIME_MS.swarm } = options;
+  if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [options];
   const seed = seedOf(options);
-  const ms = parseDuration(time, '--time');
   const count = Math.max(1, Math.round(ms / TEST_MS));
   return Array.from({ length: count }, (_, i) => ({
     ...options,
-    time: printDuration(Math.round(ms / count)),
-    seed: String((seed * count + i) % 2 ** 32),
+    time: Math.round(ms / count),
+    seed: (seed * count + i) % 2 ** 32,
     // Killing each node once takes a third of a short test.
     outages: options.outages ?? (count - 1 - i) % 9 === 0,
   }));
@@ -75,11 +72,4 @@ export function recordedOf<Test extends { readonly verdict: RunVerdict }>(tests:
   const count = (wanted: RunVerdict): number => tests.filter(({ verdict }) => verdict === wanted).length;
   const order = ['violation', 'could-not-run', jointVerdict(count('pass'), count('undecided'))];
   return order.flatMap((wanted) => tests.findLast(({ verdict }) => verdict === wanted) ?? [])[0] as Test;
-}
-
-/** The seed of a test. Random if it is not given. */
-export function seedOf({ seed }: Pick<TestOptions, 'seed'>): number {
-  return seed === undefined
-    ? 1 + Math.floor(Math.random() * 999_999)
-    : parseInteger('--seed', seed, 0, 2 ** 32 - 1);
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { drawTest } from './draw-test.ts';
 import { loadSystem, loadWorkload } from './plugins.ts';
 import type { System } from '../system.ts';
-import type { TestOptions } from '../cli/test-command.ts';
+import type { TestOptions } from './test-options.ts';
 
 test('an option is drawn to suit those that were given or drawn before it', async () => {
   const nwr = await loadSystem('nwr');
@@ -12,19 +12,27 @@ test('an option is drawn to suit those that were given or drawn before it', asyn
     );
     return new Set(
       tests
-        .filter(({ option }) => option?.includes('sloppy=yes'))
-        .map(({ workload, option = [] }) => `${workload} ${option.toSorted().join(' ')}`),
+        .filter(({ options }) => options?.['sloppy'] === 'yes')
+        .map(
+          ({ workload, options = {} }) =>
+            `${workload} ${Object.entries(options)
+              .map((pair) => pair.join('='))
+              .toSorted()
+              .join(' ')}`,
+        ),
     );
   };
   expect(await sloppy()).toEqual(new Set(['cart n=1 r=1 sloppy=yes versions=vector w=1 writeback=yes']));
-  expect(await sloppy({ option: ['w=2'] })).toEqual(
+  expect(await sloppy({ options: { w: '2' } })).toEqual(
     new Set(['cart n=2 r=1 sloppy=yes versions=vector w=2 writeback=yes']),
   );
-  expect(await sloppy({ option: ['versions=lww'] })).toEqual(new Set());
+  expect(await sloppy({ options: { versions: 'lww' } })).toEqual(new Set());
   expect(await sloppy({ workload: 'set' })).toEqual(new Set());
   for (const workload of ['set', 'cart'])
     for (let seed = 0; seed < 12; seed++)
-      expect((await drawTest(nwr, { runtime: 'sim', workload }, seed)).option).toContain('versions=vector');
+      expect((await drawTest(nwr, { runtime: 'sim', workload }, seed)).options).toMatchObject({
+        versions: 'vector',
+      });
 });
 
 const drawsOf = (system: System, given: TestOptions): Promise<TestOptions[]> =>
@@ -36,44 +44,43 @@ test.each([
 ])('what a system presets for a workload with %s is not drawn', async (_, preset) => {
   expect(Object.keys((await loadWorkload('lock')).variations ?? {})).toEqual(['locks', 'hold']);
   const system = { ...(await loadSystem('leases')), workloads: { lock: { workload: 'lock', with: preset } } };
-  for (const drawn of await drawsOf(system, {}))
-    expect(drawn.with).toEqual([expect.stringMatching(/^locks=/)]);
+  for (const drawn of await drawsOf(system, {})) expect(Object.keys(drawn.with ?? {})).toEqual(['locks']);
 });
 
 test('the rate of a system is not drawn, nor the size of one that is not on the kit', async () => {
   const system = { ...(await loadSystem('raft')), simulation: undefined, rate: 7, size: 2 };
-  for (const drawn of await drawsOf(system, {})) expect(drawn).toMatchObject({ rate: '7', nodes: undefined });
+  for (const drawn of await drawsOf(system, {})) expect(drawn).toMatchObject({ rate: 7, nodes: undefined });
 });
 
 test('nothing that the user has set is drawn', async () => {
   const given = {
     workload: 'lock',
-    nodes: '8',
-    clients: '2',
-    time: '1h',
+    nodes: 8,
+    clients: 2,
+    time: 3_600_000,
     quorum: 'mix',
     outages: false,
   } as const;
   const raft = await loadSystem('raft');
-  for (const drawn of await drawsOf(raft, { ...given, with: ['hold=7'], option: ['batch=3'] })) {
+  for (const drawn of await drawsOf(raft, { ...given, with: { hold: '7' }, options: { batch: '3' } })) {
     expect(drawn).toMatchObject(given);
-    expect(drawn.with?.filter((pair) => pair.startsWith('hold='))).toEqual(['hold=7']);
-    expect(drawn.option?.filter((pair) => pair.startsWith('batch='))).toEqual(['batch=3']);
+    expect(drawn.with?.['hold']).toBe('7');
+    expect(drawn.options?.['batch']).toBe('3');
   }
-  for (const { rate } of await drawsOf(raft, { rate: '7' })) expect(rate).toBe('7');
+  for (const { rate } of await drawsOf(raft, { rate: 7 })) expect(rate).toBe(7);
 });
 
 const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
 
 test.each([
-  ['galera', [], ['bank']],
-  ['galera', ['isolation=serializable'], ['bank']],
-  ['postgresql', [], ['bank', 'list-append', 'predicates']],
-  ['postgresql', ['isolation=repeatable-read'], ['bank']],
-  ['patroni', ['isolation=read-committed'], []],
-])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, option, more) => {
+  ['galera', {}, ['bank']],
+  ['galera', { isolation: 'serializable' }, ['bank']],
+  ['postgresql', {}, ['bank', 'list-append', 'predicates']],
+  ['postgresql', { isolation: 'repeatable-read' }, ['bank']],
+  ['patroni', { isolation: 'read-committed' }, []],
+])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, options, more) => {
   const system = await loadSystem(name);
   const drawn = new Set<string | undefined>();
-  for (let seed = 0; seed < 200; seed++) drawn.add((await drawTest(system, { option }, seed)).workload);
+  for (let seed = 0; seed < 200; seed++) drawn.add((await drawTest(system, { options }, seed)).workload);
   expect(drawn).toEqual(new Set([...ALWAYS, ...more]));
 });

@@ -1,10 +1,12 @@
 import { seeded, type Random } from '../random.ts';
 import type { System } from '../system.ts';
-import { parsePairs, systemOptions } from './options.ts';
+import { defaultNodes } from './create-plan.ts';
+import { systemOptions } from './options.ts';
 import { workloadIn } from './bound-workload.ts';
-import { loadWorkload, type AnyWorkload } from './plugins.ts';
+import type { AnyWorkload } from '../workload.ts';
+import { loadWorkload } from './plugins.ts';
 import { swarmTarget, wantsScenario } from './swarm.ts';
-import type { TestOptions } from '../cli/test-command.ts';
+import type { Pairs, TestOptions } from './test-options.ts';
 
 /** The choices for the size of a test. Rates are operations per second. */
 interface Shape {
@@ -40,26 +42,25 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
   const target = swarmTarget(system, runtime);
   const hasScenario = wantsScenario(seed, target);
   const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : SIMULATED_MIX;
-  const option = drawSystemOptions(system, given, random.fork('options'));
-  const options = systemOptions(system, parsePairs('--option', option));
+  const drawnOptions = drawSystemOptions(system, given, random.fork('options'));
+  const options = systemOptions(system, drawnOptions);
   const workload =
     given.workload ?? drawWorkload(system, options, target === 'real', random.fork('workload'));
   // The size of a real product may be part of its design, and over ssh the machines determine it.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
   const nodes =
-    given.nodes ??
-    (hasFixedSize ? undefined : String(Math.max(minNodes, random.fork('nodes').pick(shape.nodes))));
+    given.nodes ?? (hasFixedSize ? undefined : Math.max(minNodes, random.fork('nodes').pick(shape.nodes)));
   const rate = system.rate ?? (shape.rates && random.fork('rate').pick(shape.rates));
   return {
     ...given,
     workload,
-    option,
-    with: await drawWorkloadOptions(system, workload, options, given.with ?? [], random.fork('with')),
+    options: drawnOptions,
+    with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with')),
     nodes,
     clients:
-      given.clients ?? String(random.fork('clients').pick(shape.clients(Number(nodes ?? system.size)))),
-    rate: given.rate ?? rate?.toString(),
+      given.clients ?? random.fork('clients').pick(shape.clients(nodes ?? system.size ?? defaultNodes)),
+    rate: given.rate ?? rate,
     // Most steps of scenarios take a majority down.
     quorum: given.quorum ?? (hasScenario ? 'always' : undefined),
     outages: given.outages ?? true,
@@ -67,16 +68,14 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
 }
 
 /** The given options, and a variation of each other one that suits those before it. */
-function drawSystemOptions(system: System, given: TestOptions, random: Random): readonly string[] {
-  const pairs = [...(given.option ?? [])];
+function drawSystemOptions(system: System, given: TestOptions, random: Random): Pairs {
+  const pairs = { ...given.options };
   for (const [name, { variations = [] }] of Object.entries(system.options ?? {})) {
-    const soFar = parsePairs('--option', pairs);
     const choices =
       typeof variations === 'function'
-        ? variations(systemOptions(system, soFar), given.workload)
+        ? variations(systemOptions(system, pairs), given.workload)
         : variations;
-    if (!Object.hasOwn(soFar, name) && choices.length > 0)
-      pairs.push(`${name}=${random.fork(name).pick(choices)}`);
+    if (!Object.hasOwn(pairs, name) && choices.length > 0) pairs[name] = random.fork(name).pick(choices);
   }
   return pairs;
 }
@@ -101,21 +100,21 @@ async function drawWorkloadOptions(
   system: System,
   requested: string | undefined,
   options: Readonly<Record<string, string>>,
-  given: readonly string[],
+  given: Pairs,
   random: Random,
-): Promise<readonly string[]> {
+): Promise<Pairs> {
   if (requested === undefined) return given;
   const { workload, with: preset } = system.workloads?.[requested] ?? { workload: requested };
   const { variations = {} } =
     (workloadIn(system, workload) as AnyWorkload | undefined) ?? (await loadWorkload(workload));
   const set = {
     ...(typeof preset === 'function' ? preset(options) : preset),
-    ...parsePairs('--with', given),
+    ...given,
   };
   const drawn = Object.entries(variations).flatMap(([name, choices = []]) =>
     Object.hasOwn(set, name) || choices.length === 0
       ? []
-      : `${name}=${String(random.fork(name).pick(choices))}`,
+      : [[name, random.fork(name).pick(choices) as Pairs[string]] as const],
   );
-  return [...given, ...drawn];
+  return { ...given, ...Object.fromEntries(drawn) };
 }

@@ -1,26 +1,14 @@
 import { UsageError } from '../errors.ts';
 import type { System } from '../system.ts';
+import type { Pairs } from './test-options.ts';
 import { validateOptions, type OptionsOfWorkload } from './validate-options.ts';
-
-/** Parse repeated `name=value` arguments of a flag. */
-export function parsePairs(flag: string, given: readonly string[]): Record<string, string> {
-  return Object.fromEntries(
-    given.map((pair) => {
-      const at = pair.indexOf('=');
-      if (at < 1) throw new UsageError(`${flag} ${JSON.stringify(pair)}: should be name=value`);
-      return [pair.slice(0, at), pair.slice(at + 1)];
-    }),
-  );
-}
 
 /**
  * The system's options: the defaults with the given values. Throws a {@link UsageError} for unknown options
  * and values.
  */
-export function systemOptions(
-  { name, options = {} }: System,
-  given: Readonly<Record<string, string>>,
-): Record<string, string> {
+export function systemOptions({ name, options = {} }: System, pairs: Pairs = {}): Record<string, string> {
+  const given = Object.fromEntries(Object.entries(pairs).map(([option, value]) => [option, String(value)]));
   for (const [option, value] of Object.entries(given)) {
     // Supported by every system, see {@link System.files}.
     if (option === 'files') continue;
@@ -41,17 +29,16 @@ export function systemOptions(
 }
 
 /** The workload's options: the defaults with the given values, converted to the type of the default. */
-export function workloadOptions(
-  workload: OptionsOfWorkload,
-  given: Readonly<Record<string, string>>,
-): Record<string, unknown> {
+export function workloadOptions(workload: OptionsOfWorkload, given: Pairs): Record<string, unknown> {
   const options: Record<string, unknown> = { ...workload.defaults };
-  for (const [option, text] of Object.entries(given)) {
+  for (const [option, value] of Object.entries(given)) {
     if (!Object.hasOwn(workload.defaults, option))
       throw new UsageError(`the workload ${workload.name} has no option ${JSON.stringify(option)}`, {
         hint: availableNames(Object.keys(options)),
       });
-    options[option] = parseLike(options[option], text, `--with ${option}=${text}`);
+    const usual = options[option];
+    options[option] =
+      typeof value === typeof usual ? value : parseLike(usual, String(value), `--with ${option}=${value}`);
   }
   validateOptions(workload, options);
   return options;

@@ -49,17 +49,6 @@ export function parseNemesis(text: string): readonly NamedFault[] {
   });
 }
 
-/** Parse the value of `--rate`: operations per second, or `max`. */
-export function parseRate(text: string): number | 'max' {
-  if (text === 'max') return 'max';
-  const rate = Number(text);
-  if (!/^\d+(\.\d+)?$/.test(text) || rate <= 0 || rate > 1_000_000)
-    throw new UsageError(`--rate ${text}: should be a number of operations per second, or max`, {
-      hint: 'Example: --rate 200.',
-    });
-  return rate;
-}
-
 const maxNumbers = 1_000_000;
 
 /** Parse a set of whole numbers: `3,7-9`, or `none`. Returns them in ascending order. */

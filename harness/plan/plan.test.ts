@@ -10,14 +10,7 @@ import { createPlan } from './create-plan.ts';
 import { readPlan, writePlan } from './files.ts';
 import { parsePlan } from './plan.ts';
 import { minOneByOneMs } from './schedule-one-by-one.ts';
-import {
-  parseDuration,
-  parseNemesis,
-  parseNumbers,
-  parseRate,
-  printDuration,
-  printNumbers,
-} from './parse.ts';
+import { parseDuration, parseNemesis, parseNumbers, printDuration, printNumbers } from './parse.ts';
 import { argumentsOf, quoted } from '../support/shell-words.ts';
 import type { PlanRequest } from './request.ts';
 import { runId } from './run-id.ts';
@@ -333,8 +326,6 @@ test('durations, rates and faults are parsed', () => {
   expect([60_000, 500, 90_000, 7_200_000].map(printDuration)).toEqual(['60s', '500ms', '90s', '7200s']);
   for (const wrong of ['60', '', '0s', '-1s', '1 day', '1e9h'])
     expect(() => parseDuration(wrong)).toThrow(UsageError);
-  expect([parseRate('200'), parseRate('max')]).toEqual([200, 'max']);
-  for (const wrong of ['0', '-1', 'fast', '']) expect(() => parseRate(wrong)).toThrow(UsageError);
   expect(parseNemesis('partition:halves, kill, pause:@view-service')).toEqual([
     { name: 'partition', variant: 'halves' },
     { name: 'kill' },

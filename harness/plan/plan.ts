@@ -80,6 +80,8 @@ export const Requirements = record({
   faultsConfirmed: flag,
   /** Whether nodes may crash without a fault. */
   allowCrashes: v.optional(flag),
+  /** Whether a run passes if all its checks succeed, however little happened. Of a property test, all runs together are the evidence. */
+  allowLittleEvidence: v.optional(flag),
   /** Whether keys may be without an answer in the end, see {@link System.mayForget}. */
   mayForget: v.optional(flag),
   /** The limits that the system sets. */

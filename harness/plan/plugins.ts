@@ -1,13 +1,13 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Operations, Specification } from 'knossos-js';
+import type { Specification } from 'knossos-js';
 import { workloadIn } from './bound-workload.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { System } from '../system.ts';
-import type { Workload } from '../workload.ts';
+import type { AnyWorkload } from '../workload.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
 import { loadError } from './load-error.ts';
 import {
@@ -23,8 +23,6 @@ import { command, docs } from '../support/hints.ts';
  * is given by its path.
  */
 export const root = resolve(import.meta.dirname, '../..');
-
-export type AnyWorkload = Workload<Operations, Record<string, unknown>>;
 
 /** `*` is the name of a plug-in. */
 const kinds = {

@@ -1,47 +1,39 @@
 import { expect, test } from 'vitest';
 import { UsageError } from '../errors.ts';
+import { argumentsOf } from '../support/shell-words.ts';
+import { parseTest } from './command-line.ts';
 import { prepare } from './prepare.ts';
-import type { TestOptions } from '../cli/test-command.ts';
 
 test.each([
   ['raft', 'register'],
   ['swim', 'membership'],
   ['two-phase-commit', 'atomic-commit'],
 ])('the default workload of %s is %s', async (system, workload) => {
-  const { plan } = await prepare(system, { runtime: 'sim', time: '5s' });
+  const { plan } = await prepare(system, { runtime: 'sim', time: 5000 });
   expect(plan.workload.name).toBe(workload);
 });
 
 test.each([
-  ['primary-backup', '1', '2'],
-  ['nwr', '1', '2'],
-  ['hashing', '2', '3'],
+  ['primary-backup', 1, 2],
+  ['nwr', 1, 2],
+  ['hashing', 2, 3],
 ])('%s with %s nodes is refused, and the hint suggests %s', async (system, nodes, least) => {
-  const prepared = prepare(system, { runtime: 'sim', time: '5s', nodes });
+  const prepared = prepare(system, { runtime: 'sim', time: 5000, nodes });
   await expect(prepared).rejects.toMatchObject({
     message: expect.stringContaining(`${system} does not work with`),
     hint: `Use --nodes ${least}, or more.`,
   });
-  await expect(prepare(system, { runtime: 'sim', time: '5s', nodes: least })).resolves.toBeDefined();
+  await expect(prepare(system, { runtime: 'sim', time: 5000, nodes: least })).resolves.toBeDefined();
 });
-
-/** The options in a command such as `npx labrys test raft -w set --nodes 5`. */
-function optionsIn(command: string): TestOptions {
-  const options: Record<string, unknown> = {};
-  for (const [, flag = '', value = ''] of command.matchAll(/ --?([a-z]+)(?: ([^-]\S*))?/g)) {
-    const name = flag === 'w' ? 'workload' : flag;
-    if (name === 'with' || name === 'option') options[name] = [...((options[name] as string[]) ?? []), value];
-    else options[name] = value === '' ? true : value;
-  }
-  return options;
-}
 
 test('the seed of a swarm draws the whole test, and the command that repeats it contains all of it', async () => {
   const seen = new Map<string, Set<unknown>>();
   for (let seed = 5; seed <= 17; seed++) {
-    const options = { runtime: 'sim', time: '5s', nemesis: 'swarm', seed: String(seed) } as const;
+    const options = { runtime: 'sim', time: 5000, nemesis: 'swarm', seed } as const;
     const { plan } = await prepare('raft', options);
-    const { run: _, ...again } = (await prepare('raft', optionsIn(plan.reproduce))).plan;
+    const { run: _, ...again } = (
+      await prepare('raft', parseTest(argumentsOf(plan.reproduce).slice(3)).options)
+    ).plan;
     expect(plan).toMatchObject(again);
     const { workload, nodes, clients } = plan;
     for (const [what, value] of Object.entries({ workload: workload.name, nodes: nodes.length, clients }))
@@ -54,14 +46,14 @@ test('the seed of a swarm draws the whole test, and the command that repeats it 
 });
 
 test('a swarm leaves alone what the command line says, and what a system does not support', async () => {
-  const common = { runtime: 'sim', time: '5s', nemesis: 'swarm', seed: '1' } as const;
+  const common = { runtime: 'sim', time: 5000, nemesis: 'swarm', seed: 1 } as const;
   const { plan } = await prepare('raft', {
     ...common,
     workload: 'set',
-    nodes: '4',
-    clients: '9',
-    with: ['sets=2'],
-    option: ['pipeline=3'],
+    nodes: 4,
+    clients: 9,
+    with: { sets: '2' },
+    options: { pipeline: '3' },
   });
   expect(plan).toMatchObject({
     workload: { name: 'set', options: { sets: 2 } },
@@ -69,7 +61,7 @@ test('a swarm leaves alone what the command line says, and what a system does no
     clients: 9,
   });
   expect(plan.nodes).toHaveLength(4);
-  const orders = await prepare('order-services', { ...common, seed: '2' });
+  const orders = await prepare('order-services', { ...common, seed: 2 });
   expect(orders.plan.nodes.length).toBeGreaterThanOrEqual(4);
   const commit = await prepare('three-phase-commit', common);
   expect([...commit.faults.values()].flatMap(({ needs }) => needs)).not.toContain('cut');
@@ -77,5 +69,5 @@ test('a swarm leaves alone what the command line says, and what a system does no
 
 test('an invalid option of a protocol on the kit is refused before the test starts', async () => {
   for (const runtime of ['sim', 'local'] as const)
-    await expect(prepare('nwr', { runtime, option: ['w=4'] })).rejects.toThrow(UsageError);
+    await expect(prepare('nwr', { runtime, options: { w: '4' } })).rejects.toThrow(UsageError);
 });

@@ -5,23 +5,23 @@ import type { Config } from '../config.ts';
 import { needFailingDisks, type Fault } from '../fault.ts';
 import { createPlan, defaultNodes } from './create-plan.ts';
 import { minOneByOneMs } from './schedule-one-by-one.ts';
-import { parseDuration, parseNumbers, parseRate, printDuration } from './parse.ts';
+import { printDuration } from './parse.ts';
 import type { Plan, Requirements } from './plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
 import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
+import type { AnyWorkload } from '../workload.ts';
 import { selectFaults } from './select-faults.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { readConfig } from './load-config.ts';
-import { seedOf } from './divide-swarm.ts';
 import { drawTest } from './draw-test.ts';
-import { availableNames, parsePairs, systemOptions, parseInteger, workloadOptions } from './options.ts';
+import { availableNames, systemOptions, workloadOptions } from './options.ts';
 import { bringsWorkload, loadFault, loadSystem, loadWorkload, workloadFile } from './plugins.ts';
 import { requirePackages } from '../support/required-packages.ts';
 import { commitsOf } from './commit.ts';
-import { reproduceCommand } from './reproduce-command.ts';
+import { reproduceCommand } from './command-line.ts';
 import { versionOf } from '../support/version.ts';
-import type { TestOptions } from '../cli/test-command.ts';
+import { seedOf, TIME_MS, type TestOptions } from './test-options.ts';
 import { selectRuntime, type SelectedRuntime } from './select-runtime.ts';
 import { command, docs } from '../support/hints.ts';
 
@@ -32,8 +32,10 @@ const SIMULATED_PROGRAM_RATE = 100;
 /** A test that is ready to start: plug-ins are loaded, options validated, and the plan is created. */
 export interface PreparedTest {
   readonly plan: Plan;
+  /** With what a swarm has drawn. They repeat the test. */
+  readonly options: TestOptions;
   readonly system: System;
-  readonly workload: Awaited<ReturnType<typeof loadWorkload>>;
+  readonly workload: AnyWorkload;
   readonly workloadFile: string;
   readonly faults: ReadonlyMap<string, Fault>;
   /** With `--nemesis all`: the faults that are unavailable here, with the reason. */
@@ -73,8 +75,7 @@ export async function prepare(
     throw new UsageError(`${system.name} has no bug called ${JSON.stringify(options.bug)}`, {
       hint: availableNames(Object.keys(system.bugs ?? {})),
     });
-  const explicitOptions = parsePairs('--option', options.option ?? []);
-  const settings: Settings = { options: systemOptions(system, explicitOptions), bug: options.bug, runtime };
+  const settings: Settings = { options: systemOptions(system, options.options), bug: options.bug, runtime };
   requirePackages(system.packages?.(settings) ?? [], system.name);
   if (runtime === 'kubernetes') requirePackages(['@kubernetes/client-node@2'], '--runtime kubernetes');
   const machines = await selectMachines(runtime, options);
@@ -85,8 +86,7 @@ export async function prepare(
       hint: 'Others may use these machines. If faults are allowed on them, add --yes.',
     });
   const environment = await selectRuntime(system, specifier, seed, settings, machines?.config);
-  const nodes =
-    options.nodes === undefined ? machines?.nodes : parseInteger('--nodes', options.nodes, 1, 200);
+  const { nodes = machines?.nodes, time: ms = TIME_MS.test, checkBudget } = options;
   const { faults, possible, everyFault, unavailable } = await loadFaults(
     nemesis,
     checkMachine
@@ -98,17 +98,18 @@ export async function prepare(
     workload.intolerantOf ?? [],
     settings.options,
   );
-  const ms = options.time === undefined ? undefined : parseDuration(options.time, '--time');
   if (everyFault !== undefined) checkTime(possible, ms);
   const preset = typeof alias.with === 'function' ? alias.with(settings.options) : alias.with;
-  const explicitWith = { ...preset, ...parsePairs('--with', options.with ?? []) };
-  const chosenOptions = workloadOptions(workload, explicitWith);
-  const duration = (flag: string, text: string | undefined) =>
-    text === undefined ? undefined : parseDuration(text, flag);
-  const numbers = (flag: string, text: string | undefined) =>
-    text === undefined ? undefined : parseNumbers(flag, text);
+  const chosenOptions = workloadOptions(workload, { ...preset, ...options.with });
   // Faults of files call it. The first call loads a module that uses `Math.random`, which a running simulation forbids.
   if (runtime === 'sim' && needFailingDisks(faults.values())) matchesGlob('', '');
+  const repeating = {
+    ...options,
+    seed,
+    workload: requested,
+    nemesis: everyFault ?? (possible.map(nameOf).join(',') || undefined),
+    outages: options.outages && possible.length > 0,
+  };
   const plan = createPlan({
     now: new Date(),
     seed,
@@ -134,28 +135,18 @@ export async function prepare(
     oneByOne: everyFault !== undefined,
     hasLeader: system.leaders !== undefined,
     nodes,
-    clients:
-      options.clients === undefined ? undefined : parseInteger('--clients', options.clients, 1, 10_000),
-    rate: options.rate === undefined ? undefined : parseRate(options.rate),
+    clients: options.clients,
+    rate: options.rate,
     ms,
-    deadlineMs: duration('--deadline', options.deadline),
+    deadlineMs: options.deadline,
     quorum: options.quorum,
     outages: options.outages,
-    onlyFaults: numbers('--only-faults', options.onlyFaults),
-    onlyOperations: numbers('--only-operations', options.onlyOperations),
+    onlyFaults: options.onlyFaults,
+    onlyOperations: options.onlyOperations,
     stopOnViolation: options.stopOnViolation,
     requires: { allowCrashes: options.allowCrashes, mayForget: system.mayForget, ...limitsOf(system) },
-    check:
-      options.checkBudget === undefined
-        ? {}
-        : { seconds: parseDuration(options.checkBudget, '--check-budget') / 1000 },
-    reproduce: reproduceCommand(specifier, {
-      ...options,
-      seed: String(seed),
-      workload: requested,
-      nemesis: everyFault ?? (possible.map(nameOf).join(',') || undefined),
-      outages: options.outages && possible.length > 0,
-    }),
+    check: checkBudget === undefined ? {} : { seconds: checkBudget / 1000 },
+    reproduce: reproduceCommand({ system: specifier, options: repeating }),
     versions: versions(specifier),
   });
   checkSize(plan.nodes.length, system, settings);
@@ -170,6 +161,7 @@ export async function prepare(
   const file = workloadFile(source);
   return {
     plan,
+    options: repeating,
     system,
     workload,
     workloadFile: file,
@@ -211,7 +203,7 @@ function checkSize(nodes: number, { name, minNodes }: System, settings: Settings
 }
 
 /** With `--nemesis all`, refuse a test that is too short for each fault. */
-function checkTime(faults: readonly PossibleFault[], ms = 0): void {
+function checkTime(faults: readonly PossibleFault[], ms: number): void {
   const requiredMs = Math.ceil(minOneByOneMs(faults) / 30_000) * 30_000;
   if (ms < requiredMs)
     throw new UsageError(
@@ -257,7 +249,7 @@ async function selectMachines(runtime: RuntimeName, options: TestOptions) {
     return runtime === 'kubernetes' ? await selectPods(await readConfig(options.config)) : undefined;
   }
   const { selectHosts, hostsOf } = await import('../provision/ssh/host/host.ts');
-  const requested = options.hosts?.split(',').map((name) => name.trim());
+  const requested = options.hosts;
   const ssh = selectHosts((await readConfig(options.config)).ssh, requested);
   const names = hostsOf(ssh).map(({ name }) => name);
   return { config: { ssh }, names, nodes: requested === undefined ? undefined : names.length };

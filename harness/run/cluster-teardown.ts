@@ -3,8 +3,8 @@ import { LabrysError } from '../errors.ts';
 import { firstError } from '../support/inspect-error.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Cluster } from '../runtime.ts';
-import type { ProgressView } from '../cli/progress-view.ts';
 import { command } from '../support/hints.ts';
+import type { Print } from './store.ts';
 
 /**
  * Removes the cluster after a run. It stays up until the history has been checked, because the nodes' data
@@ -14,11 +14,11 @@ export class ClusterTeardown implements AsyncDisposable {
   /** Absent if the run ended before the cluster was up. */
   cluster: Cluster | undefined;
   readonly #log: Log;
-  readonly #view: Pick<ProgressView, 'print'>;
+  readonly #print: Print;
 
-  constructor(log: Log, view: Pick<ProgressView, 'print'>) {
+  constructor(log: Log, print: Print) {
     this.#log = log;
-    this.#view = view;
+    this.#print = print;
   }
 
   /** Kill all nodes, so that their data stays as it was when the last operation ended. */
@@ -63,7 +63,7 @@ export class ClusterTeardown implements AsyncDisposable {
 
   #report(line: string): void {
     this.#log({ message: line });
-    this.#view.print(escapeControls(line));
+    this.#print(escapeControls(line));
   }
 }
 

@@ -1,29 +1,27 @@
 import { expect, test } from 'vitest';
 import { prepare } from '../plan/prepare.ts';
-import { simulateTest } from './simulate.ts';
+import { runTest } from './run-test.ts';
 
 const keysOfSteps = (input: unknown): unknown[] => (input as [string, string][]).map(([, key]) => key);
 
 test.each([
-  ['raft', 'register', ['perKey=10']],
-  ['raft', 'list-append', ['perKey=10']],
-  ['two-phase-commit', 'atomic-commit', []],
-  ['order-services', 'orders', []],
-  ['basic-paxos', 'consensus', []],
+  ['raft', 'register', { perKey: 10 }],
+  ['raft', 'list-append', { perKey: 10 }],
+  ['two-phase-commit', 'atomic-commit', {}],
+  ['order-services', 'orders', {}],
+  ['basic-paxos', 'consensus', {}],
 ])(
   'the final phase of %s with %s asks for every key, also for those of the recovery, and for few others',
   async (system, workload, given) => {
     const options = {
       runtime: 'sim',
       nemesis: 'kill',
-      time: '5s',
-      rate: '100',
+      time: 5000,
+      rate: 100,
       outages: true,
-      seed: '1',
+      seed: 1,
     } as const;
-    const { history, marks } = await simulateTest(
-      await prepare(system, { ...options, workload, with: given }),
-    );
+    const { history, marks } = await runTest(await prepare(system, { ...options, workload, with: given }));
     const timeOf = (phase: string): number => marks.find(({ what }) => what === phase)?.time as number;
     const keysBetween = (from: number, until: number): Set<unknown> =>
       new Set(

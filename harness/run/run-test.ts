@@ -1,272 +1,347 @@
-import { basename, dirname, join } from 'node:path';
-import type { ReadHistory } from 'knossos-js';
+/** The engine: the one way from a plan to a verdict. */
+import { resolve } from 'node:path';
+import type { History, Mark } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
-import { needFailingDisks } from '../fault.ts';
 import { drive } from '../drive/drive.ts';
+import type { DriveRequest, DriveSummary, Progress } from '../drive/request.ts';
 import { ClientError, LabrysError } from '../errors.ts';
-import { firstError, writeFailure } from '../support/inspect-error.ts';
-import { judge } from '../judge/judge.ts';
-import { watchRun } from '../judge/watch-run.ts';
+import { needFailingDisks } from '../fault.ts';
+import { judge, violationSoFar } from '../judge/judge.ts';
+import { readHistory, type HistorySource } from '../judge/read-history.ts';
 import type { CutShort } from '../judge/survey.ts';
-import { recordVersion } from '../plan/files.ts';
-import { SOCKETS } from '../in-tests/protocol.ts';
 import type { Plan } from '../plan/plan.ts';
-import { shortenLogs } from '../provision/log-limit.ts';
-import { noJournal, openHealJournal } from '../record/heal-journal.ts';
-import { followLogs } from '../record/log-times.ts';
-import { openMessageLog } from '../record/message-log.ts';
-import { memoryRecorder, openRecorder } from '../record/recorder.ts';
-import type { Result } from '../record/result.ts';
-import { shiftTimes } from '../record/shift-times.ts';
-import { openRunLog, type Log } from '../record/run-log.ts';
-import { caseOfRun, junitXml } from '../report/junit.ts';
-import { recordVerdict, TREND, trendLine, type TrendLine } from '../report/trend/trend.ts';
-import { replaceFile } from '../report/replace-file.ts';
-import { renderRun } from '../report/report.ts';
-import { updateOverview } from '../nightly/overview/overview.ts';
-import type { Interrupts } from '../support/interrupt.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
-import type { KeepData } from '../cli/test-command.ts';
-import type { ProgressView } from '../cli/progress-view.ts';
-import { checkProgress } from './check-progress.ts';
+import { selectRuntime } from '../plan/select-runtime.ts';
+import type { TestOptions } from '../plan/test-options.ts';
+import type { Log } from '../record/run-log.ts';
+import type { Recorder } from '../record/recorder.ts';
+import type { Result } from '../record/result.ts';
+import type { Cluster } from '../runtime.ts';
+import { firstError } from '../support/inspect-error.ts';
+import type { Interrupts } from '../support/interrupt.ts';
 import { checkLogs, needsLogs } from './check-logs.ts';
-import { errorMessage } from './error-message.ts';
-import { differenceOnRepeating } from './simulate.ts';
+import { checkProgress } from './check-progress.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
+import { errorMessage } from './error-message.ts';
+import { folderStore, memoryStore, type Print, type Recording, type Store } from './store.ts';
 import { UnawaitedErrors } from './unawaited-errors.ts';
-import { command } from '../support/hints.ts';
 
-/** The time that the last output of killed nodes gets to arrive from other machines. */
-const LAST_OUTPUT_MS = 1000;
+export type { Progress };
 
-export interface TestRun {
+/** What the caller of a run is told while it goes on. */
+export interface Observer {
+  readonly print: Print;
+  /** The run has its plan and its folder. Nothing has been started yet. */
+  readonly onStart?: (plan: Plan) => void;
+  /** Called about four times per second of the load. */
+  readonly update?: (now: Progress) => void;
+  /** All nodes are ready. The load begins when this has resolved. The signal is aborted if the run must end. */
+  readonly beforeLoad?: (cluster: Cluster, prepared: PreparedTest, signal: AbortSignal) => Promise<void>;
+}
+
+export interface RunOptions extends Pick<TestOptions, 'keepData'> {
+  /** The folder in which the run gets a folder of its own. Without it, the run is recorded in memory, and must be simulated. */
+  readonly results?: string;
+  /** For a run in memory: see {@link memoryStore}. */
+  readonly logFolder?: string;
+  readonly observer?: Observer;
+  readonly interrupts?: Pick<Interrupts, 'stop' | 'abandon'>;
+  /** See {@link JudgeOptions.needsMap}. */
+  readonly needsMap?: boolean;
+  /** When the test began, by `performance.now()`, if a search came first. */
+  readonly began?: number;
+}
+
+/** A run that has its verdict. */
+export interface Run {
   readonly plan: Plan;
-  readonly folder: string;
+  /** Undefined for a run in memory. */
+  readonly folder: string | undefined;
   readonly result: Result;
+  readonly history: History;
+  readonly marks: readonly Mark[];
+  /** Where the history was read from. */
+  readonly source: HistorySource;
+  /** See {@link DriveSummary.events}. */
+  readonly events: number;
+  /** The error that kept the cluster from starting, or that shows its client to be wrong. */
+  readonly failure: LabrysError | undefined;
   readonly interrupted: boolean;
 }
 
+/** The time that the last output of killed nodes gets to arrive from other machines. */
+const LAST_OUTPUT_MS = 1000;
+/** The interval of the checks of `--stop-on-violation`. */
+const WATCH_MS = 2000;
+
 /**
- * Run a test and check it: provision, generate load with faults, check, report. Each step reads only the
- * files of earlier ones, so that after any failure the history can still be checked and reported:
- * `labrys check`, `labrys report`. The run's folder and plan must exist.
+ * Take a prepared test to its verdict: provision the cluster, generate load under faults, judge the history, remove the cluster,
+ * and write the report. A single test, a swarm, a night, `shrink` and the tests of a test file all do this.
+ *
+ * A cluster that does not start gives the verdict `could-not-run`. Rejects with an {@link EnvironmentError} only if the plan or
+ * the result cannot be written.
  */
-export async function runTest(
-  prepared: PreparedTest,
-  folder: string,
-  view: ProgressView,
-  interrupts: Interrupts,
-  keepData: KeepData = 'violation',
-): Promise<TestRun> {
-  const { workload, workloadFile: file, environment } = prepared;
-  let { plan } = prepared;
-  using runLog = openRunLog(folder, environment.time);
-  const { log } = runLog;
+export async function runTest(prepared: PreparedTest, options: RunOptions = {}): Promise<Run> {
+  const {
+    results,
+    observer = { print: () => {} },
+    keepData = 'violation',
+    began = performance.now(),
+  } = options;
+  const { interrupts = { stop: new AbortController().signal, abandon: new AbortController().signal } } =
+    options;
+  const { print } = observer;
+  await using store =
+    results === undefined
+      ? await memoryStore(prepared, options.logFolder)
+      : folderStore(prepared, resolve(results), print, began);
+  const { folder } = store;
+  observer.onStart?.(store.plan);
   // The cluster remains until the verdict tells whether to keep the nodes' data.
-  await using teardown = new ClusterTeardown(log, view);
-  let cutShort: CutShort | undefined;
-  try {
-    await runCluster(prepared, folder, log, view, interrupts, teardown, (version) => {
-      shiftTimes(folder, plan.nodes, environment.time.restart?.() ?? 0);
-      if (version !== undefined) plan = recordVersion(folder, plan, version);
-    });
-  } catch (thrown) {
-    const error = firstError(thrown);
-    if (!(error instanceof LabrysError) && !interrupts.abandon.aborted) throw error;
-    cutShort = interrupts.stop.aborted
-      ? { why: 'interrupted', message: 'it was interrupted' }
-      : { why: 'failed', message: errorMessage(error as LabrysError) };
-    log({ message: 'could not run', error: cutShort.message });
-    if (thrown instanceof SuppressedError)
-      log({ message: 'clean-up failed', reason: (thrown.error as Error).message });
-  }
+  await using teardown = new ClusterTeardown(store.log, print);
+  const run = { prepared: { ...prepared, plan: store.plan }, store, teardown, observer, interrupts };
+  const { events = 0, failure, cutShort } = await recordHistory(run);
+
   const stopped = teardown.killNodes();
+  const { plan } = store;
+  const source = store.history();
+  const read = readHistory(source);
   let result;
-  let read: ReadHistory | undefined;
   {
-    using _ = checkProgress((line) => view.print(line), plan.check.seconds);
-    result = await judge(folder, {
-      workload,
-      file,
-      plan,
+    using _ = checkProgress(print, plan.check.seconds);
+    result = await judge({ ...prepared, plan }, read, {
+      folder,
+      cutShort,
       signal: interrupts.abandon,
-      onHistory: (history) => (read = history),
-      ...(cutShort && { cutShort }),
+      needsMap: options.needsMap,
+      onResult: (known) => store.keepResult(known),
     });
   }
-  // At once, so that nothing that happens now can lose it.
-  record(folder, { plan, result, tookSeconds: performance.now() / 1000 }, view);
   await stopped;
   const isDataWanted = keepData === 'always' || (keepData === 'violation' && result.verdict === 'violation');
-  if (isDataWanted && !interrupts.abandon.aborted)
-    await teardown.keepData(() => environment.saveData?.(folder));
+  if (folder !== undefined && isDataWanted && !interrupts.abandon.aborted)
+    await teardown.keepData(() => prepared.environment.saveData?.(folder));
   await teardown.takeDown();
-  try {
-    shortenLogs(folder);
-  } catch (error) {
-    view.print(`The nodes’ logs could not be shortened: ${(error as Error).message}`);
-  }
-  await writeReport(folder, { plan, result, read }, view);
-  view.clear();
-  return { plan, folder, result, interrupted: interrupts.stop.aborted };
+  await store.finish(result, read);
+  const { history, marks } = read;
+  return {
+    plan,
+    folder,
+    result,
+    history,
+    marks,
+    source,
+    events,
+    failure,
+    interrupted: interrupts.stop.aborted,
+  };
 }
 
-/**
- * Provision the cluster and run the plan. The history is on disk when this returns or throws, and the
- * cluster, if it started, is still up.
- */
-async function runCluster(
-  prepared: PreparedTest,
-  folder: string,
-  log: Log,
-  view: ProgressView,
-  interrupts: Interrupts,
-  teardown: ClusterTeardown,
-  onReady: (version: string | undefined) => void,
-): Promise<void> {
-  const { plan, system, workload, faults, settings, environment } = prepared;
-  const simulated = plan.runtime === 'sim';
-  const memory = simulated ? memoryRecorder(environment.time) : undefined;
-  const logAndPrint: Log = (line) => {
-    log(line);
-    if (typeof line['progress'] === 'string') view.print(line['progress']);
-  };
-  const recorder = memory ?? openRecorder(folder, environment.time);
-  const violation = new AbortController();
-  // The simulation delivers such errors to its nodes.
-  const unawaited = simulated ? undefined : new UnawaitedErrors();
-  const ended = new AbortController();
-  const stopOnViolation = async (): Promise<void> => {
+/** A run whose history is being recorded. */
+interface Running {
+  readonly prepared: PreparedTest;
+  readonly store: Store;
+  readonly teardown: ClusterTeardown;
+  readonly observer: Observer;
+  readonly interrupts: Pick<Interrupts, 'stop' | 'abandon'>;
+}
+
+interface Recorded {
+  readonly events?: number;
+  readonly failure?: LabrysError;
+  readonly cutShort?: CutShort;
+}
+
+/** Record the history, and in it why the run ended early, if it did. Real nodes are still up afterwards. */
+async function recordHistory(run: Running): Promise<Recorded> {
+  try {
+    using recording = run.store.record();
     try {
-      const explanation = await watchRun({ ...prepared, folder, text: memory?.text }, ended.signal);
-      log({ message: 'violation', explanation });
-      view.print(`Violation: ${escapeControls(explanation)} Healing faults and checking the history.`);
-      violation.abort(new Error('a violation was found'));
-    } catch (error) {
-      if (!ended.signal.aborted)
-        log({ message: 'the checks during the run failed', reason: (error as Error).message });
+      return await recordEvents(run, recording);
+    } catch (thrown) {
+      const failed = failureOf(thrown, run);
+      markEnd(recording.recorder, failed.cutShort);
+      return failed;
     }
+  } catch (thrown) {
+    // The history itself cannot be written.
+    return failureOf(thrown, run);
+  }
+}
+
+/** Why a run has ended. Other errors are bugs of Labrys, and are thrown again. */
+function failureOf(
+  thrown: unknown,
+  { store, interrupts }: Running,
+): Recorded & { readonly cutShort: CutShort } {
+  const error = firstError(thrown);
+  if (!(error instanceof LabrysError) && !interrupts.abandon.aborted) throw error;
+  const failure = error instanceof LabrysError ? error : undefined;
+  const isInterrupted = interrupts.stop.aborted && !(error instanceof ClientError);
+  const cutShort = isInterrupted ? INTERRUPTED : failedWith(error as Error);
+  store.log({ message: 'could not run', error: cutShort.message });
+  if (thrown instanceof SuppressedError)
+    store.log({ message: 'clean-up failed', reason: (thrown.error as Error).message });
+  return { failure, cutShort };
+}
+
+const INTERRUPTED: CutShort = { why: 'interrupted', message: 'it was interrupted' };
+const STOPPED_AT_VIOLATION: CutShort = { why: 'interrupted', message: 'it was stopped at a violation' };
+
+const failedWith = (error: Error): CutShort => ({
+  why: 'failed',
+  message: errorMessage(error),
+  faultyClient: error instanceof ClientError,
+});
+
+/** So `labrys check` gives the same verdict later. */
+function markEnd(recorder: Recorder, { why, message, faultyClient }: CutShort): void {
+  recorder.mark(why, message, faultyClient ? { details: { faultyClient } } : undefined);
+}
+
+async function recordEvents(run: Running, recording: Recording): Promise<Recorded> {
+  const { prepared, store, teardown, observer, interrupts } = run;
+  const { plan, environment } = prepared;
+  const { recorder } = recording;
+  const isSimulated = plan.runtime === 'sim';
+  const violation = new AbortController();
+  const ended = new AbortController();
+  // The simulation delivers such errors to its nodes.
+  const unawaited = isSimulated ? undefined : new UnawaitedErrors();
+  const signal = AbortSignal.any([
+    interrupts.stop,
+    violation.signal,
+    ...(unawaited ? [unawaited.signal] : []),
+  ]);
+  signal.addEventListener('abort', () => environment.trace?.end());
+  const log: Log = (line) => {
+    store.log(line);
+    if (typeof line['progress'] === 'string') observer.print(line['progress']);
   };
-  // The simulation records messages and output itself.
-  using messageLog = simulated ? undefined : openMessageLog(folder);
-  using _logs = simulated ? undefined : followLogs(folder, plan.nodes, environment.time);
-  using journal = simulated ? { ...noJournal, [Symbol.dispose]: () => {} } : openHealJournal(folder);
-  try {
-    await environment.run(async () => {
-      const cluster = await environment.runtime.provision(
-        {
-          run: plan.run,
-          folder,
-          nodes: plan.nodes,
-          ports: system.ports,
-          failingDisks: needFailingDisks(faults.values()),
-          recipe: (self, members) => system.recipe(self, members, settings),
-          log: logAndPrint,
-        },
-        interrupts.abandon,
-      );
-      teardown.cluster = cluster;
-      const signal = AbortSignal.any([
-        interrupts.stop,
-        violation.signal,
-        ...(unawaited ? [unawaited.signal] : []),
-      ]);
-      signal.addEventListener('abort', () => environment.trace?.end());
-      const sockets = process.env[SOCKETS];
-      if (plan.stopOnViolation) void stopOnViolation();
-      try {
-        const { failure } = await drive({
-          plan,
-          system: environment.system ?? system,
-          settings,
-          workload,
-          faults: [...faults.values()],
-          cluster,
-          time: environment.time,
-          recorder,
-          ...(messageLog && { messageLog }),
-          journal,
-          log: logAndPrint,
-          signal,
-          ...(sockets !== undefined && {
-            beforeLoad: () =>
-              environment.outside(async () => {
-                environment.trace?.end();
-                const { serveCluster } = await import('../in-tests/serve-cluster.ts');
-                return serveCluster(sockets, cluster, simulated ? [] : Object.keys(system.ports), signal);
-              }),
-          }),
-          onReady,
-          onProgress: (now) => view.update(now),
-        });
-        const mistake = failure instanceof ClientError ? failure : unawaited?.mistake;
-        if (mistake !== undefined)
-          recorder.mark('failed', errorMessage(mistake), { details: { faultyClient: true } });
-        else if (failure !== undefined) recorder.mark('failed', errorMessage(failure));
-        else if (interrupts.stop.aborted) recorder.mark('interrupted', 'it was interrupted');
-        else if (violation.signal.aborted) recorder.mark('interrupted', 'it was stopped at a violation');
-      } finally {
-        ended.abort();
-        // In the simulation, the nodes' logs are written when they end.
-        if (simulated) await teardown.takeDown();
-      }
-    });
-    if (!simulated && needsLogs(prepared)) {
-      await teardown.killNodes();
-      await environment.time.sleep(LAST_OUTPUT_MS);
+  const { beforeLoad } = observer;
+
+  const recorded = await environment.run(async (): Promise<Recorded> => {
+    const cluster = await provision(prepared, store.logFolder, log, interrupts.abandon);
+    teardown.cluster = cluster;
+    if (plan.stopOnViolation) void stopOnViolation(run, violation, ended.signal);
+    try {
+      const { failure, events } = await driveCluster(prepared, cluster, recording, {
+        log,
+        signal,
+        onReady: (version) => store.begin(version),
+        onProgress: observer.update,
+        beforeLoad:
+          beforeLoad &&
+          (() =>
+            environment.outside(() => {
+              environment.trace?.end();
+              return beforeLoad(cluster, prepared, signal);
+            })),
+      });
+      const mistake = failure instanceof ClientError ? failure : unawaited?.mistake;
+      const error = mistake ?? failure;
+      if (error !== undefined) markEnd(recorder, failedWith(error));
+      else if (interrupts.stop.aborted) markEnd(recorder, INTERRUPTED);
+      else if (violation.signal.aborted) markEnd(recorder, STOPPED_AT_VIOLATION);
+      return { events, failure: mistake };
+    } finally {
+      ended.abort();
+      // In the simulation, the nodes' logs are written when they end.
+      if (isSimulated) await teardown.takeDown();
     }
-    await checkLogs(prepared, folder, recorder);
-    const difference = interrupts.stop.aborted ? undefined : await differenceOnRepeating(prepared);
+  });
+  if (!isSimulated && needsLogs(prepared)) {
+    await teardown.killNodes();
+    await environment.time.sleep(LAST_OUTPUT_MS);
+  }
+  await checkLogs(prepared, store.logFolder, recorder);
+  // Only a run in a folder tells users that its seed repeats it.
+  if (store.folder !== undefined && !interrupts.stop.aborted) {
+    const difference = await differenceOnRepeating(prepared);
     if (difference !== undefined) recorder.mark('unrepeatable', difference);
+  }
+  return recorded;
+}
+
+function provision(prepared: PreparedTest, folder: string, log: Log, signal: AbortSignal): Promise<Cluster> {
+  const { plan, system, settings, faults, environment } = prepared;
+  return environment.runtime.provision(
+    {
+      run: plan.run,
+      folder,
+      nodes: plan.nodes,
+      ports: system.ports,
+      failingDisks: needFailingDisks(faults.values()),
+      recipe: (self, members) => system.recipe(self, members, settings),
+      log,
+    },
+    signal,
+  );
+}
+
+function driveCluster(
+  { plan, system, settings, workload, faults, environment }: PreparedTest,
+  cluster: Cluster,
+  { recorder, messageLog, journal }: Recording,
+  control: Pick<DriveRequest, 'log' | 'signal' | 'onReady' | 'onProgress' | 'beforeLoad'>,
+): Promise<DriveSummary> {
+  return drive({
+    plan,
+    system: environment.system ?? system,
+    settings,
+    workload,
+    faults: [...faults.values()],
+    cluster,
+    time: environment.time,
+    recorder,
+    messageLog,
+    journal,
+    ...control,
+  });
+}
+
+/** Check the history so far every two seconds, until it has a violation. In the simulation, time stands still during a check. */
+async function stopOnViolation(
+  { prepared, store, observer }: Running,
+  violation: AbortController,
+  ended: AbortSignal,
+): Promise<void> {
+  const { time, outside } = prepared.environment;
+  try {
+    let explanation: string | undefined;
+    while (explanation === undefined) {
+      await time.sleep(WATCH_MS, ended);
+      explanation = await outside(() => violationSoFar(prepared, store.history(), ended));
+    }
+    store.log({ message: 'violation', explanation });
+    observer.print(`Violation: ${escapeControls(explanation)} Healing faults and checking the history.`);
+    violation.abort(new Error('a violation was found'));
   } catch (error) {
-    // Simulated clients that crash end the simulation itself.
-    if (!(error instanceof ClientError)) throw error;
-    recorder.mark('failed', errorMessage(error), { details: { faultyClient: true } });
-  } finally {
-    recorder.close();
-    memory?.save(folder);
+    if (!ended.aborted)
+      store.log({ message: 'the checks during the run failed', reason: (error as Error).message });
   }
 }
 
 /**
- * Set by `labrys nightly`, which writes the overview itself: {@link Plan.night} as JSON, or empty if the run is only a
- * repetition.
+ * Run the beginning of a simulated test of Node programs again, after the test itself. Returns the first event that differs, or
+ * undefined if there is none.
  */
-export const NIGHT_VARIABLE = 'LABRYS_NIGHT';
-
-interface Judged {
-  readonly plan: Plan;
-  readonly result: Result;
-}
-
-/** Add the verdict to the trend. An error is reported and does not affect the verdict, which is on disk already. */
-export function record(
-  folder: string,
-  { plan, result, ...more }: Judged & Pick<TrendLine, 'tookSeconds'>,
-  view: Pick<ProgressView, 'print'>,
-): void {
-  const results = dirname(folder);
+async function differenceOnRepeating(prepared: PreparedTest): Promise<string | undefined> {
+  const { plan, system, settings, environment: first } = prepared;
+  if (first.trace === undefined) return undefined;
+  const environment = await selectRuntime(system, plan.system, plan.seed, settings);
+  const { trace = first.trace } = environment;
+  const again = { ...prepared, environment };
+  await using store = await memoryStore(again, '');
+  const [{ log, begin: onReady }, { signal }] = [store, new AbortController()];
+  // The cluster is not disposed. Its threads end with the simulation.
+  const repeat = async (): Promise<unknown> =>
+    driveCluster(again, await provision(again, '', log, signal), store.record(), { log, signal, onReady });
   try {
-    // `labrys merge` may have renamed the folder.
-    recordVerdict(results, { ...trendLine(plan, result), ...more, run: basename(folder) });
+    await environment.run(() => Promise.race([repeat(), trace.completed]));
   } catch (error) {
-    view.print(`${join(results, TREND)} cannot be written: ${writeFailure(error)}`);
+    // The events before it tell how this run came to fail.
+    if (!(error instanceof LabrysError)) throw error;
   }
-}
-
-/** Write the report and update the overview. Errors are reported, as those of {@link record}. */
-export async function writeReport(
-  folder: string,
-  run: Judged & { readonly read?: ReadHistory | undefined },
-  view: Pick<ProgressView, 'print'>,
-): Promise<void> {
-  try {
-    await replaceFile(join(folder, 'junit.xml'), junitXml([caseOfRun(run, folder)]));
-    await renderRun(folder, run.read);
-    if (process.env[NIGHT_VARIABLE] === undefined)
-      await updateOverview(dirname(folder), (line) => view.print(line));
-  } catch (error) {
-    view.print(`The report could not be written: ${(error as Error).message}`);
-    view.print(`The verdict is not affected. Try again with \`${command('report', folder)}\`.`);
-  }
+  return first.trace.firstDifference(trace);
 }

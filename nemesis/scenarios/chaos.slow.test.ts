@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { resultOfSimulated, simulateTest } from '../../harness/run/simulate.ts';
-import type { TestOptions } from '../../harness/cli/test-command.ts';
+import { runTest } from '../../harness/run/run-test.ts';
+import type { TestOptions } from '../../harness/plan/test-options.ts';
 
 /** The verdicts and the marks of some runs. */
 async function runs(system: string, options: TestOptions = {}, count = 6) {
   const all = [];
   for (let seed = 1; seed <= count; seed++) {
-    const common = { runtime: 'sim', nemesis: 'chaos', time: '15s', rate: '30', quorum: 'always' } as const;
-    const prepared = await prepare(system, { ...common, ...options, seed: String(seed) });
-    const run = await simulateTest(prepared);
+    const common = { runtime: 'sim', nemesis: 'chaos', time: 15_000, rate: 30, quorum: 'always' } as const;
+    const prepared = await prepare(system, { ...common, ...options, seed });
+    const run = await runTest(prepared);
     const steps = run.marks.filter(({ name }) => name === 'step');
-    all.push({ steps, marks: run.marks, verdict: resultOfSimulated(prepared, run).verdict });
+    all.push({ steps, marks: run.marks, verdict: run.result.verdict });
   }
   return all;
 }
@@ -29,7 +29,7 @@ test.each<[string, TestOptions, string]>([
   ['raft', {}, 'kill pause links hang late clock'],
   ['raft', { workload: 'lock' }, 'kill pause links hang late'],
   ['ticket-lock', {}, 'kill pause links hang late clock'],
-  ['primary-backup', { option: ['reads=lease'] }, 'kill pause links hang late'],
+  ['primary-backup', { options: { reads: 'lease' } }, 'kill pause links hang late'],
   ['three-phase-commit', {}, 'kill'],
 ])('%s with %j gets the steps that it tolerates, and is not accused', async (system, options, expected) => {
   const all = await runs(system, options);
@@ -48,7 +48,7 @@ test('it begins at once, and goes on until the end of the run', async () => {
 
 test('the final phase begins when no disk hangs any more', async () => {
   let outlasting = 0;
-  for (const { steps, marks } of await runs('nwr', { workload: 'sessions', time: '6s', rate: '10' }, 40)) {
+  for (const { steps, marks } of await runs('nwr', { workload: 'sessions', time: 6000, rate: 10 }, 40)) {
     const ends = steps.map(({ time, what }) => time + Number(/hang for (\d+) ms/.exec(what)?.[1] ?? 0) * 1e6);
     expect(marks.find(({ what }) => what === 'final')?.time).toBeGreaterThan(Math.max(...ends));
     if (Math.max(...ends) > 6.5e9) outlasting++;
@@ -57,6 +57,6 @@ test('the final phase begins when no disk hangs any more', async () => {
 });
 
 test('it is skipped if a majority must stay up, and no node can be spared', async () => {
-  for (const { marks } of await runs('raft', { nodes: '2', quorum: 'never' }, 1))
+  for (const { marks } of await runs('raft', { nodes: 2, quorum: 'never' }, 1))
     expect(marks.find(({ name }) => name === 'skipped')?.what).toContain('too small to lose a node');
 });

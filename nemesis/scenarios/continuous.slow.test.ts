@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { resultOfSimulated, simulateTest } from '../../harness/run/simulate.ts';
-import type { TestOptions } from '../../harness/cli/test-command.ts';
+import { runTest } from '../../harness/run/run-test.ts';
+import type { TestOptions } from '../../harness/plan/test-options.ts';
 
 async function runs(nemesis: string, system: string, options: TestOptions = {}) {
   const all = [];
   for (let seed = 1; seed <= 6; seed++) {
-    const common = { runtime: 'sim', nemesis, time: '15s', rate: '30', quorum: 'always' } as const;
-    const prepared = await prepare(system, { ...common, ...options, seed: String(seed) });
-    const run = await simulateTest(prepared);
+    const common = { runtime: 'sim', nemesis, time: 15_000, rate: 30, quorum: 'always' } as const;
+    const prepared = await prepare(system, { ...common, ...options, seed });
+    const run = await runTest(prepared);
     all.push({
       history: run.history,
       roles: run.marks.filter(({ name }) => name === 'role'),
       steps: run.marks.filter(({ name }) => name === 'step'),
-      clientsSeeIt: run.verdicts.some(({ valid }) => valid === false),
-      verdict: resultOfSimulated(prepared, run).verdict,
+      clientsSeeIt: run.result.checks[0]?.valid === false,
+      verdict: run.result.verdict,
     });
   }
   return all;
@@ -46,7 +46,7 @@ test('an ambush strikes even if no node does anything unusual', async () => {
     expect(steps.some(({ what }) => what.startsWith('cut '))).toBe(true);
 });
 
-test.each(['3', '4', '5'])(
+test.each([3, 4, 5])(
   'former-members leaves raft on %s nodes with several configurations, and it passes',
   async (nodes) => {
     for (const { steps, verdict } of await runs('former-members', 'raft', { nodes })) {
@@ -58,7 +58,7 @@ test.each(['3', '4', '5'])(
 
 test('the key of a write of unknown outcome is read at once, first at its node and then at another one', async () => {
   let count = 0;
-  for (const { history } of await runs('chaos', 'nwr', { workload: 'register', with: ['read=0.001'] })) {
+  for (const { history } of await runs('chaos', 'nwr', { workload: 'register', with: { read: '0.001' } })) {
     const reads = [...history].filter(({ f }) => f === 'read');
     for (const write of [...history].filter(({ f, outcome }) => f === 'write' && outcome === 'info')) {
       const first = reads.find(

@@ -1,25 +1,25 @@
 import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { resultOfSimulated, simulateTest } from '../../harness/run/simulate.ts';
-import type { TestOptions } from '../../harness/cli/test-command.ts';
+import { runTest } from '../../harness/run/run-test.ts';
+import type { TestOptions } from '../../harness/plan/test-options.ts';
 
 async function run(seed: number, options: TestOptions) {
   const common = {
     runtime: 'sim',
     workload: 'set',
-    time: '15s',
-    rate: '30',
-    clients: '30',
+    time: 15_000,
+    rate: 30,
+    clients: 30,
     quorum: 'always',
   } as const;
   const prepared = await prepare('raft', {
     ...common,
     nemesis: 'shifting-majorities',
     ...options,
-    seed: String(seed),
+    seed,
   });
-  const simulated = await simulateTest(prepared);
-  return { ...simulated, verdict: resultOfSimulated(prepared, simulated).verdict };
+  const simulated = await runTest(prepared);
+  return { ...simulated, verdict: simulated.result.verdict, verdicts: simulated.result.checks.slice(0, 1) };
 }
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
@@ -47,7 +47,7 @@ test('with flapping majorities, clients see that a node has forgotten its vote',
 test('the correct protocol passes while members leave and return, some as learners', async () => {
   const steps: string[] = [];
   for (const seed of SEEDS) {
-    const { verdict, marks } = await run(seed, { nemesis: 'shifting-members', nodes: '5' });
+    const { verdict, marks } = await run(seed, { nemesis: 'shifting-members', nodes: 5 });
     expect(verdict).toBe('pass');
     steps.push(...marks.map(({ what }) => what));
   }
@@ -60,7 +60,7 @@ test('the correct protocol passes while members leave and return, some as learne
 test('each leader is replaced, and a frozen one gets requests before the messages of its peers', async () => {
   let [thaws, elections] = [0, 0];
   for (const seed of SEEDS) {
-    const { verdict, marks, history } = await run(seed, { nemesis: 'shifting-leaders', rate: '300' });
+    const { verdict, marks, history } = await run(seed, { nemesis: 'shifting-leaders', rate: 300 });
     expect(verdict).toBe('pass');
     elections += marks.filter(({ what }) => what.includes(' leads in ')).length;
     for (const { what, time, nodes: [node] = [] } of marks.filter(({ what }) => what.startsWith('resume '))) {
@@ -81,7 +81,7 @@ test('each leader is replaced, and a frozen one gets requests before the message
 test('the first write after a change is read at every node', async () => {
   let [count, elections] = [0, 0];
   for (const seed of SEEDS) {
-    const { history, marks } = await run(seed, { with: ['read=0.001', 'sets=30'] });
+    const { history, marks } = await run(seed, { with: { read: '0.001', sets: '30' } });
     const operations = [...history];
     const written = new Set(
       operations.filter(({ f }) => f === 'add').map(({ key, returnTime }) => `${key} ${returnTime}`),

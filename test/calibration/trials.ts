@@ -1,12 +1,14 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Reproduction, Trial } from '../../harness/kit/testing/bug-catalog.ts';
+import { TRIAL_TIME, type Reproduction, type Trial } from '../../harness/kit/testing/bug-catalog.ts';
 import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
-import { quoted } from '../../harness/support/shell-words.ts';
+import { reproduceCommand, type Test } from '../../harness/plan/command-line.ts';
+import { parseOptions } from '../../harness/plan/test-options.ts';
 import type { Result } from '../../harness/record/result.ts';
-import { root, type FoundCatalog } from './bug-catalogs.ts';
+import { Child } from '../../harness/run/child.ts';
+import type { RuntimeName } from '../../harness/runtime.ts';
+import type { FoundCatalog } from './bug-catalogs.ts';
 
 export interface CalibrationRuns {
   /** The first seed. Each further run uses the next one. */
@@ -73,18 +75,18 @@ export async function* runTrials(
     ...clean.map((trial) => ({ role: 'clean' as const, what: 'correct', about: '', trial })),
   ];
   for (const { role, what, about, trial } of trials) {
+    const { shows, about: _, ...options }: Partial<Reproduction> & { about?: string } = trial;
     const runs: Run[] = [];
     for (let seed = requested.seed; seed < requested.seed + requested.runs; seed++)
       runs.push(
         await run({
           protocol,
-          trial,
+          trial: options,
           bug: role === 'bug' ? what : undefined,
           runtime: requested.runtime,
           seed,
         }),
       );
-    const shows = 'shows' in trial ? (trial as Reproduction).shows : undefined;
     yield { protocol, role, what, about, ...summarize(runs, shows) };
   }
 }
@@ -98,91 +100,30 @@ interface RunRequest {
   readonly seed: number;
 }
 
-/** A simulated run has the same result without the command line, in a third of the time. */
-async function run(request: RunRequest): Promise<Run> {
-  const argv = argumentsOf(request);
+/** A simulated run has the same result without a process and a folder, in a third of the time. */
+async function run({ protocol, trial, bug, runtime, seed }: RunRequest): Promise<Run> {
+  const options = parseOptions({ time: TRIAL_TIME, ...trial, bug, runtime: runtime as RuntimeName, seed });
+  const test = { system: protocol, options };
   const began = performance.now();
-  const outcome = request.runtime === 'sim' ? await simulated(request) : await runCommand(argv);
+  const { verdict, checks, environment } =
+    runtime === 'sim' ? (await simulatedTrial(protocol, trial, seed, bug)).result : await inChild(test);
+  const version = environment['system'];
   return {
-    ...outcome,
+    verdict,
+    kinds: checks.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind)),
+    // Images of our own programs have only a digest.
+    version: version?.startsWith('sha256:') ? undefined : version,
     seconds: (performance.now() - began) / 1000,
-    command: `npx labrys ${argv.map(quoted).join(' ')}`,
+    command: reproduceCommand(test),
   };
 }
 
-type Outcome = Pick<Run, 'verdict' | 'kinds' | 'version'>;
-
-async function simulated({ protocol, trial, bug, seed }: RunRequest): Promise<Outcome> {
-  const { verdicts, kinds, missingEvidence } = await simulatedTrial(protocol, trial, seed, bug);
-  const isViolated = verdicts.some(({ valid }) => valid === false);
-  const isProven = verdicts.every(({ valid }) => valid === true) && missingEvidence.length === 0;
-  return { verdict: isViolated ? 'violation' : isProven ? 'pass' : 'undecided', kinds };
-}
-
-async function runCommand(argv: readonly string[]): Promise<Outcome> {
-  const results = mkdtempSync(join(tmpdir(), 'labrys-calibrate-'));
-  const bin = join(root, 'harness/cli/bin.js');
-  try {
-    // Not an error: `labrys test` exits with 1 after a violation.
-    const text = await new Promise<string>((resolve) => {
-      // More time than usual, because the machine may be busy.
-      const flags = ['--json', '--quiet', '--check-budget', '5m', '--results', results];
-      execFile(process.execPath, [bin, ...argv, ...flags], { maxBuffer: 2 ** 28 }, (_, stdout) =>
-        resolve(stdout),
-      );
-    });
-    const {
-      verdict,
-      checks = [],
-      environment,
-    } = JSON.parse(text) as Partial<Result> & Pick<Result, 'verdict'>;
-    const version = environment?.['system'];
-    return {
-      verdict,
-      kinds: checks.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind)),
-      // Images of our own programs have only a digest.
-      ...(version !== undefined && !version.startsWith('sha256:') && { version }),
-    };
-  } finally {
-    rmSync(results, { recursive: true, force: true });
-  }
-}
-
-function argumentsOf({ protocol, trial, bug, runtime, seed }: RunRequest): string[] {
-  const {
-    workload,
-    nemesis,
-    time = '60s',
-    nodes,
-    clients,
-    rate,
-    quorum,
-    options = {},
-    with: withOptions = {},
-  } = trial;
-  const flag = (name: string, value: string | number | undefined): string[] =>
-    value === undefined ? [] : [name, String(value)];
-  const pairs = (name: string, given: Readonly<Record<string, string>>): string[] =>
-    Object.entries(given).flatMap(([key, value]) => [name, `${key}=${value}`]);
-  return [
-    'test',
-    protocol,
-    ...flag('-w', workload),
-    ...flag('--bug', bug),
-    ...pairs('--option', options),
-    ...flag('--nemesis', nemesis),
-    ...flag('--nodes', nodes),
-    ...flag('--clients', clients),
-    ...flag('--rate', rate),
-    ...flag('--quorum', quorum),
-    ...pairs('--with', withOptions),
-    '--time',
-    time,
-    '--runtime',
-    runtime,
-    '--seed',
-    String(seed),
-  ];
+async function inChild({ system, options }: Test): Promise<Result> {
+  using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-calibrate-'));
+  await using child = new Child({ runtime: options.runtime });
+  // More time than usual, because the machine may be busy.
+  const more = { checkBudget: 300_000, results: results.path };
+  return (await child.call.test({ system, options: { ...options, ...more } })).result;
 }
 
 function summarize(

@@ -56,7 +56,7 @@ const lines: readonly (readonly [argv: readonly string[], says: RegExp, code: nu
   [['test', 'raft', '--seed', '-3'], /--seed -3: should be a whole number/, 64],
   [['test', 'raft', '--option', 'reads'], /--option "reads": should be name=value/, 64],
   [['test', 'etcd', '--option', 'reads=never'], /option reads cannot be "never"\n.*serializable/s, 64],
-  [['test', 'raft', '--runtime', 'moon'], /argument 'moon' is invalid.*docker/s, 64],
+  [['test', 'raft', '--runtime', 'moon'], /--runtime moon: should be one of .*docker/, 64],
   [['test', 'etcd', '--runtime', 'sim'], /etcd cannot be simulated/, 3],
   [['test', 'raft', '--runtime', 'sim', '--results', '/proc/x'], /cannot be written.*\n.*--results DIR/s, 3],
   [['test', 'raft', '--runtime', 'ssh'], /lists no hosts.*\n.*labrys\.config\.ts/s, 64],

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import type { ErrorsResult } from '../../harness/cli/errors-result.ts';
+import type { ErrorsResult } from '../../harness/run/errors-result.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
 
 const OPTIONS = '--runtime sim --seed 1 --time 10s --wait 1s --nemesis kill --with keys=50 --json --quiet';

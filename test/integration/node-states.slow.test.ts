@@ -3,15 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { simulateTest } from '../../harness/run/simulate.ts';
+import { runTest } from '../../harness/run/run-test.ts';
 import { readTrace } from '../../harness/report/nodes/read-messages.ts';
 
 test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
   '%s: the recorded value of a node is what it answers to reads, and its answers to writes follow messages of peers',
   async (system) => {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
-    const options = { workload: 'register', nemesis: 'kill', runtime: 'sim', time: '5s', seed: '1' } as const;
-    const { history } = await simulateTest(await prepare(system, options), folder.path);
+    const options = { workload: 'register', nemesis: 'kill', runtime: 'sim', time: 5000, seed: 1 } as const;
+    const { history } = await runTest(await prepare(system, options), { logFolder: folder.path });
     const { messages, states } = readTrace(folder.path);
     const byId = new Map(messages.map((message) => [message.id, message]));
     const answers = Map.groupBy(
@@ -51,12 +51,12 @@ test('the kill of a node that rejoins the cluster is a step in the history', asy
   const options = {
     nemesis: 'membership:replace',
     runtime: 'sim',
-    time: '5s',
-    rate: '20',
-    seed: '1',
+    time: 5000,
+    rate: 20,
+    seed: 1,
   } as const;
-  const { text } = await simulateTest(await prepare('raft', options));
-  expect(text).toMatch(/"kill (n\d), to replace it".*"kill \1, to add it as a new voter"/s);
+  const { source } = await runTest(await prepare('raft', options));
+  expect(String(source)).toMatch(/"kill (n\d), to replace it".*"kill \1, to add it as a new voter"/s);
 });
 
 test('a report has the time at which its node made it, and not that of its collection', async () => {
@@ -64,11 +64,11 @@ test('a report has the time at which its node made it, and not that of its colle
     runtime: 'sim',
     bug: 'stale-read',
     nemesis: 'partition:leader',
-    time: '10s',
-    seed: '1',
+    time: 10_000,
+    seed: 1,
   } as const;
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
-  const { marks, history } = await simulateTest(await prepare('raft', options), folder.path);
+  const { marks, history } = await runTest(await prepare('raft', options), { logFolder: folder.path });
   const { messages } = readTrace(folder.path);
   const reports = marks.filter(
     ({ name, what }) => name === 'violation' && what.includes('answered a client'),

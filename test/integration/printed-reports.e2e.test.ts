@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { resultOfSimulated, simulateTest } from '../../harness/run/simulate.ts';
+import { runTest } from '../../harness/run/run-test.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 600_000 });
@@ -13,12 +13,12 @@ async function checksOf(bug?: string) {
   const options = {
     runtime: 'sim',
     nemesis: 'power-failure:one',
-    time: '5s',
-    seed: '1',
+    time: 5000,
+    seed: 1,
     ...(bug && { bug }),
   } as const;
   const prepared = await prepare(ELECTION, options);
-  return resultOfSimulated(prepared, await simulateTest(prepared)).checks;
+  return (await runTest(prepared)).result.checks;
 }
 
 test('a correct program keeps the rules across power failures', async () => {

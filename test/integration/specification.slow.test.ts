@@ -3,16 +3,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkLogs } from '../../harness/run/check-logs.ts';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { simulatedShows } from '../../harness/run/shrink/shrink.ts';
-import { simulateTest } from '../../harness/run/simulate.ts';
+import { runTest } from '../../harness/run/run-test.ts';
 import { memoryRecorder } from '../../harness/record/recorder.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
 
 const MODEL = join(import.meta.dirname, '../../docker/protocols/two-phase-commit/specification.ts');
-const traced = { runtime: 'sim', option: ['trace=yes'], time: '5s', seed: '1' } as const;
+const traced = { runtime: 'sim', options: { trace: 'yes' }, time: 5000, seed: 1 } as const;
 
 test('correct two-phase commit follows its specification under faults', async () => {
-  const { marks } = await simulateTest(
+  const { marks } = await runTest(
     await prepare('two-phase-commit', { ...traced, nemesis: 'kill,partition' }),
   );
   const { what, details } = marks.find(({ name }) => name === 'checked') ?? {};
@@ -22,25 +21,13 @@ test('correct two-phase commit follows its specification under faults', async ()
 
 test('a seeded bug is the first unexplained event, in the run and in its trace', async () => {
   using folder = scratch();
-  const prepared = await prepare('two-phase-commit', { ...traced, time: '1s', bug: 'majority-commits' });
-  const { marks } = await simulateTest(prepared, folder.path);
+  const prepared = await prepare('two-phase-commit', { ...traced, time: 1000, bug: 'majority-commits' });
+  const { marks } = await runTest(prepared, { logFolder: folder.path });
   const sentence = marks.find(({ details }) => details?.['check'] === 'specification TwoPhase')?.what;
   expect(sentence).toMatch(/^No action of TwoPhase explains n1’s TMCommit on x\d+.*RMAbort/);
   const { code, stdout } = await labrysInProcess('check', join(folder.path, 'trace.jsonl'), '--model', MODEL);
   expect(stdout).toContain(sentence);
   expect(code).toBe(1);
-});
-
-test('a violation that only the nodes show is seen while a run is shrunk', async () => {
-  const shows = simulatedShows({
-    system: 'two-phase-commit',
-    options: { ...traced, time: '1s', bug: 'majority-commits' },
-    words: [],
-    seed: 1,
-    checker: 'specification TwoPhase',
-  });
-  const operations = Array.from({ length: 300 }, (_, number) => number);
-  expect(await shows({ faults: [], operations, clients: 6 })).toBe(true);
 });
 
 test.each([

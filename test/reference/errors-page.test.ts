@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { ErrorsResult } from '../../harness/cli/errors-result.ts';
+import type { ErrorsResult } from '../../harness/run/errors-result.ts';
 import { adviceOn } from '../../harness/judge/write-errors.ts';
 import { errorsPage, measured } from './errors-page.ts';
 

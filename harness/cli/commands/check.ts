@@ -3,8 +3,12 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
+import { parseDuration } from '../../plan/parse.ts';
+import { exitCodes } from '../../record/exit-codes.ts';
+import { checkRun } from '../../run/check-run.ts';
+import { printRun, progress } from '../print.ts';
+import { folderOf } from '../../record/run-folders.ts';
 import { checkHistoryFile, type CheckOptions } from '../check-file.ts';
-import { checkRun } from './check-run.ts';
 import { checkTraceFile } from './check-trace-file.ts';
 import { command } from '../../support/hints.ts';
 
@@ -42,5 +46,10 @@ export async function check(path: string, options: CheckOptions, parsed: Command
     throw new UsageError(`${fileOption.long}: applies only to history files, and ${path} is a folder`, {
       hint: 'A run is checked as its workload and its plan.json specify.',
     });
-  return checkRun(path, options);
+  const folder = folderOf(path, options.results ?? 'results');
+  const checkBudget =
+    options.checkBudget === undefined ? undefined : parseDuration(options.checkBudget, '--check-budget');
+  const run = await checkRun({ folder, workload: options.workload, checkBudget }, progress(options));
+  await printRun(run, options);
+  return exitCodes[run.result.verdict];
 }

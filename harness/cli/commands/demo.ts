@@ -1,14 +1,10 @@
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { LabrysError } from '../../errors.ts';
-import { writePlan } from '../../plan/files.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import type { RunVerdict } from '../../record/result.ts';
-import { interrupts } from '../../support/interrupt.ts';
-import { prepare } from '../../plan/prepare.ts';
-import type { TestOptions } from '../test-command.ts';
 import { displayPath } from '../../support/source-location.ts';
-import { printResult } from '../print.ts';
-import { runTest } from '../../run/run-test.ts';
+import { printRun, refreshOverview } from '../print.ts';
+import { testSystem } from '../../run/test-system.ts';
 import { openProgressView } from '../progress-view.ts';
 import { printOut } from '../../support/output.ts';
 
@@ -31,7 +27,7 @@ const steps: readonly DemoStep[] = [
  * The first seed usually suffices. On a very busy machine, its single long partition may find no leader to
  * isolate; the second seed has four partitions.
  */
-const SEEDS = ['1', '6'];
+const SEEDS = [1, 6];
 
 /** Verdicts that another seed may change. */
 const RETRIED_VERDICTS: ReadonlySet<RunVerdict> = new Set(['undecided', 'pass']);
@@ -40,7 +36,6 @@ const RETRIED_VERDICTS: ReadonlySet<RunVerdict> = new Set(['undecided', 'pass'])
 export async function demo(options: { results?: string; json?: boolean; quiet?: boolean }): Promise<number> {
   const runtime = chooseRuntime();
   await using view = await openProgressView({ quiet: options.quiet === true });
-  using interrupted = interrupts((line) => view.print(line));
   if (runtime.reason !== undefined)
     view.print(`${runtime.reason}\nThe demo therefore runs in the simulation.`);
   const runs: DemoRun[] = [];
@@ -50,19 +45,12 @@ export async function demo(options: { results?: string; json?: boolean; quiet?: 
     for (const seed of SEEDS) {
       if (last !== undefined)
         view.print('\nThe run was inconclusive, perhaps because the machine is busy. Trying another seed.');
-      const test: TestOptions = {
-        nemesis: 'partition:leader',
-        time: '20s',
-        seed,
-        runtime: runtime.name,
-        ...(bug ? { bug } : {}),
-      };
-      const prepared = await prepare('raft', test);
-      const { folder, plan } = writePlan(resolve(options.results ?? 'results'), prepared.plan);
-      const { result } = await runTest({ ...prepared, plan }, folder, view, interrupted);
-      if (!options.json) printResult(plan, result, folder, {});
-      if (interrupted.stop.aborted) return 130;
-      last = { expected, verdict: result.verdict, report: join(folder, 'index.html') };
+      const test = { nemesis: 'partition:leader', time: 20_000, runtime: runtime.name, bug, seed };
+      const run = await testSystem({ system: 'raft', options: { ...test, results: options.results } }, view);
+      view.clear();
+      await (options.json ? refreshOverview(run) : printRun(run, {}));
+      if (run.interrupted) return 130;
+      last = { expected, verdict: run.result.verdict, report: join(run.folder, 'index.html') };
       if (last.verdict === expected || !RETRIED_VERDICTS.has(last.verdict)) break;
     }
     if (last !== undefined) runs.push(last);

@@ -1,3 +1,5 @@
+import type { GivenOptions } from '../../plan/test-options.ts';
+
 /**
  * The seeded bugs of a protocol and the known flaws of its correct version, each with the smallest trial that
  * reproduces it, and trials that the correct protocol must pass. `npm run calibrate` runs all of them.
@@ -19,21 +21,11 @@ export interface BugCatalog<Bug extends string = string> {
  */
 export type ProductCatalog = Omit<BugCatalog<never>, 'bugs'>;
 
-/** The options of `labrys test`, without the system, the bug and the seed. */
-export interface Trial {
-  /** Default: as for `labrys test`. With `--nemesis swarm` the seed chooses it. */
-  readonly workload?: string;
-  readonly nemesis?: string;
-  /** How long the clients run. Default `60s`, which is also the maximum for a reproduction. */
-  readonly time?: string;
-  readonly nodes?: number;
-  readonly clients?: number;
-  /** Operations per second, over all clients. */
-  readonly rate?: number;
-  readonly quorum?: 'never' | 'always' | 'mix';
-  readonly options?: Readonly<Record<string, string>>;
-  readonly with?: Readonly<Record<string, string>>;
-}
+/** The options of `labrys test`, without the bug and the seed. */
+export type Trial = Omit<GivenOptions, 'bug' | 'seed' | 'runtime'>;
+
+/** The `time` of a trial that has none, and the maximum for a reproduction. */
+export const TRIAL_TIME = '60s';
 
 export interface Reproduction extends Trial {
   readonly workload: string;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { System } from '../../system.ts';
-import type { BugCatalog } from './bug-catalog.ts';
+import type { BugCatalog, Reproduction } from './bug-catalog.ts';
 import { simulatedTrial, type TrialResult } from './simulated-trial.ts';
 
 /** A reproduction must show its bug with at least one of this many seeds. */
@@ -29,7 +29,9 @@ export function seededBugsConformance(system: System, catalog: BugCatalog): void
     const trials = clean.map((trial) => [JSON.stringify(trial), trial] as const);
 
     test.each(reproductions)('%s is found', { timeout: TIMEOUT_MS }, async (reproduction) => {
-      const { shows, ...trial } = { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
+      const entry: Reproduction & { about?: string } =
+        { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
+      const { shows, about: _, ...trial } = entry;
       const bug = Object.hasOwn(bugs, reproduction) ? reproduction : undefined;
       for (let seed = 1; seed <= SEEDS; seed++) {
         const short = { time: SHORT_TIME, ...trial };

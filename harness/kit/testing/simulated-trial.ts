@@ -1,20 +1,20 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Verdict } from 'knossos-js';
 import { divideSwarm } from '../../plan/divide-swarm.ts';
 import { prepare, type PreparedTest } from '../../plan/prepare.ts';
-import { simulateTest } from '../../run/simulate.ts';
-import type { TestOptions } from '../../cli/test-command.ts';
-import { findingsOf } from '../../judge/evidence.ts';
-import { survey } from '../../judge/survey.ts';
-import type { Trial } from './bug-catalog.ts';
+import { parseOptions } from '../../plan/test-options.ts';
+import type { Result } from '../../record/result.ts';
+import { runTest } from '../../run/run-test.ts';
+import { TRIAL_TIME, type Trial } from './bug-catalog.ts';
 
 /** The result of one simulated run. */
 export interface TrialResult {
-  readonly seed: number;
+  readonly result: Result;
+  /** Those of the workload's checkers, which know only what the clients saw. */
   readonly verdicts: readonly Verdict[];
-  /** The distinct kinds of anomaly that were found. */
+  /** The distinct kinds of anomaly that they found. */
   readonly kinds: readonly string[];
   /** Evidence that a `pass` verdict requires and the run lacks. */
   readonly missingEvidence: readonly string[];
@@ -25,8 +25,8 @@ export interface TrialResult {
 }
 
 /**
- * Run one trial in the simulation, from the command-line options to the verdict. Leaves no files behind. Of a swarm, this
- * returns the first test with a violation, or the last one.
+ * Run one trial in the simulation, with the nodes' output. Leaves no files behind. Of a swarm, this returns the first test with a
+ * violation, or the last one.
  */
 export async function simulatedTrial(
   system: string,
@@ -34,66 +34,33 @@ export async function simulatedTrial(
   seed: number,
   bug?: string,
 ): Promise<TrialResult> {
-  const tests = divideSwarm({
-    ...optionsOf(trial),
-    runtime: 'sim',
-    seed: String(seed),
-    ...(bug !== undefined && { bug }),
-  });
-  let result: TrialResult | undefined;
-  for (const test of tests) {
-    result = await simulated(await prepare(system, test), seed);
-    if (result.violations.length > 0 || result.verdicts.some(({ valid }) => valid === false)) break;
+  let last: TrialResult | undefined;
+  for (const test of divideSwarm(parseOptions({ time: TRIAL_TIME, ...trial, runtime: 'sim', seed, bug }))) {
+    last = await simulated(await prepare(system, test));
+    if (last.result.verdict === 'violation') break;
   }
-  return result as TrialResult;
+  return last as TrialResult;
 }
 
-async function simulated(prepared: PreparedTest, seed: number): Promise<TrialResult> {
+async function simulated(prepared: PreparedTest): Promise<TrialResult> {
   const { plan, workload } = prepared;
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-trial-'));
-  try {
-    const { history, marks, verdicts } = await simulateTest(prepared, folder);
-    const observed = survey(history, marks, workload, plan.workload.options, plan);
-    return {
-      seed,
-      verdicts,
-      kinds: [...new Set(verdicts.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind)))],
-      missingEvidence: findingsOf(plan, observed, observed.cutShort).flatMap(({ enough, shortfall }) =>
-        enough ? [] : [shortfall],
-      ),
-      violations: observed.violations.map(({ kind }) => kind),
-      nodeErrors: nodeErrorsIn(folder),
-    };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
-
-function optionsOf({
-  workload,
-  nemesis,
-  time = '60s',
-  nodes,
-  clients,
-  rate,
-  quorum,
-  options = {},
-  with: some = {},
-}: Trial): TestOptions {
-  const pairs = (given: Readonly<Record<string, string>>): string[] =>
-    Object.entries(given).map(([name, value]) => `${name}=${value}`);
+  using logs = mkdtempDisposableSync(join(tmpdir(), 'labrys-trial-'));
+  const { result, failure } = await runTest(prepared, { logFolder: logs.path, needsMap: false });
+  if (failure) throw failure;
+  const { length } = workload.checkers(plan.workload.options);
+  const verdicts = result.checks.slice(0, length);
   return {
-    ...(workload !== undefined && { workload }),
-    time,
-    ...(nemesis !== undefined && { nemesis }),
-    ...(nodes !== undefined && { nodes: String(nodes) }),
-    ...(clients !== undefined && { clients: String(clients) }),
-    ...(rate !== undefined && { rate: String(rate) }),
-    ...(quorum !== undefined && { quorum }),
-    option: pairs(options),
-    with: pairs(some),
+    result,
+    verdicts,
+    kinds: [...new Set(kindsOf(verdicts))],
+    missingEvidence: result.evidence.flatMap(({ enough, what, seen }) => (enough ? [] : `${what}: ${seen}`)),
+    violations: kindsOf(result.checks.slice(length)),
+    nodeErrors: nodeErrorsIn(logs.path),
   };
 }
+
+const kindsOf = (verdicts: readonly Verdict[]): string[] =>
+  verdicts.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind));
 
 /** Nodes log every error that is neither `NotApplied` nor `Unreachable`. */
 function nodeErrorsIn(folder: string): string[] {

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { printDuration } from '../../plan/parse.ts';
+import { parseTest } from '../../plan/command-line.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { firstDifference, isSameSimulation } from './first-difference.ts';
 import { formatCount, formatName, plural } from '../../report/format.ts';
@@ -10,7 +10,8 @@ import { readRun, readVerdict, type RunFiles } from '../../report/run-files.ts';
 import { argumentsOf } from '../../support/shell-words.ts';
 import { git, projectOf } from '../../plan/commit.ts';
 import { isPath } from '../../plan/plugins.ts';
-import { labrys, runTest, type TestRequest } from '../run-test.ts';
+import { Child } from '../../run/child.ts';
+import { runGuarded, type TestRequest } from '../run-test.ts';
 
 interface Investigation extends Pick<TestRequest, 'results' | 'interrupts'> {
   /** A run of this night with a violation. */
@@ -98,8 +99,8 @@ async function runAt(
       symlinkSync(join(top, packages), join(tree, packages));
   }
   mkdirSync(results);
-  const words = [join(tree, system), ...argumentsOf(plan.reproduce).slice(4)];
-  const ended = await runTest({ words, seed: plan.seed, results, interrupts });
+  const { options } = parseTest(argumentsOf(plan.reproduce).slice(3));
+  const ended = await runGuarded({ system: join(tree, system), options, results, interrupts });
   return ended.verdict === undefined || interrupts.stop.aborted
     ? undefined
     : readRun(join(results, ended.run));
@@ -111,16 +112,18 @@ async function shrink(
   scratch: string,
 ): Promise<Found> {
   const [folder, small] = [join(results, line.run), join(scratch, SHRUNK)];
-  const options = ['--budget', printDuration(shrinkMs), '--results', small, '--json', '--quiet'];
-  const { result } = await labrys({ interrupts }, ['shrink', folder, ...options]);
-  if (result?.verdict !== 'violation') return {};
+  await using child = new Child({ runtime: 'sim', interrupts });
+  // A night shrinks only runs that it has started itself.
+  const request = { folder, results: small, budget: shrinkMs, isTrusted: true };
+  const smallest = await child.call.shrink(request).catch(() => undefined);
+  if (smallest?.result.verdict !== 'violation') return {};
+  const { plan, result } = smallest;
   try {
-    cpSync(join(small, result.run), join(folder, SHRUNK), { recursive: true });
+    cpSync(smallest.folder, join(folder, SHRUNK), { recursive: true });
   } catch {
     // The disk is full. The command still repeats the small run.
     rmSync(join(folder, SHRUNK), { recursive: true, force: true });
   }
-  const { plan } = await readVerdict(join(small, result.run));
   const size = `${plural(plan.faults.length, 'fault')} and ${plural(result.metrics.operations, 'operation')}`;
   return { shrunk: { size, sentence: result.sentence, reproduce: plan.reproduce } };
 }

@@ -13,15 +13,16 @@ import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';
 import { trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
+import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { recordedOf } from '../../plan/divide-swarm.ts';
-import { interrupts, type Interrupts } from '../../support/interrupt.ts';
+import type { Interrupts } from '../../support/interrupt.ts';
 import { investigate } from '../origin/investigate.ts';
 import { removeRun, type KeptRuns } from '../keep/kept-runs.ts';
 import { NightReports } from '../reports/night-reports.ts';
-import { type NightTest } from '../read-tests.ts';
+import type { NightTest } from './read-tests.ts';
 import { removeIfFull } from '../room.ts';
-import { labrys, runTest, type Ended, type TestRequest } from '../run-test.ts';
+import { runGuarded, type Ended, type TestRequest } from '../run-test.ts';
 import { Search, type Searchers } from '../search.ts';
 import { sideBySide } from './side-by-side.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
@@ -153,7 +154,7 @@ export class NightRun {
     const earlier = this.#seeds.get(test) ?? 0;
     this.#seeds.set(test, earlier + 1);
     const first = test.options.seed ?? seeded(this.#request.seed).fork(`${test.test} 0`).below(1_000_000);
-    return (Number(first) + earlier) % 2 ** 32;
+    return (first + earlier) % 2 ** 32;
   }
 
   #isSearched({ options, problem }: NightTest): boolean {
@@ -168,8 +169,7 @@ export class NightRun {
     const until = this.#elapsedMs + TURN_MS;
     do {
       const seed = this.#nextSeed(test);
-      const options = { ...test.options, seed: String(seed) };
-      const tried = await searchers.try({ system: test.system, options, test: test.test });
+      const tried = await searchers.try(test, seed);
       if (interrupted.stop.aborted) return;
       if (!state.search.add(seed, tried)) continue;
       const line = await this.#runJob({ test, seed });
@@ -279,7 +279,7 @@ export class NightRun {
     const start = performance.now();
     const attempt = async (): Promise<Ended> => {
       await this.#makeRoom();
-      const ended = await runTest({
+      const ended = await runGuarded({
         ...this.#requestOf(job),
         results,
         night: { name: plan.night, test: test.test, seed },
@@ -303,11 +303,11 @@ export class NightRun {
     return line;
   }
 
-  #requestOf({ test, seed, isLast }: Job): Pick<TestRequest, 'words' | 'seed' | 'interrupts'> {
+  #requestOf({ test, seed, isLast }: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
     const { stop, abandon } = this.#request.interrupted;
     return {
-      words: [...test.words, '--seed', String(seed)],
-      seed,
+      system: test.system,
+      options: { ...test.options, seed },
       interrupts: { stop: isLast ? abandon : stop, abandon },
     };
   }
@@ -352,7 +352,7 @@ export class NightRun {
     mkdirSync(results);
     let [violations, of] = [0, 0];
     while (of < REPLAYS) {
-      const ended = await runTest({ ...this.#requestOf(job), results });
+      const ended = await runGuarded({ ...this.#requestOf(job), results });
       if (ended.verdict === undefined || this.#request.interrupted.stop.aborted) break;
       const { plan, result } = await readVerdict(join(results, ended.run));
       of++;
@@ -376,7 +376,7 @@ export class NightRun {
       record.add({ ...line, ...found });
       isChanged = true;
     }
-    if (isChanged) await labrys({ interrupts }, ['report', join(results, line.run), '--results', results]);
+    if (isChanged) await renderRun(join(results, line.run));
   }
 }
 

@@ -32,12 +32,26 @@ export function enterNamespace(argv?: readonly string[]): void {
   const perl = requirePerl();
   if (process.execve === undefined) throw new EnvironmentError('the local runtime needs Node 24 or newer');
   const own = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  process.execve(
-    perl,
-    ['perl', namespaceScript, 'any', String(own.length), ...own, ...(argv ?? own)],
-    process.env,
-  );
+  process.execve(perl, ['perl', ...scriptWords(own, argv ?? own)], process.env);
 }
+
+/**
+ * The command that starts a child process inside new namespaces. If this machine does not allow that, it starts outside, where
+ * {@link enterNamespace} throws the reason.
+ */
+export function inNamespaces(argv: readonly string[]): readonly string[] {
+  const perl = process.platform === 'linux' && !insideNamespace() ? commandPath('perl') : undefined;
+  return perl === undefined ? argv : [perl, ...scriptWords(argv, argv)];
+}
+
+/** Runs `inside` in new namespaces, or else `outside`. */
+const scriptWords = (outside: readonly string[], inside: readonly string[]): readonly string[] => [
+  namespaceScript,
+  'any',
+  String(outside.length),
+  ...outside,
+  ...inside,
+];
 
 /** The path of perl. Throws an {@link EnvironmentError} if namespaces cannot be created without trying. */
 export function requirePerl(): string {

@@ -6,7 +6,8 @@ import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { labrysInProcess, scratch, start, unless } from '../../../test/integration/labrys.ts';
 import { prepare } from '../../plan/prepare.ts';
-import { simulateTest, type SimulatedRun } from '../../run/simulate.ts';
+import type { Run } from '../../run/run-test.ts';
+import { tryTest } from '../../run/search.ts';
 import { startCluster } from '../../in-tests/cluster.ts';
 import { simulation } from '../../in-tests/fast-check.ts';
 import type { Result } from '../../record/result.ts';
@@ -113,28 +114,28 @@ test('damaged files are confirmed', async () => {
 });
 
 test('a search reuses threads, but not for a program that is changed by that', async () => {
-  const search = async (bug: string): Promise<readonly SimulatedRun[]> => {
+  const search = async (bug: string): Promise<readonly Run[]> => {
     const runs = [];
-    for (const seed of ['1', '2', '1']) {
+    for (const seed of [1, 2, 1]) {
       const options = {
         runtime: 'sim',
         bug,
         seed,
-        time: '2s',
-        rate: '20',
+        time: 2000,
+        rate: 20,
         nemesis: 'power-failure',
       } as const;
-      runs.push(await simulateTest(await prepare(log, options)));
+      runs.push(await tryTest(await prepare(log, options)));
     }
     return runs;
   };
   const [first, , again] = await search('no-sync');
-  expect(first?.verdicts.map(({ valid }) => valid)).toContain(false);
-  expect(again?.text).toBe(first?.text);
-  for (const { verdicts } of await search('knows-its-thread'))
-    expect(verdicts.map(({ valid }) => valid)).toEqual([true]);
-  for (const { verdicts } of await search('hides-in-its-thread'))
-    expect(verdicts.map(({ valid }) => valid)).toEqual([false]);
+  expect(first?.result.checks.map(({ valid }) => valid)).toContain(false);
+  expect(String(again?.source)).toBe(String(first?.source));
+  for (const { result } of await search('knows-its-thread'))
+    expect(result.checks.map(({ valid }) => valid)).toEqual([true]);
+  for (const { result } of await search('hides-in-its-thread'))
+    expect(result.checks.map(({ valid }) => valid)).toEqual([false]);
 });
 
 test('a test of a swarm that cannot run is recorded', async () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { reduce, simulatedShows, type Reduced } from './shrink.ts';
+import { reduce, type Reduced } from './reduce.ts';
 
 const upTo = (n: number): readonly number[] => Array.from({ length: n }, (_, number) => number);
 const size = ({ faults, operations, clients }: Reduced): number =>
@@ -34,23 +34,5 @@ test('a reduced run still shows the violation, no fault or operation can be omit
       expect(await reduce(all, needed.operations, shows)).toEqual(least);
     }),
     { numRuns: 30 },
-  );
-});
-
-test('a simulated run is reduced to a few operations, always to the same', async () => {
-  // Each of these seeds shows a stale read among the first operations.
-  const seeds = fc.constantFrom('1', '6', '10', '13');
-  await fc.assert(
-    fc.asyncProperty(seeds, async (seed) => {
-      const quorums = { option: ['r=1', 'w=1'], with: ['keys=2'] };
-      const options = { ...quorums, runtime: 'sim', time: '1s', rate: '100', seed } as const;
-      const shows = simulatedShows({ system: 'nwr', options, words: [], seed: 1, checker: 'linearizable' });
-      const all: Reduced = { faults: [], operations: upTo(12), clients: 6 };
-      const least = await reduce(all, all.operations, shows);
-      expect(await shows(least)).toBe(true);
-      expect(least.operations.length).toBeLessThan(5);
-      expect(await reduce(all, all.operations, shows)).toEqual(least);
-    }),
-    { numRuns: 1 },
   );
 });

@@ -1,0 +1,36 @@
+import { linearizable, register, setFull, tabulate, type HistoryEvent } from 'knossos-js';
+import { expect, test } from 'vitest';
+import type { AnyWorkload } from '../workload.ts';
+import { firstViolation } from './check.ts';
+
+const operation = (at: number, f: string, value: unknown): readonly HistoryEvent[] => {
+  const event = { process: 0, key: 'x', f, value };
+  return [
+    { ...event, index: 2 * at, time: at * 1e9, type: 'invoke' },
+    { ...event, index: 2 * at + 1, time: at * 1e9 + 1e6, type: 'ok' },
+  ];
+};
+
+/** What is found in the first events of a history. */
+function violationIn(checkers: unknown, events: readonly HistoryEvent[]): Promise<string | undefined> {
+  const workload = { name: 'test', checkers: () => checkers } as unknown as AnyWorkload;
+  const budget = { deadline: Infinity, memoryBytes: 2 ** 28 };
+  return firstViolation({ workload, options: {}, nodes: ['n1'] }, { ...tabulate(events), marks: [] }, budget);
+}
+
+test('the beginning of a history has a violation as soon as the wrong read has returned', async () => {
+  const events = [operation(0, 'write', 1), operation(1, 'read', 2), operation(2, 'read', 1)].flat();
+  const checkers = [setFull(), linearizable(register)];
+  for (const length of [1, 2, 3])
+    expect(await violationIn(checkers, events.slice(0, length))).toBeUndefined();
+  for (const length of [4, 5, 6])
+    expect(await violationIn(checkers, events.slice(0, length))).toContain(
+      'Client 0 read x at 1.000 s and got 2',
+    );
+});
+
+test('an element that seems lost may reappear, so it is no violation yet', async () => {
+  const events = [operation(0, 'add', 1), operation(1, 'read', []), operation(2, 'read', [])].flat();
+  for (const length of [1, 3, 5, 6])
+    expect(await violationIn([setFull()], events.slice(0, length))).toBeUndefined();
+});

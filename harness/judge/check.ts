@@ -1,0 +1,64 @@
+/** The one place in which the checkers of a workload are called. */
+import type { Mark, ReadHistory } from 'knossos-js';
+import type { AnyWorkload } from '../workload.ts';
+import { anomalySentence } from './anomaly-sentence.ts';
+import { checkedOf, type Checked } from './checked.ts';
+
+/** What a history is checked against. */
+export interface Subject {
+  readonly workload: AnyWorkload;
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly nodes: readonly string[];
+}
+
+export interface Budget {
+  /** When to stop, in ms since the epoch. */
+  readonly deadline: number;
+  readonly memoryBytes: number;
+}
+
+type Recorded = Pick<ReadHistory, 'history' | 'marks'>;
+
+/** Check a history with the workload's checker of this index. */
+export async function check(
+  { workload, options, nodes }: Subject,
+  checker: number,
+  { history, marks }: Recorded,
+  { deadline, memoryBytes }: Budget,
+): Promise<Checked> {
+  const selected = workload.checkers(options)[checker];
+  if (selected === undefined) throw new RangeError(`${workload.name} has no checker ${checker}`);
+  const now = (): number => performance.now();
+  const context = {
+    deadline: now() + deadline - Date.now(),
+    now,
+    memoryBytes,
+    nodes,
+    healedAt: healedAt(marks),
+  };
+  return checkedOf(await selected.check(history, context), history, marks);
+}
+
+/** The final phase begins when all faults are healed. A history without phases says nothing about it. */
+function healedAt(marks: readonly Mark[]): number {
+  const phases = marks.filter(({ name }) => name === 'phase');
+  return phases.length === 0 ? -Infinity : (phases.find(({ what }) => what === 'final')?.time ?? Infinity);
+}
+
+/**
+ * The first violation in the beginning of a history that nothing later can excuse, as a sentence. Checkers of other properties are
+ * skipped. Operations that have not returned yet have an unknown outcome.
+ */
+export async function firstViolation(
+  subject: Subject,
+  soFar: Recorded,
+  budget: Budget,
+): Promise<string | undefined> {
+  for (const [checker, { name, isSafety }] of subject.workload.checkers(subject.options).entries()) {
+    if (isSafety !== true) continue;
+    const { verdict, shown } = await check(subject, checker, soFar, budget);
+    if (verdict.valid === false)
+      return shown ? anomalySentence(shown.anomaly, shown.operations) : `The history is not ${name}.`;
+  }
+  return undefined;
+}

@@ -1,0 +1,72 @@
+/**
+ * The threads in which checkers run. A checker may be a user's, so it may crash, never return or exhaust the memory, and the
+ * harness must still remove its cluster. A thread that has answered is kept for the next task, because a swarm has hundreds.
+ */
+import { Worker } from 'node:worker_threads';
+import type { Answers, Reply, Task } from './worker.ts';
+
+export interface Limits {
+  /** When to stop the thread, in ms since the epoch. */
+  readonly until: number;
+  readonly memoryBytes: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+const INTERRUPTED = 'it was interrupted';
+/** The interval of memory checks. The engine's own limit does not include memory outside the heap. */
+const MEMORY_CHECK_MS = 100;
+/** Timers cannot wait for longer than 25 days. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** The threads without a task, each with the limit of its heap in MiB. They do not keep the process alive. */
+const idle = new Map<Worker, number>();
+
+/** Perform a task in a thread. If the task throws, or the thread dies or exceeds a limit, the reply has the reason. */
+export async function inThread<T extends Task>(
+  task: T,
+  { until, memoryBytes, signal }: Limits,
+): Promise<Reply<Answers[T['kind']]>> {
+  if (signal?.aborted) return { failed: INTERRUPTED };
+  const heapMb = Math.ceil(memoryBytes / 2 ** 20);
+  const outOfMemory = `it needed more than ${heapMb} MiB`;
+  const worker = takeThread(heapMb);
+  const { promise, resolve } = Promise.withResolvers<Reply<Answers[T['kind']]>>();
+  const stop = (failed: string): void => resolve({ failed });
+  const onError = (error: NodeJS.ErrnoException): void =>
+    stop(error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? outOfMemory : `it crashed: ${error.message}`);
+  const onExit = (code: number): void => stop(`it ended with exit code ${code}`);
+  const interrupt = (): void => stop(INTERRUPTED);
+  worker.on('message', resolve).on('error', onError).on('exit', onExit).postMessage(task);
+  signal?.addEventListener('abort', interrupt);
+  const ms = Math.min(Math.max(0, until - Date.now()), MAX_TIMER_MS);
+  const timer = setTimeout(() => stop('it did not stop at its deadline'), ms);
+  const memoryCheck = setInterval(() => {
+    worker.getHeapStatistics().then(
+      ({ used_heap_size: heap, external_memory: outside }) => {
+        if (heap + outside > memoryBytes) stop(outOfMemory);
+      },
+      () => {},
+    );
+  }, MEMORY_CHECK_MS);
+  const reply = await promise;
+  clearTimeout(timer);
+  clearInterval(memoryCheck);
+  signal?.removeEventListener('abort', interrupt);
+  worker.off('message', resolve).off('error', onError).off('exit', onExit).unref();
+  if ('failed' in reply) await worker.terminate();
+  else idle.set(worker, heapMb);
+  return reply;
+}
+
+function takeThread(heapMb: number): Worker {
+  for (const [worker, limit] of idle) {
+    idle.delete(worker);
+    if (limit === heapMb) return worker;
+    void worker.terminate();
+  }
+  const worker = new Worker(new URL('./worker.ts', import.meta.url), {
+    resourceLimits: { maxOldGenerationSizeMb: heapMb },
+  });
+  // A timer of a user's file may throw while the thread has no task.
+  return worker.on('error', () => idle.delete(worker)).on('exit', () => idle.delete(worker));
+}

@@ -1,0 +1,237 @@
+/**
+ * The options of a test, described once. This table gives their types, their checks, the flags of `labrys test` with their help,
+ * and the command that repeats a run. A new option is a row here, and its use in `prepare.ts`.
+ */
+import * as v from 'valibot';
+import { UsageError } from '../errors.ts';
+import { didYouMean } from '../support/did-you-mean.ts';
+import { parseDuration, parseNumbers, printDuration, printNumbers } from './parse.ts';
+
+/** A kind of value: what a program may give, what Labrys works with, and how a command line writes it. */
+interface Kind<Given, Value = Given> {
+  /** Its message completes the words "should be". */
+  schema(flag: string): v.GenericSchema<Given, Value>;
+  /** The value that a word stands for, given that of earlier words of the same flag. Default: the word. */
+  read?(word: string, flag: string, earlier: unknown): unknown;
+  /** The words that stand for a value. The flag is repeated for each. Default: the value as text. */
+  print?(value: Value): readonly string[];
+}
+
+const readNumber = (word: string): number | string => (/^\d+(\.\d+)?$/.test(word) ? Number(word) : word);
+
+const onOff: Kind<boolean> = { schema: () => v.boolean('true or false') };
+const text: Kind<string> = { schema: () => v.string('text') };
+
+const oneOf = <const Word extends string>(...words: readonly Word[]): Kind<Word> => ({
+  schema: () => v.picklist(words, `one of ${words.join(', ')}`),
+});
+
+const whole = (least: number, most: number): Kind<number> => ({
+  schema: () =>
+    v.message(
+      v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most)),
+      `a whole number from ${least} to ${most}`,
+    ),
+  read: readNumber,
+});
+
+const rate: Kind<number | 'max'> = {
+  schema: () =>
+    v.message(
+      v.union([v.literal('max'), v.pipe(v.number(), v.gtValue(0), v.maxValue(1e6))]),
+      'a number of operations per second, or max',
+    ),
+  read: readNumber,
+};
+
+/** Given with a unit, as in `'10s'`, and used in milliseconds. */
+const duration: Kind<string, number> = {
+  schema: (flag) =>
+    v.pipe(
+      v.string("a duration with a unit, such as '10s'"),
+      v.transform((given) => parseDuration(given, flag)),
+    ),
+  print: (ms) => [printDuration(ms)],
+};
+
+const names: Kind<readonly string[]> = {
+  schema: () => v.message(v.array(v.string()), 'a list of names'),
+  read: (word) => word.split(',').map((name) => name.trim()),
+  print: (all) => [all.join(',')],
+};
+
+const numbers: Kind<readonly number[]> = {
+  schema: () => v.message(v.array(v.pipe(v.number(), v.integer(), v.minValue(0))), 'a list of whole numbers'),
+  read: (word, flag) => parseNumbers(flag, word),
+  print: (all) => [printNumbers(all)],
+};
+
+/** Settings of a system or a workload, by name. */
+export type Pairs = Readonly<Record<string, string | number | boolean>>;
+
+const isPairs = (given: unknown): boolean =>
+  typeof given === 'object' &&
+  given !== null &&
+  !Array.isArray(given) &&
+  Object.values(given).every((value) => ['string', 'number', 'boolean'].includes(typeof value));
+
+const pairs: Kind<Pairs> = {
+  schema: () => v.custom<Pairs>(isPairs, 'an object of texts, numbers and booleans'),
+  read(word, flag, earlier) {
+    const at = word.indexOf('=');
+    if (at < 1) throw new UsageError(`${flag} ${JSON.stringify(word)}: should be name=value`);
+    return { ...(earlier as Pairs | undefined), [word.slice(0, at)]: word.slice(at + 1) };
+  },
+  print: (all) => Object.entries(all).map(([name, value]) => `${name}=${value}`),
+};
+
+/** The default of `--time`, and that of a simulated swarm: 240 tests, or fewer if they are expensive. */
+export const TIME_MS = { test: 30_000, swarm: 3_600_000 } as const;
+
+export interface OptionRow<Given = unknown, Value = unknown> {
+  /** As in the help: `-w, --workload <name>`. */
+  readonly flags: string;
+  readonly kind: Kind<Given, Value>;
+  readonly help: string;
+  /** The command that repeats a run omits this value. */
+  readonly usual?: Value;
+  /** It does not change what is tested, so that command omits it. */
+  readonly isIncidental?: true;
+}
+
+const row = <Given, Value>(
+  flags: string,
+  kind: Kind<Given, Value>,
+  help: string,
+  more: Pick<OptionRow<Given, NoInfer<Value>>, 'usual' | 'isIncidental'> = {},
+): OptionRow<Given, Value> => ({ flags, kind, help, ...more });
+
+export const OPTIONS = {
+  workload: row(
+    '-w, --workload <name>',
+    text,
+    'operations to invoke and consistency models to check (default: register, or the system’s first)',
+  ),
+  nemesis: row(
+    '--nemesis <faults>',
+    text,
+    'faults to inject: partition,kill:leader; swarm: a random selection; all: each one by itself, then mixed; none (default: none)',
+  ),
+  time: row(
+    '--time <duration>',
+    duration,
+    'how long to generate load (default: 30s; a simulated swarm: up to 60m)',
+    { usual: TIME_MS.test },
+  ),
+  runtime: row(
+    '--runtime <where>',
+    oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
+    'where to run the nodes: local, docker, kubernetes, ssh or sim (default: local)',
+    { usual: 'local' },
+  ),
+  hosts: row(
+    '--hosts <names>',
+    names,
+    'with --runtime ssh: machines from the configuration to use: db1,db2,db3',
+  ),
+  yes: row('--yes', onOff, 'allow faults on the machines of --runtime ssh, or on pods that exist already', {
+    isIncidental: true,
+  }),
+  nodes: row('--nodes <n>', whole(1, 200), 'number of nodes (default: as the system says)'),
+  clients: row('--clients <n>', whole(1, 10_000), 'number of concurrent clients (default: 20)'),
+  rate: row(
+    '--rate <n|max>',
+    rate,
+    'operations per second over all clients; max: no limit (default: as the system says, or 300; 100 for simulated Node programs)',
+  ),
+  deadline: row(
+    '--deadline <duration>',
+    duration,
+    'how long a client waits for an answer before it continues as a new process (default: 3s)',
+  ),
+  options: row('--option <name=value>', pairs, 'set an option of the system (repeatable)'),
+  with: row('--with <name=value>', pairs, 'set an option of the workload (repeatable)'),
+  bug: row('--bug <name>', text, 'activate a seeded bug of the system'),
+  quorum: row(
+    '--quorum <lost>',
+    oneOf('never', 'always', 'mix'),
+    'whether faults may take down a majority: never, always or mix (default: mix)',
+    { usual: 'mix' },
+  ),
+  outages: row(
+    '--outages',
+    onOff,
+    'after the faults of --nemesis, kill each node once; the others must serve (default with --nemesis swarm)',
+  ),
+  onlyFaults: row(
+    '--only-faults <numbers>',
+    numbers,
+    'inject only these faults of the schedule, as `labrys shrink` prints them',
+  ),
+  onlyOperations: row(
+    '--only-operations <numbers>',
+    numbers,
+    'invoke only these operations, as `labrys shrink` prints them',
+  ),
+  allowCrashes: row('--allow-crashes', onOff, 'pass even if a node crashes without a fault'),
+  stopOnViolation: row(
+    '--stop-on-violation',
+    onOff,
+    'check the history during the test, and stop at the first violation',
+  ),
+  checkBudget: row(
+    '--check-budget <duration>',
+    duration,
+    'time limit for checking the history (default: 60s)',
+  ),
+  keepData: row(
+    '--keep-data <when>',
+    oneOf('always', 'violation', 'never'),
+    'when to keep the nodes’ data, in nodes/*/data of the run: always, violation or never (default: violation)',
+    { isIncidental: true },
+  ),
+  results: row('--results <dir>', text, 'folder for recorded runs (default: results)', {
+    isIncidental: true,
+  }),
+  config: row('--config <file>', text, 'configuration file (default: labrys.config.ts, if it exists)'),
+  seed: row('--seed <n>', whole(0, 2 ** 32 - 1), 'seed for operations and faults (default: random)'),
+};
+
+type Rows = typeof OPTIONS;
+export type OptionName = keyof Rows;
+
+/** The options of `labrys test` as a program gives them: `{ nodes: 5, time: '10s', with: { keys: 1 } }`. */
+export type GivenOptions = {
+  readonly [Name in OptionName]?: Rows[Name] extends OptionRow<infer Given, infer _> ? Given : never;
+};
+
+/** The same after {@link parseOptions}. Durations are in milliseconds. */
+export type TestOptions = {
+  readonly [Name in OptionName]?: Rows[Name] extends OptionRow<infer _, infer Value> ? Value : never;
+};
+
+/** `-w, --workload <name>` → `--workload` */
+export const longFlag = ({ flags }: OptionRow): string => /--[\w-]+/.exec(flags)?.[0] as string;
+
+/** Check options, once, where they enter Labrys. Throws a {@link UsageError} for an unknown option or a wrong value. */
+export function parseOptions(given: GivenOptions): TestOptions {
+  const defined = Object.entries(given).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(defined.map(([name, value]) => [name, parseOption(name, value)]));
+}
+
+function parseOption(name: string, value: unknown): unknown {
+  const all = Object.keys(OPTIONS);
+  if (!all.includes(name))
+    throw new UsageError(`a test has no option ${JSON.stringify(name)}`, {
+      hint: `${didYouMean(name, all)}Available: ${all.join(', ')}.`,
+    });
+  const option: OptionRow = OPTIONS[name as OptionName];
+  const flag = longFlag(option);
+  const { success, output, issues } = v.safeParse(option.kind.schema(flag), value);
+  if (success) return output;
+  const shown = typeof value === 'string' ? value : JSON.stringify(value);
+  throw new UsageError(`${flag} ${shown}: should be ${issues[0].message}`);
+}
+
+/** The seed of a test. Random if it is not given. */
+export const seedOf = ({ seed }: TestOptions): number => seed ?? 1 + Math.floor(Math.random() * 999_999);

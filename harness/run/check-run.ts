@@ -1,0 +1,65 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { UsageError } from '../errors.ts';
+import { judge } from '../judge/judge.ts';
+import { readHistory } from '../judge/read-history.ts';
+import { readPlan } from '../plan/files.ts';
+import { requireOwnFiles } from '../plan/own-files.ts';
+import type { Plan } from '../plan/plan.ts';
+import { loadWorkload, workloadFile } from '../plan/plugins.ts';
+import type { Result } from '../record/result.ts';
+import { command } from '../support/hints.ts';
+import { displayPath } from '../support/source-location.ts';
+import { checkProgress } from './check-progress.ts';
+import { ResultFiles, type Print } from './store.ts';
+
+/** A run's folder, with what it says. */
+export interface Judged {
+  readonly folder: string;
+  readonly plan: Plan;
+  readonly result: Result;
+}
+
+export interface CheckRequest {
+  readonly folder: string;
+  /** The name or file of the workload, which the caller trusts. Default: that of the plan, if it is part of this project. */
+  readonly workload?: string;
+  /** The time limit in ms. Default: that of the plan. */
+  readonly checkBudget?: number;
+}
+
+/** The name or file from which the workload of a run was loaded. */
+export const workloadOf = ({ workload, system }: Plan): string =>
+  workload.inSystem ? system : workload.name;
+
+/** Judge a recorded run again, and replace its result and its report. Throws a {@link UsageError} if it has no history. */
+export async function checkRun(
+  { folder, workload, checkBudget }: CheckRequest,
+  print: Print,
+): Promise<Judged> {
+  if (!existsSync(join(folder, 'history.jsonl')))
+    throw new UsageError(`${folder}: has no history.jsonl`, {
+      hint: 'Its nodes never became ready; run.log says why.',
+    });
+  const recorded = readPlan(folder);
+  const seconds = checkBudget === undefined ? recorded.check.seconds : checkBudget / 1000;
+  const plan = { ...recorded, check: { ...recorded.check, seconds } };
+  const name = workload ?? workloadOf(plan);
+  if (workload === undefined)
+    requireOwnFiles(
+      folder,
+      [name],
+      `Loading it would execute it. Read it first; if you trust it: ${command('check', displayPath(folder) || folder, '--workload', name)}`,
+    );
+  const test = {
+    plan,
+    workload: await loadWorkload(name, plan.workload.name),
+    workloadFile: workloadFile(name),
+  };
+  using _ = checkProgress(print, seconds);
+  const files = new ResultFiles(folder, print);
+  const read = readHistory(folder);
+  const result = await judge(test, read, { folder, onResult: (known) => files.keep(plan, known) });
+  await files.report(plan, result, read);
+  return { folder, plan, result };
+}

@@ -1,0 +1,107 @@
+/** The program of a {@link Child}. */
+import { createConnection, type Server, type Socket } from 'node:net';
+import { createBirpc } from 'birpc';
+import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
+import { enterNamespace } from '../provision/local/enter-namespace.ts';
+import type { Cluster } from '../runtime.ts';
+import { parseAddress } from '../support/sockets.ts';
+import { locatedMessage, locationOf } from '../support/source-location.ts';
+import { checkRun } from './check-run.ts';
+import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
+import type { Observer } from './run-test.ts';
+import { searchSwarm, summaryOf } from './search.ts';
+import { shrinkRun } from './shrink/shrink-run.ts';
+import { testSystem } from './test-system.ts';
+
+const print = (): void => {};
+/** While the parent may control its nodes. */
+let waiting: Cluster | undefined;
+let isTesting = false;
+let isEnding = false;
+
+/** Do something that may have a cluster to remove before this process ends. */
+function interruptibly<T>(work: () => Promise<T>): Promise<T> {
+  isTesting = true;
+  return work().finally(() => (isTesting = false));
+}
+
+const functions: ChildFunctions = {
+  async test({ night, waitsForParent, ...test }) {
+    // The parent has started this process there. If that failed, this throws the reason.
+    if ((test.options.runtime ?? 'local') === 'local') enterNamespace();
+    const { folder, plan, result } = await interruptibly(() =>
+      testSystem(
+        test,
+        {
+          print,
+          onStart: ({ run }) => void parent.$callOptional('onStart', run),
+          beforeLoad: waitsForParent ? waitForParent : undefined,
+        },
+        night,
+      ),
+    );
+    return { folder, plan, result };
+  },
+  search: (swarm) => Array.fromAsync(searchSwarm(swarm), summaryOf),
+  check: (request) => checkRun(request, print),
+  shrink: (request) => interruptibly(() => shrinkRun(request, print)),
+  async control(name, action) {
+    const node = waiting?.nodes.find((one) => one.name === name);
+    if (node === undefined)
+      throw new UsageError(`${name}: nodes can be controlled only before the run begins`);
+    return node[action]();
+  },
+  end() {
+    isEnding = true;
+    // A run that has begun listens to this signal, and removes its cluster first.
+    if (!isTesting || !process.emit('SIGHUP', 'SIGHUP')) process.exit();
+  },
+};
+
+const parent = createBirpc<ParentFunctions, ChildFunctions>(functions, {
+  post: (message) => void process.send?.(message, () => isEnding && !isTesting && process.exit()),
+  on: (receive) =>
+    void process.on('message', (message: { readonly forwardTo?: string }, server) =>
+      message.forwardTo === undefined ? receive(message) : forward(server as Server, message.forwardTo),
+    ),
+  serialize: (message: { readonly e?: unknown }) => ({ ...message, e: message.e && failureOf(message.e) }),
+  timeout: -1,
+});
+
+// The parent was killed.
+process.on('disconnect', functions.end);
+
+const waitForParent: NonNullable<Observer['beforeLoad']> = async (cluster, { plan, system }, signal) => {
+  const ports = plan.runtime === 'sim' ? [] : Object.keys(system.ports);
+  const nodes = cluster.nodes.map((node) => ({
+    name: node.name,
+    addresses: Object.fromEntries(ports.map((port) => [port, node.address(port)])),
+  }));
+  waiting = cluster;
+  await new Promise<void>((resolve, reject) => {
+    signal.addEventListener('abort', () =>
+      reject(new EnvironmentError('the test ended before it ran the load')),
+    );
+    parent.beforeLoad(nodes).then(resolve, reject);
+  }).finally(() => (waiting = undefined));
+};
+
+function forward(server: Server, address: string): void {
+  server.on('connection', (client: Socket) => {
+    client.allowHalfOpen = true;
+    const node = createConnection({ ...parseAddress(address), allowHalfOpen: true });
+    node.on('error', () => client.destroy());
+    client.on('error', () => {}).on('close', () => node.destroy());
+    client.pipe(node).pipe(client);
+  });
+}
+
+/** An error in the user's own code is the user's to fix, as a wrong option is. */
+function failureOf(error: unknown): Failure {
+  if (error instanceof LabrysError)
+    return { message: error.message, hint: error.hint, isUsageError: error instanceof UsageError };
+  const isUsers = locationOf(error) !== undefined;
+  const stack = error instanceof Error ? error.stack : undefined;
+  const hint = isUsers ? undefined : `This is a bug in Labrys; please report it: ${stack}`;
+  return { message: locatedMessage(error), hint, isUsageError: isUsers };
+}

@@ -1,0 +1,56 @@
+/** What a process and its {@link Child} call of each other. Arguments and results are JSON. */
+import type { Test } from '../plan/command-line.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { NodeState } from '../runtime.ts';
+import type { CheckRequest, Judged } from './check-run.ts';
+import type { Tried } from './search.ts';
+
+export interface ChildFunctions {
+  /** See {@link testSystem}. With `waitsForParent`, it calls {@link ParentFunctions.beforeLoad}. */
+  test(
+    request: Test & { readonly night?: Plan['night']; readonly waitsForParent?: boolean },
+  ): Promise<Judged>;
+  /** See {@link searchSwarm}. */
+  search(swarm: Test): Promise<readonly Tried[]>;
+  /** See {@link checkRun}. */
+  check(request: CheckRequest): Promise<Judged>;
+  /** See {@link shrinkRun}. */
+  shrink(request: ShrinkRequest): Promise<Judged>;
+  /** Act on a node of the test's cluster, before the load begins. */
+  control(node: string, action: NodeAction): Promise<NodeState | void>;
+  /** End a run as after Ctrl-C, and then the process. */
+  end(): void;
+}
+
+export interface ParentFunctions {
+  /** The test has a folder of this name in its `results`. */
+  onStart(run: string): void;
+  /** All nodes are ready. The load begins when this has resolved. */
+  beforeLoad(nodes: readonly ReadyNode[]): Promise<void>;
+}
+
+export interface ShrinkRequest {
+  readonly folder: string;
+  /** The folder in which the smallest run is recorded. */
+  readonly results: string;
+  /** The time limit in ms. Default: 30 minutes with real nodes. A simulated run is shrunk completely, so that the result does not depend on the machine. */
+  readonly budget?: number;
+  /** Whether the run may load files that are not part of this project, because the caller has started it itself. */
+  readonly isTrusted?: boolean;
+}
+
+export type NodeAction = 'start' | 'kill' | 'pause' | 'resume' | 'state';
+
+export interface ReadyNode {
+  readonly name: string;
+  /** By the names of the system's ports. Simulated nodes have none. */
+  readonly addresses: Readonly<Record<string, string>>;
+}
+
+/** An error on its way to the parent. */
+export interface Failure {
+  readonly message: string;
+  readonly hint: string | undefined;
+  /** An option, or a file that it names, is wrong. */
+  readonly isUsageError: boolean;
+}

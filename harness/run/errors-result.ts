@@ -1,0 +1,23 @@
+import * as v from 'valibot';
+import { Advice, writeErrorFields, writeSurveyFields } from '../judge/write-errors.ts';
+import { list, number, oneOf, record, string, type TypeOf } from '../support/schema.ts';
+
+/** The output of `labrys errors --json`. */
+export const ErrorsResult = record({
+  schema: oneOf('labrys/errors@1'),
+  run: string,
+  system: string,
+  version: v.optional(string),
+  workload: string,
+  runtime: string,
+  /** The number of faults that a probe confirmed. */
+  faults: number,
+  ...writeSurveyFields,
+  errors: list(record({ ...writeErrorFields, advice: Advice })),
+  /** Errors of the client that are probably mistakes, as in `errors` of `result.json`. */
+  problems: v.optional(list(string)),
+  /** The sentence of the run's verdict, if it is a violation. */
+  violation: v.optional(string),
+  reproduce: string,
+});
+export type ErrorsResult = TypeOf<typeof ErrorsResult>;

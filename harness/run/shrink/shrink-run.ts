@@ -1,0 +1,143 @@
+/** `labrys shrink`: repeat a run with a violation with ever fewer faults, clients and operations. */
+import { join, resolve } from 'node:path';
+import { UsageError } from '../../errors.ts';
+import { parseTest, type Test } from '../../plan/command-line.ts';
+import { requireOwnFiles } from '../../plan/own-files.ts';
+import { parseNemesis } from '../../plan/parse.ts';
+import { prepare } from '../../plan/prepare.ts';
+import { registerRun } from '../../provision/run-registry.ts';
+import { leaves } from '../../record/leaves.ts';
+import type { Result } from '../../record/result.ts';
+import { formatCount, plural } from '../../report/format.ts';
+import { readRun } from '../../report/run-files.ts';
+import { interrupts, type Interrupts } from '../../support/interrupt.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
+import type { Judged } from '../check-run.ts';
+import type { ShrinkRequest } from '../child-protocol.ts';
+import { Child } from '../child.ts';
+import { tryTest } from '../search.ts';
+import type { Print } from '../store.ts';
+import { reduce, type Reduced } from './reduce.ts';
+
+const REAL_BUDGET_MS = 30 * 60_000;
+
+/**
+ * Shrink the run in a folder, and record the smallest one as a run of its own. Ctrl-C ends the search with the smallest one so far.
+ * Throws a {@link UsageError} if the run has no violation, or if the violation does not appear again.
+ */
+export async function shrinkRun(
+  { folder, results, budget, isTrusted }: ShrinkRequest,
+  print: Print,
+): Promise<Judged> {
+  const { plan, result, history, marks } = await readRun(folder);
+  const shown = result.counterexample;
+  if (result.verdict !== 'violation' || shown === undefined || history === undefined)
+    throw new UsageError(`${folder} has no violation to shrink: its verdict is ${result.verdict}`);
+  const test = parseTest(argumentsOf(plan.reproduce).slice(3));
+  if (!isTrusted)
+    requireOwnFiles(
+      folder,
+      filesOf(test),
+      'Shrinking would execute it. Read it first; if you trust it, copy it into this project, and repeat the run with it.',
+    );
+  using interrupted = interrupts(print);
+  const isSimulated = plan.runtime === 'sim';
+  const end = performance.now() + (budget ?? (isSimulated ? Infinity : REAL_BUDGET_MS));
+  const isOver = (): boolean => interrupted.stop.aborted || performance.now() > end;
+
+  const mainEnd = marks.find(({ name, what }) => name === 'phase' && what === 'healing')?.time ?? Infinity;
+  const invoked = history.callTime.filter((time) => time < mainEnd).length;
+  const all: Reduced = {
+    faults: plan.faults.map(({ number }) => number),
+    operations: plan.phases[0]?.operations ?? Array.from({ length: invoked }, (_, number) => number),
+    clients: plan.clients,
+  };
+  let runs = 0;
+  const { checker } = shown;
+  const violates = isSimulated ? simulated(checker) : repeated(checker, interrupted, isOver);
+  const shows = async (reduced: Reduced): Promise<boolean> => {
+    if (isOver()) return false;
+    runs++;
+    return violates(reducedTest(test, reduced));
+  };
+  if (!(await shows(all)))
+    throw new UsageError(`${folder}: the violation did not appear again`, {
+      hint: 'The system may have changed since then. With real nodes, it may also be rare.',
+    });
+  // The others belong to the final phase, which is not reduced.
+  const suspects = shown.operations.flatMap(({ id }) => all.operations[id] ?? []).toSorted((a, b) => a - b);
+  const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
+  print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
+  const { stop, abandon } = interrupted;
+  return await inChild(reducedTest(test, least), results, stop.aborted ? { stop: abandon } : interrupted);
+}
+
+const describe = ({ faults, operations, clients }: Reduced): string =>
+  `${plural(faults.length, 'fault')}, ${plural(clients, 'client')}, ${formatCount(operations.length)} operations`;
+
+/** Everything that a test may load. */
+function filesOf({ system, options }: Test): readonly string[] {
+  const { workload = '', config, nemesis = 'none' } = options;
+  const faults = parseNemesis(nemesis).map(({ name }) => name);
+  return [system, workload, ...faults, ...(config === undefined ? [] : [resolve(config)])];
+}
+
+const reducedTest = ({ system, options }: Test, { faults, operations, clients }: Reduced): Test => ({
+  system,
+  options: {
+    ...options,
+    nemesis: faults.length === 0 ? 'none' : options.nemesis,
+    onlyFaults: faults.length === 0 ? undefined : faults,
+    onlyOperations: operations,
+    clients,
+    stopOnViolation: false,
+    // The permission to inject faults into machines is not the run's to give.
+    yes: false,
+  },
+});
+
+async function inChild(
+  { system, options }: Test,
+  results: string,
+  signals: Partial<Interrupts>,
+): Promise<Judged> {
+  await using child = new Child({ runtime: options.runtime, interrupts: signals });
+  return await child.call.test({ system, options: { ...options, results } });
+}
+
+/** Whether a test shows the violation that a checker has found. */
+type Violates = (test: Test) => Promise<boolean>;
+
+const isViolated = ({ checks }: Result, name: string): boolean =>
+  leaves(checks).some(({ checker, valid }) => checker === name && valid === false);
+
+/** In the simulation, a single run is exact. */
+const simulated =
+  (checker: string): Violates =>
+  async ({ system, options }) =>
+    isViolated((await tryTest(await prepare(system, options))).result, checker);
+
+/** The most runs until the violation is shown for the first time. */
+const MAX_FIRST = 10;
+
+/**
+ * With real nodes, a violation appears in some runs only. The first call repeats the run until it does, and later ones
+ * three times as often before they give up. They miss a violation that is as frequent as before in about one case of twenty.
+ */
+function repeated(checker: string, interrupted: Interrupts, isOver: () => boolean): Violates {
+  let tries: number | undefined;
+  return async (test) => {
+    for (let n = 1; n <= (tries ?? MAX_FIRST) && !isOver(); n++) {
+      await using scratch = await registerRun({ run: 'labrys-shrink', folders: [] });
+      const judged = await inChild(test, join(scratch.folder, 'results'), interrupted).catch(
+        (error: unknown) => {
+          if (error instanceof UsageError) throw error;
+        },
+      );
+      if (!judged || !isViolated(judged.result, checker)) continue;
+      tries ??= n === 1 ? 2 : 3 * n;
+      return true;
+    }
+    return false;
+  };
+}

@@ -1,0 +1,166 @@
+/** Where a run is recorded: in a folder, or in memory. The engine is the same for both. */
+import { basename, dirname, join } from 'node:path';
+import type { ReadHistory } from 'knossos-js';
+import type { HistorySource } from '../judge/read-history.ts';
+import { writeResult } from '../judge/write-result.ts';
+import { recordVersion, writePlan } from '../plan/files.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { PreparedTest } from '../plan/prepare.ts';
+import { logLimit, shortenLogs } from '../provision/log-limit.ts';
+import { registerRun } from '../provision/run-registry.ts';
+import { openHealJournal, type HealJournal } from '../record/heal-journal.ts';
+import { followLogs } from '../record/log-times.ts';
+import { openMessageLog, type MessageLog } from '../record/message-log.ts';
+import { memoryRecorder, openRecorder, type Recorder } from '../record/recorder.ts';
+import type { Result } from '../record/result.ts';
+import { openRunLog, type Log } from '../record/run-log.ts';
+import { shiftTimes } from '../record/shift-times.ts';
+import { caseOfRun, junitXml } from '../report/junit.ts';
+import { replaceFile } from '../report/replace-file.ts';
+import { renderRun } from '../report/report.ts';
+import { recordVerdict, TREND, trendLine } from '../report/trend/trend.ts';
+import { command } from '../support/hints.ts';
+import { writeFailure } from '../support/inspect-error.ts';
+import { needsLogs } from './check-logs.ts';
+
+export type Print = (line: string) => void;
+
+export interface Store extends AsyncDisposable {
+  /** As it is recorded: with a name that no other run has, and in the end with the system's version. */
+  readonly plan: Plan;
+  /** The run's folder. Undefined in memory. */
+  readonly folder: string | undefined;
+  /** The folder for the output and messages of the nodes. Empty if they are not recorded. */
+  readonly logFolder: string;
+  readonly log: Log;
+  /** Begin the history. Disposing the recording completes it. */
+  record(): Recording;
+  /** The history so far. */
+  history(): HistorySource;
+  /** All nodes are ready, so the time of the history begins. */
+  begin(version: string | undefined): void;
+  keepResult(result: Result): void;
+  /** The cluster is gone, and the result is final. */
+  finish(result: Result, read: ReadHistory): Promise<void>;
+}
+
+export interface Recording extends Disposable {
+  readonly recorder: Recorder;
+  /** Only for real nodes. The simulation records messages itself, and leaves no faults behind. */
+  readonly messageLog?: MessageLog;
+  readonly journal?: HealJournal;
+}
+
+/**
+ * A store for a simulated run that leaves no files.
+ *
+ * @param logFolder for the output of the nodes. Without one it is not recorded, unless a check needs it: then a temporary folder is
+ * removed at the end, or by `labrys clean`.
+ */
+export async function memoryStore(prepared: PreparedTest, logFolder?: string): Promise<Store> {
+  const { plan, environment } = prepared;
+  const isTemporary = logFolder === undefined && needsLogs(prepared);
+  const temporary = isTemporary ? await registerRun({ run: plan.run, folders: [] }) : undefined;
+  const recorder = memoryRecorder(environment.time);
+  return {
+    plan,
+    folder: undefined,
+    logFolder: logFolder ?? temporary?.folder ?? '',
+    log: () => {},
+    record: () => ({ recorder, [Symbol.dispose]: () => {} }),
+    history: () => recorder.bytes(),
+    begin: () => {},
+    keepResult: () => {},
+    finish: async () => {},
+    [Symbol.asyncDispose]: async () => temporary?.[Symbol.asyncDispose](),
+  };
+}
+
+/**
+ * Create the folder of a run in `results`, with its plan. Each step leaves its files there, so that after any failure the history can
+ * still be checked and reported: `labrys check`, `labrys report`.
+ *
+ * @param began when the test began, by `performance.now()`
+ */
+export function folderStore(prepared: PreparedTest, results: string, print: Print, began: number): Store {
+  const { time } = prepared.environment;
+  // An invalid one is refused before the run has a folder.
+  logLimit();
+  const { folder, plan: written } = writePlan(results, prepared.plan);
+  let plan = written;
+  const runLog = openRunLog(folder, time);
+  // A simulated history is written at the end, because real timers and files must not take part in the simulation.
+  const memory = plan.runtime === 'sim' ? memoryRecorder(time) : undefined;
+  const files = new ResultFiles(folder, print);
+  return {
+    get plan() {
+      return plan;
+    },
+    folder,
+    logFolder: folder,
+    log: runLog.log,
+    record() {
+      if (memory) return { recorder: memory, [Symbol.dispose]: () => memory.save(folder) };
+      using opened = new DisposableStack();
+      const recorder = opened.adopt(openRecorder(folder, time), (one) => one.close());
+      const messageLog = opened.use(openMessageLog(folder));
+      opened.use(followLogs(folder, plan.nodes, time));
+      const journal = opened.use(openHealJournal(folder));
+      return Object.assign(opened.move(), { recorder, messageLog, journal });
+    },
+    history: () => memory?.bytes() ?? folder,
+    begin(version) {
+      shiftTimes(folder, plan.nodes, time.restart?.() ?? 0);
+      if (version !== undefined) plan = recordVersion(folder, plan, version);
+    },
+    keepResult: (result) => files.keep(plan, result, (performance.now() - began) / 1000),
+    async finish(result, read) {
+      try {
+        shortenLogs(folder);
+      } catch (error) {
+        print(`The nodes’ logs could not be shortened: ${(error as Error).message}`);
+      }
+      await files.report(plan, result, read);
+    },
+    [Symbol.asyncDispose]: async () => runLog[Symbol.dispose](),
+  };
+}
+
+/** What a verdict adds to a run's folder, and to the trend beside it. */
+export class ResultFiles {
+  readonly #folder: string;
+  readonly #print: Print;
+  #isInTrend = false;
+
+  constructor(folder: string, print: Print) {
+    this.#folder = folder;
+    this.#print = print;
+  }
+
+  /** Write `result.json`, and add the verdict to the trend. An error of the trend is printed: the verdict is on disk already. */
+  keep(plan: Plan, result: Result, tookSeconds?: number): void {
+    writeResult(this.#folder, result);
+    if (this.#isInTrend) return;
+    this.#isInTrend = true;
+    const results = dirname(this.#folder);
+    try {
+      // `labrys merge` may have renamed the folder.
+      const line = { ...trendLine(plan, result), run: basename(this.#folder) };
+      recordVerdict(results, tookSeconds === undefined ? line : { ...line, tookSeconds });
+    } catch (error) {
+      this.#print(`${join(results, TREND)} cannot be written: ${writeFailure(error)}`);
+    }
+  }
+
+  /** Write the page and `junit.xml`. An error is printed, and does not affect the verdict. */
+  async report(plan: Plan, result: Result, read: ReadHistory): Promise<void> {
+    const folder = this.#folder;
+    try {
+      await replaceFile(join(folder, 'junit.xml'), junitXml([caseOfRun({ plan, result }, folder)]));
+      await renderRun(folder, read);
+    } catch (error) {
+      this.#print(`The report could not be written: ${(error as Error).message}`);
+      this.#print(`The verdict is not affected. Try again with \`${command('report', folder)}\`.`);
+    }
+  }
+}

@@ -1,0 +1,151 @@
+/** `labrys errors`: what the errors of a system mean. */
+import { generatorOf } from '../drive/source.ts';
+import { UsageError } from '../errors.ts';
+import { adviceOn, surveyWrites } from '../judge/write-errors.ts';
+import { reproduceCommand, type Test } from '../plan/command-line.ts';
+import { defaultNodes } from '../plan/create-plan.ts';
+import { systemOptions } from '../plan/options.ts';
+import { printDuration } from '../plan/parse.ts';
+import { loadFault, loadSystem } from '../plan/plugins.ts';
+import { prepare } from '../plan/prepare.ts';
+import { supportedFaults } from '../plan/supported-faults.ts';
+import type { Pairs, TestOptions } from '../plan/test-options.ts';
+import { intolerancesOf, type System } from '../system.ts';
+import type { AnyWorkload } from '../workload.ts';
+import type { ErrorsResult } from './errors-result.ts';
+import type { Observer } from './run-test.ts';
+import { recordTest, type RecordedRun } from './test-system.ts';
+
+/** In milliseconds. */
+export const ERRORS_DEFAULTS = { time: 90_000, deadline: 10_000, wait: 30_000 } as const;
+
+/**
+ * The workloads that can write unique values and read all of them at the end, the preferred ones first, with the options
+ * that make them do so. Registers get one write each.
+ */
+const WORKLOADS: Readonly<Partial<Record<string, Pairs>>> = {
+  set: {},
+  log: {},
+  broadcast: {},
+  register: { keys: 1000, zipf: 0, perKey: 1, read: 0, write: 1, cas: 0 },
+  queue: { enqueue: 0.9999, promise: 'total' },
+};
+/** A leader that does not hear the others for long causes errors that short faults do not. */
+const DEFAULT_FAULTS = ['partition', 'kill', 'pause', 'deaf-leader'];
+
+/**
+ * Write unique values while faults are injected, read everything at the end, and count for each error how many of its writes took
+ * effect. There are no counts if the run did not get that far.
+ *
+ * @param waitMs the time for delayed writes to take effect, before everything is read
+ */
+export async function surveyErrors(
+  { system: specifier, options }: Test,
+  waitMs: number,
+  observer: Observer,
+): Promise<{ readonly run: RecordedRun; readonly errors?: ErrorsResult }> {
+  const system = await loadSystem(specifier);
+  const requested = options.workload ?? defaultWorkload(system);
+  const workload = system.workloads?.[requested]?.workload ?? requested;
+  const added = WORKLOADS[workload];
+  if (added === undefined)
+    throw new UsageError(`labrys errors cannot use the workload ${requested}, whose writes are not unique`, {
+      hint: `Available: ${Object.keys(WORKLOADS).join(', ')}.`,
+    });
+  const prepared = await prepare(specifier, {
+    time: ERRORS_DEFAULTS.time,
+    deadline: ERRORS_DEFAULTS.deadline,
+    ...options,
+    workload: requested,
+    nemesis: options.nemesis ?? (await defaultFaults(system, options)),
+    with: { ...added, ...options.with },
+  });
+  const { plan } = prepared;
+  // Without the settings that this command adds by itself.
+  const command = reproduceCommand(
+    { system: specifier, options: { ...prepared.options, with: options.with } },
+    'errors',
+  );
+  const run = await recordTest(
+    {
+      ...prepared,
+      plan: {
+        ...plan,
+        phases: plan.phases.map((phase) =>
+          phase.name === 'final' ? { ...phase, seconds: (phase.seconds ?? 0) + waitMs / 1000 } : phase,
+        ),
+        reproduce: waitMs === ERRORS_DEFAULTS.wait ? command : `${command} --wait ${printDuration(waitMs)}`,
+      },
+      workload: withDelayedReads(prepared.workload, waitMs),
+    },
+    options,
+    observer,
+  );
+  const { history, marks } = run;
+  // Without the final reads, only writes that took effect would be counted.
+  const isComplete = marks.some(({ name, what }) => name === 'phase' && what === 'final');
+  if (run.interrupted || !isComplete || run.result.verdict === 'could-not-run') return { run };
+  const { errors: found, ...counts } = surveyWrites(history, marks, prepared.workload.reads);
+  const result: ErrorsResult = {
+    schema: 'labrys/errors@1',
+    run: run.plan.run,
+    system: system.name,
+    version: run.plan.versions['system'],
+    workload: prepared.workload.name,
+    runtime: run.plan.runtime,
+    faults: run.result.metrics.faultsConfirmed,
+    ...counts,
+    errors: found.map((error) => ({ ...error, advice: adviceOn(error, counts) })),
+    violation: run.result.verdict === 'violation' ? run.result.sentence : undefined,
+    problems: run.result.errors,
+    reproduce: run.plan.reproduce,
+  };
+  return { run, errors: result };
+}
+
+function defaultWorkload({ name, clients }: System): string {
+  const found = Object.keys(WORKLOADS).find((workload) => clients.some((one) => one.workload === workload));
+  if (found !== undefined) return found;
+  throw new UsageError(`${name} has no client that writes unique values and reads them again`, {
+    hint: `Add one with clientFor(workload, open) in its file, for one of these workloads: ${Object.keys(WORKLOADS).join(', ')}.`,
+  });
+}
+
+/** Of {@link DEFAULT_FAULTS}, those that the system is made for. The runtime is checked later. */
+async function defaultFaults(
+  system: System,
+  { runtime = 'local', nodes, options }: TestOptions,
+): Promise<string> {
+  const faults = await Promise.all(DEFAULT_FAULTS.map(loadFault));
+  const capabilities = new Set(faults.flatMap(({ needs }) => needs));
+  const { supported } = await supportedFaults(
+    faults,
+    { name: runtime, capabilities },
+    system,
+    intolerancesOf(system, systemOptions(system, options)),
+  );
+  return supported
+    .filter(({ minNodes = 1 }) => minNodes <= (nodes ?? system.size ?? defaultNodes))
+    .map(({ name }) => name)
+    .join(',');
+}
+
+/** The workload, but its final phase begins with a pause, in which delayed writes may still take effect. */
+function withDelayedReads(workload: AnyWorkload, waitMs: number): AnyWorkload {
+  const { final } = workload;
+  if (final === undefined) return workload;
+  return {
+    ...workload,
+    final(options, random) {
+      const source = generatorOf(final(options, random));
+      let began: number | undefined;
+      return {
+        next(turn) {
+          began ??= turn.time;
+          return turn.time - began < waitMs * 1e6 ? 'wait' : source.next(turn);
+        },
+        observe: (event) => source.observe?.(event),
+      };
+    },
+  };
+}

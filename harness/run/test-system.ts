@@ -1,0 +1,94 @@
+/** What `labrys test` does, in its own process or in a child. */
+import { EnvironmentError } from '../errors.ts';
+import type { Test } from '../plan/command-line.ts';
+import { divideSwarm, recordedOf } from '../plan/divide-swarm.ts';
+import type { Plan } from '../plan/plan.ts';
+import { prepare, type PreparedTest } from '../plan/prepare.ts';
+import { seedOf, type TestOptions } from '../plan/test-options.ts';
+import type { RunVerdict } from '../record/result.ts';
+import { plural } from '../report/format.ts';
+import { localCommand } from '../support/hints.ts';
+import { interrupts } from '../support/interrupt.ts';
+import { runTest, type Observer, type Run } from './run-test.ts';
+import { searchSwarm } from './search.ts';
+import type { Print } from './store.ts';
+
+/** A run with a folder. */
+export type RecordedRun = Run & { readonly folder: string };
+
+/**
+ * Run a test, and record it in a folder. Of a simulated swarm, only the test that stands for all is recorded. On the runtime `local`,
+ * this process must be in its namespaces. Throws a {@link UsageError} if the system or an option is wrong.
+ *
+ * @param night the night that the run is part of
+ */
+export async function testSystem(
+  test: Test,
+  observer: Observer,
+  night?: Plan['night'],
+): Promise<RecordedRun> {
+  const began = performance.now();
+  const { system, options } = test;
+  const selected = await selectTest(
+    { system, options: { ...options, seed: seedOf(options) } },
+    observer.print,
+  );
+  const prepared = await prepare(system, selected.options);
+  const run = await recordTest({ ...prepared, plan: { ...prepared.plan, night } }, options, observer, began);
+  if (isFailure(selected.verdict) && !run.interrupted && !isFailure(run.result.verdict))
+    throw new EnvironmentError(
+      `a test of the swarm has failed, but its seed does not repeat it: ${selected.sentence}`,
+      {
+        hint: `The nodes may depend on real files, or on what earlier tests have left in their modules. The test: ${localCommand(run.plan.reproduce)}`,
+      },
+    );
+  return run;
+}
+
+const isFailure = (verdict: RunVerdict | undefined): boolean =>
+  verdict === 'violation' || verdict === 'could-not-run';
+
+/** A test, with its result if it has run in memory. */
+interface Selected {
+  readonly options: TestOptions;
+  readonly verdict?: RunVerdict;
+  readonly sentence?: string;
+}
+
+async function selectTest(swarm: Test, print: Print): Promise<Selected> {
+  const tests = divideSwarm(swarm.options);
+  if (tests.length === 1) return { options: tests[0] as TestOptions };
+  const count = `${swarm.options.time === undefined ? 'at most ' : ''}${tests.length}`;
+  const done: Required<Selected>[] = [];
+  for await (const { options, plan, result } of searchSwarm(swarm)) {
+    const { verdict, sentence } = result;
+    done.push({ options, verdict, sentence });
+    const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
+    if (verdict !== 'violation')
+      print(`${outcome} in test ${done.length} of ${count}: ${localCommand(plan.reproduce)}`);
+  }
+  return recordedOf(done);
+}
+
+/** {@link runTest} with a folder, and with the signals of this process as its interrupts. It first prints how to repeat it. */
+export async function recordTest(
+  prepared: PreparedTest,
+  { results = 'results', keepData }: TestOptions,
+  observer: Observer,
+  began?: number,
+): Promise<RecordedRun> {
+  const { print } = observer;
+  // Not before: a file that hangs while it is loaded must end with the first signal.
+  using interrupted = interrupts(print);
+  const onStart = (plan: Plan): void => {
+    observer.onStart?.(plan);
+    const { run, nodes, runtime, faults, seed, reproduce } = plan;
+    print(
+      `${run}: ${plural(nodes.length, 'node')} on ${runtime}, ${plural(faults.length, 'fault')}, seed ${seed}`,
+    );
+    for (const line of prepared.unavailableFaults) print(`unavailable: ${line}`);
+    print(`to repeat it: ${localCommand(reproduce)}`);
+  };
+  const options = { results, keepData, began, observer: { ...observer, onStart }, interrupts: interrupted };
+  return (await runTest(prepared, options)) as RecordedRun;
+}
