@@ -72,7 +72,7 @@ function table(rows: readonly (readonly [string, Html | string])[]): Html {
 }
 
 /** `main: 20.0 s, 300 operations/s`. */
-export function phase({
+function phase({
   name: phaseName,
   seconds,
   perSecond,
