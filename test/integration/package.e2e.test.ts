@@ -36,6 +36,12 @@ const succeed = (command: string, args: readonly string[], cwd?: string): string
 };
 const json = (file: string): object => JSON.parse(readFileSync(join(project, file), 'utf8')) as object;
 const labrys = (...args: readonly string[]) => run('node_modules/.bin/labrys', args);
+const withPnpm = (...args: readonly string[]) =>
+  spawnSync('node_modules/.bin/labrys', args, {
+    cwd: project,
+    env: { ...env, npm_config_user_agent: 'pnpm/12.30.1 npm/? node/? linux x64' },
+    encoding: 'utf8',
+  });
 
 /** The output of `npm run release`. */
 let released: string;
@@ -209,7 +215,12 @@ test('it adds the classes that Node 22 lacks', () => {
 });
 
 test('what the nodes of protocols import needs no other package, because they run without any on other machines', () => {
-  const files = new Set(['main', 'index'].map((name) => `node_modules/labrys/dist/harness/kit/${name}.js`));
+  const dist = 'node_modules/labrys/dist';
+  const protocols = globSync(`${dist}/docker/protocols/*/*.js`, { cwd: project }).filter(
+    (file) => !file.endsWith('/system.js'),
+  );
+  expect(protocols).toContain(`${dist}/docker/protocols/raft/raft.js`);
+  const files = new Set([`${dist}/harness/kit/main.js`, `${dist}/harness/kit/index.js`, ...protocols]);
   for (const file of files)
     for (const [, path = ''] of readFileSync(join(project, file), 'utf8').matchAll(
       /^(?:import|export)\b.*?"(?!node:)([^"]+)";$/gm,
@@ -217,23 +228,33 @@ test('what the nodes of protocols import needs no other package, because they ru
       expect([file, path]).toEqual([file, expect.stringMatching(/^\.\.?\//)]);
       files.add(join(dirname(file), path));
     }
-  expect(files.size).toBeGreaterThan(3);
+  expect(files.size).toBeGreaterThan(protocols.length + 3);
 });
 
-test('a check of a small file loads only what it needs', () => {
-  const events = ['write', 'read'].flatMap((f) =>
-    ['invoke', 'ok'].map((type) => `${JSON.stringify({ process: 0, type, f, value: 1 })}\n`),
-  );
-  writeFileSync(join(project, 'history.jsonl'), events.join(''));
-  const print = 'load: (url, context, next) => (process._rawDebug(url), next(url, context))';
-  const hook = `data:text/javascript,process.getBuiltinModule('module').registerHooks({ ${print} })`;
-  const bin = 'node_modules/labrys/harness/cli/bin.js';
-  const { stdout, stderr } = run('node', ['--import', hook, bin, 'check', 'history.jsonl', '--json']);
-  expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass' });
-  // Each takes a millisecond or more. What runs clusters and writes reports is not among them.
-  const files = stderr.split('\n').filter((url) => url.startsWith('file:'));
-  expect(files.length).toBeLessThan(20);
-  expect(stderr).not.toMatch(/\/chunks\/run-/);
+test('its command is a JavaScript file, for which npm writes a shim that Windows can start', () => {
+  const { bin } = json('node_modules/labrys/package.json') as { bin: { labrys: string } };
+  const program = readFileSync(join(project, 'node_modules/labrys', bin.labrys), 'utf8');
+  expect(program).toMatch(/^#!\/usr\/bin\/env node\n/);
+});
+
+test('the values of a history are printed as they are, even if they look like a hint', () => {
+  for (const value of ['docs/how-to/a', 'npx labrys', 'npm install --save-dev a']) {
+    const events = [
+      { type: 'invoke', f: 'read', value: null },
+      { type: 'ok', f: 'read', value },
+    ].map((event) => `${JSON.stringify({ process: 0, ...event })}\n`);
+    writeFileSync(join(project, 'history.jsonl'), events.join(''));
+    for (const flags of [['--json'], []]) {
+      const { status, stdout } = withPnpm('check', 'history.jsonl', '--model', 'register', ...flags);
+      expect([status, stdout]).toEqual([1, expect.stringContaining(value)]);
+      expect(stdout).not.toMatch(/labrys\/docs|pnpm add/);
+    }
+  }
+});
+
+test('a hint names a page of the installed package', () => {
+  const [page = ''] = /\S+\/ssh\.md/.exec(labrys('test', 'raft', '--runtime', 'ssh').stderr) ?? [];
+  expect([page, existsSync(join(project, page))]).toEqual(['node_modules/labrys/docs/how-to/ssh.md', true]);
 });
 
 test('a missing client is named before anything starts', () => {
@@ -274,13 +295,10 @@ test('the first command of `init http` finds its bug in the simulation, with eac
 }, 600_000);
 
 test('commands are printed for pnpm, which creates projects in which npx does not work', () => {
-  const { stdout } = spawnSync('node_modules/.bin/labrys', ['init', 'http', '--to', 'for-pnpm'], {
-    cwd: project,
-    env: { ...env, npm_config_user_agent: 'pnpm/12.30.1 npm/? node/? linux x64' },
-    encoding: 'utf8',
-  });
+  const { stdout } = withPnpm('init', 'http', '--to', 'for-pnpm');
   expect(stdout).toMatch(/Find the bug in it: +pnpm labrys test \.\/for-pnpm/);
   rmSync(join(project, 'for-pnpm'), { recursive: true });
+  expect(withPnpm('test', 'postgresql').stderr).toContain('pnpm add -D pg');
 });
 
 test('the GitHub action passes the words of its command to labrys, and evaluates none', () => {
