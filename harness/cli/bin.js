@@ -47,7 +47,10 @@ function restart(node, argv) {
   child.on('exit', (code, signal) => process.exit(code ?? (signal === 'SIGINT' ? 130 : 70)));
 }
 
-function fail(problem, hint) {
-  console.error(`labrys: ${problem}.\n  ${hint}`);
+/** As `reportError` of failure.ts, which this Node cannot load. */
+function fail(reason, hint) {
+  if (process.argv.includes('--json'))
+    console.log(JSON.stringify({ schema: 'labrys/failure@1', verdict: 'could-not-run', reason, hint }));
+  console.error(`labrys: ${reason}.\n  ${hint}`);
   process.exit(3);
 }

@@ -8,6 +8,7 @@ import {
   type OptionValues,
 } from 'knossos-js/cli';
 import { escapeControls, printJson } from 'knossos-js/results';
+import { UsageError } from '../errors.ts';
 import { checkingLine } from '../run/check-progress.ts';
 import { withDecisiveAppends } from '../judge/decisive-appends.ts';
 import { parseDuration } from '../plan/parse.ts';
@@ -61,9 +62,8 @@ export async function checkHistoryFile(path: string, options: CheckOptions): Pro
   } catch (error) {
     const message = explainError(error, 'labrys check');
     if (message === undefined) throw error;
-    printError(`labrys: ${message}\n`);
-    if (json) print({ verdict: 'could-not-run' });
-    return 64;
+    const [reason = message, hint] = message.split('\n');
+    throw new UsageError(reason, { hint, cause: error });
   }
 }
 

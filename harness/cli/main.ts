@@ -1,5 +1,6 @@
 import { findLaunchers } from './launchers.ts';
 import { redirectConsole } from '../support/output.ts';
+import { reportError } from './failure.ts';
 import { run } from './program.ts';
 
 /** Time for pending output. */
@@ -12,7 +13,12 @@ for (const stream of [process.stdout, process.stderr])
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
   });
-process.exitCode = await run(process.argv.slice(2));
+const argv = process.argv.slice(2);
+// Node would exit with 1, which means a violation.
+process.on('uncaughtException', (error) =>
+  process.exit(reportError(error, { json: argv.includes('--json') })),
+);
+process.exitCode = await run(argv);
 // Exit even if a plug-in or an engine has left a timer or a connection open, but not before the output is written.
 if (process.stdout.writableLength + process.stderr.writableLength === 0) process.exit();
 setTimeout(() => process.exit(), lingerMs).unref();

@@ -7,6 +7,7 @@ import { verdictBlock } from '../report/terminal.ts';
 import type { Judged } from '../run/check-run.ts';
 import { displayPath } from '../support/source-location.ts';
 import { printError, printOut } from '../support/output.ts';
+import { failure } from './failure.ts';
 
 /** Prints lines of progress to stderr, unless `--quiet` is given. */
 export const progress =
@@ -18,21 +19,23 @@ export const progress =
 export const refreshOverview = ({ folder }: Judged): Promise<void> =>
   updateOverview(dirname(folder), progress({}));
 
+interface PrintOptions {
+  readonly json?: boolean;
+  /** Why the command fails, if the verdict does not say it. */
+  readonly failed?: string;
+}
+
 /** End a command that has given a run its verdict. */
-export async function printRun(run: Judged, options: { readonly json?: boolean }): Promise<void> {
+export async function printRun(run: Judged, options: PrintOptions): Promise<void> {
   await refreshOverview(run);
   printResult(run.plan, run.result, run.folder, options);
 }
 
 /** Print the result to stdout: as text, or as one JSON object. */
-export function printResult(
-  plan: Plan,
-  result: Result,
-  folder: string,
-  options: { readonly json?: boolean },
-): void {
+export function printResult(plan: Plan, result: Result, folder: string, options: PrintOptions): void {
   if (options.json) {
-    printOut(`${JSON.stringify(result)}\n`);
+    const reason = result.verdict === 'could-not-run' ? (result.reason ?? result.sentence) : options.failed;
+    printOut(`${JSON.stringify({ ...result, ...(reason && failure(reason)) })}\n`);
     return;
   }
   const { stdout } = process;

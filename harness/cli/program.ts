@@ -1,7 +1,5 @@
 import { Command, CommanderError } from 'commander';
-import { escapeControls } from 'knossos-js/results';
-import { LabrysError, UsageError } from '../errors.ts';
-import { locationOf } from '../support/source-location.ts';
+import { UsageError } from '../errors.ts';
 import { check } from './commands/check.ts';
 import { clean } from './commands/clean.ts';
 import { demo } from './commands/demo.ts';
@@ -16,6 +14,7 @@ import { serve } from './commands/serve.ts';
 import { shrink } from './commands/shrink.ts';
 import { test } from './commands/test.ts';
 import { addCompletion } from './completion.ts';
+import { reportError } from './failure.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
 import { versionOf } from '../support/version.ts';
 import { printError, printOut } from '../support/output.ts';
@@ -173,17 +172,12 @@ export async function run(argv: readonly string[]): Promise<number> {
     await program.parseAsync(argv, { from: 'user' });
     return exitCode;
   } catch (error) {
-    const isJson = argv.includes('--json');
-    if (!(error instanceof CommanderError)) return reportError(error, isJson);
+    const json = argv.includes('--json');
+    if (!(error instanceof CommanderError)) return reportError(error, { json });
     // It has printed the help.
     if (error.exitCode === 0 || error.code === 'commander.help') return error.exitCode === 0 ? 0 : 64;
-    return reportError(
-      usageError(
-        error,
-        program.commands.find((command) => command.name() === argv[0]),
-      ),
-      isJson,
-    );
+    const used = program.commands.find((command) => command.name() === argv[0]);
+    return reportError(usageError(error, used), { json });
   }
 }
 
@@ -199,38 +193,4 @@ function usageError({ message }: CommanderError, used: Command | undefined): Usa
     `Run \`${command(...(used ? [used.name()] : []), '--help')}\` for usage.`,
   ];
   return new UsageError(problem, { hint: hints.filter((hint) => hint !== undefined).join(' ') });
-}
-
-/**
- * Print an error and return the exit code. Errors that are not a {@link LabrysError} are bugs in Labrys and
- * reported with their stack.
- */
-function reportError(error: unknown, json: boolean): number {
-  const isExpected = error instanceof LabrysError;
-  const message = error instanceof Error ? error.message : String(error);
-  if (json) {
-    const hint = isExpected && error.hint !== undefined ? { hint: error.hint } : {};
-    printOut(
-      `${JSON.stringify({ schema: 'labrys/result@2', verdict: 'could-not-run', sentence: message, ...hint })}\n`,
-    );
-  }
-  const location = isExpected ? undefined : locationOf(error);
-  if (location !== undefined) {
-    printError(`labrys: ${location}: ${message}\n  The error was thrown there, in your own code.\n`);
-    return 64;
-  }
-  if (!isExpected) {
-    const stack = error instanceof Error ? (error.stack ?? message) : message;
-    printError(`labrys: this is a bug in Labrys; please report it with these lines:\n${stack}\n`);
-    return 70;
-  }
-  // Text from files and nodes must not control the terminal, but messages may have several lines.
-  const escapeLines = (text: string): string => text.split('\n').map(escapeControls).join('\n');
-  printError(`labrys: ${escapeLines(message)}\n`);
-  if ('lastLines' in error && (error.lastLines as string[]).length > 0)
-    printError(
-      `  Its last lines:\n${(error.lastLines as string[]).map((line) => `    ${escapeControls(line)}\n`).join('')}`,
-    );
-  if (error.hint !== undefined) printError(`  ${escapeLines(error.hint)}\n`);
-  return error.exitCode;
 }

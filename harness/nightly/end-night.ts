@@ -24,6 +24,8 @@ export interface NightResult {
   readonly campaign: Campaign;
   /** It is not 0 if people could not be notified. */
   readonly exitCode: number;
+  /** Why it is 3. */
+  readonly failed?: string;
 }
 
 /** Notify people of the result of a night, and note that its violations have been reported. */
@@ -34,8 +36,12 @@ export async function endNight(
 ): Promise<NightResult> {
   const isSent = notify === undefined || (await notify(campaign, (line) => record.add(line)));
   record.end();
-  const exitCode = exitCodeOf(campaign) || (isSent ? 0 : 3);
-  return { results: record.results, night: record.plan.night, campaign, exitCode };
+  const exitCode = exitCodeOf(campaign);
+  const result = { results: record.results, night: record.plan.night, campaign, exitCode };
+  if (exitCode === 3) return { ...result, failed: 'not all tests could run' };
+  if (exitCode === 0 && !isSent)
+    return { ...result, exitCode: 3, failed: 'a notification could not be sent' };
+  return result;
 }
 
 /** 1: a violation that is not known, or a known one that is fixed. 3: a test did not run. 2: one is undecided. */

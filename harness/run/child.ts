@@ -13,6 +13,7 @@ import { inNamespaces } from '../provision/local/enter-namespace.ts';
 import type { RuntimeName } from '../runtime.ts';
 import { errorLine } from '../support/inspect-error.ts';
 import type { Interrupts } from '../support/interrupt.ts';
+import { printError } from '../support/output.ts';
 import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
 
 const PROGRAM = fileURLToPath(new URL('./child-main.ts', import.meta.url));
@@ -43,7 +44,7 @@ export class Child implements AsyncDisposable {
     let stderr = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       stderr = (stderr + text).slice(-KEPT_CHARACTERS);
-      if (showsOutput) process.stderr.write(text);
+      if (showsOutput) printError(text);
     });
     this.call = createBirpc<ChildFunctions, Partial<ParentFunctions>>(functions, {
       // A message to a process that has died is lost. Its end rejects the call.

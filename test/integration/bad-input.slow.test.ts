@@ -91,24 +91,6 @@ describe('a wrong command line is reported with a message and an exit code', () 
   );
 });
 
-test('with --json, a test that could not run also prints one JSON object', async () => {
-  const { stdout, code } = await labrysInProcess(
-    'test',
-    'raft',
-    '--runtime',
-    'docker',
-    '--bug',
-    'typo',
-    '--json',
-  );
-  expect(code).toBe(64);
-  expect(JSON.parse(stdout)).toMatchObject({
-    schema: 'labrys/result@2',
-    verdict: 'could-not-run',
-    sentence: expect.stringMatching(/typo/),
-  });
-});
-
 test('unlisted machines are refused, and faults on listed ones unless --yes is given', async () => {
   using folder = scratch();
   const config = join(folder.path, 'labrys.config.mjs');

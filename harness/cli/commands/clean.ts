@@ -1,5 +1,6 @@
 import { printError, printOut } from '../../support/output.ts';
 import { removeLeftovers, type CleanOptions } from '../../run/clean.ts';
+import { failure } from '../failure.ts';
 
 /** `labrys clean`: remove what runs left behind, and list it. */
 export async function clean(
@@ -9,7 +10,8 @@ export async function clean(
   const onRemoved = options.json ? undefined : (what: string) => printOut(`removed ${what}\n`);
   const { removed, failed, inUse, elsewhere } = await removeLeftovers(run, options, onRemoved);
   if (options.json) {
-    printOut(`${JSON.stringify({ removed, failed, kept: [...inUse, ...elsewhere] })}\n`);
+    const why = failed.length > 0 && failure(`could not remove ${failed.join('; ')}`);
+    printOut(`${JSON.stringify({ ...why, removed, failed, kept: [...inUse, ...elsewhere] })}\n`);
   } else {
     for (const line of failed) printError(`could not remove ${line}\n`);
     if (removed.length === 0 && failed.length === 0)

@@ -20,7 +20,7 @@ export async function errors(
   const { run, errors: result } = await surveyErrors({ system, options }, waitMs, view);
   view.clear();
   if (result === undefined) {
-    await printRun(run, { json });
+    await printRun(run, { json, failed: 'the run ended before its final reads' });
     return run.interrupted ? 130 : exitCodes['could-not-run'];
   }
   await refreshOverview(run);

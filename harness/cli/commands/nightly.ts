@@ -9,6 +9,7 @@ import { parseShard } from '../../nightly/schedule/shards.ts';
 import { parseInteger } from '../../plan/options.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { printError, printOut } from '../../support/output.ts';
+import { failure } from '../failure.ts';
 
 interface MergeFlags extends Omit<EndOptions, 'keep' | 'notify'> {
   readonly keep?: string;
@@ -59,7 +60,8 @@ const warn = (line: string): void => printError(`${line}\n`);
 
 /** Returns the exit code. */
 function printNight(result: NightResult, { json }: MergeFlags): number {
-  printOut(json ? `${JSON.stringify(nightAsJson(result))}\n` : nightInTerminal(result));
+  const failed = result.failed && failure(result.failed);
+  printOut(json ? `${JSON.stringify({ ...failed, ...nightAsJson(result) })}\n` : nightInTerminal(result));
   // Not by printError, which escapes GitHub's commands.
   if (process.env['GITHUB_ACTIONS'] === 'true') writeSync(2, annotations(result.campaign));
   return result.exitCode;

@@ -5,6 +5,7 @@ import { renderRun } from '../../report/report.ts';
 import { renderResults } from '../../nightly/overview/overview.ts';
 import { printError, printOut } from '../../support/output.ts';
 import { folderOf, runsWith } from '../../record/run-folders.ts';
+import { failure, type FailureOutput } from '../failure.ts';
 
 /**
  * `labrys report`: render the reports of recorded runs. Verdicts are not changed. A run whose files are invalid
@@ -18,7 +19,7 @@ export async function report(
   const folders =
     runs.length > 0 ? runs.map((run) => folderOf(run, results)) : runsWith('result.json', results);
   const pages: string[] = [];
-  let exitCode = 0;
+  let failed: FailureOutput | undefined;
   for (const folder of folders) {
     try {
       pages.push(await renderRun(folder));
@@ -31,13 +32,15 @@ export async function report(
               message: `${folder}: ${(error as Error).stack}`,
               hint: 'This is a bug in Labrys; please report it.',
             };
-      exitCode = 64;
+      failed ??= failure(message, hint);
       printError(`labrys: ${escapeControls(message)}\n  ${escapeControls(hint ?? '')}\n`);
     }
   }
   if (existsSync(results)) pages.push(await renderResults(results));
   printOut(
-    options.json ? `${JSON.stringify({ reports: pages })}\n` : pages.map((page) => `${page}\n`).join(''),
+    options.json
+      ? `${JSON.stringify({ ...failed, reports: pages })}\n`
+      : pages.map((page) => `${page}\n`).join(''),
   );
-  return exitCode;
+  return failed ? 64 : 0;
 }

@@ -1,4 +1,5 @@
 /** Prints which faults work on this machine. Runs inside of the namespaces that nodes need. */
-const { tryCapabilities } = await import('../try-capabilities.ts');
-const { localRuntime } = await import('./local.ts');
+import { tryCapabilities } from '../try-capabilities.ts';
+import { localRuntime } from './local.ts';
+
 console.log(JSON.stringify(await tryCapabilities(localRuntime())));
