@@ -5,9 +5,9 @@ import type { BugCatalog } from '../harness/kit/testing/bug-catalog.ts';
 import { bugCatalogs } from './calibration/bug-catalogs.ts';
 
 const root = join(import.meta.dirname, '..');
-const pages = globSync('{*.md,docs/**/*.md,checkers/*.md,docker/*/*.md,results/README.md}', {
+const pages = globSync('{*.md,results/README.md,{checkers,docker,docs,findings,harness}/**/*.md}', {
   cwd: root,
-}).filter((page) => !page.includes('node_modules'));
+}).filter((page) => !/node_modules|\/dist\//.test(page));
 
 /** A block that starts with ```ts file=path must equal that file, which the tests run. */
 test('code in the docs equals the tested files', () => {
@@ -24,6 +24,22 @@ test('links between pages are valid', () => {
     [...read(page).matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)/g)]
       .filter(([, target]) => !existsSync(join(root, dirname(page), target as string)))
       .map(([, target]) => `${page} links to ${target}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test('links to sections are valid', () => {
+  const anchorsOf = (page: string): readonly string[] =>
+    [...read(page).matchAll(/^#+ (.*)/gm)].map(([, heading = '']) =>
+      heading
+        .toLowerCase()
+        .replaceAll(/\]\([^)]*\)|[^\p{L}\p{N} _-]/gu, '')
+        .replaceAll(' ', '-'),
+    );
+  const broken = pages.flatMap((page) =>
+    [...read(page).matchAll(/\]\(([^):#\s]+\.md)?#([^)\s]+)\)/g)]
+      .filter(([, file, anchor = '']) => !anchorsOf(file ? join(dirname(page), file) : page).includes(anchor))
+      .map(([link]) => `${page} links to ${link.slice(2, -1)}`),
   );
   expect(broken).toEqual([]);
 });
