@@ -1,5 +1,6 @@
 import type { Anomaly, PossibleStates } from './checker.ts';
 import { escapeControls } from './escape-controls.ts';
+import { UNKNOWN_CALL_TIME } from './history/format/missing-calls.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 
@@ -34,11 +35,14 @@ export function describeAnomaly(
 }
 
 function describeOperation(
-  { id, process, f, input, output, outcome, call, return: returned }: Operation,
+  { id, process, f, input, output, outcome, call, return: returned, callTime }: Operation,
   countedIn: string,
 ): string {
   const argument = input === undefined ? '' : ` ${print(input)}`;
   const result = outcome === 'info' ? ' → ?' : output === undefined ? '' : ` → ${print(output)}`;
-  const span = `${countedIn} ${call} to ${returned === Infinity ? '∞' : returned}`;
-  return `operation ${id}, client ${process}: ${f}${argument}${result}  (${span})`;
+  const span =
+    callTime === UNKNOWN_CALL_TIME
+      ? ''
+      : `  (${countedIn} ${call} to ${returned === Infinity ? '∞' : returned})`;
+  return `operation ${id}, client ${process}: ${f}${argument}${result}${span}`;
 }

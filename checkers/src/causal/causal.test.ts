@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runs } from '../linearizable/testing/reference-comparison.ts';
-import { readPlainTransactions } from '../transactions/plain-text.ts';
+import { transactionsIn } from '../testing/transactions-in.ts';
 import { contentOf, recorded, recordedAt } from '../transactions/testing/recorded-histories.ts';
 import { fractions, fromSimulation, simulate } from '../testing/transaction-history.ts';
 import type { SimulatedTransaction } from '../testing/transaction-history.ts';
@@ -13,7 +13,7 @@ const LEVELS: readonly CausalLevel[] = ['read committed', 'read atomic', 'CC', '
 
 /** The verdict at every level for a history in AWDIT's text format. */
 function levelsOf(text: string): Record<CausalLevel, unknown> {
-  const txns = readPlainTransactions(text);
+  const txns = transactionsIn(text);
   return Object.fromEntries(LEVELS.map((level) => [level, checkCausal(txns, { level }).valid])) as Record<
     CausalLevel,
     unknown
@@ -55,7 +55,7 @@ describe('distinguishes the levels:', () => {
 });
 
 test('explanations contain the causal path', () => {
-  const verdict = checkCausal(readPlainTransactions('w 0 1\n-----\nw 1 2\n=====\nr 1 2\n-----\nr 0 0'));
+  const verdict = checkCausal(transactionsIn('w 0 1\n-----\nw 1 2\n=====\nr 1 2\n-----\nr 0 0'));
   expect(verdict.anomalies).toEqual([
     {
       kind: 'WriteCOInitRead',
@@ -171,7 +171,7 @@ describe.skipIf(recordedAt === undefined)(
     : 'recorded histories',
   () => {
     test.for(recorded('awdit-tests'))('$file', (entry) => {
-      const txns = readPlainTransactions(contentOf(entry));
+      const txns = transactionsIn(contentOf(entry));
       const named = { RC: 'read committed', RA: 'read atomic', CC: 'CCv' } as const;
       const found = Object.entries(named).map(([name, level]) => [name, checkCausal(txns, { level }).valid]);
       expect(Object.fromEntries(found)).toEqual(entry.expected);

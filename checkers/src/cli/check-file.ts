@@ -11,7 +11,7 @@ import {
   type Format,
   type ReadOptions,
 } from '../history/format/read-history.ts';
-import { beginningOf, wholeOf, type Source } from '../history/format/source.ts';
+import type { Source } from '../history/format/source.ts';
 import type { History, Mark } from '../history.ts';
 import { print } from '../linearizable/models/print.ts';
 import { checkers, descriptionNamed, suggestChecker } from '../named-checkers.ts';
@@ -21,7 +21,6 @@ import { malformedOperations, unsupportedOperations } from '../supported-operati
 import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
 import { descriptionOf } from '../define-checker.ts';
 import type { Level } from '../transactions/levels.ts';
-import { looksLikeTransactions, readTransactions } from '../transactions/read-transactions.ts';
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
@@ -61,7 +60,7 @@ export interface CheckFileOptions {
 export interface FileReport extends MappedVerdict {
   readonly verdict: 'valid' | 'violation' | 'undecided';
   readonly file: string;
-  readonly format: Format | 'transactions';
+  readonly format: Format;
   readonly model: string;
   /** The line in which an incomplete file ends. */
   readonly torn?: Torn;
@@ -69,18 +68,15 @@ export interface FileReport extends MappedVerdict {
 
 export interface FileResult {
   readonly report: FileReport;
-  /** The operations that the anomalies refer to. `undefined` for a file of transactions. */
-  readonly history?: History;
+  /** The operations that the anomalies refer to. */
+  readonly history: History;
   /** What else the file tells about the run, such as faults. */
-  readonly marks?: readonly Mark[];
+  readonly marks: readonly Mark[];
   /** What the positions of events in the history are. Default: events. */
   readonly countedIn?: ReadHistory['countedIn'];
 }
 
 const PROGRESS_MS = 10_000;
-
-/** Enough to recognise a format. */
-const BEGINNING_BYTES = 2 ** 16;
 
 /** Time limit of the consistency map, in ms: enough for a million operations. */
 const MAP_MS = 20_000;
@@ -88,7 +84,7 @@ const MAP_MS = 20_000;
 const VERDICTS = { true: 'valid', false: 'violation', unknown: 'undecided' } as const;
 
 /**
- * Reads a recorded history, or a list of transactions, and checks it. `path` is a file, `-` for the standard input, or a
+ * Reads a recorded history and checks it. `path` is a file, `-` for the standard input, or a
  * folder that Jepsen wrote for a test. Throws an error that `explainError`
  * explains if the file cannot be read or an option does not apply to it.
  */
@@ -97,11 +93,6 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   const found = findJepsenHistory(path) ?? path;
   const contents = await readContents(found);
   const file = found === '-' ? 'stdin' : found;
-  if (
-    (read.format === undefined || read.format === 'neutral') &&
-    looksLikeTransactions(beginningOf(contents, BEGINNING_BYTES))
-  )
-    return { report: await checkTransactions(file, wholeOf(contents, file), options) };
   const recorded = readHistory(contents, { ...read, file });
   const { marks, format, torn, countedIn, clients } = recorded;
   const { began, context } = limits(options);
@@ -232,27 +223,6 @@ function reject(
   const event = at === 'call' ? history.call : history.return;
   const position = positionOfEvent(contents, event[id], place);
   throw new MalformedHistory({ file: place.file, ...position }, `${expected}, ${reason}`, printJson(found));
-}
-
-/** Checks a file with one transaction, or one step of a transaction, a line: see {@link readTransactions}. */
-async function checkTransactions(
-  file: string,
-  contents: string | Uint8Array,
-  options: CheckFileOptions,
-): Promise<FileReport> {
-  const txns = readTransactions(contents, file, options.read?.initial);
-  const { torn } = txns;
-  if (torn) options.onWarning?.(tornAt(file, torn));
-  const { judgeTransactions } = await import('./transactions.ts');
-  const { model, verdict } = judgeTransactions(txns, options.model, options.level, limits(options).context);
-  return {
-    verdict: VERDICTS[`${verdict.valid}`],
-    file,
-    format: 'transactions',
-    model,
-    ...(torn && { torn }),
-    ...verdict,
-  };
 }
 
 function tornAt(file: string, { line }: Torn): string {

@@ -279,7 +279,7 @@ test('transactions without times are checked for serializability, with a map of 
   const { code, out } = await run(SKEW);
   expect(code).toBe(1);
   expect(out).toMatch(
-    /^…\/history: violation\n {2}at least 1 of 2 transactions contradicted others\n {2}rw-register serializable, as rw-register, read as transactions\n/,
+    /^…\/history: violation\n {2}at least 1 of 2 transactions contradicted others\n {2}rw-register serializable, as rw-register, read as plume\n/,
   );
   expect(out).toContain(
     '    proven   snapshot isolation\n    refuted  repeatable read\n    refuted  serializable\n',
@@ -302,15 +302,15 @@ test('--level selects the isolation level', async () => {
     out: expect.stringContaining('"verdict":"valid"'),
   });
   expect(await run(SKEW, '--model', 'mutex')).toMatchObject({
-    code: 64,
-    err: expect.stringContaining('a file of transactions can be checked against list-append'),
+    code: 2,
+    out: expect.stringContaining('the model mutex has no operation txn'),
   });
 });
 
 test('transactions with times are read, and the error for a malformed line names its position', async () => {
   const line = '{"p":0,"t":"ok","i":0,"e":1,"ops":[["a","x",1]]}\n';
   const stale = `${line}{"p":1,"t":"ok","i":2,"e":3,"ops":[["r","x",[]]]}\n`;
-  expect(await run(stale, '--format', 'neutral')).toMatchObject({
+  expect(await run(stale, '--format', 'transactions')).toMatchObject({
     code: 1,
     out: expect.stringContaining('G-single-item-realtime'),
   });

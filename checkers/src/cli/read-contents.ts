@@ -48,13 +48,14 @@ async function open(file: string): Promise<Uint8Array | Pieces> {
 
 /** Windows writes UTF-16 if the output of a command is redirected. Without a byte order mark, ASCII shows its order. */
 function fromUtf16(
-  [first, second]: Uint8Array,
+  [first, second, , , fifth, sixth]: Uint8Array,
   contents: Uint8Array | Pieces,
   file: string,
 ): Uint8Array | Pieces {
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
   const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined);
-  if (!isLittle && !isBig) return contents;
+  // No text has the character 0, but a binary file that begins with a small number does.
+  if ((!isLittle && !isBig) || (fifth === 0 && sixth === 0)) return contents;
   const text = new TextDecoder(isLittle ? 'utf-16le' : 'utf-16be').decode(
     wholeOf(contents, file) as Uint8Array,
   );

@@ -128,6 +128,15 @@ export class TableBuilder<Ops extends Operations = Operations> {
     return undefined;
   }
 
+  /** Adds a call with its end. Calls must be in order, but may precede earlier ends, even of their own process. */
+  addOperation(row: Readonly<Record<Exclude<keyof Columns, 'node' | 'error'>, number>>): string | undefined {
+    const problem =
+      this.callOf(row.call, row.callTime, row.process, row.f, row.key, row.input, -1) ??
+      this.endOf(row.return, row.returnTime, row.process, row.f, row.outcome, row.output, -1);
+    this.#last = row.call;
+    return problem;
+  }
+
   finish(): History<Ops> {
     // The first access to memory is slow, so columns are not copied. That of further rows was never used, and therefore does not exist.
     const columns = mapColumns(this.#columns, (column) => column.subarray(0, this.#length));

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
 import { serializableByForce } from '../transactions/testing/brute-force.ts';
-import { readPlainTransactions } from '../transactions/plain-text.ts';
+import { transactionsIn } from '../testing/transactions-in.ts';
 import { replay, respects } from '../transactions/replay.ts';
 import {
   fractions,
@@ -19,18 +19,18 @@ import { Budget } from '../tools/budget.ts';
 
 describe('sequential consistency', () => {
   test('allows a stale read, but not a return to an older value', () => {
-    expect(checkSequential(readPlainTransactions('w 0 1\n=====\nr 0 0\n-----\nr 0 1')).valid).toBe(true);
-    expect(checkSequential(readPlainTransactions('w 0 1\n=====\nr 0 1\n-----\nr 0 0')).valid).toBe(false);
+    expect(checkSequential(transactionsIn('w 0 1\n=====\nr 0 0\n-----\nr 0 1')).valid).toBe(true);
+    expect(checkSequential(transactionsIn('w 0 1\n=====\nr 0 1\n-----\nr 0 0')).valid).toBe(false);
   });
   test('forbids that two processes observe two writes in opposite orders (independent reads of independent writes)', () => {
     const text = 'w 0 1\n=====\nw 1 1\n=====\nr 0 1\n-----\nr 1 0\n=====\nr 1 1\n-----\nr 0 0';
-    const verdict = checkSequential(readPlainTransactions(text));
+    const verdict = checkSequential(transactionsIn(text));
     expect(verdict.valid).toBe(false);
-    expect(checkCausal(readPlainTransactions(text)).valid).toBe(true);
+    expect(checkCausal(transactionsIn(text)).valid).toBe(true);
   });
   test('is not local: each key can be sequential without the whole history being so', () => {
     const text = 'w 0 1\n-----\nr 1 0\n=====\nw 1 1\n-----\nr 0 0';
-    expect(checkSequential(readPlainTransactions(text)).valid).toBe(false);
+    expect(checkSequential(transactionsIn(text)).valid).toBe(false);
   });
   test('a compare-and-set of unknown outcome explains a read only if it could have found its value', async () => {
     const verdictWith = (from: number) =>

@@ -7,7 +7,7 @@ import { atTime } from '../phrases.ts';
  * name instead.
  */
 function isPlain(txns: Transactions, t: number): boolean {
-  return txns.callTime !== undefined && txns.start[t + 1] - txns.start[t] === 1;
+  return txns.timed && txns.callTime !== undefined && txns.start[t + 1] - txns.start[t] === 1;
 }
 
 /** The time of an operation, ` at 0.002 s`, or its transaction, ` in T3`. */

@@ -16,7 +16,7 @@ import {
   indirectStaleReadsByClocks,
   type IndirectStaleReads,
 } from './indirect-stale-reads.ts';
-import { readPlainTransactions } from '../transactions/plain-text.ts';
+import { transactionsIn } from '../testing/transactions-in.ts';
 import {
   fromSimulation,
   simulate,
@@ -28,7 +28,7 @@ import { Budget } from '../tools/budget.ts';
 import { checkCausal } from '../causal/causal.ts';
 
 const verdicts = (text: string): Record<Guarantee, unknown> => {
-  const { parts } = checkSessions(readPlainTransactions(text), { guarantees: GUARANTEES });
+  const { parts } = checkSessions(transactionsIn(text), { guarantees: GUARANTEES });
   return Object.fromEntries((parts ?? []).map((part) => [part.checker, part.valid])) as Record<
     Guarantee,
     unknown
@@ -78,7 +78,7 @@ describe('names the guarantee that a stale read violates:', () => {
 
 test('a violation inferred from causality is reported, and leaves the verdict unknown', () => {
   // The process that wrote 2 had read 1 before, and reads 1 again afterwards.
-  const { parts } = checkSessions(readPlainTransactions('w 0 1\n=====\nr 0 1\n-----\nw 0 2\n-----\nr 0 1'));
+  const { parts } = checkSessions(transactionsIn('w 0 1\n=====\nr 0 1\n-----\nw 0 2\n-----\nr 0 1'));
   expect(parts?.[0]).toMatchObject({
     checker: 'read your writes',
     valid: 'unknown',
@@ -88,7 +88,7 @@ test('a violation inferred from causality is reported, and leaves the verdict un
 });
 
 test('explains a stale read', () => {
-  const { anomalies } = checkSessions(readPlainTransactions('w 0 1\n-----\nr 0 0'));
+  const { anomalies } = checkSessions(transactionsIn('w 0 1\n-----\nr 0 0'));
   expect(anomalies[0]?.explanation).toBe(
     'Client 0 wrote 1 to 0 in T0, and then in T1 read the initial value of 0.',
   );
@@ -253,7 +253,7 @@ test('reads of values written later form a cycle that violates writes follow rea
 });
 
 test('a thin-air read violates every guarantee', () => {
-  const { valid, anomalies } = checkSessions(readPlainTransactions('w 0 1\n=====\nr 0 7'));
+  const { valid, anomalies } = checkSessions(transactionsIn('w 0 1\n=====\nr 0 7'));
   expect([valid, anomalies.map(({ kind }) => kind)]).toEqual([false, ['thin-air read']]);
 });
 

@@ -1,5 +1,4 @@
 import type { Key } from '../history.ts';
-import type { Torn } from '../history/format/lines.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 
 /**
@@ -30,11 +29,11 @@ export interface Transactions {
   readonly return: Int32Array;
   /** Whether `call` and `return` were recorded. If not, there is no real-time order. */
   readonly timed: boolean;
-  /** The transaction's id in the original history or file. */
+  /** The transaction's id in the original history. */
   readonly operation: Int32Array;
   /**
    * The call time of each operation of the original history, by id, in nanoseconds since the start of the
-   * run. Absent for files of transactions.
+   * run.
    */
   readonly callTime?: Float64Array;
   readonly start: Int32Array;
@@ -59,8 +58,6 @@ export interface Transactions {
   readonly versions: number;
   readonly versionKey: Int32Array;
   readonly versionValue: readonly unknown[];
-  /** The incomplete last line of the original file, if it has one. */
-  readonly torn?: Torn;
 }
 
 /** A register read that returned one value. */

@@ -8,6 +8,7 @@ import type { FormatOptions, ReadHistory } from './file-format.ts';
 import { FileTable } from './file-table.ts';
 import type { Torn } from './lines.ts';
 import { MalformedHistory } from './malformed.ts';
+import { UNKNOWN_CALL_TIME } from './missing-calls.ts';
 
 /** A call and its return, as their file has them. */
 export interface RecordedOperation {
@@ -18,9 +19,9 @@ export interface RecordedOperation {
   readonly input: unknown;
   readonly output: unknown;
   readonly outcome: Outcome;
-  /** A time, or a position among all events. */
-  readonly call: number | bigint;
-  /** Missing if it was not recorded. */
+  /** A time, or a position among all events. If any call is missing, only the order within each client is known. */
+  readonly call: number | bigint | undefined;
+  /** If it is missing, the operation may have lasted until the end. */
   readonly return: number | bigint | undefined;
 }
 
@@ -37,10 +38,10 @@ export interface OperationFile {
    * What it means if a client calls before its last operation has returned. Where that is impossible, a return precedes the next
    * call of its client at the same position. In all other cases, operations that touch are concurrent.
    */
-  readonly overlap: 'impossible' | 'another client';
+  readonly overlap: 'impossible' | 'another client' | 'allowed';
 }
 
-/** The history of a file of operations. They take 40 bytes each until they are sorted. O(n log n), mostly linear. */
+/** The history of a file of operations. They take 64 bytes each while they are sorted. O(n log n), mostly linear. */
 export function fromOperations(operations: OperationFile, { file, onEvent }: FormatOptions): ReadHistory {
   const { hasTimes, overlap } = operations;
   const table = new FileTable();
@@ -50,52 +51,48 @@ export function fromOperations(operations: OperationFile, { file, onEvent }: For
     if (kept.length === SAMPLE && progress) kept.expect(1.05 * SAMPLE * progress.scale);
     kept.add(operation);
   }, builder.encoder);
-  const { rows } = kept;
-  const positions = kept.positions.subarray(0, 2 * kept.length);
-  const clientOf = (event: number): number => rows[WIDTH * (event >> 1) + CLIENT];
-  const events = eventsByPosition(positions, overlap === 'impossible' ? clientOf : undefined);
-  // Times are too large for indexes, and several events may share one.
-  const areIndexes =
-    !hasTimes &&
-    !kept.isShifted &&
-    positions[events[events.length - 1]] < NEVER &&
-    events.every((event, i) => i === 0 || positions[event] > positions[events[i - 1]]);
+  const { rows, positions, hasCalls } = kept;
+  const { events, indexes } = kept.order(operations);
   const start = kept.isShifted ? positions[events[0]] : 0;
   /** For each client, when the last operation of each of its processes returns. */
   const lanes = kept.clients.entries.map((): number[] => []);
-  const processOf = (call: number): number => {
-    const client = kept.clients.entries[clientOf(call)];
-    const lane = overlap === 'another client' ? takeLane(lanes[clientOf(call)], positions, call) : 0;
-    return clients.numberOf(lane === 0 ? client : `${client}/${lane + 1}`, 'invoke') ?? -1;
-  };
   builder.expect(kept.length);
   for (let i = 0; i < events.length; i++) {
     const event = events[i];
+    if (event % 2 === 1) continue;
     const row = WIDTH * (event >> 1);
-    const isCall = event % 2 === 0;
-    const index = areIndexes ? positions[event] : i;
-    const time = hasTimes ? positions[event] - start : isCall ? index : NaN;
-    // From its call on, a row has its process instead of its client.
-    const process = isCall ? (rows[row + CLIENT] = processOf(event)) : rows[row + CLIENT];
-    const f = rows[row + KIND] >> 2;
-    const problem = isCall
-      ? builder.callOf(index, time, process, f, rows[row + KEY], rows[row + INPUT], -1)
-      : builder.endOf(index, time, process, f, rows[row + KIND] & 3, rows[row + OUTPUT], -1);
-    onEvent?.(index, { line: rows[row + LINE], column: 1 });
+    const [call, returned, line] = [indexes[event], indexes[event + 1], rows[row + LINE]];
+    const [client, f] = [kept.clients.entries[rows[row + CLIENT]], rows[row + KIND] >> 2];
+    const lane = overlap === 'allowed' ? 0 : takeLane(lanes[rows[row + CLIENT]], call, returned);
+    const hasEnd = !Number.isNaN(positions[event + 1]);
+    const problem =
+      lane > 0 && overlap === 'impossible'
+        ? `process ${client} invokes ${builder.names.entries[f]} before its last operation has ended`
+        : builder.addOperation({
+            process: clients.numberOf(lane === 0 ? client : `${client}/${lane + 1}`, 'invoke') ?? -1,
+            f,
+            key: rows[row + KEY],
+            input: rows[row + INPUT],
+            output: rows[row + OUTPUT],
+            outcome: rows[row + KIND] & 3,
+            call,
+            return: returned,
+            callTime: hasTimes ? positions[event] - start : hasCalls ? call : UNKNOWN_CALL_TIME,
+            returnTime: !hasEnd ? Infinity : hasTimes ? positions[event + 1] - start : NaN,
+          });
     if (problem !== undefined)
-      throw new MalformedHistory(
-        { file, line: rows[row + LINE], column: 1 },
-        `an operation that can come next (${clients.withNames(problem)})`,
-      );
+      throw new MalformedHistory({ file, line, column: 1 }, `an operation that can come next (${problem})`);
+    onEvent?.(call, { line, column: 1 });
+    onEvent?.(returned, { line, column: 1 });
   }
   return table.finish(torn);
 }
 
 /** The first lane that is free at a call, or a new one. It is then taken until the return. */
-function takeLane(ends: number[], positions: Float64Array, call: number): number {
-  const free = ends.findIndex((end) => end < positions[call]);
-  const lane = free < 0 ? ends.length : free;
-  ends[lane] = positions[call + 1];
+function takeLane(ends: number[], call: number, returned: number): number {
+  let lane = 0;
+  while (lane < ends.length && ends[lane] > call) lane++;
+  ends[lane] = returned;
   return lane;
 }
 
@@ -110,6 +107,7 @@ class KeptOperations {
   rows = new Int32Array(1024 * WIDTH);
   /** `2r` is the call of row `r`, and `2r + 1` its return. NaN if there is none. */
   positions = new Float64Array(1024 * 2);
+  hasCalls = true;
   readonly clients = new Dictionary<string | number>();
   readonly #table: FileTable;
   /** Nanoseconds since 1970 exceed 2⁵³. They are counted from the first such call. */
@@ -145,11 +143,37 @@ class KeptOperations {
       this.#origin = call;
       for (let event = 0; event < 2 * row; event++) positions[event] -= Number(call);
     }
+    this.hasCalls &&= call !== undefined;
     positions[2 * row] = this.#position(call);
-    positions[2 * row + 1] = returned === undefined ? NaN : this.#position(returned);
+    positions[2 * row + 1] = this.#position(returned);
   }
 
-  #position(given: number | bigint): number {
+  /**
+   * The recorded events in order, and the index in the history of every event: its position if that can serve as one, otherwise
+   * its number. Returns that were not recorded come last. Without calls, all operations are concurrent, in the order of the file.
+   */
+  order({ hasTimes, overlap }: OperationFile): { readonly events: Int32Array; readonly indexes: Int32Array } {
+    const positions = this.positions.subarray(0, 2 * this.length);
+    if (!this.hasCalls)
+      positions.forEach((_, event) => (positions[event] = event % 2 === 0 ? event / 2 : NaN));
+    const clientOf = (event: number): number => this.rows[WIDTH * (event >> 1) + CLIENT];
+    const events = eventsByPosition(positions, overlap === 'impossible' ? clientOf : undefined);
+    // Times are too large for indexes, and several events may share one.
+    const areIndexes =
+      !hasTimes &&
+      !this.isShifted &&
+      positions[events[events.length - 1]] + this.length < NEVER &&
+      events.every((event, i) => i === 0 || positions[event] > positions[events[i - 1]]);
+    const indexes = new Int32Array(positions.length);
+    let last = -1;
+    for (let i = 0; i < events.length; i++) indexes[events[i]] = last = areIndexes ? positions[events[i]] : i;
+    for (let event = 1; event < positions.length; event += 2)
+      if (Number.isNaN(positions[event])) indexes[event] = ++last;
+    return { events, indexes };
+  }
+
+  #position(given: number | bigint | undefined): number {
+    if (given === undefined) return NaN;
     return Number(this.#origin === undefined ? given : BigInt(given) - this.#origin);
   }
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { MalformedHistory } from './malformed.ts';
 import type { Source } from './source.ts';
-import { readTransactions } from '../../transactions/read-transactions.ts';
+import { transactionsIn } from '../../testing/transactions-in.ts';
 import { FORMAT_NAMES, readHistory, type Format } from './read-history.ts';
 
 /** A file of 1 GiB: this beginning, and then spaces. */
@@ -131,10 +131,19 @@ test('the error for a malformed line of a log names its position', () => {
   expect(() => readHistory(text, { format: 'jepsen-log', file: 'h' })).toThrow(/^h:2:\d\d: expected/);
 });
 
+const BY_BEGINNING: Readonly<Record<string, Format>> = {
+  '{"': 'transactions',
+  'r(': 'plume',
+  'w(': 'plume',
+  'r ': 'awdit',
+  'w ': 'awdit',
+};
+
 const transactions = (text: string | Uint8Array): string => {
   try {
-    const { length, torn } = readTransactions(text, 'h');
-    return `${length} read${torn ? `, torn in line ${torn.line}` : ''}`;
+    const format = typeof text === 'string' ? BY_BEGINNING[text.slice(0, 2)] : undefined;
+    const { history, torn } = readHistory(text, { file: 'h', format });
+    return `${history.length} read${torn ? `, torn in line ${torn.line}` : ''}`;
   } catch (error) {
     if (!(error instanceof MalformedHistory)) throw error;
     return error.message;
@@ -161,7 +170,7 @@ test('transactions that are nested too deeply are rejected, with the position of
 });
 
 test('integers beyond the precision of a number remain different', () => {
-  const { versions } = readTransactions('w 0 99999999999999999999\n=====\nr 0 99999999999999999998\n');
+  const { versions } = transactionsIn('w 0 99999999999999999999\n=====\nr 0 99999999999999999998\n');
   expect(versions).toBe(2);
 });
 

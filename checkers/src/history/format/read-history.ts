@@ -1,4 +1,5 @@
 import type { Operations } from '../../history.ts';
+import { dbcop } from './dbcop.ts';
 import { decodeText } from './decode-text.ts';
 import type { FileFormat, FormatOptions, ReadHistory } from './file-format.ts';
 import { edn, jepsenJson, jepsenLog, jepsenText, porcupineKv } from './jepsen.ts';
@@ -7,8 +8,14 @@ import type { Position } from './malformed.ts';
 import { neutral } from './neutral.ts';
 import { porcupineJson } from './porcupine.ts';
 import { beginningOf, type Source } from './source.ts';
+import { awdit, plume } from './step-lines.ts';
+import { transactionLines } from './transaction-lines.ts';
 
 export type Format =
+  | 'dbcop'
+  | 'transactions'
+  | 'plume'
+  | 'awdit'
   | 'porcupine-json'
   | 'jepsen-json'
   | 'neutral'
@@ -20,6 +27,10 @@ export type Format =
 
 /** A file has the first format that matches it. */
 export const FORMATS: Readonly<Record<Format, FileFormat>> = {
+  dbcop,
+  transactions: transactionLines,
+  plume,
+  awdit,
   'porcupine-json': porcupineJson,
   'jepsen-json': jepsenJson,
   neutral,

@@ -6,7 +6,7 @@ import { weakLevelsConformance } from '../testing/weak-levels.ts';
 import { implies, LEVELS } from '../levels.ts';
 import type { Consistency, Level } from '../levels.ts';
 import { checkListAppend } from './list-append.ts';
-import { readNeutralTransactions } from '../neutral.ts';
+import { transactionsIn } from '../../testing/transactions-in.ts';
 import { respects } from '../replay.ts';
 import { fromSimulation, simulate, simulatedTransactions } from '../../testing/transaction-history.ts';
 import type { SimulatedTransaction } from '../../testing/transaction-history.ts';
@@ -117,7 +117,7 @@ describe('the consistency map', () => {
   });
   test('without times, levels with real time are unknown', () => {
     const lines = '{"p":0,"t":"ok","ops":[["a",1,1]]}\n{"p":1,"t":"ok","ops":[["r",1,[1]]]}\n';
-    expect(checkListAppend(readNeutralTransactions(lines)).levels).toMatchObject({
+    expect(checkListAppend(transactionsIn(lines)).levels).toMatchObject({
       'strong session serializable': 'proven',
       'strict serializable': 'unknown',
     });

@@ -5,8 +5,7 @@ import { serializableByForce, snapshotIsolatedByForce } from '../testing/brute-f
 import { weakLevelsConformance } from '../testing/weak-levels.ts';
 import { findVerdictError } from '../../testing/evidence/verdict.ts';
 import { implies, LEVELS, type Level } from '../levels.ts';
-import { readNeutralTransactions } from '../neutral.ts';
-import { readPlainTransactions } from '../plain-text.ts';
+import { transactionsIn } from '../../testing/transactions-in.ts';
 import { contentOf, recorded, recordedAt } from '../testing/recorded-histories.ts';
 import { respects } from '../replay.ts';
 import { checkRwRegister } from './rw-register.ts';
@@ -20,7 +19,7 @@ import type { SimulatedTransaction } from '../../testing/transaction-history.ts'
 import { NO_READS } from '../verdict.ts';
 
 const kinds = (text: string): string[] =>
-  checkRwRegister(readPlainTransactions(text)).anomalies.map((anomaly) => anomaly.kind);
+  checkRwRegister(transactionsIn(text)).anomalies.map((anomaly) => anomaly.kind);
 
 describe('names each anomaly:', () => {
   test('lost update', () => {
@@ -32,7 +31,7 @@ describe('names each anomaly:', () => {
     expect(kinds('w 0 1\nr 1 2\n=====\nw 1 2\nr 0 0\nr 0 1')).toContain('G1c');
   });
   test('a transaction whose own write disappears violates every level', () => {
-    const { levels } = checkRwRegister(readPlainTransactions('w 0 1\nr 0 1\nr 0 2\n=====\nw 0 2'));
+    const { levels } = checkRwRegister(transactionsIn('w 0 1\nr 0 1\nr 0 2\n=====\nw 0 2'));
     expect(levels['read uncommitted']).toBe('refuted');
   });
   test('write skew', () => {
@@ -40,9 +39,7 @@ describe('names each anomaly:', () => {
   });
   test('thin-air read', () => {
     expect(kinds('w 0 1\n=====\nr 0 7')).toContain('thin-air read');
-    expect(checkRwRegister(readPlainTransactions('w 0 1\n=====\nr 0 7')).levels['read uncommitted']).toBe(
-      'refuted',
-    );
+    expect(checkRwRegister(transactionsIn('w 0 1\n=====\nr 0 7')).levels['read uncommitted']).toBe('refuted');
   });
   test('a cycle of reads', () => {
     expect(kinds('w 0 1\nr 1 2\n=====\nw 1 2\nr 0 1')).toContain('G1c');
@@ -52,7 +49,7 @@ describe('names each anomaly:', () => {
   });
   test('a long fork of blind writes, which no order of versions explains', () => {
     const text = 'w 0 1\n=====\nw 0 2\n=====\nr 0 1\n-----\nr 0 2\n=====\nr 0 2\n-----\nr 0 1';
-    const { levels } = checkRwRegister(readPlainTransactions(text));
+    const { levels } = checkRwRegister(transactionsIn(text));
     expect(levels).toMatchObject({ serializable: 'proven', 'strong session serializable': 'refuted' });
   });
 });
@@ -277,11 +274,11 @@ describe.skipIf(recordedAt === undefined)(
     : 'recorded histories',
   () => {
     test.for(recorded('cobra'))('serializable or not: $file', (entry) => {
-      const verdict = checkRwRegister(readNeutralTransactions(contentOf(entry)), { level: 'serializable' });
+      const verdict = checkRwRegister(transactionsIn(contentOf(entry)), { level: 'serializable' });
       expect(verdict.valid).toBe(entry.expected['serializable']);
     });
     test.for(recorded('polysi'))('snapshot isolated or not: $file', (entry) => {
-      const verdict = checkRwRegister(readNeutralTransactions(contentOf(entry)), {
+      const verdict = checkRwRegister(transactionsIn(contentOf(entry)), {
         level: 'strong session snapshot isolation',
       });
       expect(verdict.valid).toBe(entry.expected['snapshot_isolation']);

@@ -1,9 +1,15 @@
-import { MalformedHistory } from '../history/format/malformed.ts';
-import type { Transactions } from './columns.ts';
-import { type PlainStep, fromPlainSteps, exactNumber } from './plain-text.ts';
+import type { FileFormat } from './file-format.ts';
+import {
+  exactNumber,
+  fromTransactionsOnZeros,
+  type RecordedTransaction,
+  type Step,
+} from './from-transactions.ts';
+import { MalformedHistory } from './malformed.ts';
+import { beginningOf, wholeOf } from './source.ts';
 
 /**
- * Reads `history.bincode`, as written by dbcop and PolySI: little-endian numbers of eight bytes, and lists
+ * `history.bincode`, as written by dbcop and PolySI: little-endian numbers of eight bytes, and lists
  * preceded by their length.
  *
  * ```
@@ -14,32 +20,45 @@ import { type PlainStep, fromPlainSteps, exactNumber } from './plain-text.ts';
  *
  * Registers are initially 0. There are no times.
  */
-export function readBincode(bytes: Uint8Array, file = 'history.bincode'): Transactions {
-  const reader = new Reader(bytes, file);
+export const dbcop: FileFormat = {
+  matches: (_, source) => hasHeader(bytesOf(beginningOf(source, 2 ** 16))),
+  takesInitial: false,
+  read(source, options) {
+    const reader = new Reader(bytesOf(wholeOf(source, options.file)), options.file);
+    return fromTransactionsOnZeros(transactionsOf(reader), undefined, options);
+  },
+};
+
+function bytesOf(contents: string | Uint8Array): Uint8Array {
+  return typeof contents === 'string' ? new TextEncoder().encode(contents) : contents;
+}
+
+function transactionsOf(reader: Reader): RecordedTransaction[] {
   for (let i = 0; i < HEADER_NUMBERS; i++) reader.number('a planned size');
   for (const text of ['info', 'start', 'end']) reader.skip(reader.count(text), text);
-  const transactions = [];
+  const transactions: RecordedTransaction[] = [];
   const sessions = reader.count('sessions');
   for (let session = 0; session < sessions; session++) {
     const count = reader.count('transactions');
     for (let t = 0; t < count; t++) {
-      const steps: PlainStep[] = [];
+      const steps: Step[] = [];
       for (let remaining = reader.count('steps'); remaining > 0; remaining--) {
         const writes = reader.flag('whether a step writes');
         const key = reader.number('a register');
         const value = reader.number('a value');
-        if (reader.flag('whether a step succeeded')) steps.push({ writes, key, value });
+        if (reader.flag('whether a step succeeded')) steps.push([writes ? 'w' : 'r', key, value]);
       }
-      transactions.push({ session, steps, ok: reader.flag('whether a transaction succeeded') });
+      const outcome = reader.flag('whether a transaction succeeded') ? 'ok' : 'fail';
+      transactions.push({ line: 1, session, outcome, steps });
     }
   }
-  return fromPlainSteps(transactions);
+  return transactions;
 }
 
 const HEADER_NUMBERS = 5;
 
 /** Whether the bytes begin with five small numbers and a printable text. */
-export function looksLikeBincode(bytes: Uint8Array): boolean {
+function hasHeader(bytes: Uint8Array): boolean {
   if (bytes.length < 8 * (HEADER_NUMBERS + 4)) return false;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (let i = 0; i <= HEADER_NUMBERS; i++) if (view.getUint32(8 * i + 4, true) !== 0) return false;

@@ -1,7 +1,11 @@
-import { expect, test } from 'vitest';
-import { readBincode } from './bincode.ts';
-import { looksLikeTransactions, readTransactions } from './read-transactions.ts';
-import { checkRwRegister } from './registers/rw-register.ts';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { checkFile } from '../../cli/check-file.ts';
+import { readHistory } from './read-history.ts';
+import { transactionsIn } from '../../testing/transactions-in.ts';
+import { checkRwRegister } from '../../transactions/registers/rw-register.ts';
 
 type Step = readonly [f: 'r' | 'w', key: number, value: number, success?: boolean];
 
@@ -54,15 +58,23 @@ const writeSkew = bincode([
 ]);
 
 test('a binary history of dbcop or PolySI is detected and checked', () => {
-  expect(looksLikeTransactions(writeSkew)).toBe(true);
-  expect(checkRwRegister(readTransactions(writeSkew)).levels).toMatchObject({
+  expect(readHistory(writeSkew).format).toBe('dbcop');
+  expect(checkRwRegister(transactionsIn(writeSkew)).levels).toMatchObject({
     'snapshot isolation': 'proven',
     serializable: 'refuted',
   });
 });
 
+test.each([1, 256])('a file with the id %i is not taken for UTF-16', async (id) => {
+  const folder = mkdtempSync(join(tmpdir(), 'knossos-js-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'history.bincode');
+  writeFileSync(file, writeSkew.with(0, id % 256).with(1, id >> 8));
+  expect((await checkFile(file)).report).toMatchObject({ format: 'dbcop', verdict: 'violation' });
+});
+
 test('failed reads are ignored, but failed writes are kept', () => {
-  const { outcome, kind } = readBincode(
+  const { outcome, kind } = transactionsIn(
     bincode([
       [
         {
@@ -80,12 +92,12 @@ test('failed reads are ignored, but failed writes are kept', () => {
 });
 
 test('the error for a truncated or damaged file names the byte', () => {
-  expect(() => readBincode(writeSkew.slice(0, -1), 'h')).toThrow(
+  expect(() => readHistory(writeSkew.slice(0, -1), { file: 'h' })).toThrow(
     /^h:1:\d+: expected whether a transaction succeeded, found "the end of the file"$/,
   );
   const damaged = writeSkew.slice();
   damaged.fill(255, 118, 126);
-  expect(() => readBincode(damaged, 'h')).toThrow(
+  expect(() => readHistory(damaged, { file: 'h' })).toThrow(
     /^h:1:\d+: expected a number of .* that fits into the file/,
   );
 });

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readHistory } from '../history/format/read-history.ts';
-import { unlimited } from '../linearizable/testing/reference-comparison.ts';
-import { checkSessions } from '../sessions/sessions.ts';
-import { simulatedTransactions } from '../testing/transaction-history.ts';
-import { checkListAppend } from './lists/list-append.ts';
-import { readNeutralTransactions } from './neutral.ts';
+import { readHistory } from './read-history.ts';
+import { unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { checkSessions } from '../../sessions/sessions.ts';
+import { simulatedTransactions } from '../../testing/transaction-history.ts';
+import { checkListAppend } from '../../transactions/lists/list-append.ts';
+import { transactionsIn } from '../../testing/transactions-in.ts';
 
 test('positions may be nanoseconds since 1970, and their order is the same as that of small ones', () => {
   const gaps = fc.array(fc.tuple(fc.nat(2), fc.integer({ min: 1, max: 3 })), { minLength: 1, maxLength: 8 });
@@ -22,7 +22,7 @@ test('positions may be nanoseconds since 1970, and their order is the same as th
           })
           .join('');
       };
-      const [small, large] = [0n, start].map((from) => readNeutralTransactions(lines(from)));
+      const [small, large] = [0n, start].map((from) => transactionsIn(lines(from)));
       const precedes = (txns: typeof small): boolean[] =>
         rows.flatMap((_, a) => rows.map((__, b) => txns.return[a] < txns.call[b]));
       expect(precedes(large)).toEqual(precedes(small));
@@ -38,8 +38,8 @@ test('a stale read is found by its nanoseconds', () => {
       '{"p":2,"t":"ok","i":1700000000000000941,"e":1700000000000000951,"ops":[["r","x",[1]]]}',
     ].join('\n');
   const level = 'strict serializable';
-  expect(checkListAppend(readNeutralTransactions(rows('[]')), { level }).valid).toBe(false);
-  expect(checkListAppend(readNeutralTransactions(rows('[1]')), { level }).valid).toBe(true);
+  expect(checkListAppend(transactionsIn(rows('[]')), { level }).valid).toBe(false);
+  expect(checkListAppend(transactionsIn(rows('[1]')), { level }).valid).toBe(true);
 });
 
 test('operations may have such positions, too, and share them', () => {
@@ -60,13 +60,26 @@ test('any order of the lines has the same verdict', () => {
       const places = new Map(rows.map((row) => [row, keys.next().value as number]));
       const shuffled = rows.toSorted((a, b) => (places.get(a) as number) - (places.get(b) as number));
       const [expected, found] = [rows, shuffled].map((all) =>
-        checkSessions(
-          readNeutralTransactions(all.map((row) => JSON.stringify(row)).join('\n')),
-          {},
-          unlimited(),
-        ),
+        checkSessions(transactionsIn(all.map((row) => JSON.stringify(row)).join('\n')), {}, unlimited()),
       );
       expect(found?.valid).toBe(expected?.valid);
     }),
   );
+});
+
+test('transactions without times are concurrent, and remain in the order of their lines', () => {
+  const { history } = readHistory('r(1,0,7,0)\nw(1,5,3,1)\nr(1,5,7,2)\n');
+  expect([...history].map(({ process, output }) => [process, output])).toEqual([
+    [7, [['r', 1, null]]],
+    [3, [['w', 1, 5]]],
+    [7, [['r', 1, 5]]],
+  ]);
+  expect(Math.max(...history.call)).toBeLessThan(Math.min(...history.return));
+});
+
+test('transactions of a session that touch or overlap remain in it, and are concurrent', () => {
+  const row = (i: number, e: number): string => `{"p":4,"t":"ok","i":${i},"e":${e},"ops":[["w","x",${i}]]}\n`;
+  const { history } = readHistory(row(0, 2) + row(2, 5) + row(4, 6));
+  expect([...history.process]).toEqual([4, 4, 4]);
+  expect([history.return[0] > history.call[1], history.return[1] > history.call[2]]).toEqual([true, true]);
 });

@@ -1,0 +1,71 @@
+import type { Outcome } from '../../history.ts';
+import { Encoded, type ValueEncoder } from '../values.ts';
+import type { FormatOptions, ReadHistory } from './file-format.ts';
+import { fromOperations, type RecordedOperation } from './from-operations.ts';
+import type { Torn } from './lines.ts';
+
+export type Step = [f: 'r' | 'w' | 'append', key: unknown, value: unknown];
+
+/** A transaction as its file has it. */
+export interface RecordedTransaction extends Partial<Pick<RecordedOperation, 'call' | 'return'>> {
+  readonly line: number;
+  readonly session: unknown;
+  readonly outcome: Outcome;
+  readonly steps: Step[];
+}
+
+/**
+ * The history of a file of transactions. Each is an operation `txn`. Its steps are its output if it succeeded, and otherwise its
+ * input.
+ */
+export function fromTransactions(
+  each: (visit: (transaction: RecordedTransaction) => void) => Torn | undefined,
+  options: FormatOptions,
+): ReadHistory {
+  return fromOperations(
+    {
+      each: (visit, encoder) =>
+        each(({ line, session: process, outcome, steps, call, return: returned }) => {
+          const output = packed(steps, encoder);
+          const input = outcome === 'ok' ? undefined : output;
+          visit({ line, process, f: 'txn', key: undefined, input, output, outcome, call, return: returned });
+        }),
+      hasTimes: false,
+      overlap: 'allowed',
+    },
+    options,
+  );
+}
+
+/** The same without times, where a read of 0 is a read of the initial value unless 0 was written. */
+export function fromTransactionsOnZeros(
+  transactions: readonly RecordedTransaction[],
+  torn: Torn | undefined,
+  options: FormatOptions,
+): ReadHistory {
+  const zeros = new Set<unknown>();
+  for (const { steps } of transactions)
+    for (const [f, key, value] of steps) if (f === 'w' && value === 0) zeros.add(key);
+  for (const { steps } of transactions)
+    for (const step of steps) if (step[2] === 0 && !zeros.has(step[1])) step[2] = null;
+  return fromTransactions((visit) => (transactions.forEach(visit), torn), options);
+}
+
+/** A number, or its digits as text if it exceeds the precision of a number, so that different values stay different. */
+export function exactNumber(digits: string | bigint): number | string {
+  return Number.isSafeInteger(Number(digits)) ? Number(digits) : String(digits);
+}
+
+/** The steps as a packed list, which takes a tenth of the memory. */
+function packed(steps: readonly Step[], encoder: ValueEncoder): Encoded {
+  const { lists } = encoder;
+  const add = (value: unknown): void => {
+    if (!Array.isArray(value)) return lists.add(encoder.encode(value));
+    const list = lists.open();
+    value.forEach(add);
+    lists.close(list, value.length);
+  };
+  lists.begin();
+  steps.forEach(add);
+  return new Encoded(lists.end(steps.length));
+}
