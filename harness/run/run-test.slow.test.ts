@@ -11,10 +11,11 @@ import type { Result } from '../record/result.ts';
 import { runTest } from './run-test.ts';
 import { searchSwarm } from './search.ts';
 
-/** The result without the names of its files, the time of the check, and the count of messages, which only a folder has. */
+/** The result without the names of its files, the times of the checks, and the count of messages, which only a folder has. */
 function comparable(result: Result): unknown {
   const { run: _, recheck: __, files: ___, metrics, ...rest } = result;
-  return JSON.parse(JSON.stringify({ ...rest, metrics: { ...metrics, checkMs: 0, messages: 0 } }));
+  const json = JSON.stringify({ ...rest, metrics: { ...metrics, checkMs: 0, messages: 0 } });
+  return JSON.parse(json, (name, value: unknown) => (name === 'ms' ? 0 : value));
 }
 
 /** The clients of this test cannot read in its final phase. */
