@@ -18,7 +18,7 @@ const FILES = {
 };
 /** Each schema that these export becomes a definition of the same name. */
 const MODULES = [
-  'harness/plan/plan.ts',
+  'harness/record/plan.ts',
   'harness/record/result.ts',
   'harness/record/verdict.ts',
   'harness/judge/write-errors.ts',

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { FileResult } from 'knossos-js/cli';
 import { resultOfFile } from '../judge/result-of-file.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { runId } from '../plan/run-id.ts';
 import { reportPage } from '../report/page.ts';
 import { versionOf } from '../support/version.ts';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { styleText } from 'node:util';
 import { updateOverview } from '../nightly/overview/overview.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
 import { verdictBlock } from '../report/terminal.ts';
 import type { Judged } from '../run/check-run.ts';

@@ -4,7 +4,7 @@ import { type Call, clientFor, NotApplied } from '../client.ts';
 import { ClientError, EnvironmentError, NodeError, UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { createPlan } from '../plan/create-plan.ts';
-import type { Plan, ScheduledFault } from '../plan/plan.ts';
+import type { Plan, ScheduledFault } from '../record/plan.ts';
 import { memoryRecorder, type Recorder } from '../record/recorder.ts';
 import type { Node } from '../runtime.ts';
 import type { System } from '../system.ts';

@@ -1,7 +1,7 @@
 import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
-import type { Phase } from '../plan/plan.ts';
+import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Node } from '../runtime.ts';

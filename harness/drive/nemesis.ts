@@ -9,7 +9,7 @@ import {
   roleIn,
   type ScenarioContext,
 } from '../fault.ts';
-import type { Plan, ScheduledFault } from '../plan/plan.ts';
+import type { Plan, ScheduledFault } from '../record/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
 import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';

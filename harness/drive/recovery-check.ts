@@ -1,5 +1,5 @@
 import type { Operations } from 'knossos-js';
-import type { Phase } from '../plan/plan.ts';
+import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
 import type { Nemesis } from './nemesis.ts';

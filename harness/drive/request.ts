@@ -1,6 +1,6 @@
 import type { Operations } from 'knossos-js';
 import type { Fault } from '../fault.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
 import type { MessageLog } from '../record/message-log.ts';
 import type { Recorder } from '../record/recorder.ts';

@@ -3,7 +3,7 @@ import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
 import { errorLine } from '../support/inspect-error.ts';
 import type { Tolerated } from '../fault.ts';
-import type { Phase } from '../plan/plan.ts';
+import type { Phase } from '../record/plan.ts';
 import { seeded, type Random } from '../random.ts';
 import { noJournal } from '../record/heal-journal.ts';
 import type { Node } from '../runtime.ts';

@@ -4,7 +4,7 @@ import type { Operations } from 'knossos-js';
 import { generatorOf } from '../drive/source.ts';
 import type { Fault } from '../fault.ts';
 import { parseNemesis } from '../plan/parse.ts';
-import type { Plan, ScheduledFault } from '../plan/plan.ts';
+import type { Plan, ScheduledFault } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { selectRuntime } from '../plan/select-runtime.ts';
 import { runTest, type Run } from '../run/run-test.ts';

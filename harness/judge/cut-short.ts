@@ -1,4 +1,4 @@
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { CutShort, Survey } from './survey.ts';
 import { count } from './operation-phrases.ts';
 

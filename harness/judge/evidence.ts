@@ -1,5 +1,5 @@
 import type { Verdict } from 'knossos-js';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { durationOf, type Coverage } from './coverage.ts';
 import type { CutShort, RecordedCrash, Survey } from './survey.ts';

@@ -16,14 +16,14 @@ import lock from '../../workloads/lock.ts';
 import register, { type RegisterOps } from '../../workloads/register.ts';
 import set from '../../workloads/set.ts';
 import { seeded } from '../random.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { Limits } from '../system.ts';
 import type { ShownOperation } from '../record/result.ts';
-import { readPlan } from '../plan/files.ts';
+import { readPlan } from '../record/plan-file.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { judge, type JudgeOptions } from './judge.ts';
 import { readHistory } from './read-history.ts';
-import { writeResult } from './write-result.ts';
+import { writeResult } from '../record/result-file.ts';
 import misbehaving from './testing/misbehaving.ts';
 import { plan, runFolder, withFault, type UnnumberedEvent } from './testing/run.ts';
 

@@ -1,4 +1,4 @@
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { Limits } from '../system.ts';
 import type { Finding } from './finding.ts';
 import type { Health } from './health.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Anomaly, MapLine, Verdict } from 'knossos-js';
 import { inferredMap } from 'knossos-js/results';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../support/source-location.ts';

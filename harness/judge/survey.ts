@@ -1,6 +1,6 @@
 import type { History, Mark, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../support/inspect-error.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
 import type { Metrics } from '../record/result.ts';

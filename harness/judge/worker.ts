@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url';
 import { parentPort } from 'node:worker_threads';
 import { historyWith, registerMap, type MapLine, type Mark, type TableData, type Verdict } from 'knossos-js';
-import { workloadIn } from '../plan/bound-workload.ts';
+import { workloadIn } from '../support/bound-workload.ts';
 import { redirectConsole } from '../support/output.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { AnyWorkload } from '../workload.ts';

@@ -10,7 +10,7 @@ import { interrupts } from '../support/interrupt.ts';
 import { KeptRuns } from './keep/kept-runs.ts';
 import { NightRecord } from './campaign/night-record.ts';
 import { readTests } from './schedule/read-tests.ts';
-import { Searchers } from './search.ts';
+import { Searchers } from './schedule/search-seeds.ts';
 import { assignShards, type Shard } from './schedule/shards.ts';
 import { withNotifications, type Notify } from './notify/notify.ts';
 import { NightRun } from './schedule/night-run.ts';

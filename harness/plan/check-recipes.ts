@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join, normalize, resolve } from 'node:path';
 import { commandPath } from '../support/command-path.ts';
 import { LabrysError, UsageError } from '../errors.ts';
-import type { Plan } from './plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { checkInterpreter, missingCommand } from '../support/missing-command.ts';
 import type { Member } from '../runtime.ts';
 import { nodeCommand } from '../simulation/programs/command.ts';

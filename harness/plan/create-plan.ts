@@ -1,6 +1,6 @@
 import { seeded } from '../random.ts';
 import { scheduleOneByOne } from './schedule-one-by-one.ts';
-import type { Phase, Plan, Requirements } from './plan.ts';
+import type { Phase, Plan, Requirements } from '../record/plan.ts';
 import type { PlanRequest } from './request.ts';
 import { runId } from './run-id.ts';
 import { scheduleFaults } from './fault-schedule.ts';

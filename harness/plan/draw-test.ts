@@ -1,8 +1,8 @@
 import { seeded, type Random } from '../random.ts';
 import type { System } from '../system.ts';
 import { defaultNodes } from './create-plan.ts';
-import { systemOptions } from './options.ts';
-import { workloadIn } from './bound-workload.ts';
+import { systemOptions } from './plugin-options.ts';
+import { workloadIn } from '../support/bound-workload.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { loadWorkload } from './plugins.ts';
 import { swarmTarget, wantsScenario } from './swarm.ts';

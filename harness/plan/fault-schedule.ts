@@ -1,4 +1,4 @@
-import type { ScheduledFault } from './plan.ts';
+import type { ScheduledFault } from '../record/plan.ts';
 import { logUniform, type Random } from '../random.ts';
 
 /** A fault that the schedule may use. */

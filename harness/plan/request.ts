@@ -1,4 +1,4 @@
-import type { Plan } from './plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
 
 /** What {@link createPlan} makes of the fields below. */

@@ -1,4 +1,4 @@
-import type { ScheduledFault } from './plan.ts';
+import type { ScheduledFault } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import { scheduleFaults, type PossibleFault, withoutLeaderVariant } from './fault-schedule.ts';
 

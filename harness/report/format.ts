@@ -1,5 +1,5 @@
 import { escapeControls } from 'knossos-js/results';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { formatCount } from '../support/format-count.ts';
 import type { ShownOperation } from '../record/result.ts';
 

@@ -1,6 +1,6 @@
 import type { Verdict } from 'knossos-js';
 import { describeExtent } from 'knossos-js/results';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';

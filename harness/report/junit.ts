@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 import type { Result } from '../record/result.ts';
 import { displayPath } from '../support/source-location.ts';

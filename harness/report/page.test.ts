@@ -12,7 +12,7 @@ import {
   type Mark,
 } from 'knossos-js';
 import { expect, test } from 'vitest';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { Counterexample, ShownOperation } from '../record/result.ts';
 import { operationsInFigure, elementsOf, textOf } from './testing/parse.ts';
 import {

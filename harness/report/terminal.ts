@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
 import { consistencyModels } from './consistency/models.ts';

@@ -1,6 +1,6 @@
 /** What a process and its {@link Child} call of each other. Arguments and results are JSON. */
 import type { Test } from '../plan/command-line.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
 import type { Tried } from './search.ts';

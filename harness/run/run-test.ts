@@ -9,7 +9,7 @@ import { needFailingDisks } from '../fault.ts';
 import { judge, violationSoFar } from '../judge/judge.ts';
 import { readHistory, type HistorySource } from '../judge/read-history.ts';
 import type { CutShort } from '../judge/survey.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { selectRuntime } from '../plan/select-runtime.ts';
 import type { TestOptions } from '../plan/test-options.ts';

@@ -2,7 +2,7 @@
 import type { Mark } from 'knossos-js';
 import type { Test } from '../plan/command-line.ts';
 import { divideSwarm, isBudgetSpent, type Work } from '../plan/divide-swarm.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { selectRuntime } from '../plan/select-runtime.ts';
 import type { TestOptions } from '../plan/test-options.ts';

@@ -2,9 +2,9 @@
 import { basename, dirname, join } from 'node:path';
 import type { ReadHistory } from 'knossos-js';
 import type { HistorySource } from '../judge/read-history.ts';
-import { writeResult } from '../judge/write-result.ts';
-import { recordVersion, writePlan } from '../plan/files.ts';
-import type { Plan } from '../plan/plan.ts';
+import { writeResult } from '../record/result-file.ts';
+import { recordVersion, writePlan } from '../record/plan-file.ts';
+import type { Plan } from '../record/plan.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { logLimit, shortenLogs } from '../provision/log-limit.ts';
 import { registerRun } from '../provision/run-registry.ts';

@@ -4,7 +4,7 @@ import { UsageError } from '../errors.ts';
 import { adviceOn, surveyWrites } from '../judge/write-errors.ts';
 import { reproduceCommand, type Test } from '../plan/command-line.ts';
 import { defaultNodes } from '../plan/create-plan.ts';
-import { systemOptions } from '../plan/options.ts';
+import { systemOptions } from '../plan/plugin-options.ts';
 import { printDuration } from '../plan/parse.ts';
 import { loadFault, loadSystem } from '../plan/plugins.ts';
 import { prepare } from '../plan/prepare.ts';

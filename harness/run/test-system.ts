@@ -2,7 +2,7 @@
 import { EnvironmentError } from '../errors.ts';
 import type { Test } from '../plan/command-line.ts';
 import { divideSwarm, recordedOf } from '../plan/divide-swarm.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
 import type { RunVerdict } from '../record/result.ts';

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { checkRecipes } from '../../harness/plan/check-recipes.ts';
 import { loadSystem } from '../../harness/plan/plugins.ts';
 import type { LabrysError } from '../../harness/errors.ts';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Plan } from '../../harness/record/plan.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { sampleRuns, writeRun } from '../../harness/report/testing/runs.ts';
 import { labrys, labrysInProcess, scratch, start } from './labrys.ts';

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
-import type { Plan } from '../../harness/plan/plan.ts';
+import type { Plan } from '../../harness/record/plan.ts';
 import { labrys, scratch } from './labrys.ts';
 
 test('with --nemesis all, each supported fault is injected by itself and confirmed, and the run passes', async () => {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { ANSWERS, shareApplied } from '../../harness/cli/errors-result.ts';
+import { ANSWERS, shareApplied } from '../../harness/cli/describe-errors.ts';
 import type { ErrorsResult } from '../../harness/run/errors-result.ts';
 import { adviceOn, ENOUGH_WRITES, type Advice, type WriteError } from '../../harness/judge/write-errors.ts';
 import { formatCount } from '../../harness/report/format.ts';

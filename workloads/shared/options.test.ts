@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { Operations } from 'knossos-js';
 import { expect, test } from 'vitest';
-import { workloadOptions } from '../../harness/plan/options.ts';
+import { workloadOptions } from '../../harness/plan/plugin-options.ts';
 import { loadWorkload, namesOfWorkloads } from '../../harness/plan/plugins.ts';
 import { UsageError } from '../../harness/errors.ts';
 import { seeded } from '../../harness/random.ts';

@@ -3,7 +3,7 @@ import { parseOptions } from '../../plan/test-options.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { surveyErrors } from '../../run/survey-errors.ts';
 import { printOut } from '../../support/output.ts';
-import { describeErrors } from '../errors-result.ts';
+import { describeErrors } from '../describe-errors.ts';
 import { printRun, refreshOverview } from '../print.ts';
 import { openProgressView } from '../progress-view.ts';
 import type { TestFlags } from '../test-command.ts';

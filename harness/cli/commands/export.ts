@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../../errors.ts';
-import { readPlan } from '../../plan/files.ts';
+import { readPlan } from '../../record/plan-file.ts';
 import { exportEdn } from '../../report/export/export.ts';
 import { folderOf } from '../../record/run-folders.ts';
 import { printOut } from '../../support/output.ts';

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { UsageError } from '../../errors.ts';
 import { writeFailure } from '../../support/inspect-error.ts';
 import { joinWords } from '../../report/format.ts';
-import { availableNames } from '../../plan/options.ts';
+import { availableNames } from '../../plan/plugin-options.ts';
 import { root } from '../../plan/plugins.ts';
 import { printOut } from '../../support/output.ts';
 import { command } from '../../support/hints.ts';

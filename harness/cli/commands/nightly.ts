@@ -6,7 +6,7 @@ import { annotations } from '../../nightly/reports/github.ts';
 import { nightAsJson, nightInTerminal } from '../../nightly/reports/terminal.ts';
 import { runNight } from '../../nightly/run-night.ts';
 import { parseShard } from '../../nightly/schedule/shards.ts';
-import { parseInteger } from '../../plan/options.ts';
+import { parseInteger } from '../../plan/plugin-options.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { printError, printOut } from '../../support/output.ts';
 import { failure } from '../failure.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { UsageError } from '../../errors.ts';
 import { serveResults } from '../../nightly/serve/server.ts';
 import { interrupts } from '../../support/interrupt.ts';
-import { parseInteger } from '../../plan/options.ts';
+import { parseInteger } from '../../plan/plugin-options.ts';
 import { printOut } from '../../support/output.ts';
 
 /** `labrys serve`: serve the results as web pages on this machine until Ctrl-C. */

@@ -2,7 +2,7 @@ import { existsSync, lstatSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseBytes } from '../../support/bytes.ts';
 import { UsageError } from '../../errors.ts';
-import { readPlan } from '../../plan/files.ts';
+import { readPlan } from '../../record/plan-file.ts';
 import { formatCount, startOf } from '../../report/format.ts';
 import { readNightPlans } from '../campaign/night-plan.ts';
 import { regressionOf } from '../../report/trend/regression.ts';

@@ -11,7 +11,7 @@ import type { Campaign } from '../campaign/campaign.ts';
 import type { TrendLine } from '../../report/trend/trend.ts';
 import { displayPath } from '../../support/source-location.ts';
 import { readConfig } from '../../plan/load-config.ts';
-import { asOneLine } from '../run-test.ts';
+import { asOneLine } from '../schedule/run-guarded.ts';
 import { github } from './github.ts';
 import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } from './messages.ts';
 import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';

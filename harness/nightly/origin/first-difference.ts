@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Plan } from '../../plan/plan.ts';
+import type { Plan } from '../../record/plan.ts';
 import { formatKey, formatName, formatTime, formatValue, truncate } from '../../report/format.ts';
 import type { RunFiles } from '../../report/run-files.ts';
 

@@ -11,7 +11,7 @@ import { argumentsOf } from '../../support/shell-words.ts';
 import { git, projectOf } from '../../plan/commit.ts';
 import { isPath } from '../../plan/plugins.ts';
 import { Child } from '../../run/child.ts';
-import { runGuarded, type TestRequest } from '../run-test.ts';
+import { runGuarded, type TestRequest } from '../schedule/run-guarded.ts';
 
 interface Investigation extends Pick<TestRequest, 'results' | 'interrupts'> {
   /** A run of this night with a violation. */

@@ -3,7 +3,7 @@ import { parseTest, type Test } from '../../plan/command-line.ts';
 import { isPath } from '../../plan/plugins.ts';
 import { prepare } from '../../plan/prepare.ts';
 import { argumentsOf, quoted } from '../../support/shell-words.ts';
-import { asOneLine } from '../run-test.ts';
+import { asOneLine } from './run-guarded.ts';
 
 /** A test of a night: its command line, read and validated. */
 export interface NightTest extends Test {

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readJsonl } from 'knossos-js';
-import { readPlan } from '../../plan/files.ts';
+import { readPlan } from '../../record/plan-file.ts';
 import { html, type Html } from '../../report/html.ts';
 import { errors } from '../../report/sections/errors.ts';
 import { faultList } from '../../report/sections/faults.ts';

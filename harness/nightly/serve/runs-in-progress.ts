@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Plan } from '../../plan/plan.ts';
-import { readPlan } from '../../plan/files.ts';
+import type { Plan } from '../../record/plan.ts';
+import { readPlan } from '../../record/plan-file.ts';
 
 /** A run in progress. */
 export interface RunInProgress {

@@ -17,7 +17,7 @@ import {
 } from 'knossos-js';
 import { withRegisterStates } from 'knossos-js/authoring';
 import { inferredMap } from 'knossos-js/results';
-import type { Plan } from '../../plan/plan.ts';
+import type { Plan } from '../../record/plan.ts';
 import { quoted } from '../../support/shell-words.ts';
 import type { FaultInterval, ShownOperation, EvidenceLine, Metrics, Result } from '../../record/result.ts';
 import { generateLoad, type PlannedOperation, type GeneratedLoad, type PlannedFault } from './load.ts';

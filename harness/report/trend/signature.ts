@@ -1,5 +1,5 @@
 import type { KnownViolation } from '../../config.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { Plan } from '../../record/plan.ts';
 import { argumentsOf } from '../../support/shell-words.ts';
 import { leaves } from '../../record/leaves.ts';
 import type { Result } from '../../record/result.ts';

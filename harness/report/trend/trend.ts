@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import type { Plan } from '../../plan/plan.ts';
+import type { Plan } from '../../record/plan.ts';
 import { requireRegularFile } from '../../support/regular-files.ts';
 import { RunVerdict, type Result } from '../../record/result.ts';
 import {

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { LabrysError, UsageError } from '../errors.ts';
-import type { Test } from '../plan/command-line.ts';
-import { readPlan } from '../plan/files.ts';
-import type { Plan } from '../plan/plan.ts';
-import type { Result } from '../record/result.ts';
-import { workloadOf } from '../run/check-run.ts';
-import { Child } from '../run/child.ts';
-import { removeLeftovers } from '../run/clean.ts';
-import type { Interrupts } from '../support/interrupt.ts';
-import { removeMessagesIfFull } from './room.ts';
+import { LabrysError, UsageError } from '../../errors.ts';
+import type { Test } from '../../plan/command-line.ts';
+import { readPlan } from '../../record/plan-file.ts';
+import type { Plan } from '../../record/plan.ts';
+import type { Result } from '../../record/result.ts';
+import { workloadOf } from '../../run/check-run.ts';
+import { Child } from '../../run/child.ts';
+import { removeLeftovers } from '../../run/clean.ts';
+import type { Interrupts } from '../../support/interrupt.ts';
+import { removeMessagesIfFull } from '../keep/full-disk.ts';
 
 export interface TestRequest extends Test {
   readonly results: string;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { RunVerdict } from '../record/result.ts';
-import { Search, type Tried } from './search.ts';
+import type { RunVerdict } from '../../record/result.ts';
+import { Search, type Tried } from './search-seeds.ts';
 
 const tried = (verdict: RunVerdict, ...signatures: string[]): Tried[] => [
   { verdict, signatures, seconds: 1, elections: 0, faults: [], states: [] },

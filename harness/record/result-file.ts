@@ -3,7 +3,7 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'n
 import { join } from 'node:path';
 import { EnvironmentError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
-import type { Result } from '../record/result.ts';
+import type { Result } from './result.ts';
 import { command } from '../support/hints.ts';
 
 /**

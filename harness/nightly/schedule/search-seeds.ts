@@ -1,10 +1,10 @@
-import { jointVerdict, recordedOf } from '../plan/divide-swarm.ts';
-import type { RunVerdict } from '../record/result.ts';
-import { signaturesOf } from '../report/trend/signature.ts';
-import type { Searched } from '../report/trend/trend.ts';
-import { Child } from '../run/child.ts';
-import type { Tried as TriedRun } from '../run/search.ts';
-import type { NightTest } from './schedule/read-tests.ts';
+import { jointVerdict, recordedOf } from '../../plan/divide-swarm.ts';
+import type { RunVerdict } from '../../record/result.ts';
+import { signaturesOf } from '../../report/trend/signature.ts';
+import type { Searched } from '../../report/trend/trend.ts';
+import { Child } from '../../run/child.ts';
+import type { Tried as TriedRun } from '../../run/search.ts';
+import type { NightTest } from './read-tests.ts';
 
 /** A simulated test that left no files, with the signatures of its violation. */
 export interface Tried extends Omit<TriedRun, 'violation'> {

@@ -1,6 +1,6 @@
 import { rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { MESSAGE_FILES } from '../record/message-log.ts';
+import { MESSAGE_FILES } from '../../record/message-log.ts';
 
 /** With less free space, not even a short simulated run can be recorded. */
 const FULL_BYTES = 2 ** 20;

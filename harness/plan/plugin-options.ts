@@ -1,7 +1,7 @@
 import { UsageError } from '../errors.ts';
 import type { System } from '../system.ts';
 import type { Pairs } from './test-options.ts';
-import { validateOptions, type OptionsOfWorkload } from './validate-options.ts';
+import { validateOptions, type OptionsOfWorkload } from '../support/validate-options.ts';
 
 /**
  * The system's options: the defaults with the given values. Throws a {@link UsageError} for unknown options
