@@ -31,7 +31,7 @@ describeProducts(dockerRuntime, (await findTestEnvironment()).unless, [
   ['postgresql', (on) => postgresqlConformance(on, { thorough })],
   ['etcd', etcdConformance],
   ['redis', (on) => sentinelConformance(redis, on)],
-  ['nats', (on) => natsConformance(on, { failingDisks: false })],
+  ['nats', natsConformance],
   ['rabbitmq', (on) => rabbitmqConformance(on, { size: 1 })],
   ['zookeeper', (on) => zookeeperConformance(on, { thorough })],
   // The image is made from the installed program.

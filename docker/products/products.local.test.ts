@@ -11,7 +11,7 @@ import { locksConformance } from './locks/testing/conformance.ts';
 import { memcachedConformance } from './memcached/testing/conformance.ts';
 import { mongodbConformance } from './mongodb/testing/conformance.ts';
 import { mysqlConformance } from './mysql/testing/conformance.ts';
-import { natsConformance } from './nats/testing/conformance.ts';
+import { natsConformance, natsPowerFailure } from './nats/testing/conformance.ts';
 import { nomadConformance } from './nomad/testing/conformance.ts';
 import { ovsdbConformance } from './ovsdb/testing/conformance.ts';
 import { patroniConformance } from './patroni/testing/conformance.ts';
@@ -32,12 +32,14 @@ import { zookeeperConformance } from './zookeeper/testing/conformance.ts';
 
 const thorough = true;
 const failingDisks = unlessInside.here && (await localRuntime().whyUnavailable?.('disk')) === undefined;
+const unlessDisks = failingDisks ? '' : ' (skipped: disks cannot fail on this machine)';
 
 const suites: readonly Suite[] = [
   ['mysql', mysqlConformance, needs('mysqld')],
   ['etcd', etcdConformance, needs('etcd')],
   ['rabbitmq', (on) => rabbitmqConformance(on, { size: 3 }), needs('/usr/lib/rabbitmq')],
-  ['nats', (on) => natsConformance(on, { failingDisks }), needs('nats-server')],
+  ['nats', natsConformance, needs('nats-server')],
+  ['nats with failing disks', natsPowerFailure, needs('nats-server') || unlessDisks],
   ['patroni', (on) => patroniConformance(on, { thorough }), needs('patroni', 'etcd')],
   ['mongodb', (on) => mongodbConformance(on, { thorough }), needs('mongod')],
   ['redis', (on) => sentinelConformance(redis, on), needs('redis-server')],

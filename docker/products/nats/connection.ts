@@ -132,6 +132,8 @@ export class Stream {
       const values: number[] = [];
       for await (const message of await consumer.fetch({ max_messages: count, expires: REQUEST_MS }))
         values.push(Number(message.string()));
+      // The library ends the messages without an error if the connection is closed.
+      signal.throwIfAborted();
       if (values.length < count) throw new Error(`only ${values.length} of ${count} messages arrived`);
       return values;
     });

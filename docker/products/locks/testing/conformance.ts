@@ -21,7 +21,9 @@ export function locksConformance(
   const last = `n${size}`;
 
   test('a lock has one holder until it is released, and fencing tokens increase', async () => {
-    const [one, other] = await Promise.all([locks.openClient(lock, 'n1'), locks.openClient(lock, last)]);
+    // No lease may expire during this test.
+    const open = (node: string) => locks.openClient(lock, node, { lease: '60000' });
+    const [one, other] = await Promise.all([open('n1'), open(last)]);
     const first = await one.acquire(invocation('a'));
     expect(first).not.toBe(false);
     const [token] = first as Grant;

@@ -1,23 +1,22 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream';
 import { expect, test } from 'vitest';
-import { NotApplied, type Runtime } from '../../../../harness/index.ts';
+import { NotApplied, parseAddress, type Runtime } from '../../../../harness/index.ts';
 import log from '../../../../workloads/log.ts';
 import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
+import { Stream } from '../connection.ts';
 import system from '../system.ts';
 
-/**
- * Tests NATS JetStream on a runtime.
- *
- * @param failingDisks also test what a power failure destroys. The runtime must have the capability `disk`.
- */
-export function natsConformance(
-  runtime: Runtime,
-  { failingDisks }: { readonly failingDisks: boolean },
-): void {
-  // The version in Debian bookworm, whose base image the other tests use as well.
-  const nats = testCluster(system, runtime, { options: { version: '2.9.10' }, failingDisks });
+/** The version in Debian bookworm, whose base image the other tests use as well. */
+const options = { version: '2.9.10' };
+
+/** Tests NATS JetStream on a runtime. */
+export function natsConformance(runtime: Runtime): void {
+  const nats = testCluster(system, runtime, { options });
 
   test('each data type works through several nodes', async () => {
     const [one, other] = [await nats.openClient(register, 'n1'), await nats.openClient(register, 'n2')];
@@ -40,6 +39,24 @@ export function natsConformance(
 
     const ids = await nats.openClient(uniqueIds, 'n1');
     expect(await ids.generate(invocation(''))).toBeLessThan(await ids.generate(invocation('')));
+  });
+
+  test('a read whose deadline ends while it waits for the messages does not say that they are missing', async () => {
+    await (await nats.openClient(log, 'n1')).append(invocation('d', 1));
+    const deadline = new AbortController();
+    const { host, port } = parseAddress(nats.node('n1').address('client'));
+    // The request for the messages gets no further than this proxy.
+    await using proxy = createServer((client) => {
+      const server = connect(port, host);
+      pipeline(server, client, () => server.destroy());
+      client.on('data', (data) =>
+        data.includes('MSG.NEXT') ? deadline.abort(new Error('too late')) : server.write(data),
+      );
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    const settings = { options, bug: undefined, runtime: runtime.name };
+    const stream = new Stream(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, settings);
+    await expect(stream.all('log.d', deadline.signal)).rejects.toThrow('too late');
   });
 
   test('an isolated replica acknowledges no write, while the others do', async () => {
@@ -72,18 +89,24 @@ export function natsConformance(
     const client = await nats.openClient(register, 'n3');
     await expect(client.write(invocation('c', 1))).rejects.toBeInstanceOf(NotApplied);
   });
+}
 
-  // The last test, because it destroys the stream.
-  if (failingDisks)
-    test('a power failure destroys acknowledged messages', async () => {
-      const entries = await nats.openClient(log, 'n1');
-      await entries.append(invocation('p', 1));
-      expect(await entries.read(invocation('p'))).toEqual([1]);
-      for (const node of nats.nodes) await node.kill();
-      for (const { disk } of nats.nodes) await disk?.crash({ pages: 0, names: 1 });
-      await Promise.all(nats.nodes.map((node) => node.start()));
-      await Promise.all(nats.nodes.map(nats.waitUntilReady));
-      const later = await nats.openClient(log, 'n1');
-      expect(await until(() => later.read(invocation('p')).catch(() => undefined))).toEqual([]);
-    });
+/**
+ * Tests what a power failure destroys. The runtime must have the capability `disk`. It has a cluster of its own: for
+ * some seconds after a fault, all servers may be ready and still name a leader that is gone.
+ */
+export function natsPowerFailure(runtime: Runtime): void {
+  const nats = testCluster(system, runtime, { options, failingDisks: true });
+
+  test('a power failure destroys acknowledged messages', async () => {
+    const entries = await nats.openClient(log, 'n1');
+    await entries.append(invocation('p', 1));
+    expect(await entries.read(invocation('p'))).toEqual([1]);
+    for (const node of nats.nodes) await node.kill();
+    for (const { disk } of nats.nodes) await disk?.crash({ pages: 0, names: 1 });
+    await Promise.all(nats.nodes.map((node) => node.start()));
+    await Promise.all(nats.nodes.map(nats.waitUntilReady));
+    const later = await nats.openClient(log, 'n1');
+    expect(await until(() => later.read(invocation('p')).catch(() => undefined))).toEqual([]);
+  });
 }
