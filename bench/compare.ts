@@ -332,7 +332,7 @@ try {
       for (const other of tools) other.used.push(run(other.command));
     }
     assert(!used.some(({ output }) => output.includes('violat')), used[0]?.output);
-    const ours = describe(used, (output) => /: valid$/m.test(output));
+    const ours = describe(used, (output) => /: pass$/m.test(output));
     const theirs = tools.map(
       (other) => `${other.tool} ${describe(other.used, (output) => other.valid.test(output))}`,
     );

@@ -7,11 +7,10 @@ import { print } from './linearizable/models/print.ts';
 /** The explanation, then up to 40 operations with the possible states, and the longest legal order. */
 export function describeAnomaly(
   { kind, key, operations, explanation, impossible, canBe = [], subject, longestOrder }: Anomaly,
-  history?: History,
+  history: History,
   countedIn: string = 'events',
 ): string {
   const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
-  if (!history) return title;
   const states = ({ states: listed, count }: PossibleStates): string =>
     `${subject === undefined ? '' : `${subject} `}can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
   const lines = operations.slice(0, 40).flatMap((id) => {

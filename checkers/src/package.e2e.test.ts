@@ -59,7 +59,7 @@ test('its command checks a file', () => {
     ['invoke', 'ok'].map((type) => `{:process 0 :type :${type} :f :${f} :value 1}\n`),
   );
   writeFileSync(join(project, 'history.edn'), events.join(''));
-  expect(run('npx', ['--no-install', 'knossos-js', 'history.edn'])).toMatch(/^history\.edn: valid\n/);
+  expect(run('npx', ['--no-install', 'knossos-js', 'history.edn'])).toMatch(/^history\.edn: pass\n/);
 });
 
 test('its command prints what the README shows, and exits with the documented code', () => {

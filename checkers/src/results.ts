@@ -6,4 +6,5 @@ export { parseJson, parseJsonForPrinting, printJson } from './exact-json.ts';
 export { escapeControls } from './escape-controls.ts';
 export { describeExtent } from './extent.ts';
 export { inferredMap } from './registers/map/inferred.ts';
+export { withDecisiveAppends } from './linearizable/decisive-appends.ts';
 export { partsOfState } from './linearizable/state-text.ts';

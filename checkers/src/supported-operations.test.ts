@@ -57,18 +57,18 @@ test.each([
 );
 
 test.each([
-  [edn('put', '[:a 3]', '[:a 3]') + edn('get', '[:a nil]', '[:a 3]'), 'valid'],
+  [edn('put', '[:a 3]', '[:a 3]') + edn('get', '[:a nil]', '[:a 3]'), 'pass'],
   [
     edn('get', '[:a nil]', '[:a nil]') +
       edn('put', '[:a {:n 3}]', 'nil') +
       edn('get', '[:a nil]', '[:a {:n 3}]'),
-    'valid',
+    'pass',
   ],
   [
     edn('put', '[:a 3]', 'nil') + edn('delete', '[:a nil]', 'nil') + edn('get', '[:a nil]', '[:a 3]'),
     'violation',
   ],
-  [edn('append', '[:a "x"]', 'nil') + edn('get', '[:b nil]', '[:b nil]'), 'valid'],
+  [edn('append', '[:a "x"]', 'nil') + edn('get', '[:b nil]', '[:b nil]'), 'pass'],
 ])('a key-value store holds any values, and nil for a missing key: %#', async (text, verdict) => {
   expect(await judge(text)).toBe(verdict);
   expect(await judge(text, 'kv')).toBe(verdict);
@@ -119,7 +119,7 @@ test('a violation is explained beside a failed compare-and-set without operands'
 
 test('an undefined operation that failed had no effect, and is ignored', async () => {
   const failed = '{:process 1 :type :invoke :f :incr}\n{:process 1 :type :fail :f :incr}\n';
-  expect(await judge(edn('write', '1', '1') + failed + edn('read', 'nil', '1'))).toBe('valid');
+  expect(await judge(edn('write', '1', '1') + failed + edn('read', 'nil', '1'))).toBe('pass');
 });
 
 test.each([
@@ -160,7 +160,7 @@ test.each([
 
 test.each([
   // The model is only defined for registers.
-  [edn('txn', '[[:append 1 3]]', '[[:append 1 3]]') + edn('txn', '[[:r 1 nil]]', '[[:r 1 [3]]]'), 'valid'],
+  [edn('txn', '[[:append 1 3]]', '[[:append 1 3]]') + edn('txn', '[[:r 1 nil]]', '[[:r 1 [3]]]'), 'pass'],
   // The client does not see its own element.
   [edn('txn', '[[:append 1 3]]', '[[:append 1 3]]') + edn('txn', '[[:r 1 nil]]', '[[:r 1 []]]'), 'violation'],
 ])('transactions on lists are no evidence for models of registers: %#', async (text, sequential) => {
@@ -185,12 +185,12 @@ test.each([
     edn('read', 'nil', '{:a 0.1 :b 0.2}') +
       edn('transfer', '[:a :b 0.1]', '[:a :b 0.1]') +
       edn('read', 'nil', '{:a 0.0 :b 0.3}'),
-    'valid',
+    'pass',
   ],
   [
     'a counter of decimals',
     edn('add', '0.1', '0.1') + edn('add', '0.2', '0.2') + edn('read', 'nil', '0.3'),
-    'valid',
+    'pass',
   ],
   [
     'a compare-and-set of lists found another value, which looks like one with a key',
@@ -200,7 +200,7 @@ test.each([
   [
     'a compare-and-set returned false',
     edn('write', '1', '1') + edn('cas', '[2 3]', 'false') + edn('read', 'nil', '1'),
-    'valid',
+    'pass',
   ],
 ])('%s', async (_, text, verdict) => {
   expect(await judge(text)).toBe(verdict);
@@ -210,12 +210,12 @@ test('a key may be a list', async () => {
   const read = (result: string): string =>
     edn('txn', '[[:append [1 2] 3]]', '[[:append [1 2] 3]]') +
     edn('txn', '[[:r [1 2] nil]]', `[[:r [1 2] ${result}]]`);
-  expect([await judge(read('[3]')), await judge(read('[]'))]).toEqual(['valid', 'violation']);
+  expect([await judge(read('[3]')), await judge(read('[]'))]).toEqual(['pass', 'violation']);
   const keyed = (result: string): string =>
     edn('write', '[[1 2] 5]', '[[1 2] 5]') +
     edn('write', '[[2 1] 6]', '[[2 1] 6]') +
     edn('read', '[[1 2] nil]', `[[1 2] ${result}]`);
-  expect([await judge(keyed('5')), await judge(keyed('6'))]).toEqual(['valid', 'violation']);
+  expect([await judge(keyed('5')), await judge(keyed('6'))]).toEqual(['pass', 'violation']);
 });
 
 test('the line of a malformed operation is found in every format', async () => {
@@ -235,7 +235,7 @@ test.each([
   ['with nil', '{:process 0 :type :ok :f :txn :value nil}'],
 ])('a successful transaction %s still took effect', async (_, ok) => {
   const call = '{:process 0 :type :invoke :f :txn :value [[:append 8 1] [:r 8 nil]]}\n';
-  expect(await judge(`${call}${ok}\n${edn('txn', '[[:r 8 nil]]', '[[:r 8 [1]]]')}`)).toBe('valid');
+  expect(await judge(`${call}${ok}\n${edn('txn', '[[:r 8 nil]]', '[[:r 8 [1]]]')}`)).toBe('pass');
 });
 
 /** Simulated transactions as events of this package's format, after a change of one result. */
@@ -325,7 +325,7 @@ test.each([
       edn('read', 'nil', `{"${name}" 9 "b" 1}`) +
         edn('transfer', `{:from "${name}" :to "b" :amount 5}`, 'nil') +
         edn('read', 'nil', `{"${name}" 4 "b" 6}`),
-      'valid',
+      'pass',
     ],
     [
       `a stale read of an account called ${name}`,
@@ -338,7 +338,7 @@ test.each([
       `a register called ${name}`,
       edn('txn', `[[:w "${name}" 1]]`, `[[:w "${name}" 1]]`) +
         edn('txn', `[[:r "${name}" nil]]`, `[[:r "${name}" 1]]`),
-      'valid',
+      'pass',
     ],
   ]),
 ])('%s is data', async (_, text, verdict) => {
@@ -353,7 +353,7 @@ test('every model of this package is a checker of the same name', () => {
 test('a select is checked against real time, like any other transaction', async () => {
   const select = edn('txn', '[[:rp [:= 5] nil]]', '[[:rp [:= 5] {}]]', 1);
   const insert = edn('txn', '[[:insert 1 5]]', '[[:insert 1 5]]');
-  expect([await judge(select + insert), await judge(insert + select)]).toEqual(['valid', 'violation']);
+  expect([await judge(select + insert), await judge(insert + select)]).toEqual(['pass', 'violation']);
 });
 
 test.each([

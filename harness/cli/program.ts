@@ -1,6 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { UsageError } from '../errors.ts';
-import { check } from './commands/check.ts';
+import { check, checkCommand } from './commands/check.ts';
 import { clean } from './commands/clean.ts';
 import { demo } from './commands/demo.ts';
 import { doctor } from './commands/doctor.ts';
@@ -90,37 +90,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--budget <duration>', 'time limit (default: 30m with real nodes, none in the simulation)')
     .action(action(shrink));
 
-  program
-    .command('check')
-    .description('Check a recorded run, or a history file of another tool. Needs no cluster.')
-    .argument(
-      '<run|file>',
-      'a folder in results/, a history file (.jsonl, .edn, .log, .txt), - for the standard input, or a folder of Jepsen’s store',
-    )
-    .option('-w, --workload <name>', 'run: the workload, if it is a file that is not part of this project')
-    .option(
-      '--model <name>',
-      'file: the model to check, or the file of a specification (default: suggested by the names of the operations)',
-    )
-    .option('--format <name>', 'file: its format, if it is not detected')
-    .option(
-      '--level <name>',
-      'file of transactions: the isolation level to check, such as snapshot-isolation (default: strict-serializable, or serializable if the file has neither times nor an order of events)',
-    )
-    .option('--k <versions>', 'with --model staleness: reads return one of the last k values')
-    .option(
-      '--delta-ms <ms>',
-      'with --model staleness: reads may be stale by this much; with redelivery: its time limit',
-    )
-    .option('--failed-cas <what>', 'file: meaning of a failed compare-and-set: refused or did-not-happen')
-    .option('--nil-read <what>', 'file: meaning of a read of nil: initial-value or nothing-known')
-    .option('--initial <value>', 'file: the initial value of registers (default: nil)')
-    .option('--keyed', 'file: values are [key value] pairs, as of Jepsen’s independent')
-    .option('--memory <MB>', 'file: memory limit')
-
-    .option('--proof', 'file, with --json: include the order of operations that proves a valid history')
-    .option('--check-budget <duration>', 'time limit for checking the history', '10m')
-    .action(action(check));
+  program.addCommand(checkCommand().copyInheritedSettings(program).action(action(check)));
 
   program
     .command('report')

@@ -1,7 +1,7 @@
 import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
+import { withDecisiveAppends } from 'knossos-js/results';
 import type { Counterexample } from '../record/result.ts';
 import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
-import { withDecisiveAppends } from './decisive-appends.ts';
 import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 

@@ -4,7 +4,7 @@ import { checkTrace, type TraceEvent, type Verdict } from 'knossos-js';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { readLogLines, type RawLogs } from '../report/nodes/logs.ts';
-import type { LoggedEvent } from '../system.ts';
+import { eventIn } from '../judge/judge-trace.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { checkPrintedReports } from './printed-reports.ts';
 
@@ -70,16 +70,4 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     });
     return undefined;
   });
-}
-
-/** The event in a line that is a JSON object with an `action`, or with such JSON as its `log`, as nodes on the kit write it. */
-export function eventIn(line: string): LoggedEvent | undefined {
-  if (!line.includes('action')) return undefined;
-  try {
-    const parsed = JSON.parse(line) as Readonly<Record<string, unknown>>;
-    if (typeof parsed['action'] === 'string') return parsed as LoggedEvent;
-    return typeof parsed['log'] === 'string' ? eventIn(parsed['log']) : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,3 +1,5 @@
+import { checkingLine } from 'knossos-js/cli';
+
 /** Print a line every ten seconds while a run's history is checked, until this is disposed. */
 export function checkProgress(print: (line: string) => void, limitSeconds: number): Disposable {
   const began = performance.now();
@@ -7,6 +9,3 @@ export function checkProgress(print: (line: string) => void, limitSeconds: numbe
   ).unref();
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
-
-export const checkingLine = (seconds: number, limitSeconds: number): string =>
-  `checking the history: ${seconds.toFixed(0)} s, of at most ${limitSeconds.toFixed(0)} s`;

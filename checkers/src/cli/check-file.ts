@@ -58,7 +58,7 @@ export interface CheckFileOptions {
 
 /** The result as JSON shows it. */
 export interface FileReport extends MappedVerdict {
-  readonly verdict: 'valid' | 'violation' | 'undecided';
+  readonly verdict: 'pass' | 'violation' | 'undecided';
   readonly file: string;
   readonly format: Format;
   readonly model: string;
@@ -81,7 +81,7 @@ const PROGRESS_MS = 10_000;
 /** Time limit of the consistency map, in ms: enough for a million operations. */
 const MAP_MS = 20_000;
 
-const VERDICTS = { true: 'valid', false: 'violation', unknown: 'undecided' } as const;
+const VERDICTS = { true: 'pass', false: 'violation', unknown: 'undecided' } as const;
 
 /**
  * Reads a recorded history and checks it. `path` is a file, `-` for the standard input, or a

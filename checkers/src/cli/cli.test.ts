@@ -30,7 +30,7 @@ const STALE = `${WROTE}{:process 1 :type :ok :f :read :value nil :time 4000000}\
 test('a valid history gives exit code 0', async () => {
   expect(await run(FRESH)).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/^…\/history: valid\n {2}linearizable, as register, read as edn\n/),
+    out: expect.stringMatching(/^…\/history: pass\n {2}linearizable, as register, read as edn\n/),
   });
 });
 
@@ -142,13 +142,13 @@ test('a guessed model is rejected if no answer has the form of anything written'
 });
 
 test('names from a file cannot control the terminal or add lines to the output', async () => {
-  const hostile = String.raw`\u001b]0;x\u0007\n…/history: valid`;
+  const hostile = String.raw`\u001b]0;x\u0007\n…/history: pass`;
   const event = (index: number, type: string, value: string): string =>
     `{"index":${index},"time":0,"process":${index >> 1},"type":"${type}","f":"read","key":"${hostile}"${value}}\n`;
   const text = event(0, 'invoke', '') + event(1, 'ok', ',"value":7');
   const { code, out } = await run(text, '--model', 'register');
   expect([code, out.replaceAll('\n', '').match(/\p{Cc}/u)]).toEqual([1, null]);
-  expect(out).not.toContain('\n…/history: valid');
+  expect(out).not.toContain('\n…/history: pass');
   const { err } = await run(text.replaceAll('read', hostile));
   expect(err.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
 });
@@ -194,8 +194,8 @@ test.each([
   [undefined, ['nowhere.edn'], 'nowhere.edn: there is no such file'],
   ['[1]', [], '…/history:1:1: expected a map with :process, :type and :f, found "[1]"'],
   [FRESH, ['--model', 'tree'], '--model tree: expected one of append-list, bank, cas-register,'],
-  [FRESH, ['--timeout', '-1'], 'argument is ambiguous'],
-  [FRESH, ['--timeout', '0'], '--timeout 0: expected a number above 0'],
+  [FRESH, ['--memory', '-1'], 'argument is ambiguous'],
+  [FRESH, ['--check-budget', '0s'], '--check-budget 0s: expected a duration'],
   [FRESH, ['--colour'], "Unknown option '--colour'"],
   [
     '{:process 0 :type :invoke :f :dance}',
@@ -243,7 +243,7 @@ test('--help lists the options and exit codes', async () => {
   expect(await run(undefined, '--help')).toMatchObject({
     code: 0,
     err: '',
-    out: expect.stringContaining('Exit code: 0 valid, 1 violation'),
+    out: expect.stringContaining('Exit code: 0 pass, 1 violation'),
   });
 });
 
@@ -299,7 +299,7 @@ test('--level selects the isolation level', async () => {
   });
   expect(await run(SKEW, '--model', 'causal', '--json')).toMatchObject({
     code: 0,
-    out: expect.stringContaining('"verdict":"valid"'),
+    out: expect.stringContaining('"verdict":"pass"'),
   });
   expect(await run(SKEW, '--model', 'mutex')).toMatchObject({
     code: 2,

@@ -1,23 +1,23 @@
+/** `knossos-js/cli`: the command, and its options and output, which `labrys check` has as well. */
 import { printJson } from '../exact-json.ts';
+import { parseArguments, USAGE } from './arguments.ts';
 import { checkFile } from './check-file.ts';
-import { describeResult } from './describe-result.ts';
 import { explainError } from './errors.ts';
-import { parseArguments, USAGE } from './options.ts';
+import { parseOptions } from './options.ts';
+import { EXIT_CODES, noticesTo, outputOf } from './output.ts';
 
 export { checkFile, type CheckFileOptions, type FileReport, type FileResult } from './check-file.ts';
-
 export { describeResult } from './describe-result.ts';
 export { explainError } from './errors.ts';
 export { isTestFolder } from './jepsen-store.ts';
+export { FILE_OPTIONS, parseOptions, type OptionValues } from './options.ts';
+export { checkingLine, EXIT_CODES, noticesTo, outputOf } from './output.ts';
 export { piecesOf } from './read-contents.ts';
-export { parseOptions, type OptionValues } from './options.ts';
 
 export interface Streams {
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
 }
-
-const EXIT_CODES = { valid: 0, violation: 1, undecided: 2 } as const;
 
 /** The command `knossos-js`. Returns the exit code. */
 export async function main(argv: readonly string[], { out, err }: Streams): Promise<number> {
@@ -27,17 +27,19 @@ export async function main(argv: readonly string[], { out, err }: Streams): Prom
       out(USAGE);
       return 0;
     }
-    const { file, json, options } = parsed;
+    const { file, values } = parsed;
     const result = await checkFile(file, {
-      ...options,
-      onWarning: (message) => err(`knossos-js: ${message}\n`),
+      ...parseOptions(values),
+      ...noticesTo(err, 'knossos-js', values),
     });
-    out(json ? `${printJson(result.report)}\n` : describeResult(result));
+    out(outputOf(result, values));
     return EXIT_CODES[result.report.verdict];
   } catch (error) {
-    const message = explainError(error, 'knossos-js');
-    if (message === undefined) throw error;
-    err(`knossos-js: ${message}\n`);
+    const reason = explainError(error);
+    if (reason === undefined) throw error;
+    if (argv.includes('--json'))
+      out(`${printJson({ schema: 'labrys/failure@1', verdict: 'could-not-run', reason })}\n`);
+    err(`knossos-js: ${reason}\n`);
     return 64;
   }
 }

@@ -2,6 +2,7 @@ import type { Histogram } from '../checker.ts';
 import { describeAnomaly } from '../describe-anomaly.ts';
 import { escapeControls } from '../escape-controls.ts';
 import { describeExtent } from '../extent.ts';
+import { withDecisiveAppends } from '../linearizable/decisive-appends.ts';
 import type { FileReport, FileResult } from './check-file.ts';
 import { describeMap } from './describe-map.ts';
 
@@ -11,11 +12,10 @@ import { describeMap } from './describe-map.ts';
  */
 export function describeResult({ report, history, countedIn }: FileResult): string {
   const allowed = (report.allowed ?? []).map((each) => ({ ...each, kind: `${each.kind} (allowed)` }));
+  const anomalies = report.anomalies.map((each) => withDecisiveAppends(each, history));
   return [
     describeReport(report),
-    ...[...report.anomalies, ...allowed].map(
-      (anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`,
-    ),
+    ...[...anomalies, ...allowed].map((anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`),
   ].join('');
 }
 

@@ -14,13 +14,13 @@ export class UnreadableFile extends Error {
 
 /**
  * The message for an error that the user can fix: a wrong option or an unusable file. Names from the file cannot
- * control the terminal. `undefined` for any other error, which is a bug. `command` is the one whose `--help` lists the options.
+ * control the terminal. `undefined` for any other error, which is a bug.
  */
-export function explainError(error: unknown, command: string): string | undefined {
-  if (error instanceof UsageError)
-    return `${escapeControls(error.message)}\n\`${command} --help\` lists all options.`;
-  if (error instanceof MalformedHistory || error instanceof UnreadableFile || error instanceof HistoryTooLong)
-    return escapeControls(error.message);
+export function explainError(error: unknown): string | undefined {
+  const isExpected = [UsageError, MalformedHistory, UnreadableFile, HistoryTooLong].some(
+    (kind) => error instanceof kind,
+  );
+  if (isExpected) return escapeControls((error as Error).message);
   if (!(error instanceof Error && 'syscall' in error)) return undefined;
   const { code, path } = error as NodeJS.ErrnoException;
   return escapeControls(

@@ -53,7 +53,7 @@ test('the history in a folder of Jepsen is found, and a binary file leads to it'
     join(folder, 'history.edn'),
     ['write', 'read'].map((f) => event('invoke', f) + event('ok', f)).join(''),
   );
-  expect(await check(folder)).toBe('0 …/register/20261222T000000/history.edn: valid');
-  expect(await check(store)).toBe('0 …/latest/history.edn: valid');
+  expect(await check(folder)).toBe('0 …/register/20261222T000000/history.edn: pass');
+  expect(await check(store)).toBe('0 …/latest/history.edn: pass');
   expect(await check(join(store, 'latest', 'test.jepsen'))).toContain('check …/latest/history.edn instead');
 });

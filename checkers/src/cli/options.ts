@@ -1,4 +1,4 @@
-import util from 'node:util';
+import type { Checker } from '../checker.ts';
 import { parseJson } from '../exact-json.ts';
 import { readEdn } from '../history/format/edn.ts';
 import { FORMAT_NAMES } from '../history/format/read-history.ts';
@@ -18,57 +18,69 @@ export interface OptionValues {
   readonly k?: string | undefined;
   readonly deltaMs?: string | undefined;
   readonly level?: string | undefined;
-  readonly timeout?: string | undefined;
+  readonly checkBudget?: string | undefined;
   readonly memory?: string | undefined;
-
   readonly proof?: boolean | undefined;
+  readonly json?: boolean | undefined;
+  readonly quiet?: boolean | undefined;
 }
 
-export const USAGE: string = `knossos-js FILE [options]
-
-Checks a recorded history of concurrent operations against a consistency model.
-
-  --model NAME       the model to check (default: suggested by the operation names)
-                     ${[...checkers.keys()].toSorted().join(', ')}
-  --format NAME      the format of the file (default: detected)
-                     ${FORMAT_NAMES.join(', ')}
-  --failed-cas WHAT  meaning of a failed compare-and-set: refused or did-not-happen
-  --nil-read WHAT    meaning of a read of nil: initial-value or nothing-known
-  --initial VALUE    the initial value of registers (default: nil)
-  --keyed            values are [key value] pairs, as of Jepsen's independent
-  --k VERSIONS       with staleness: reads return one of the last k values
-  --delta-ms MS      with staleness: reads may be stale by this much;
-                     with redelivery: the time within which a message is delivered again
-  --level NAME       with transactions: the isolation level to check, such as
-                     snapshot-isolation (default: strict-serializable, or serializable if the
-                     file has neither times nor an order of events)
-  --timeout SECONDS  time limit (default: 60)
-  --memory MB        memory limit (default: a quarter of the available memory, at least 2000)
-  --proof            with --json: include the order of operations that proves a valid history
-  --json             print one JSON object
-  --help             show this
-
-Exit code: 0 valid, 1 violation, 2 undecided, 64 wrong usage or unreadable file, 70 internal error.
-`;
-
-/** `undefined` if `--help` was given. */
-export function parseArguments(
-  argv: readonly string[],
-): { readonly file: string; readonly json: boolean; readonly options: CheckFileOptions } | undefined {
-  const { values, positionals } = parse(argv);
-  if (values.help) return undefined;
-  const [file, ...more] = positionals;
-  if (file === undefined || more.length > 0)
-    throw new UsageError(`expected one file, found ${positionals.length}`);
-  const { 'failed-cas': failedCas, 'nil-read': nilRead, 'delta-ms': deltaMs, json = false } = values;
-  return { file, json, options: parseOptions({ ...values, failedCas, nilRead, deltaMs }) };
+/** The option `--name <value>`, or `--name` if it takes no value. */
+export interface FileOption {
+  readonly name: string;
+  readonly value?: string;
+  readonly help: string;
+  readonly default?: string;
 }
+
+/** The options of a command that checks a file. */
+export const FILE_OPTIONS: readonly FileOption[] = [
+  {
+    name: 'model',
+    value: 'name',
+    help: `the model to check (default: suggested by the names of the operations): ${[...checkers.keys()].toSorted().join(', ')}`,
+  },
+  {
+    name: 'format',
+    value: 'name',
+    help: `the format (default: detected): ${FORMAT_NAMES.toSorted().join(', ')}`,
+  },
+  {
+    name: 'level',
+    value: 'name',
+    help: 'with transactions, the isolation level, such as snapshot-isolation (default: strict-serializable, or serializable if the file has neither times nor an order of events)',
+  },
+  { name: 'k', value: 'versions', help: 'with --model staleness, reads return one of the last k values' },
+  {
+    name: 'delta-ms',
+    value: 'ms',
+    help: 'with --model staleness, reads may be stale by this much; with redelivery, its time limit',
+  },
+  {
+    name: 'failed-cas',
+    value: 'what',
+    help: 'meaning of a failed compare-and-set: refused or did-not-happen',
+  },
+  { name: 'nil-read', value: 'what', help: 'meaning of a read of nil: initial-value or nothing-known' },
+  { name: 'initial', value: 'value', help: 'the initial value of registers (default: nil)' },
+  { name: 'keyed', help: 'values are [key value] pairs, as of Jepsen’s independent' },
+  {
+    name: 'memory',
+    value: 'MB',
+    help: 'memory limit (default: a quarter of the available memory, at least 2000)',
+  },
+  { name: 'proof', help: 'with --json, include the order of operations that proves a valid history' },
+  { name: 'check-budget', value: 'duration', help: 'time limit for checking the history', default: '10m' },
+];
 
 /**
- * Converts option values. Throws a `UsageError` that names the first unusable one and the choices. `otherModels` are names for `--model`
- * whose checkers the caller provides.
+ * Converts option values. Throws a `UsageError` that names the first unusable one and the choices. `others` are further
+ * checkers that `--model` may name.
  */
-export function parseOptions(values: OptionValues, otherModels: readonly string[] = []): CheckFileOptions {
+export function parseOptions(
+  values: OptionValues,
+  others: ReadonlyMap<string, () => Checker> = new Map(),
+): CheckFileOptions {
   const failedCas = oneOf('--failed-cas', values.failedCas, {
     refused: 'refused',
     'did-not-happen': 'did not happen',
@@ -79,50 +91,22 @@ export function parseOptions(values: OptionValues, otherModels: readonly string[
   } as const);
   const format = oneOf('--format', values.format, byName(FORMAT_NAMES));
   return {
-    model: oneOf('--model', values.model, byName([...checkers.keys(), ...otherModels].toSorted())),
+    model: oneOf('--model', values.model, byName([...checkers.keys(), ...others.keys()].toSorted())),
+    checker: others.get(values.model ?? '')?.(),
     read: {
-      ...(format && { format }),
-      ...(failedCas && { failedCas }),
-      ...(nilRead && { nilRead }),
-      ...(values.keyed !== undefined && { keyed: values.keyed }),
-      ...(values.initial !== undefined && { initial: jsonOr(values.initial) }),
+      format,
+      failedCas,
+      nilRead,
+      keyed: values.keyed,
+      initial: values.initial === undefined ? undefined : jsonOr(values.initial),
     },
     proof: values.proof ?? false,
-    seconds: positive('--timeout', values.timeout),
+    seconds: seconds('--check-budget', values.checkBudget),
     megabytes: positive('--memory', values.memory),
-
     k: whole('--k', values.k),
     deltaMs: positive('--delta-ms', values.deltaMs),
     level: parseLevel(values.level),
   };
-}
-
-function parse(argv: readonly string[]) {
-  try {
-    return util.parseArgs({
-      args: [...argv],
-      allowPositionals: true,
-      options: {
-        model: { type: 'string' },
-        format: { type: 'string' },
-        'failed-cas': { type: 'string' },
-        'nil-read': { type: 'string' },
-        initial: { type: 'string' },
-        keyed: { type: 'boolean' },
-        k: { type: 'string' },
-        'delta-ms': { type: 'string' },
-        level: { type: 'string' },
-        timeout: { type: 'string' },
-        memory: { type: 'string' },
-
-        proof: { type: 'boolean' },
-        json: { type: 'boolean' },
-        help: { type: 'boolean', short: 'h' },
-      },
-    });
-  } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
-  }
 }
 
 function oneOf<T>(
@@ -172,6 +156,17 @@ function positive(option: string, given: string | undefined): number | undefined
   if (!(number > 0 && number < Infinity))
     throw new UsageError(`${option} ${given}: expected a number above 0`);
   return number;
+}
+
+const SECONDS: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600 };
+
+function seconds(option: string, given: string | undefined): number | undefined {
+  if (given === undefined) return undefined;
+  const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(given) ?? [];
+  const duration = Number(number) * SECONDS[unit];
+  if (!(duration > 0))
+    throw new UsageError(`${option} ${given}: expected a duration, such as 500ms, 60s, 5m or 2h`);
+  return duration;
 }
 
 function whole(option: string, given: string | undefined): number | undefined {

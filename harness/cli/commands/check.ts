@@ -1,19 +1,38 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from 'commander';
-import { isTestFolder } from 'knossos-js/cli';
+import { Command } from 'commander';
+import { FILE_OPTIONS, isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { checkRun } from '../../run/check-run.ts';
 import { printRun, progress } from '../print.ts';
 import { folderOf } from '../../record/run-folders.ts';
-import { checkHistoryFile, type CheckOptions } from '../check-file.ts';
+import { checkHistoryFile, rules, type CheckOptions } from './check-history-file.ts';
 import { checkTraceFile } from './check-trace-file.ts';
 import { command } from '../../support/hints.ts';
 
 /** The options that apply to a recorded run. All others describe a history file. */
 const RUN_OPTIONS = ['workload', 'checkBudget', 'results', 'json', 'quiet', 'config'];
+
+/** `labrys check` with its options. Those for a history file are the ones of `knossos-js`. */
+export function checkCommand(): Command {
+  const checking = new Command('check')
+    .description('Check a recorded run, or a history file of another tool. Needs no cluster.')
+    .argument(
+      '<run|file>',
+      'a folder in results/, a history file (.jsonl, .edn, .log, .txt), - for the standard input, or a folder of Jepsen’s store',
+    )
+    .option('-w, --workload <name>', 'run: the workload, if it is a file that is not part of this project');
+  const models = `; also ${[...rules.keys()].join(', ')}, or the file of a specification`;
+  for (const { name, value, help, default: usual } of FILE_OPTIONS)
+    checking.option(
+      `--${name}${value === undefined ? '' : ` <${value}>`}`,
+      name === 'check-budget' ? help : `file: ${help}${name === 'model' ? models : ''}`,
+      usual,
+    );
+  return checking;
+}
 
 /** `labrys check`: check the history of a run again, or one that another tool recorded. Needs no cluster. */
 export async function check(path: string, options: CheckOptions, parsed: Command): Promise<number> {

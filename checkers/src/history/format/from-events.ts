@@ -1,4 +1,3 @@
-import type { HistoryEvent, Mark } from '../../history.ts';
 import { add } from '../tabulate.ts';
 import type { ValueEncoder } from '../values.ts';
 import { isNemesis, type Clients } from './clients.ts';
@@ -8,41 +7,17 @@ import { FileTable } from './file-table.ts';
 import type { Torn } from './lines.ts';
 import { MalformedHistory, type Position } from './malformed.ts';
 import { addMissingCalls } from './missing-calls.ts';
+import type { RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
 import { RunClock } from './run-clock.ts';
-
-/** An event as its file has it, with its position there. Any field may be missing or wrong. */
-export interface RecordedEvent extends Position {
-  readonly index?: unknown;
-  readonly time?: unknown;
-  readonly process: unknown;
-  readonly type: unknown;
-  readonly f: unknown;
-  readonly key?: unknown;
-  readonly value: unknown;
-  readonly node?: unknown;
-  readonly error?: unknown;
-  /** Whether a failed compare-and-set found another value. */
-  readonly refused?: unknown;
-  /** When a logger wrote it, in ms. */
-  readonly logged?: number;
-}
-
-/** Receives an event, and the number of times that the file is longer than its lines so far. Returns whether to go on. */
-export type VisitEvent = (event: RecordedEvent, progress: { readonly scale: number }) => boolean;
 
 /** A file that records calls and returns as events of their own. */
 export interface EventFile {
   /** Visits the events in the order of the file. With an `encoder`, it may encode the steps of transactions. */
   readonly each: (visit: VisitEvent, encoder?: ValueEncoder) => Torn | undefined;
-  /** Creates what gives events their meaning. It receives them in the order in which they happened. */
+  /** Creates a translator, which receives the events in the order in which they happened. */
   readonly translator: (clients: Clients) => Translator;
   /** Whether events without an index are known by their lines. Otherwise they are counted from 0. */
   readonly hasLines: boolean;
-}
-
-export interface Translator {
-  /** `index` is the position of the event in the history. Throws a {@link MalformedHistory} if it has no meaning. */
-  translate(event: RecordedEvent, index: number, time: number): HistoryEvent | Mark;
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { ValueEncoder } from '../values.ts';
 import { readEdn } from './edn.ts';
-import type { RecordedEvent, VisitEvent } from './from-events.ts';
+import type { RecordedEvent, VisitEvent } from './recorded-event.ts';
 import { LineScanner } from './line-scanner.ts';
 import { MalformedHistory } from './malformed.ts';
 import type { Source } from './source.ts';

@@ -2,7 +2,7 @@ import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Key, Mark } from '../../history.ts';
 import { canonical, keyOf } from '../values.ts';
 import { isNemesis, type Clients } from './clients.ts';
-import type { RecordedEvent, Translator } from './from-events.ts';
+import type { RecordedEvent, Translator } from './recorded-event.ts';
 import type { Semantics } from './semantics.ts';
 import { MalformedHistory } from './malformed.ts';
 

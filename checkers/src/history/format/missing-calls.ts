@@ -1,5 +1,5 @@
 import { isNemesis } from './clients.ts';
-import type { RecordedEvent } from './from-events.ts';
+import type { RecordedEvent } from './recorded-event.ts';
 import { isSteps } from './jepsen-translator.ts';
 
 /** The call time of an operation whose call was not recorded. */

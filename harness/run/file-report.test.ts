@@ -1,8 +1,7 @@
-import { spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkFile } from 'knossos-js/cli';
+import { checkFile, describeResult } from 'knossos-js/cli';
 import { expect, test } from 'vitest';
 import { staleRead } from '../report/testing/runs.ts';
 import { textOf } from '../report/testing/parse.ts';
@@ -65,13 +64,25 @@ test('the terminal shows only the appends that decide, like the report', async (
   writeFileSync(
     file,
     operations
-      .flatMap((text) => ['invoke', 'ok'].map((type) => `{:process 0, :type :${type}, ${text}}\n`))
+      .flatMap((text) => ['invoke', 'ok'].map((type) => `:process 0, :type :${type}, ${text}`))
+      .map((fields, time) => `{:time ${time}, ${fields}}\n`)
       .join(''),
   );
-  const { stdout } = spawnSync(
-    process.execPath,
-    [join(import.meta.dirname, 'bin.js'), 'check', file, '--model', 'append-list'],
-    { cwd: folder.path, encoding: 'utf8' },
+  const checked = await checkFile(file);
+  const path = writeFileReport(checked, { results: folder.path, command: 'check', checkMs: 1 });
+  expect(textOf(readFileSync(path, 'utf8'))).toContain('found 19 before 18');
+  expect(describeResult(checked).match(/: append \d+/g)).toEqual([': append 18', ': append 19']);
+});
+
+test('a file of transactions with positions is drawn', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-file-'));
+  const file = join(folder.path, 'transactions.jsonl');
+  writeFileSync(
+    file,
+    '{"p":0,"t":"ok","i":0,"e":1,"ops":[["a","x",1]]}\n{"p":1,"t":"ok","i":2,"e":3,"ops":[["r","x",[]]]}\n',
   );
-  expect(stdout.match(/: append \d+/g)).toEqual([': append 18', ': append 19']);
+  const path = writeFileReport(await checkFile(file), { results: folder.path, command: 'check', checkMs: 1 });
+  const text = textOf(readFileSync(path, 'utf8'));
+  expect(text).toContain('read as transactions');
+  expect(text).not.toContain('cannot be drawn');
 });

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
-import { appendList, linearizable, tabulate, type History, type HistoryEvent } from 'knossos-js';
+import { appendList, linearizable, tabulate, type History, type HistoryEvent } from '../index.ts';
 import { expect, test } from 'vitest';
-import { checkedOf } from './checked.ts';
 import { withDecisiveAppends } from './decisive-appends.ts';
 
 /** An append of this number, or a read of this list, and the number of later steps that begin before it ends. */
@@ -45,7 +44,7 @@ test.each<[string, Step[], number[]]>([
   const context = { deadline: Infinity, now: () => 0, memoryBytes: 2 ** 28 };
   const verdict = await linearizable(appendList).check(history as never, context);
   expect(verdict.anomalies[0]?.operations.length).toBeGreaterThan(60);
-  expect(checkedOf(verdict, history, []).shown?.anomaly).toMatchObject({ explanation, operations });
+  expect(withDecisiveAppends(verdict.anomalies[0], history)).toMatchObject({ explanation, operations });
 });
 
 /** Tries all orders. */

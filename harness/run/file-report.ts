@@ -12,7 +12,7 @@ import { versionOf } from '../support/version.ts';
  * path. The folder has no other files, so it is not a run.
  */
 export function writeFileReport(
-  { report, history, marks = [] }: FileResult,
+  { report, history, marks }: FileResult,
   {
     results,
     command,
@@ -20,7 +20,7 @@ export function writeFileReport(
   }: { readonly results: string; readonly command: string; readonly checkMs: number },
 ): string {
   const { file, model, format } = report;
-  const hasTimes = history !== undefined && history.length > 0 && history.callTime.every(Number.isFinite);
+  const hasTimes = history.length > 0 && history.callTime.every(Number.isFinite);
   const run = runId(new Date(), basename(file), model, 0).replace(/-0$/, '');
   const plan: Plan = {
     format: 'labrys/plan@2',
@@ -30,8 +30,8 @@ export function writeFileReport(
     options: {},
     workload: { name: model, options: {} },
     runtime: 'local',
-    nodes: history?.nodes ?? [],
-    clients: history === undefined ? 0 : new Set(history.process).size,
+    nodes: history.nodes,
+    clients: new Set(history.process).size,
     phases: [],
     quorum: 'mix',
     faults: [],

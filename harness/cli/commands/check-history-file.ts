@@ -1,0 +1,40 @@
+import type { Checker } from 'knossos-js';
+import { descriptionOf } from 'knossos-js/authoring';
+import { EXIT_CODES, noticesTo, outputOf, type FileResult, type OptionValues } from 'knossos-js/cli';
+import { escapeControls } from 'knossos-js/results';
+import * as ruleCheckers from '../../../workloads/rules/index.ts';
+import { judgeFile } from '../../judge/judge-file.ts';
+import { writeFileReport } from '../../run/file-report.ts';
+import { printError, printOut } from '../../support/output.ts';
+import { quoted } from '../../support/shell-words.ts';
+
+export interface CheckOptions extends OptionValues {
+  /** For a recorded run: its workload, instead of the one that its plan names. */
+  readonly workload?: string;
+  readonly results?: string;
+}
+
+/** The checkers of `labrys/rules`, by their names for `--model`. */
+export const rules: ReadonlyMap<string, () => Checker> = new Map(
+  Object.values(ruleCheckers).map((make) => [descriptionOf(make()).id, make]),
+);
+
+/** `labrys check` of a history file: what `knossos-js` prints, and the path of a report. Returns the exit code. */
+export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
+  const began = Date.now();
+  const result = await judgeFile(path, options, rules, noticesTo(printError, 'labrys', options));
+  printOut(outputOf(result, options));
+  if (!options.json) report(result, options, Date.now() - began);
+  return EXIT_CODES[result.report.verdict];
+}
+
+/** Write the report, and print its path. An error does not affect the verdict, which has been printed. */
+function report(result: FileResult, { results = 'results' }: CheckOptions, checkMs: number): void {
+  try {
+    const command = `npx labrys check ${process.argv.slice(3).map(quoted).join(' ')}`;
+    const path = writeFileReport(result, { results, command, checkMs });
+    printOut(`\n  report  ${escapeControls(path)}\n`);
+  } catch (error) {
+    printError(`labrys: the report could not be written: ${escapeControls((error as Error).message)}\n`);
+  }
+}
