@@ -11,6 +11,7 @@ import { execaSync } from 'execa';
 import { rolldown, RolldownMagicString, type Plugin } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { Visitor } from 'rolldown/utils';
+import { explorerScript } from '../harness/report/explorer/script.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -56,7 +57,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
-    plugins: [locations(join(folder, sources), new Set(files.map((file) => join(folder, file))))],
+    plugins: [locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))), explorer],
   });
   const { output } = await bundle.write({
     dir: dist,
@@ -164,6 +165,15 @@ const locations = (folder: string, entries: ReadonlySet<string>): Plugin => ({
   },
 });
 
+/** The package contains the script of the report's explorer, in place of the module that bundles it in a clone. */
+const explorer: Plugin = {
+  name: 'explorer',
+  load: {
+    filter: { id: /\/report\/explorer\/script\.ts$/ },
+    handler: () => `export const explorerScript = () => ${JSON.stringify(explorerScript())};`,
+  },
+};
+
 /** The licenses of the packages whose code is in the bundle. */
 function writeLicenses(modules: readonly string[], file: string): void {
   const folders = new Set(
@@ -188,7 +198,7 @@ if (selected !== 'knossos-js') {
     sources: '.',
     entries: ['harness/cli/main.ts', 'docker/{products,protocols}/*/system.ts', 'nemesis/scenarios/*.ts'],
     assets: [
-      '{harness,docker}/**/{*.{pl,sh,c,h,css,js,js.txt},Dockerfile,.dockerignore}',
+      '{harness,docker}/**/{*.{pl,sh,c,h,css,js},Dockerfile,.dockerignore}',
       // `labrys init` copies them.
       '{harness/cli/templates/*,harness/kit/example}/*.{ts,mjs}',
     ],

@@ -28,8 +28,6 @@ export function renderDocument(
 ): string {
   const script = reloadSeconds === undefined ? own : `${own}\n{\n${follow}}`;
   const policy = policyFor(script, reloadSeconds === undefined ? '' : " connect-src 'self';");
-  // Style and scripts are ASCII already, and longer than the content of a short run.
-  const ascii = (content: Content): Html => trusted(inAscii(render(content)));
   return render(
     html`<!doctype html>
       <html lang="en">
@@ -37,17 +35,17 @@ export function renderDocument(
           <meta charset="utf-8" />
           <meta name="viewport" content="width=device-width,initial-scale=1" />
           <meta http-equiv="Content-Security-Policy" content="${policy}" />
-          <meta name="description" content="${ascii(description)}" />
+          <meta name="description" content="${description}" />
           ${
             reloadSeconds !== undefined &&
             html`<meta name="follow" content="${reloadSeconds}" />
               <noscript><meta http-equiv="refresh" content="${reloadSeconds}" /></noscript>`
           }
-          <title>${ascii(title)}</title>
+          <title>${title}</title>
           ${icon(verdict)} ${trusted(`<style>${style}</style>`)}
         </head>
         <body>
-          ${ascii(body)} ${trusted(`<script>${script}</script>`)}
+          ${body} ${trusted(`<script>${script}</script>`)}
         </body>
       </html>`,
   );
@@ -63,25 +61,6 @@ export function policyIn(document: string): string {
   const [, policy = ''] =
     /^[^]{0,400}<meta http-equiv="Content-Security-Policy" content="([^"]*)"/.exec(document) ?? [];
   return policy.replaceAll('&#39;', "'");
-}
-
-/**
- * Replaces non-ASCII characters by character references. Browsers parse a document of megabytes three times as fast if it is
- * ASCII only. References do not work in style and scripts, which contain none, nor in templates, which are not searched, because
- * they are most of the page.
- */
-function inAscii(page: string): string {
-  let result = '';
-  for (let at = 0; at < page.length;) {
-    const template = page.indexOf('<template ', at);
-    const end = page.indexOf('</template>', template);
-    const [from, to] = template < 0 || end < 0 ? [page.length, page.length] : [template, end];
-    result +=
-      page.slice(at, from).replace(/[^\n -~]/gu, (character) => `&#${character.codePointAt(0)};`) +
-      page.slice(from, to);
-    at = to;
-  }
-  return result;
 }
 
 /** How the content security policy names one of our own styles and scripts. */

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { explorerScript } from './explorer/embed.ts';
+import { explorerScript } from './explorer/script.ts';
 import { headline } from './headline.ts';
 import { html } from './html.ts';
 import { proofOf } from './counterexample/proof.ts';
@@ -20,10 +20,11 @@ import { counterexampleSection } from './sections/counterexample.ts';
 import { policyFor, renderDocument } from './document.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 
-const script = `${readFileSync(new URL('./copy.js', import.meta.url), 'utf8')}\n${explorerScript}`;
+const script = (): string =>
+  `${readFileSync(new URL('./copy.js', import.meta.url), 'utf8')}\n${explorerScript()}`;
 
-/** The content security policy of all reports that this version creates. Simulated clients load this module, and must not hash. */
-export const reportPolicy = (): string => policyFor(script);
+/** The content security policy of all reports that this version creates. */
+export const reportPolicy = (): string => policyFor(script());
 
 /** The report of a run as an HTML document. */
 export function reportPage(run: RunFiles): string {
@@ -46,7 +47,7 @@ export function reportPage(run: RunFiles): string {
       title: `${glyph} ${title}`,
       description: `${chip}: ${result.sentence}`,
       verdict: result.verdict,
-      script,
+      script: script(),
     },
     html`${header(run, sections)}
       <main class="wrap">

@@ -5,7 +5,7 @@ import { readPlan } from '../../record/plan-file.ts';
 import { html, type Html } from '../../report/html.ts';
 import { errors } from '../../report/sections/errors.ts';
 import { faultList } from '../../report/sections/faults.ts';
-import { explorerScript } from '../../report/explorer/embed.ts';
+import { explorerScript } from '../../report/explorer/script.ts';
 import { explorer } from '../../report/sections/explorer.ts';
 import { totalsOf, type Totals } from '../../report/totals.ts';
 import { header } from '../../report/sections/header.ts';
@@ -26,7 +26,7 @@ export async function progressPage(folder: string): Promise<string> {
       title: `… ${subject}`,
       description: `${subject}, in progress`,
       verdict: 'undecided',
-      script: explorerScript,
+      script: explorerScript(),
       // Reading a history of a million operations takes a second, so the interval grows with the history.
       reloadSeconds: Math.max(2, Math.ceil(history.length / 50_000)),
     },

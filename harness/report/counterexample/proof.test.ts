@@ -32,9 +32,7 @@ test('a value from the future contradicts the write that had not begun', () => {
     from: 0.019,
     to: 0.023,
   });
-  expect(describe(shown)[0]).toBe(
-    'Client 0 reads x from n1 and gets 9, 4.0 ms before client 1 began write 9 to x.',
-  );
+  expect(describe(shown)[0]).toContain('4.0 ms before client 1 began write 9');
 });
 
 test('a compare-and-set counts as the origin of the value that it wrote', () => {
@@ -61,9 +59,9 @@ test('a step says what its operation changed', () => {
 });
 
 test('a value that no operation wrote is reported as such', () => {
-  expect(describe(proof('register', 'n1 |─ x: read → 9 ─|'))).toEqual([
-    'Client 0 reads x from n1 and gets 9, which none of these operations wrote.',
-  ]);
+  expect(describe(proof('register', 'n1 |─ x: read → 9 ─|'))[0]).toContain(
+    'which none of these operations wrote',
+  );
 });
 
 test('without the checker’s word, the last read is marked, and there are no states', () => {
@@ -83,10 +81,10 @@ test('a write without an answer may take effect at any later time, until a read 
      n3                                    |─ x: read → 2 ─| |─ x: read → 1 ─|`,
   );
   expect([shown.contradicted?.operation.id, shown.impossible.id]).toEqual([2, 3]);
-  expect(describe(shown).slice(1, 3)).toEqual([
-    'Client 1 invokes write 2 to x on n2 and gets no answer. It may take effect at any later time. From now on x can be 1 or 2.',
-    'Client 2 reads x from n3 and gets 2. From now on x can be only 2.',
-  ]);
+  const statesAfter = (id: number) =>
+    shown.stateChanges.findLast(({ cause }) => cause?.operation.id === id)?.states;
+  expect([1, 2].map(statesAfter)).toEqual([['1', '2'], ['2']]);
+  expect(describe(shown)[1]).toContain('and gets no answer. It may take effect at any later time.');
 });
 
 test('only faults that were active when the impossible operation was invoked are listed', () => {

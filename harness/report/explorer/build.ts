@@ -1,28 +1,22 @@
-import { writeFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
-import { build } from 'vite';
+/** Bundles the explorer's sources in `page/` into one script for browsers. Prints a {@link Bundle} as JSON. */
+import { join } from 'node:path';
+import { rolldown } from 'rolldown';
 
-/** Bundles the explorer's sources in `page/` into one script. `node harness/report/explorer/build.ts` writes it to a file. */
-export async function bundle(): Promise<string> {
-  const built = await build({
-    configFile: false,
-    resolve: { conditions: ['@labrys/source'] },
-    logLevel: 'silent',
-    root: import.meta.dirname,
-    build: {
-      write: false,
-      target: 'es2022',
-      lib: {
-        entry: fileURLToPath(import.meta.resolve('./page/main.ts')),
-        formats: ['iife'],
-        name: 'explorer',
-      },
-    },
-  });
-  const [output] = Array.isArray(built) ? built : [];
-  const code = output?.output[0].code;
-  if (code === undefined) throw new Error('Vite built nothing from page/main.ts');
-  return code.trim().replace(/[^\n -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+export interface Bundle {
+  readonly script: string;
+  /** The paths of all files that it depends on. */
+  readonly sources: readonly string[];
 }
 
-if (import.meta.main) await writeFile(new URL('./bundle.js.txt', import.meta.url), await bundle());
+const build = await rolldown({
+  input: join(import.meta.dirname, 'page/main.ts'),
+  platform: 'browser',
+  resolve: { conditionNames: ['@labrys/source', 'import', 'default'] },
+  transform: { target: 'es2022' },
+});
+const { output } = await build.generate({ format: 'iife', minify: true });
+const bundle: Bundle = {
+  script: output[0].code,
+  sources: [import.meta.filename, ...(await build.watchFiles)],
+};
+console.log(JSON.stringify(bundle));

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { constants, deflateRawSync } from 'node:zlib';
 import type { Anomaly, History } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
@@ -21,12 +20,10 @@ import {
   microOperationsOf,
   formatValue,
 } from '../format.ts';
-import { columnNames, NOTHING, pack, WORD, type ColumnsToPack } from './pack-columns.ts';
+import { encodeColumn } from './codec.ts';
+import { NOTHING, WORD, type Numbers, type OperationColumns } from './columns.ts';
 import type { Manifest } from './manifest.ts';
 import { packContext } from './pack-context.ts';
-
-/** The explorer's script. `build.ts` creates it from `page/`. */
-export const explorerScript: string = readFileSync(new URL('./bundle.js.txt', import.meta.url), 'utf8');
 
 /** Browsers open larger pages too slowly. */
 export const MOST_OPERATIONS = 1_200_000;
@@ -45,8 +42,7 @@ export function embed(
   faults: readonly RecordedFault[],
   seconds: number,
 ): Html {
-  const { columns, words } = columnsOf(run.history);
-  const packed = pack(columns);
+  const { columns, words } = columnsOf(run.history, seconds);
   const times = [
     ...faults.flatMap(({ from, to = from }) => [from, to]),
     ...reportsOf(run.marks).map(({ at }) => at),
@@ -56,8 +52,11 @@ export function embed(
   ];
   const context = packContext(run.plan.nodes, run.logs ?? [], run.messages ?? [], times, run.states);
   const manifest: Manifest = { ...manifestOf(run, faults, seconds, words), context: context.context };
+  const encoded = Object.entries({ ...columns, ...context.messages }).map(([name, column]) =>
+    template(name, encodeColumn(column)),
+  );
   return html`<template name="manifest">${asciiJson(JSON.stringify(manifest))}</template
-    >${columnNames.map((column) => template(column, packed[column]))}${template('messages', context.messages)}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
+    >${encoded}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
 }
 
 /** An element with content as raw deflate data (RFC 1951), in Base64. */
@@ -66,7 +65,7 @@ function template(name: string, content: Uint8Array | string): Html {
 }
 
 /**
- * In packed columns, only runs of equal bytes are replaced: that takes an eighth of the time, and the result is as short,
+ * In columns, only runs of equal bytes are replaced: that takes an eighth of the time, and the result is as short,
  * because other sequences hardly repeat.
  */
 const deflate = (content: Uint8Array | string): Buffer =>
@@ -137,35 +136,33 @@ function summaryOf({ cycle = [], summary, explanation }: Anomaly): string {
 }
 
 /** The history's columns, with times in microseconds, and every value that is not a number as an index into `words`. */
-function columnsOf(history: History): { readonly columns: ColumnsToPack; readonly words: readonly string[] } {
+function columnsOf(
+  history: History,
+  seconds: number,
+): { readonly columns: Numbers<OperationColumns>; readonly words: readonly string[] } {
   const dictionary = new Map<string, number>();
   const wordCode = (text: string): number => {
     const index = dictionary.get(text) ?? dictionary.size;
     dictionary.set(text, index);
     return WORD + index;
   };
-  // Numbers are their own codes, also in the page. Columns without other values need no copy.
-  const { values, process, f, outcome, key, node, error } = history;
-  let { input, output } = history;
-  let second: Int32Array | undefined;
-  for (let row = 0; row < history.length; row++) {
-    const code = input[row] as number;
+  const { length, values, callTime, returnTime, process, f, outcome, key, node, error } = history;
+  // Numbers are their own codes, also in the page.
+  const input = history.input.slice();
+  const second = new Int32Array(length).fill(NOTHING);
+  for (const [row, code] of input.entries()) {
     if (code < WORD) continue;
     const value = values[code - WORD];
-    const [first, other] = pair(value);
-    if (input === history.input) input = input.slice();
-    input[row] = first ?? wordCode(formatInput(value));
-    if (other !== undefined) (second ??= new Int32Array(history.length).fill(NOTHING))[row] = other;
+    const [first = wordCode(formatInput(value)), other = NOTHING] = pair(value);
+    [input[row], second[row]] = [first, other];
   }
-  for (let row = 0; row < history.length; row++) {
-    const code = output[row] as number;
-    if (code < WORD) continue;
-    if (output === history.output) output = output.slice();
-    output[row] = wordCode(formatOutput(values[code - WORD]));
-  }
-  const microseconds = (nanoseconds: number): number => Math.round(nanoseconds / 1000);
-  const start = (row: number): number => microseconds(history.callTime[row] as number);
-  const end = (row: number): number => Math.max(microseconds(history.returnTime[row] as number), start(row));
+  const output = history.output.map((code) =>
+    code < WORD ? code : wordCode(formatOutput(values[code - WORD])),
+  );
+  const microseconds = (nanoseconds: number): number =>
+    Math.round(Math.min(nanoseconds, seconds * 1e9) / 1000);
+  const start = callTime.map(microseconds);
+  const end = returnTime.map((time, row) => Math.max(microseconds(time), start[row] as number));
   const columns = { start, end, process, f, outcome, key, node, error, input, output, second };
   return { columns, words: [...dictionary.keys()] };
 }

@@ -4,7 +4,7 @@ import type { LogEntry } from '../nodes/logs.ts';
 import type { NodeState } from '../nodes/states.ts';
 import { CLIENTS } from '../../runtime.ts';
 import { formatKey, formatName } from '../format.ts';
-import { packMessages } from './pack-messages.ts';
+import type { MessageColumns, Numbers } from './columns.ts';
 import type { LogLine, ExplorerContext, StateSeries } from './manifest.ts';
 
 /** The most log lines, messages and states that the page contains. */
@@ -16,7 +16,7 @@ const MOST_NAMES = 255;
 
 export interface PackedContext {
   readonly context: ExplorerContext;
-  readonly messages: Uint8Array;
+  readonly messages: Numbers<MessageColumns>;
   readonly logLines: readonly LogLine[];
   readonly states: readonly StateSeries[];
 }
@@ -70,10 +70,10 @@ export function packContext(
       messagesTruncated: messages.length < allMessages.length,
       causesInferred: messages.some(({ causeInferred }) => causeInferred),
     },
-    messages: packMessages({
+    messages: {
       sent: Float64Array.from(messages, ({ sent }) => Math.round(sent / 1000)),
       arrived: Float64Array.from(messages, ({ sent, arrived }) =>
-        arrived === undefined ? Infinity : Math.max(Math.round(arrived / 1000), Math.round(sent / 1000)),
+        arrived === undefined ? -1 : Math.max(Math.round(arrived / 1000), Math.round(sent / 1000)),
       ),
       from: Uint8Array.from(messages, ({ from }) => nodeIndex.get(from) ?? MOST_NAMES),
       to: Uint8Array.from(messages, ({ to }) => nodeIndex.get(to) ?? MOST_NAMES),
@@ -82,7 +82,7 @@ export function packContext(
       client: Int32Array.from(messages, ({ client }) => client ?? -1),
       cause: earlier('cause'),
       replyTo: earlier('replyTo'),
-    }),
+    },
     states: seriesOf(states, nodeIndex),
     logLines: lines.flatMap(({ node, at, text }): LogLine[] => {
       const index = nodeIndex.get(node);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { unpackMessages } from '../pack-messages.ts';
+import { messageColumns } from '../columns.ts';
 import { filter } from './filter.ts';
 import type { Run } from './load.ts';
 
@@ -31,10 +31,10 @@ const run: Run = {
       causesInferred: false,
     },
   },
-  messages: unpackMessages(new Uint8Array(), 0),
+  messages: messageColumns(0),
   longestDelay: 0,
   logLines: [],
-  states: () => [],
+  states: [],
   start: Float64Array.of(0, 1000, 2000, 3000),
   end: Float64Array.of(500, 9000, 2100, 3001),
   process: Int32Array.of(0, 1, 2, 1),
@@ -43,9 +43,9 @@ const run: Run = {
   key: Int32Array.of(0, 0, 1, 1),
   node: Int32Array.of(0, 1, 0, 1),
   error: Int32Array.of(-1, -1, -1, -1),
-  values: () => {
-    throw new Error('filters do not need the values');
-  },
+  input: new Int32Array(4),
+  output: new Int32Array(4),
+  second: new Int32Array(4),
 };
 
 test.each([

@@ -1,4 +1,4 @@
-import { NOTHING, WORD } from '../pack-columns.ts';
+import { NOTHING, WORD } from '../columns.ts';
 import { formatDuration } from '../../format.ts';
 import type { Run } from './load.ts';
 
@@ -28,10 +28,9 @@ export function valueOf(run: Run, code: number): string {
 
 /** `read x246 → 14`, `write x246 15`. */
 export function formatOperation(run: Run, row: number): string {
-  const values = run.values();
-  const second = valueOf(run, values.second[row] as number);
-  const input = valueOf(run, values.input[row] as number) + (second === '' ? '' : ` → ${second}`);
-  const output = run.outcome[row] === 0 ? valueOf(run, values.output[row] as number) : '';
+  const second = valueOf(run, run.second[row] as number);
+  const input = valueOf(run, run.input[row] as number) + (second === '' ? '' : ` → ${second}`);
+  const output = run.outcome[row] === 0 ? valueOf(run, run.output[row] as number) : '';
   const response = output === '' || (output === 'nothing' && input !== '') ? '' : `→ ${output}`;
   return [fOf(run, row), keyOf(run, row), input, response].filter((part) => part !== '').join(' ');
 }

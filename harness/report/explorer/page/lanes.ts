@@ -96,12 +96,11 @@ function assignByClient(run: Run): Assignment {
   };
 }
 
-/** Sorts by name, with n2 before n10. Not `Intl.Collator`, which takes a browser 20 ms to create. */
+const byName = new Intl.Collator('en', { numeric: true });
+
+/** Sorts by name, with n2 before n10. */
 export function inOrder<T>(items: readonly T[], nameOf: (item: T) => string): T[] {
-  const padded = new Map(
-    items.map((item) => [item, nameOf(item).replace(/\d+/g, (digits) => digits.padStart(15, '0'))]),
-  );
-  return items.toSorted((a, b) => ((padded.get(a) as string) < (padded.get(b) as string) ? -1 : 1));
+  return items.toSorted((a, b) => byName.compare(nameOf(a), nameOf(b)));
 }
 
 /** The index in {@link Lanes.rows} of a lane's first operation that was called at `time` or later. */

@@ -83,8 +83,6 @@ async function start(host: HTMLElement, signal: AbortSignal): Promise<void> {
   for (const theme of [matchMedia('(prefers-color-scheme: dark)'), document.querySelector('.theme')])
     theme?.addEventListener('change', () => timeline.updateColours(), { signal });
   host.dataset['ready'] = 'true';
-  // Unpack the values before they are needed for the first time.
-  setTimeout(run.values, 500);
 }
 
 function legend(run: Run): HTMLElement {

@@ -97,7 +97,7 @@ function keysOf(run: Run, row: number, focused = -1): readonly string[] {
   const { anomalies } = run.manifest;
   const anomaly = [anomalies[focused], ...anomalies].find((one) => one?.operations.includes(row));
   if (anomaly !== undefined && anomaly.keys.length > 0) return anomaly.keys;
-  const input = valueOf(run, run.values().input[row] as number);
+  const input = valueOf(run, run.input[row] as number);
   return [
     ...new Set([...input.matchAll(/(?:^|, )\w+ ([^ ,…]+)(?=[ ,]|$)/g)].map(([, key]) => key as string)),
   ];

@@ -11,7 +11,7 @@ export interface Known {
 
 /** What a node had reported about itself at `time`, in microseconds. Takes O(n) time for n states. */
 export function reportedAt(run: Run, node: number, kind: StateSeries[1], key: string, time: number): Known {
-  const series = run.states().find((one) => one[0] === node && one[1] === kind && one[2] === key);
+  const series = run.states.find((one) => one[0] === node && one[1] === kind && one[2] === key);
   let known: Known = {};
   let to = 0;
   for (const [gap, length, text] of series?.[3] ?? []) {

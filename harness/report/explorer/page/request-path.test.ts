@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { unpackMessages } from '../pack-messages.ts';
+import { messageColumns } from '../columns.ts';
 import { requestPath } from './request-path.ts';
 
 interface Link {
@@ -14,7 +14,7 @@ function pathIn(links: readonly Link[], from: number, to: number): number[] {
   const column = (name: keyof Link) => Int32Array.from(links, (link) => link[name] ?? -1);
   const sent = Float64Array.from(links.keys());
   const columns = { sent, client: column('client'), cause: column('cause'), replyTo: column('replyTo') };
-  return requestPath({ ...unpackMessages(new Uint8Array(), 0), ...columns }, 0, from, to);
+  return requestPath({ ...messageColumns(0), ...columns }, 0, from, to);
 }
 
 test('a path has the batch that the answer waited for and late replies, and nothing of other clients', () => {

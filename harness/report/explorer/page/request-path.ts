@@ -1,5 +1,5 @@
 import { lowerBound } from '../../../support/lower-bound.ts';
-import type { PackedMessages } from '../pack-messages.ts';
+import type { MessageColumns } from '../columns.ts';
 import { nodeOf } from './format-operation.ts';
 import type { Run } from './load.ts';
 
@@ -12,7 +12,7 @@ import type { Run } from './load.ts';
  *
  * Empty if no request of the client was recorded. Takes O(n) time for the n messages after `from`.
  */
-export function requestPath(messages: PackedMessages, client: number, from: number, to: number): number[] {
+export function requestPath(messages: MessageColumns, client: number, from: number, to: number): number[] {
   const { sent, cause, replyTo, client: clients } = messages;
   const first = lowerBound(0, sent.length, (i) => (sent[i] as number) < from);
   const path = new Set<number>();
@@ -30,7 +30,7 @@ export function requestPath(messages: PackedMessages, client: number, from: numb
 }
 
 /** The messages between `node` and other nodes that were sent from `from` to `to`, whatever their cause. */
-function messagesAt(messages: PackedMessages, node: number, from: number, to: number): number[] {
+function messagesAt(messages: MessageColumns, node: number, from: number, to: number): number[] {
   const { sent, client } = messages;
   const found: number[] = [];
   for (let i = lowerBound(0, sent.length, (j) => (sent[j] as number) < from); (sent[i] ?? to) < to; i++)

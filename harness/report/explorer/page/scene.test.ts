@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { unpackMessages } from '../pack-messages.ts';
+import { messageColumns } from '../columns.ts';
 import { lanesOf } from './lanes.ts';
 import type { Run } from './load.ts';
 import { layOut } from './scene.ts';
@@ -35,10 +35,10 @@ const run: Run = {
       causesInferred: false,
     },
   },
-  messages: unpackMessages(new Uint8Array(), 0),
+  messages: messageColumns(0),
   longestDelay: 0,
   logLines: [],
-  states: () => [],
+  states: [],
   start: Float64Array.from(none.keys()),
   end: Float64Array.from(none.keys(), (start) => start + 10),
   process: Int32Array.from(none.keys()),
@@ -47,7 +47,9 @@ const run: Run = {
   key: none,
   node: none,
   error: none,
-  values: () => ({ input: none, output: none, second: none }),
+  input: none,
+  output: none,
+  second: none,
 };
 
 test('all clients fit into the overview, lanes are at least 5 px high in detail, and the height is the same', () => {
