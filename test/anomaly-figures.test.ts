@@ -5,7 +5,7 @@ import { shownOf, withRejectedWrite } from '../harness/judge/counterexample.ts';
 import { comparisonOf } from '../harness/report/counterexample/comparison.ts';
 import { figure } from '../harness/report/counterexample/figure/figure.ts';
 import { barText, layOut } from '../harness/report/counterexample/figure/frame.ts';
-import { render } from '../harness/report/html.ts';
+import { render } from '../harness/report/markup/html.ts';
 import { proofOf, type Proof } from '../harness/report/counterexample/proof.ts';
 import { describePicture, picturesOf, type Picture } from './anomaly-pictures.ts';
 

@@ -4,9 +4,9 @@ import { argumentsOf } from '../support/shell-words.ts';
 import type { Result } from '../record/result.ts';
 import { displayPath } from '../support/source-location.ts';
 import { headline } from './headline.ts';
-import { render, trusted, type Content, type Html } from './html.ts';
+import { render, trusted, type Content, type Html } from './markup/html.ts';
 import { proofOf } from './counterexample/proof.ts';
-import { element } from './svg.ts';
+import { element } from './markup/svg.ts';
 import { textFigure } from './counterexample/text-figure.ts';
 import { nameOfSystem, startOf } from './format.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { explorerScript } from './explorer/script.ts';
 import { headline } from './headline.ts';
-import { html } from './html.ts';
+import { html } from './markup/html.ts';
 import { proofOf } from './counterexample/proof.ts';
 import type { RunFiles } from './run-files.ts';
 import { checks } from './sections/checks.ts';
@@ -17,11 +17,11 @@ import { consistency } from './sections/consistency.ts';
 import { header } from './sections/header.ts';
 import { verdict } from './sections/verdict.ts';
 import { counterexampleSection } from './sections/counterexample.ts';
-import { policyFor, renderDocument } from './document.ts';
+import { policyFor, renderDocument } from './markup/document.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 
 const script = (): string =>
-  `${readFileSync(new URL('./copy.js', import.meta.url), 'utf8')}\n${explorerScript()}`;
+  `${readFileSync(new URL('./markup/copy.js', import.meta.url), 'utf8')}\n${explorerScript()}`;
 
 /** The content security policy of all reports that this version creates. */
 export const reportPolicy = (): string => policyFor(script());

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ReadHistory } from 'knossos-js';
 import { reportPage } from './page.ts';
-import { replaceFile } from './replace-file.ts';
+import { replaceFile } from '../support/replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
 import { factsOf, regressionOf, SHRUNK } from './trend/regression.ts';
 import { sinceWhen } from './trend/since.ts';

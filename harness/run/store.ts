@@ -16,7 +16,7 @@ import type { Result } from '../record/result.ts';
 import { openRunLog, type Log } from '../record/run-log.ts';
 import { shiftTimes } from '../record/shift-times.ts';
 import { caseOfRun, junitXml } from '../report/junit.ts';
-import { replaceFile } from '../report/replace-file.ts';
+import { replaceFile } from '../support/replace-file.ts';
 import { renderRun } from '../report/report.ts';
 import { recordVerdict, TREND, trendLine } from '../report/trend/trend.ts';
 import { command } from '../support/hints.ts';

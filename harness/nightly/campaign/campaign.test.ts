@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunVerdict } from '../../record/result.ts';
-import { render } from '../../report/html.ts';
+import { render } from '../../report/markup/html.ts';
 import { textOf } from '../../report/testing/parse.ts';
 import * as samples from '../../report/testing/runs.ts';
 import { renderResults } from '../overview/overview.ts';

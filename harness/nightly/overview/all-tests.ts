@@ -1,8 +1,8 @@
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import type { Tone } from '../../report/headline.ts';
-import { colour } from '../../report/palette.ts';
+import { colour } from '../../report/markup/palette.ts';
 import { scroll } from '../../report/sections/scroll.ts';
-import { element, picture, px } from '../../report/svg.ts';
+import { element, picture, px } from '../../report/markup/svg.ts';
 import { formatCount, plural, formatDuration } from '../../report/format.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { NIGHTS } from '../keep/old-lines.ts';

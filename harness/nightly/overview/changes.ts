@@ -1,4 +1,4 @@
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import { scroll } from '../../report/sections/scroll.ts';
 import { formatName } from '../../report/format.ts';
 import type { Campaign, Night, Test } from '../campaign/campaign.ts';

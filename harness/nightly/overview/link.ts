@@ -1,4 +1,4 @@
-import { html, type Content, type Html } from '../../report/html.ts';
+import { html, type Content, type Html } from '../../report/markup/html.ts';
 import { isFolderName, type TrendLine } from '../../report/trend/trend.ts';
 
 type Run = Pick<TrendLine, 'run'>;

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import { allTests } from './all-tests.ts';
 import { changes } from './changes.ts';
 import { readNightPlans } from '../campaign/night-plan.ts';
@@ -14,7 +14,7 @@ import { readVerdict } from '../../report/run-files.ts';
 import { brand, themeChoice } from '../../report/sections/header.ts';
 import { progressLinks } from '../serve/progress-links.ts';
 import type { RunInProgress } from '../serve/runs-in-progress.ts';
-import { renderDocument } from '../../report/document.ts';
+import { renderDocument } from '../../report/markup/document.ts';
 import { moveOldLines } from '../keep/old-lines.ts';
 import { writeFailure } from '../../support/inspect-error.ts';
 

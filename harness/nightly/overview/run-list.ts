@@ -1,5 +1,5 @@
 import { formatCount, formatName, plural, startOf } from '../../report/format.ts';
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import { scroll } from '../../report/sections/scroll.ts';
 import { NO_PROOF } from '../../report/verdict-sentence.ts';
 import { detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';

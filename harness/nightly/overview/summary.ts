@@ -1,5 +1,5 @@
 import type { Tone } from '../../report/headline.ts';
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import { formatCount, formatName, plural } from '../../report/format.ts';
 import {
   isFresh,

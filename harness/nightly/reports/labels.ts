@@ -1,6 +1,6 @@
 import { argumentsOf } from '../../support/shell-words.ts';
 import type { Tone } from '../../report/headline.ts';
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import type { Outcome, Test } from '../campaign/campaign.ts';
 import type { TrendLine } from '../../report/trend/trend.ts';
 import { formatName, systemName } from '../../report/format.ts';

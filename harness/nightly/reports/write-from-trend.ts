@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFile } from '../../report/replace-file.ts';
+import { replaceFile } from '../../support/replace-file.ts';
 import { TREND } from '../../report/trend/trend.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import { nameOfSystem, systemName } from '../../report/format.ts';
 import type { RunInProgress } from './runs-in-progress.ts';
 

@@ -2,14 +2,14 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readJsonl } from 'knossos-js';
 import { readPlan } from '../../record/plan-file.ts';
-import { html, type Html } from '../../report/html.ts';
+import { html, type Html } from '../../report/markup/html.ts';
 import { errors } from '../../report/sections/errors.ts';
 import { faultList } from '../../report/sections/faults.ts';
 import { explorerScript } from '../../report/explorer/script.ts';
 import { explorer } from '../../report/sections/explorer.ts';
-import { totalsOf, type Totals } from '../../report/totals.ts';
+import { totalsOf, type Totals } from '../../report/sections/totals.ts';
 import { header } from '../../report/sections/header.ts';
-import { renderDocument } from '../../report/document.ts';
+import { renderDocument } from '../../report/markup/document.ts';
 import { recordedFaults } from '../../record/recorded-faults.ts';
 import { formatCount, plural, formatDuration, nameOfSystem, systemName } from '../../report/format.ts';
 

@@ -1,7 +1,7 @@
 import { createReadStream, type ReadStream } from 'node:fs';
 import { open, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
-import { policyIn } from '../../report/document.ts';
+import { policyIn } from '../../report/markup/document.ts';
 import { reportPage, reportPolicy } from '../../report/page.ts';
 import { resultsPage } from '../overview/overview.ts';
 import { readRun } from '../../report/run-files.ts';

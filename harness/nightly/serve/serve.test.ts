@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { policyIn } from '../../report/document.ts';
+import { policyIn } from '../../report/markup/document.ts';
 import { textOf } from '../../report/testing/parse.ts';
 import { sampleRuns, writeRun, type SampleName } from '../../report/testing/runs.ts';
 import { renderRun } from '../../report/report.ts';

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { EnvironmentError } from '../../errors.ts';
-import { policyIn } from '../../report/document.ts';
+import { policyIn } from '../../report/markup/document.ts';
 import { routes, type HttpResponse } from './routes.ts';
 
 /** A running server. Disposing of it closes all connections. */

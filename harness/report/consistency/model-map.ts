@@ -1,9 +1,9 @@
 import type { MapLine, Proof } from 'knossos-js';
 import { glyphOf } from '../headline.ts';
-import type { Html } from '../html.ts';
-import { colour, type Token } from '../palette.ts';
+import type { Html } from '../markup/html.ts';
+import { colour, type Token } from '../markup/palette.ts';
 import { validOf } from './satisfied.ts';
-import { element, picture, rect, text } from '../svg.ts';
+import { element, picture, rect, text } from '../markup/svg.ts';
 import { consistencyModels, type ConsistencyModel } from './models.ts';
 
 const [WIDTH, HEIGHT, COLUMN, ROW] = [252, 38, 281, 50];

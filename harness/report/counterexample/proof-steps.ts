@@ -1,7 +1,7 @@
 import type { Mark } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { replyOf, type Proof } from './proof.ts';
 import { surroundings, type ProofStep } from './surroundings.ts';
 import {

@@ -4,7 +4,7 @@ import { historyFromPicture } from '../../../checkers/src/testing/history-from-p
 import { shownOf } from '../../judge/counterexample.ts';
 import type { FaultInterval } from '../../record/result.ts';
 import { textOf } from '../testing/parse.ts';
-import { render } from '../html.ts';
+import { render } from '../markup/html.ts';
 import { proofOf, type Proof } from './proof.ts';
 import { proofSteps } from './proof-steps.ts';
 

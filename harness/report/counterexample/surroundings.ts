@@ -1,7 +1,7 @@
 import type { Mark } from 'knossos-js';
 import type { FaultInterval } from '../../record/result.ts';
 import { formatName, formatTime } from '../format.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { formatReport, oneOfEachKind, reportsOf } from '../nodes/reports.ts';
 import type { Proof } from './proof.ts';
 import { formatFault } from '../verdict-sentence.ts';

@@ -1,4 +1,4 @@
-import type { Token } from '../palette.ts';
+import type { Token } from '../markup/palette.ts';
 import type { NodeInterval } from '../nodes/intervals.ts';
 
 /** The data of the explorer except the operations themselves. Times are in seconds since the run began. */

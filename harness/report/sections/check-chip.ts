@@ -1,5 +1,5 @@
 import { glyphOf, type CheckOutcome } from '../headline.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 
 /** A check with its result, as an item of a list. */
 export function checkChip({ name, valid }: CheckOutcome): Html {

@@ -1,6 +1,6 @@
 import type { Verdict } from 'knossos-js';
 import { violationExtent, glyphOf } from '../headline.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { formatCount, formatName, formatDuration } from '../format.ts';
 import { scroll } from './scroll.ts';
 

@@ -1,5 +1,5 @@
 import type { Comparison } from '../counterexample/comparison.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { scroll } from './scroll.ts';
 
 /** What several reads returned, side by side, with the difference marked. */

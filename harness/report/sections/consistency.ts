@@ -1,5 +1,5 @@
 import type { Result } from '../../record/result.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { largestStaleness, validOf, strongestSatisfied } from '../consistency/satisfied.ts';
 import { modelMap } from '../consistency/model-map.ts';
 import { joinWords, formatName } from '../format.ts';

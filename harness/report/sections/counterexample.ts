@@ -4,7 +4,7 @@ import { cycleFigure } from '../counterexample/figure/cycle.ts';
 import { figure } from '../counterexample/figure/figure.ts';
 import { leaves } from '../../record/leaves.ts';
 import { capitalise } from '../headline.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import type { Proof } from '../counterexample/proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { conclusion, proofSteps } from '../counterexample/proof-steps.ts';

@@ -1,4 +1,4 @@
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import type { RunFiles } from '../run-files.ts';
 import { formatCount, formatName, plural, formatDuration, formatValue } from '../format.ts';
 import { scroll } from './scroll.ts';

@@ -1,4 +1,4 @@
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import type { Result } from '../../record/result.ts';
 import { scroll } from './scroll.ts';
 

@@ -1,6 +1,6 @@
 import { embed, MOST_OPERATIONS, type RecordedRun } from '../explorer/embed.ts';
-import { html, type Html } from '../html.ts';
-import { totalsOf } from '../totals.ts';
+import { html, type Html } from '../markup/html.ts';
+import { totalsOf } from './totals.ts';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { formatCount, plural, formatDuration } from '../format.ts';
 

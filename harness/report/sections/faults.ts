@@ -1,6 +1,6 @@
 import type { Evidence } from '../../fault.ts';
 import { mainPhase } from '../../record/main-phase.ts';
-import { html, trusted, type Html } from '../html.ts';
+import { html, trusted, type Html } from '../markup/html.ts';
 import { recoveries, type Recovery } from './recovery.ts';
 import type { RunFiles } from '../run-files.ts';
 import { formatFault } from '../verdict-sentence.ts';

@@ -1,6 +1,6 @@
 import type { RunFiles } from '../run-files.ts';
-import { html, type Html } from '../html.ts';
-import { colour } from '../palette.ts';
+import { html, type Html } from '../markup/html.ts';
+import { colour } from '../markup/palette.ts';
 import { faultNamesOf, nameOfSystem, systemName } from '../format.ts';
 
 const themes = [

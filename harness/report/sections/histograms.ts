@@ -1,8 +1,8 @@
 import type { Histogram, Verdict } from 'knossos-js';
 import { leaves } from '../../record/leaves.ts';
-import { html, type Html } from '../html.ts';
-import { colour } from '../palette.ts';
-import { element, monospace, picture, rect, text } from '../svg.ts';
+import { html, type Html } from '../markup/html.ts';
+import { colour } from '../markup/palette.ts';
+import { element, monospace, picture, rect, text } from '../markup/svg.ts';
 import { formatCount, formatName } from '../format.ts';
 
 const ROW = 18;

@@ -1,5 +1,5 @@
 import type { Mark } from 'knossos-js';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { formatTime, formatName } from '../format.ts';
 import { scroll } from './scroll.ts';
 

@@ -1,4 +1,4 @@
-import { html, type Content, type Html } from '../html.ts';
+import { html, type Content, type Html } from '../markup/html.ts';
 
 /** Makes a wide table scrollable, also by keyboard. */
 export function scroll(label: string, table: Content): Html {

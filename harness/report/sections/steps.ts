@@ -1,5 +1,5 @@
 import { formatTime, plural } from '../format.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import type { ProofStep } from '../counterexample/surroundings.ts';
 
 /** Of a longer row of events, this many remain visible at each end. */

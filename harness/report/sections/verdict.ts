@@ -1,7 +1,7 @@
 import { escapeControls } from 'knossos-js/results';
 import type { Result, RunVerdict } from '../../record/result.ts';
 import { capitalise, headline, checkOutcomes, verdictTones } from '../headline.ts';
-import { html, type Html } from '../html.ts';
+import { html, type Html } from '../markup/html.ts';
 import { nodeReports } from '../nodes/reports.ts';
 import type { Proof } from '../counterexample/proof.ts';
 import type { RunFiles } from '../run-files.ts';

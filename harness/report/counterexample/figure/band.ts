@@ -1,9 +1,9 @@
 import type { FaultInterval } from '../../../record/result.ts';
-import type { Html } from '../../html.ts';
-import { faultToken, colour } from '../../palette.ts';
+import type { Html } from '../../markup/html.ts';
+import { faultToken, colour } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
 import { formatFault } from '../../verdict-sentence.ts';
-import { element, rect, text } from '../../svg.ts';
+import { element, rect, text } from '../../markup/svg.ts';
 import { truncate, formatTime } from '../../format.ts';
 import { FAULT, SANS, timesOf, type Frame } from './frame.ts';
 

@@ -1,8 +1,8 @@
 import type { ShownOperation } from '../../../record/result.ts';
-import { html, type Html } from '../../html.ts';
-import { colour, operationToken } from '../../palette.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour, operationToken } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
-import { element, monospace, rect, text } from '../../svg.ts';
+import { element, monospace, rect, text } from '../../markup/svg.ts';
 import { formatTime } from '../../format.ts';
 import { dataAttributes } from './data.ts';
 import { barText, MONO, type Frame } from './frame.ts';

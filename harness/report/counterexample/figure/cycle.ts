@@ -1,8 +1,8 @@
 import type { Precedence } from 'knossos-js';
 import type { ShownOperation } from '../../../record/result.ts';
-import { html, type Html } from '../../html.ts';
-import { colour, type Token } from '../../palette.ts';
-import { element, monospace, picture, px, rect, text } from '../../svg.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour, type Token } from '../../markup/palette.ts';
+import { element, monospace, picture, px, rect, text } from '../../markup/svg.ts';
 import type { Proof } from '../proof.ts';
 import {
   truncate,

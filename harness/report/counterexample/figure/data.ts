@@ -1,6 +1,6 @@
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../../record/result.ts';
-import { asciiJson } from '../../html.ts';
+import { asciiJson } from '../../markup/html.ts';
 import { sha256 } from '../../../support/sha256.ts';
 
 /** Longer strings and fields, in characters, are replaced by their digests to limit the page's size. */

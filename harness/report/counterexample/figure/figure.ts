@@ -1,7 +1,7 @@
-import { html, type Html } from '../../html.ts';
-import { colour } from '../../palette.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
-import { element, hatch, picture } from '../../svg.ts';
+import { element, hatch, picture } from '../../markup/svg.ts';
 import { bar } from './bar.ts';
 import { band } from './band.ts';
 import { layOut, type Size } from './frame.ts';

@@ -1,7 +1,7 @@
 import type { Hold } from '../holds.ts';
-import type { Html } from '../../html.ts';
-import { colour } from '../../palette.ts';
-import { element, rect, text } from '../../svg.ts';
+import type { Html } from '../../markup/html.ts';
+import { colour } from '../../markup/palette.ts';
+import { element, rect, text } from '../../markup/svg.ts';
 import { SANS, type Frame } from './frame.ts';
 
 /** The height of a hold with its label. */

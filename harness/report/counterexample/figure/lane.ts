@@ -1,8 +1,8 @@
 import type { ShownOperation } from '../../../record/result.ts';
-import { html, type Html } from '../../html.ts';
-import { colour } from '../../palette.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
-import { element, line, monospace, text } from '../../svg.ts';
+import { element, line, monospace, text } from '../../markup/svg.ts';
 import { clientWidth, LINE, nodeText, rowText, type Frame } from './frame.ts';
 
 const strong = { 'font-size': 12.5, 'font-weight': 600, fill: colour('text') };

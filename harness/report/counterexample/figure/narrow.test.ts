@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ShownOperation } from '../../../record/result.ts';
 import { compareLists } from '../compared-lists.ts';
-import { render } from '../../html.ts';
+import { render } from '../../markup/html.ts';
 import { proofOf, replyOf, type Proof } from '../proof.ts';
 import { cycleFigure } from './cycle.ts';
 import { layOut, rowText } from './frame.ts';

@@ -1,8 +1,8 @@
-import { html, type Html } from '../../html.ts';
-import { colour } from '../../palette.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
 import type { StateChange, ShownObject } from '../states.ts';
-import { element, rect, text } from '../../svg.ts';
+import { element, rect, text } from '../../markup/svg.ts';
 import { truncate } from '../../format.ts';
 import { SANS, type Frame } from './frame.ts';
 

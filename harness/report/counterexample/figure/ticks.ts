@@ -1,7 +1,7 @@
-import { html, type Html } from '../../html.ts';
-import { colour } from '../../palette.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
-import { element, line, monospace, text } from '../../svg.ts';
+import { element, line, monospace, text } from '../../markup/svg.ts';
 import { formatTime } from '../../format.ts';
 import { SANS, timesOf, type Frame } from './frame.ts';
 

@@ -1,4 +1,4 @@
-import type { Token } from '../../palette.ts';
+import type { Token } from '../../markup/palette.ts';
 import { formatCount } from '../../format.ts';
 import { lowerBound } from '../../../support/lower-bound.ts';
 import type { Run } from './load.ts';

@@ -1,4 +1,4 @@
-import { intervalTokens } from '../../palette.ts';
+import { intervalTokens } from '../../markup/palette.ts';
 import { shortLabels } from '../../nodes/intervals.ts';
 import { font, nameRow, within, x, type Scene } from './scene.ts';
 

@@ -1,4 +1,4 @@
-import type { Token } from '../../palette.ts';
+import type { Token } from '../../markup/palette.ts';
 
 export type Colours = Readonly<Record<Token, string>>;
 

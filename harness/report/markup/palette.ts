@@ -1,4 +1,4 @@
-import type { NodeInterval } from './nodes/intervals.ts';
+import type { NodeInterval } from '../nodes/intervals.ts';
 
 /** The colours of the page by purpose, for the light and the dark theme. */
 const tokens = {

@@ -1,5 +1,5 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
-import { requireRegularFile } from '../support/regular-files.ts';
+import { requireRegularFile } from './regular-files.ts';
 
 /** Writes a file atomically: readers see the old content or the new one, and a full disk leaves the old one. */
 export async function replaceFile(path: string, content: string): Promise<void> {

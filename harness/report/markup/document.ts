@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import type { RunVerdict } from '../record/result.ts';
+import type { RunVerdict } from '../../record/result.ts';
 import { html, render, trusted, type Content, type Html } from './html.ts';
 import { hex, paletteCss } from './palette.ts';
-import { sha256 } from '../support/sha256.ts';
+import { sha256 } from '../../support/sha256.ts';
 
-const follow = readFileSync(new URL('../nightly/serve/follow.js', import.meta.url), 'utf8');
+const follow = readFileSync(new URL('./follow.js', import.meta.url), 'utf8');
 const style = paletteCss() + readFileSync(new URL('./style.css', import.meta.url), 'utf8');
 
 export interface DocumentOptions {
