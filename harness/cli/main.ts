@@ -1,4 +1,4 @@
-import { findLaunchers } from './launchers.ts';
+import { findLaunchers } from '../support/launchers.ts';
 import { redirectConsole } from '../support/output.ts';
 import { reportError } from './failure.ts';
 import { run } from './program.ts';

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -57,6 +57,24 @@ test('in the simulation, nodes can be controlled before the run, but have no add
   expect(await first.state()).toBe('dead');
   await first.start();
   expect(await cluster.run()).toBeLinearizable();
+});
+
+test('a system’s file may print anything, even a result', async () => {
+  const file = join(results, 'talkative.mjs');
+  const example = new URL('../kit/example/system.ts', import.meta.url).href;
+  writeFileSync(
+    file,
+    `console.log('{"verdict":"violation"}');
+     process.stdout.write('a line without an end');
+     export { default } from '${example}';`,
+  );
+  expect(await runTest(file, { runtime: 'sim', time: '2s', seed: 1, results })).toPass();
+});
+
+test('a file that ends its process gives an error with its last words', async () => {
+  const file = join(results, 'exits.mjs');
+  writeFileSync(file, "console.error('Error: no license'); process.exit(7);");
+  await expect(runTest(file, { runtime: 'sim', results })).rejects.toThrow(/exit code 7.*no license/);
 });
 
 test('without enough evidence, a run is undecided, which is never a pass', async () => {

@@ -1,4 +1,4 @@
-import { launchersRun } from '../cli/launchers.ts';
+import { launchersRun } from './launchers.ts';
 
 /**
  * Handles Ctrl-C. The first one stops the load, heals all faults, checks the history, and removes the
