@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -7,6 +7,7 @@ import { EnvironmentError } from '../errors.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { localLeftovers, runsInProgress } from '../provision/run-registry.ts';
+import { exitCodes } from '../record/exit-codes.ts';
 import type { Result } from '../record/result.ts';
 import { runTest } from './run-test.ts';
 import { searchSwarm } from './search.ts';
@@ -51,8 +52,11 @@ async function sameEverywhere(prepared: () => Promise<PreparedTest>): Promise<Re
   const { folder = '', result } = await runTest(await prepared(), { results: results.path });
   expect(readFileSync(join(folder, 'history.jsonl'), 'utf8')).toBe(String(inMemory.source));
   expect(comparable(result)).toEqual(comparable(inMemory.result));
-  const { stdout } = await labrysInProcess('check', folder, '--json', '--quiet');
-  const checked = JSON.parse(stdout) as Result;
+  const resultFile = join(folder, 'result.json');
+  rmSync(resultFile);
+  const { code } = await labrysInProcess('check', folder, '--quiet');
+  expect(code).toBe(exitCodes[result.verdict]);
+  const checked = JSON.parse(readFileSync(resultFile, 'utf8')) as Result;
   expect(comparable(checked)).toEqual(comparable(result));
   return result;
 }

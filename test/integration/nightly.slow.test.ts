@@ -42,7 +42,7 @@ test('a test that dies, and a wrong command line, do not stop the night', async 
   expect([code, stdout]).toEqual([3, expect.stringContaining('1 of 3 tests had the expected result')]);
   const xml = readFileSync(join(results, 'junit.xml'), 'utf8');
   expect(xml).toContain('tests="3" failures="0" errors="2"');
-  expect(xml).toContain('labrys test was killed by SIGKILL');
+  expect(xml).toContain('process was killed by SIGKILL');
   expect(xml).toContain(`name="${correct}"`);
 }, 120_000);
 
@@ -105,10 +105,12 @@ test('a search whose process dies could not run', async () => {
   using folder = scratch();
   const system = join(folder.path, 'system.ts');
   const raft = join(import.meta.dirname, '../../docker/protocols/raft/system.ts');
-  // Only the processes of a search have a channel to their parent.
+  // The first process that loads it is that of the search.
   writeFileSync(
     system,
-    `export { default } from ${JSON.stringify(raft)};\nif (process.send) process.exit(1);\n`,
+    `import { mkdirSync } from 'node:fs';
+     export { default } from ${JSON.stringify(raft)};
+     if (mkdirSync(${JSON.stringify(join(folder.path, 'loaded'))}, { recursive: true })) process.exit(1);`,
   );
   const results = join(folder.path, 'results');
   const { code, runs } = await nightWith(results, `${system} --runtime sim --time 2s`, '--budget', '1s');
