@@ -1,39 +1,38 @@
 import { globSync, readFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
 
-/**
- * The folders that each folder may import, in addition to itself. `harness` stands for the contracts, the
- * files at its top level.
- */
+/** Every folder of the harness, and the plug-ins, may import these. `harness` stands for the contracts, the files at its top level. */
+const COMMON = ['checkers', 'harness', 'harness/support'];
+const harness = (...folders: readonly string[]): readonly string[] => [
+  ...COMMON,
+  ...folders.map((folder) => `harness/${folder}`),
+];
+
+/** The folders that each folder may import, in addition to itself. ARCHITECTURE.md explains them. */
 const mayImport: Record<string, readonly string[]> = {
   checkers: [],
-  harness: ['checkers', 'package.json'],
-  'harness/plan': ['checkers', 'harness'],
-  'harness/agent': ['checkers', 'harness'],
-  'harness/provision': ['checkers', 'harness', 'harness/agent'],
-  'harness/simulation': ['checkers', 'harness', 'harness/drive'],
-  'harness/record': ['checkers', 'harness', 'harness/plan'],
-  'harness/drive': ['checkers', 'harness', 'harness/plan', 'harness/record'],
-  'harness/judge': ['checkers', 'harness', 'harness/plan', 'harness/record'],
-  'harness/report': ['checkers', 'harness', 'harness/plan', 'harness/record'],
-  'harness/cli': [
-    'checkers',
-    'harness',
-    'harness/*',
-    'workloads',
-    'nemesis',
-    'docker',
-    'harness/kit',
-    'package.json',
-  ],
-  'harness/in-tests': ['checkers', 'harness', 'harness/*'],
-  workloads: ['harness', 'checkers'],
-  nemesis: ['harness'],
-  'harness/kit': ['harness', 'harness/simulation', 'checkers'],
-  docker: ['harness', 'workloads', 'harness/kit', 'checkers'],
+  harness: COMMON,
+  'harness/support': [...COMMON, 'package.json'],
+  workloads: COMMON,
+  nemesis: COMMON,
+  'harness/record': COMMON,
+  'harness/agent': COMMON,
+  'harness/adapters': [...COMMON, 'workloads'],
+  'harness/provision': harness('agent'),
+  'harness/drive': harness('record'),
+  'harness/judge': [...harness('record'), 'workloads'],
+  'harness/report': harness('record'),
+  'harness/simulation': harness('drive'),
+  'harness/kit': harness('simulation'),
+  'harness/plan': [...harness('record', 'provision', 'simulation', 'adapters'), 'nemesis'],
+  'harness/run': harness('plan', 'provision', 'drive', 'record', 'judge', 'report'),
+  'harness/nightly': harness('run', 'plan', 'provision', 'record', 'report'),
+  'harness/in-tests': harness('run', 'plan', 'drive', 'record'),
+  'harness/cli': harness('nightly', 'run', 'plan', 'provision', 'record', 'judge', 'report'),
+  docker: [...harness('kit'), 'workloads'],
 };
 
 /** Each third-party package may be imported in one place only. */
@@ -42,7 +41,7 @@ const importers: Record<string, RegExp> = {
   'tar-stream': /^harness\/provision\/archive\/tar\.ts/,
   '@kubernetes/client-node': /^harness\/provision\/kubernetes/,
   ssh2: /^harness\/provision\/ssh/,
-  execa: /^harness\/(provision|agent|cli)\//,
+  execa: /^harness\/(provision|agent|nightly\/notify)\//,
   '@msgpack/msgpack': /^docker\/products\/serf\/rpc/,
   '@nats-io/jetstream': /^docker\/products\/nats\/connection/,
   '@nats-io/transport-node': /^docker\/products\/nats\/connection/,
@@ -51,7 +50,8 @@ const importers: Record<string, RegExp> = {
   mongodb: /^docker\/products\/mongodb\/connection/,
   mysql2: /^docker\/products\/mysql-session/,
   pg: /^docker\/products\/postgresql\/connection/,
-  commander: /^harness\/cli\//,
+  commander: /^harness\/(cli\/|plan\/command-line)/,
+  birpc: /^harness\/run\/child/,
   'log-update': /^harness\/cli\//,
 };
 
@@ -82,15 +82,36 @@ test('folders import only what their row allows', () => {
   const broken = imports.filter(({ file, target }) => {
     if (target === undefined) return false;
     const [from, to] = [home(file), home(target)];
-    const allowed = mayImport[from] ?? [];
-    return (
-      from !== to &&
-      !allowed.some(
-        (row) => row === to || row === target || (row.endsWith('/*') && to.startsWith(row.slice(0, -1))),
-      )
-    );
+    return from !== to && !mayImport[from]?.includes(to);
   });
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
+});
+
+test('each folder of the harness has a row, and is named in ARCHITECTURE.md', () => {
+  const folders = globSync('harness/*/', { cwd: root }).filter((path) => !path.endsWith('.ts'));
+  const rows = Object.keys(mayImport).filter((row) => row.startsWith('harness/'));
+  expect(folders.toSorted()).toEqual(rows.toSorted());
+  const map = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8');
+  expect(folders.filter((folder) => !map.includes(`  ${basename(folder)}/ `))).toEqual([]);
+});
+
+test('the engine is the only caller of `drive`, and only it and `labrys check` ask the judge', () => {
+  const importersOf = (path: string): string[] =>
+    imports.flatMap(({ file, target }) => (target === path ? file : [])).toSorted();
+  expect(importersOf('harness/drive/drive.ts')).toEqual(['harness/run/run-test.ts']);
+  expect(importersOf('harness/judge/judge.ts')).toEqual([
+    'harness/run/check-run.ts',
+    'harness/run/run-test.ts',
+  ]);
+});
+
+test('in the harness, only `judge/` calls a checker', () => {
+  const callers = sources.filter(
+    (file) =>
+      file.startsWith('harness/') &&
+      /\.check\(history|\b(checkTrace|checkFile|registerMap)\(/.test(readFileSync(join(root, file), 'utf8')),
+  );
+  expect(new Set(callers.map(home))).toEqual(new Set(['harness/judge']));
 });
 
 test('the systems under test import `labrys` by name, as a user’s file does', () => {

@@ -32,7 +32,7 @@ export async function printRun(run: Judged, options: PrintOptions): Promise<void
 }
 
 /** Print the result to stdout: as text, or as one JSON object. */
-export function printResult(plan: Plan, result: Result, folder: string, options: PrintOptions): void {
+function printResult(plan: Plan, result: Result, folder: string, options: PrintOptions): void {
   if (options.json) {
     const reason = result.verdict === 'could-not-run' ? (result.reason ?? result.sentence) : options.failed;
     printOut(`${JSON.stringify({ ...result, ...(reason && failure(reason)) })}\n`);

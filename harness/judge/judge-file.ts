@@ -7,20 +7,26 @@ import {
   type OptionValues,
 } from 'knossos-js/cli';
 import type { Checker } from 'knossos-js';
+import { descriptionOf } from 'knossos-js/authoring';
+import * as ruleCheckers from '../../workloads/rules/index.ts';
 import { UsageError } from '../errors.ts';
 
+/** The checkers of `labrys/rules`, by their names for `--model`. */
+export const rules: ReadonlyMap<string, () => Checker> = new Map(
+  Object.values(ruleCheckers).map((make) => [descriptionOf(make()).id, make]),
+);
+
 /**
- * Check a history file that another tool recorded, as the command `knossos-js` does. `others` are further checkers that `model`
- * may name. Throws a {@link UsageError} if the file cannot be read, or an option is wrong.
+ * Check a history file that another tool recorded, as the command `knossos-js` does. `model` may also name one of the
+ * {@link rules}. Throws a {@link UsageError} if the file cannot be read, or an option is wrong.
  */
 export async function judgeFile(
   path: string,
   values: OptionValues,
-  others: ReadonlyMap<string, () => Checker>,
   notices: Pick<CheckFileOptions, 'onWarning' | 'onProgress'>,
 ): Promise<FileResult> {
   try {
-    return await checkFile(path, { ...parseOptions(values, others), ...notices });
+    return await checkFile(path, { ...parseOptions(values, rules), ...notices });
   } catch (cause) {
     const reason = explainError(cause);
     throw reason === undefined ? cause : new UsageError(reason, { cause });

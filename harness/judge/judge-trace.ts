@@ -1,7 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { checkTrace, type Specification, type TraceEvent, type Verdict } from 'knossos-js';
 import { UsageError } from '../errors.ts';
+import type { Plan } from '../record/plan.ts';
 import type { LoggedEvent } from '../system.ts';
+
+/** The search runs in this thread, and must not exhaust its heap. */
+const MAX_BYTES = 2 ** 29;
+
+/** Check the events that the nodes of a run have logged against a specification, within the limits of its plan. */
+export const judgeEvents = (
+  events: readonly TraceEvent[],
+  specification: Specification,
+  { nodes, check }: Plan,
+): Verdict =>
+  checkTrace(specification, events, {
+    nodes,
+    seconds: check.seconds,
+    memoryBytes: Math.min(check.memoryBytes, MAX_BYTES),
+  });
 
 /**
  * Check a file with one event a line, or `-` for stdin, against a specification. The verdict knows events by their lines, from 0.

@@ -1,15 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkTrace, type TraceEvent, type Verdict } from 'knossos-js';
+import type { TraceEvent, Verdict } from 'knossos-js';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { readLogLines, type RawLogs } from '../report/nodes/logs.ts';
-import { eventIn } from '../judge/judge-trace.ts';
+import { eventIn, judgeEvents } from '../judge/judge-trace.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { checkPrintedReports } from './printed-reports.ts';
 
-/** The search runs in this thread, and must not exhaust its heap. */
-const MAX_BYTES = 2 ** 29;
 const TOO_LONG = 'a log is too long to be read whole; shorten the run, or raise LABRYS_MAX_LOG up to 60MB';
 
 /** The result of a check that found no violation. */
@@ -56,11 +54,7 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     });
     const events = logged.map(({ event }) => event);
     writeFileSync(join(folder, 'trace.jsonl'), events.map((event) => `${JSON.stringify(event)}\n`).join(''));
-    const { valid, reason, facts, anomalies } = checkTrace(specification, events, {
-      nodes: plan.nodes,
-      seconds: plan.check.seconds,
-      memoryBytes: Math.min(plan.check.memoryBytes, MAX_BYTES),
-    });
+    const { valid, reason, facts, anomalies } = judgeEvents(events, specification, plan);
     const [first] = anomalies;
     if (first === undefined) return { valid, facts, ...(reason !== undefined && { reason }) };
     const { at, event } = logged[first.operations.at(-1) as number] as (typeof logged)[number];

@@ -1,8 +1,5 @@
-import type { Checker } from 'knossos-js';
-import { descriptionOf } from 'knossos-js/authoring';
 import { EXIT_CODES, noticesTo, outputOf, type FileResult, type OptionValues } from 'knossos-js/cli';
 import { escapeControls } from 'knossos-js/results';
-import * as ruleCheckers from '../../../workloads/rules/index.ts';
 import { judgeFile } from '../../judge/judge-file.ts';
 import { writeFileReport } from '../../run/file-report.ts';
 import { printError, printOut } from '../../support/output.ts';
@@ -14,15 +11,10 @@ export interface CheckOptions extends OptionValues {
   readonly results?: string;
 }
 
-/** The checkers of `labrys/rules`, by their names for `--model`. */
-export const rules: ReadonlyMap<string, () => Checker> = new Map(
-  Object.values(ruleCheckers).map((make) => [descriptionOf(make()).id, make]),
-);
-
 /** `labrys check` of a history file: what `knossos-js` prints, and the path of a report. Returns the exit code. */
 export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
   const began = Date.now();
-  const result = await judgeFile(path, options, rules, noticesTo(printError, 'labrys', options));
+  const result = await judgeFile(path, options, noticesTo(printError, 'labrys', options));
   printOut(outputOf(result, options));
   if (!options.json) report(result, options, Date.now() - began);
   return EXIT_CODES[result.report.verdict];

@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { FILE_OPTIONS, isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
+import { rules } from '../../judge/judge-file.ts';
 import { parseDuration } from '../../plan/parse.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { checkRun } from '../../run/check-run.ts';
 import { printRun, progress } from '../print.ts';
 import { folderOf } from '../../record/run-folders.ts';
-import { checkHistoryFile, rules, type CheckOptions } from './check-history-file.ts';
+import { checkHistoryFile, type CheckOptions } from './check-history-file.ts';
 import { checkTraceFile } from './check-trace-file.ts';
 import { command } from '../../support/hints.ts';
 
