@@ -209,9 +209,9 @@ test.skipIf(noNamespaces)(unless(noNamespaces, 'a run ends when npx is killed'),
 
 test('it adds the classes that Node 22 lacks', () => {
   const older = 'data:text/javascript,delete globalThis.AsyncDisposableStack';
-  const last = 'process.on("exit", () => console.log(typeof AsyncDisposableStack))';
+  const last = 'process.on("exit", () => process.stdout.write(typeof AsyncDisposableStack))';
   const bin = 'node_modules/labrys/harness/cli/bin.js';
-  expect(succeed('node', ['--import', `${older}; ${last}`, bin, '--version'])).toMatch(/\nfunction\n$/);
+  expect(succeed('node', ['--import', `${older}; ${last}`, bin, '--version'])).toMatch(/\nfunction$/);
 });
 
 test('what the nodes of protocols import needs no other package, because they run without any on other machines', () => {

@@ -16,6 +16,7 @@ import type { History, Mark } from '../history.ts';
 import { print } from '../linearizable/models/print.ts';
 import { checkers, descriptionNamed, suggestChecker } from '../named-checkers.ts';
 import { asRegisters } from '../key-value.ts';
+import { registerMap } from '../registers/map/register-map.ts';
 import { inferredMap } from '../registers/map/inferred.ts';
 import { malformedOperations, unsupportedOperations } from '../supported-operations.ts';
 import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
@@ -145,9 +146,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
       : undefined;
   const inferred = history.length > 0 ? inferredMap([verdict]) : undefined;
   const map = inferred?.some(({ proof }) => proof === 'unknown')
-    ? await (
-        await import('../registers/map/register-map.ts')
-      ).registerMap(history, remaining(extra), [verdict])
+    ? await registerMap(history, remaining(extra), [verdict])
     : inferred;
   const report = {
     verdict: VERDICTS[`${verdict.valid}`],

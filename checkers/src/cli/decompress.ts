@@ -1,4 +1,5 @@
 import util from 'node:util';
+import zlib from 'node:zlib';
 import { UnreadableFile } from './errors.ts';
 
 interface Compression {
@@ -44,7 +45,6 @@ export async function decompress(
   maxBytes: number,
 ): Promise<Uint8Array> {
   const { name, command, reader } = compression;
-  const zlib = await import('node:zlib');
   const read = reader && (zlib[reader] as typeof zlib.gunzip | undefined);
   if (!read) throw new UnreadableFile(`${file}: ${adviceFor(compression)}`);
   const parts: Uint8Array[] = [];
