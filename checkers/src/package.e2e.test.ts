@@ -21,7 +21,7 @@ const project = join(scratch, 'project');
 const packageFolder = join(import.meta.dirname, '..');
 
 /** Without npm's variables, which would make Node resolve the package to its sources. */
-const env = { PATH: process.env['PATH'], HOME: scratch };
+const env = { PATH: process.env['PATH'], HOME: scratch, TMPDIR: tmpdir() };
 
 function run(command: string, args: readonly string[], cwd = project): string {
   return execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });

@@ -26,7 +26,7 @@ const [packed, project, clone] = ['packed', 'project', 'clone'].map((name) => jo
 ];
 
 /** Without npm's variables, which would make Node resolve the packages to their sources. */
-const env = { PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, HOME: scratch };
+const env = { PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, HOME: scratch, TMPDIR: tmpdir() };
 const run = (command: string, args: readonly string[], cwd = project) =>
   spawnSync(command, args, { cwd, env, encoding: 'utf8' });
 const succeed = (command: string, args: readonly string[], cwd?: string): string => {
