@@ -32,7 +32,7 @@ export function isLogTransaction(value: unknown): boolean {
  * The steps that an operation invoked, or those that it returned. `undefined` if they have another form. Keys are
  * strings, because Jepsen's polls return them as the keys of a map.
  */
-export function logSteps(value: unknown, isResult: boolean): readonly LogStep[] | undefined {
+function logSteps(value: unknown, isResult: boolean): readonly LogStep[] | undefined {
   if (!isLogTransaction(value)) return undefined;
   const steps = (value as readonly (readonly unknown[])[]).map(([f, first, second]): LogStep | undefined => {
     if (f === 'send') {
@@ -46,7 +46,7 @@ export function logSteps(value: unknown, isResult: boolean): readonly LogStep[] 
 }
 
 /** Whether a result has the steps that were invoked, with the same keys and values. */
-export function answersLogSteps({ input, output }: Operation): boolean {
+function answersLogSteps({ input, output }: Operation): boolean {
   const [asked, answered] = [logSteps(input, false), logSteps(output, true)];
   return (
     asked?.length === answered?.length &&
