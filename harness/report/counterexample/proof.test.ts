@@ -53,6 +53,16 @@ test.each([
   });
 });
 
+test('states are shortened to their room, and counted if they do not fit', () => {
+  const { object, stateChanges } = proof('register', '|─ write 4 ─| |─ write 5 ─| |─ read → 4 ─|');
+  const { states, count } = stateChanges[0]!;
+  expect([20, 15].map((room) => object?.formatStates(states, room, count))).toEqual([
+    '4 or an older value',
+    '4 or older',
+  ]);
+  expect(object?.formatStates(states, 16, 12)).toBe('one of 12 states');
+});
+
 test('a step says what its operation changed', () => {
   const shown = proof('counter-bounds', 'A |─ x: add 5 ─| |─ x: read → 4 ─|');
   expect(describe(shown)[0]).toContain('Change: 0 → 5. From now on x can be only 5.');

@@ -40,7 +40,8 @@ export function statesOf(
     })
     // Otherwise the first state is the initial one, and not that of the object at that time.
     .slice(since === undefined ? 1 : 0);
-  const brief = withoutCommonParts(canBe.flatMap(({ states }) => states));
+  const differing = withoutCommonParts(canBe.flatMap(({ states }) => states));
+  const brief = (state: string): string => (state === 'an older value' ? 'older' : inWords(differing(state)));
   const formatStates = (states: readonly string[], limit: number, count: number): string => {
     const join = (texts: readonly string[]): string =>
       count === 1
