@@ -3,11 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
 import { serializableByForce } from '../transactions/testing/brute-force.ts';
 import { transactionsIn } from '../testing/transactions-in.ts';
+import { asRegisters } from '../transactions/registers/initial-writes.ts';
 import { replay, respects } from '../transactions/replay.ts';
 import {
   fractions,
   fromSimulation,
   simulate,
+  simulatedTransactions,
   type SimulatedTransaction,
 } from '../testing/transaction-history.ts';
 import { checkSequential, sequential } from './sequential.ts';
@@ -80,6 +82,31 @@ test('the frontier search agrees with brute force if values repeat', () => {
     }),
     { numRuns: runs(1000) },
   );
+});
+
+// The search for the sources of reads gives up on this history, also if a delete counts as one more repeated value.
+test('the frontier search decides a history with deletes, two values and times that say nothing', () => {
+  const rows = simulatedTransactions({
+    kind: 'register',
+    transactions: 100,
+    clients: 5,
+    keys: 1,
+    writesPerKey: 100,
+    steps: 1,
+    seed: 3,
+  });
+  for (const step of rows.flatMap(({ ops }) => ops))
+    if (typeof step[2] === 'number') step[2] = step[2] % 5 === 0 ? null : 1 + (step[2] % 2);
+  const byClient = rows.toSorted((a, b) => a.p - b.p).map((row, t) => ({ ...row, i: 2 * t, e: 2 * t + 1 }));
+  const txns = fromSimulation(byClient);
+  let readings = 0;
+  const {
+    valid,
+    facts,
+    order = [],
+  } = checkSequential(txns, { deadline: 400, now: () => readings++, memoryBytes: 1e9 });
+  expect([valid, facts['algorithm']]).toEqual([true, expect.stringContaining('frontiers')]);
+  expect(replay(asRegisters(txns), order) ?? respects(txns, order, 'sessions')).toBe(undefined);
 });
 
 test('the version order and the frontier search agree if values are unique', () => {
