@@ -162,6 +162,9 @@ function drawn(draw: Draw, seed: number): readonly HistoryEvent[] {
   return events.with(events.indexOf(target), { ...target, ...changed });
 }
 
+/** The verdict on a file, by its word. Earlier commits said `valid`. */
+const VALIDITY = { pass: true, valid: true, violation: false, undecided: 'unknown' } as const;
+
 /** What a verdict decides: the property, and each isolation level. */
 function decisions(
   verdict: Pick<Verdict, 'valid' | 'reason'> & { readonly levels?: object },
@@ -207,8 +210,10 @@ try {
         Object.hasOwn(build, name) && !build.models.has(name) ? build[name] : build.checkers.get(name)
       )?.(options);
       const limits = { deadline: performance.now() + 5000, now: () => performance.now(), memoryBytes: 1e9 };
+      // Events that neither can read would compare nothing, so they end the program.
+      const history = build.tabulate(events).history as History;
       try {
-        return decisions(await (checker as Checker).check(build.tabulate(events).history as History, limits));
+        return decisions(await (checker as Checker).check(history, limits));
       } catch (error) {
         return { valid: `throws ${(error as Error).name}` };
       }
@@ -222,7 +227,7 @@ try {
     for (const build of builds)
       verdicts.push(
         await build.checkFile(file).then(
-          ({ report }) => decisions(report),
+          ({ report }) => decisions({ ...report, valid: VALIDITY[report.verdict] }),
           () => ({ valid: 'unreadable' }),
         ),
       );

@@ -30,7 +30,7 @@ export function eventsOfTransactions(
       { at: e ?? i + unknownAfter, ...common, type: t, ...(t === 'ok' && { value: ops }) },
     ];
   });
-  return events.toSorted((a, b) => a.at - b.at).map((event, index) => ({ ...event, index }));
+  return events.toSorted((a, b) => a.at - b.at).map(({ at: _, ...event }, index) => ({ ...event, index }));
 }
 
 /** Replaces one answer by that of another operation with the same name and key, which is usually wrong. */
