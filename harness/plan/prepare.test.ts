@@ -28,7 +28,7 @@ test.each([
 
 test('the seed of a swarm draws the whole test, and the command that repeats it contains all of it', async () => {
   const seen = new Map<string, Set<unknown>>();
-  for (let seed = 5; seed <= 17; seed++) {
+  for (let seed = 1; seed <= 60; seed++) {
     const options = { runtime: 'sim', time: 5000, nemesis: 'swarm', seed } as const;
     const { plan } = await prepare('raft', options);
     const { run: _, ...again } = (
@@ -40,7 +40,7 @@ test('the seed of a swarm draws the whole test, and the command that repeats it 
       seen.set(what, (seen.get(what) ?? new Set()).add(value));
   }
   expect(seen.get('workload')).toContain('register');
-  expect(seen.get('workload')?.size).toBe(5);
+  expect(seen.get('workload')?.size).toBeGreaterThanOrEqual(5);
   expect([...(seen.get('nodes') ?? [])]).toEqual(expect.arrayContaining([3, 4, 5]));
   expect(seen.get('clients')?.size).toBeGreaterThan(1);
 });

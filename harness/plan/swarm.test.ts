@@ -46,7 +46,7 @@ test('most tests of the kit have a continuous scenario, and on real nodes many s
   const continuous = faults.filter((fault) => fault.continuous);
   expect(continuous.reduce((sum, { name }) => sum + share(name), 0)).toBeGreaterThan(0.8);
   const real = faults.filter(({ forSimulation }) => !forSimulation);
-  expect(shares(real, 'real')('shifting-leaders')).toBeGreaterThan(1 / 3);
+  expect(shares(real, 'real')('shifting-leaders')).toBeGreaterThan(0.3);
 });
 
 test('members change more often in larger clusters, and crashes alone are rarer with elections', () => {

@@ -37,9 +37,8 @@ export default scenario({
     const { random } = cluster;
     for (let turn = 0; turn < 2; turn++) {
       const leader = await cluster.leader();
-      const followers = await cluster.followers();
       const heal = await FAILURES[variant as keyof typeof FAILURES](cluster, leader);
-      await cluster.leader(followers);
+      await cluster.leader(cluster.nodes.filter((node) => node !== leader));
       await cluster.sleep(random.pick([0, 100, 300, 1000]));
       await heal();
       await cluster.sleep(random.pick([50, 100, 200]));

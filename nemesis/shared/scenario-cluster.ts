@@ -16,7 +16,7 @@ import {
   type Node,
   type NodeState,
 } from '../../harness/runtime.ts';
-import type { Leader, MemberRole } from '../../harness/system.ts';
+import type { MemberRole } from '../../harness/system.ts';
 import { evidenceOfSkew, readClocks } from './clock-evidence.ts';
 import { confirmed, evidenceOfState, indeterminate, messageOf } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
@@ -85,8 +85,6 @@ export interface ScenarioCluster
   until<T>(what: string, look: () => T | undefined | Promise<T | undefined>, withinMs: number): Promise<T>;
   /** Wait until one of these nodes leads (default: any node). Paused and dead nodes are not asked. */
   leader(among?: readonly Node[], withinMs?: number): Promise<Node>;
-  /** The nodes that do not lead now, in random order. A system with shards has several leaders. */
-  followers(): Promise<readonly Node[]>;
   /** Wait until `count` more writes have been acknowledged. */
   writes(count: number, withinMs?: number): Promise<void>;
 }
@@ -259,11 +257,6 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     }
   };
 
-  /** The latest term that `followers` has seen. A leader of an earlier one has been deposed, and is about to learn it. */
-  let latestTerm = 0;
-  const isCurrent = ({ term = 0 }: Leader): boolean => term >= latestTerm;
-  const leaders: FaultContext['leaders'] = async (among) => (await context.leaders(among)).filter(isCurrent);
-
   const { clients } = context;
   const cluster: ScenarioCluster = {
     nodes: nodes.filter(({ name }) => !context.impaired.has(name)),
@@ -412,7 +405,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         `an election of ${among.map(({ name }) => name).join(' or ')}`,
         async () => {
           const asked = among.filter((node) => !down.has(node));
-          const one = await leaderAmong({ leaders }, asked);
+          const one = await leaderAmong(context, asked);
           return 'none' in one ? undefined : one.node;
         },
         withinMs,
@@ -420,12 +413,6 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       // Among all nodes there may have been a leader already, so only this case measures an election.
       if (among.length < nodes.length && withinMs > 0) scenario.electionsMs.push((time.now() - since) / 1e6);
       return found;
-    },
-    followers: async () => {
-      const claims = await leaders().catch(() => []);
-      latestTerm = Math.max(latestTerm, ...claims.map(({ term = 0 }) => term));
-      const leading = new Set(claims.filter(isCurrent).map(({ node }) => node));
-      return random.shuffle(cluster.nodes).filter(({ name }) => !leading.has(name));
     },
     writes: async (count, withinMs = WRITES_MS) => {
       const enough = scenario.acknowledgedWrites() + count;

@@ -104,7 +104,7 @@ test('a scenario with too few healthy nodes is skipped with a reason', async () 
     for (const impaired of [['n1'], ['n3'], ['n1', 'n3']]) {
       const { evidence } = await fault.inject(
         faultContexts(memoryTestbed(3)).context(1, { impaired }),
-        'default',
+        fault.variants[0] as string,
       );
       expect([fault.name, impaired, evidence]).not.toContainEqual(
         expect.objectContaining({ outcome: 'indeterminate' }),

@@ -5,31 +5,31 @@ import type { BugCatalog, ProductCatalog } from '../../harness/kit/testing/bug-c
 import type { System } from '../../harness/system.ts';
 
 export const root = join(import.meta.dirname, '../..');
+export const pageFile = join(root, 'docs/reference/seeded-bugs.md');
 
-/** The bug catalog of a protocol or product, with its system's descriptions of the bugs. */
+/** The bug catalog of a protocol or product. */
 export interface FoundCatalog {
   readonly protocol: string;
   /** A real product, which has no simulation. */
   readonly isProduct: boolean;
   readonly catalog: BugCatalog;
-  readonly descriptions: Readonly<Record<string, string>>;
 }
 
 /**
  * Select what `--only` names: a whole catalog, by the protocol's name, or single reproductions, as
- * `protocol:bug`. `product:correct` selects the trials that a product must pass. Undefined if there is none.
+ * `protocol:bug`. `protocol:correct` selects the trials that it must pass. Undefined if there is none.
  */
 export function selectFrom(
   found: FoundCatalog,
   only: readonly string[] | undefined,
 ): FoundCatalog | undefined {
-  const { protocol, catalog, isProduct } = found;
+  const { protocol, catalog } = found;
   if (only === undefined || only.includes(protocol)) return found;
   const selected = <T>(reproductions: Readonly<Record<string, T>> = {}): Record<string, T> =>
     Object.fromEntries(
       Object.entries(reproductions).filter(([name]) => only.includes(`${protocol}:${name}`)),
     );
-  const clean = isProduct && only.includes(`${protocol}:correct`) ? catalog.clean : [];
+  const clean = only.includes(`${protocol}:correct`) ? catalog.clean : [];
   const subset = { bugs: selected(catalog.bugs), flaws: selected(catalog.flaws), clean };
   const isEmpty = Object.keys({ ...subset.bugs, ...subset.flaws }).length + clean.length === 0;
   return isEmpty ? undefined : { ...found, catalog: subset };
@@ -48,7 +48,6 @@ export async function bugCatalogs(): Promise<readonly FoundCatalog[]> {
         protocol: basename(folder),
         isProduct: system.simulation === undefined,
         catalog: { bugs: {}, ...catalog },
-        descriptions: system.bugs ?? {},
       };
     }),
   );

@@ -8,6 +8,7 @@ import { parseOptions } from '../../harness/plan/test-options.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { Child } from '../../harness/run/child.ts';
 import type { RuntimeName } from '../../harness/runtime.ts';
+import { quoted } from '../../harness/support/shell-words.ts';
 import type { FoundCatalog } from './bug-catalogs.ts';
 
 export interface CalibrationRuns {
@@ -23,15 +24,11 @@ export interface TrialResult {
   readonly role: 'bug' | 'flaw' | 'clean';
   /** The name of the bug or flaw, or `correct`. */
   readonly what: string;
-  /** A description of the bug or flaw. */
-  readonly about: string;
-  /** The command of the first run that found it, or else of the first run. */
-  readonly command: string;
+  /** Of the first run that found it, or else of the first run. See {@link optionsOf}. */
+  readonly options: string;
   readonly runs: number;
   /** The number of runs with a violation. */
   readonly found: number;
-  /** The number of runs that passed. */
-  readonly passed: number;
   /** The kinds of anomaly, the most frequent first. */
   readonly kinds: readonly string[];
   /** The median time from the start of the command to the verdict, for runs with a violation. */
@@ -42,20 +39,20 @@ export interface TrialResult {
    */
   readonly asExpected: boolean;
   /** The tested versions of the system. Our own programs have none. */
-  readonly versions?: readonly string[];
+  readonly versions: readonly string[];
 }
 
 interface Run {
   readonly verdict: Result['verdict'];
   readonly kinds: readonly string[];
   readonly seconds: number;
-  readonly command: string;
+  readonly options: string;
   readonly version?: string;
 }
 
 /** Run all trials of a catalog. */
 export async function* runTrials(
-  { protocol, catalog, descriptions }: FoundCatalog,
+  { protocol, catalog }: FoundCatalog,
   requested: CalibrationRuns,
 ): AsyncGenerator<TrialResult> {
   const { bugs, flaws = {}, clean } = catalog;
@@ -63,19 +60,17 @@ export async function* runTrials(
     ...Object.entries(bugs).map(([bug, reproduction]) => ({
       role: 'bug' as const,
       what: bug,
-      about: descriptions[bug] ?? '',
       trial: reproduction,
     })),
     ...Object.entries(flaws).map(([flaw, reproduction]) => ({
       role: 'flaw' as const,
       what: flaw,
-      about: reproduction.about,
       trial: reproduction,
     })),
-    ...clean.map((trial) => ({ role: 'clean' as const, what: 'correct', about: '', trial })),
+    ...clean.map((trial) => ({ role: 'clean' as const, what: 'correct', trial })),
   ];
-  for (const { role, what, about, trial } of trials) {
-    const { shows, about: _, ...options }: Partial<Reproduction> & { about?: string } = trial;
+  for (const { role, what, trial } of trials) {
+    const { shows, about: _, ...options }: Described = trial;
     const runs: Run[] = [];
     for (let seed = requested.seed; seed < requested.seed + requested.runs; seed++)
       runs.push(
@@ -87,8 +82,16 @@ export async function* runTrials(
           seed,
         }),
       );
-    yield { protocol, role, what, about, ...summarize(runs, shows) };
+    yield { protocol, role, what, ...summarize(runs, shows) };
   }
+}
+
+type Described = Partial<Reproduction> & { readonly about?: string };
+
+/** A trial as options of `labrys test`, without the bug and the runtime. */
+export function optionsOf({ shows: _, about: __, ...trial }: Described, seed: number): string {
+  const options = parseOptions({ time: TRIAL_TIME, ...trial, seed });
+  return wordsOf({ system: '', options }).slice(1).map(quoted).join(' ');
 }
 
 /** One run of `labrys test`. */
@@ -114,7 +117,7 @@ async function run({ protocol, trial, bug, runtime, seed }: RunRequest): Promise
     // Images of our own programs have only a digest.
     version: version?.startsWith('sha256:') ? undefined : version,
     seconds: (performance.now() - began) / 1000,
-    command: reproduceCommand(test),
+    options: optionsOf(trial, seed),
   };
 }
 
@@ -129,7 +132,7 @@ async function inChild({ system, options }: Test): Promise<Result> {
 function summarize(
   runs: readonly Run[],
   shows: readonly string[] | undefined,
-): Omit<TrialResult, 'protocol' | 'role' | 'what' | 'about'> {
+): Omit<TrialResult, 'protocol' | 'role' | 'what'> {
   const violations = runs.filter(({ verdict }) => verdict === 'violation');
   const times = violations.map(({ seconds }) => seconds).toSorted((a, b) => a - b);
   const counts = new Map<string, number>();
@@ -139,11 +142,10 @@ function summarize(
   const passed = runs.filter(({ verdict }) => verdict === 'pass').length;
   const versions = new Set(runs.flatMap(({ version }) => version ?? []));
   return {
-    ...(versions.size > 0 && { versions: [...versions] }),
-    command: (violations[0] ?? runs[0])?.command ?? '',
+    versions: [...versions],
+    options: (violations[0] ?? runs[0])?.options ?? '',
     runs: runs.length,
     found: violations.length,
-    passed,
     kinds,
     medianSeconds: times[times.length >> 1],
     asExpected:

@@ -29,7 +29,7 @@ export const TRIAL_TIME = '60s';
 
 export interface Reproduction extends Trial {
   readonly workload: string;
-  /** Kinds of anomaly that this bug causes. Finding one of them is enough. */
+  /** Kinds of anomaly that this bug causes. Finding one of them is enough. Clients must see it, unless it is one that nodes report. */
   readonly shows: readonly string[];
 }
 

@@ -35,7 +35,8 @@ export function seededBugsConformance(system: System, catalog: BugCatalog): void
       const bug = Object.hasOwn(bugs, reproduction) ? reproduction : undefined;
       for (let seed = 1; seed <= SEEDS; seed++) {
         const short = { time: SHORT_TIME, ...trial };
-        const { verdicts, kinds } = await simulatedTrial(name, short, seed, bug);
+        const { verdicts, kinds, violations } = await simulatedTrial(name, short, seed, bug);
+        if (violations.some((kind) => shows.includes(kind))) return;
         if (!verdicts.some(({ valid }) => valid === false)) continue;
         expect({ seed, kinds, expected: kinds.some((kind) => shows.includes(kind)) }).toMatchObject({
           expected: true,
