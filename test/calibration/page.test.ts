@@ -29,13 +29,17 @@ test('a row is replaced, added or removed, and the others remain', () => {
   const page = seededBugsPage(catalogs, [a, ab, ofZab], '');
   expect(page).toContain('\n| zab | `a` | 3/3 | lost | `-w set --seed 1` |\n');
   const [worse, b] = [result('raft', 'a', 1), result('raft', 'b', 2)];
-  expect(seededBugsPage(catalogs, [worse, b], page)).toBe(seededBugsPage(catalogs, [worse, ab, b, ofZab], ''));
+  expect(seededBugsPage(catalogs, [worse, b], page)).toBe(
+    seededBugsPage(catalogs, [worse, ab, b, ofZab], ''),
+  );
   expect(seededBugsPage(catalogs.slice(1), [], page)).toBe(seededBugsPage(catalogs, [ofZab], ''));
 });
 
 test('the trials of a correct system share one row, which names the tested versions', () => {
   const trials = [result('redis', 'correct', 0), result('redis', 'correct', 1)];
-  expect(seededBugsPage([catalogOf('redis')], trials, '')).toContain('| redis | correct | 1/6 |  | version 7.0 |');
+  expect(seededBugsPage([catalogOf('redis')], trials, '')).toContain(
+    '| redis | correct | 1/6 |  | version 7.0 |',
+  );
 });
 
 test('the page is as `npm run calibrate` writes it, and has the options of each bug of a protocol', async () => {

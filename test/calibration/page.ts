@@ -45,7 +45,9 @@ export function seededBugsPage(
     [...Object.keys(bugs), ...Object.keys(flaws), 'correct'].flatMap((what) => {
       const start = `| ${protocol} | ${Object.hasOwn(bugs, what) ? `\`${what}\`` : what} |`;
       const own = results.filter((one) => one.protocol === protocol && one.what === what);
-      return own.length > 0 ? `${start} ${cells(own)} |` : (earlier.find((row) => row.startsWith(start)) ?? []);
+      return own.length > 0
+        ? `${start} ${cells(own)} |`
+        : (earlier.find((row) => row.startsWith(start)) ?? []);
     });
   const table = (ofProducts: boolean): string =>
     [
@@ -62,6 +64,7 @@ function cells(results: readonly TrialResult[]): string {
   const sum = (field: 'found' | 'runs'): number => results.reduce((total, one) => total + one[field], 0);
   const { role, kinds, options } = results[0] as TrialResult;
   const versions = new Set(results.flatMap((one) => one.versions));
-  const last = role !== 'clean' ? `\`${options}\`` : versions.size > 0 ? `version ${[...versions].join(', ')}` : '';
+  const last =
+    role !== 'clean' ? `\`${options}\`` : versions.size > 0 ? `version ${[...versions].join(', ')}` : '';
   return [`${sum('found')}/${sum('runs')}`, kinds[0] ?? '', last].join(' | ');
 }

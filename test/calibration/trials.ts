@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TRIAL_TIME, type Reproduction, type Trial } from '../../harness/kit/testing/bug-catalog.ts';
 import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
-import { reproduceCommand, type Test } from '../../harness/plan/command-line.ts';
+import { wordsOf, type Test } from '../../harness/plan/command-line.ts';
 import { parseOptions } from '../../harness/plan/test-options.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { Child } from '../../harness/run/child.ts';

@@ -14,8 +14,8 @@ const catalog: BugCatalog<Bug> = {
     'stale-read': { workload, nemesis: 'partition:leader', shows },
     'counts-old-answers': { ...quiet, nemesis: 'ambush', shows },
     'ack-before-sync': { workload, nemesis: 'kill:all', quorum: 'always', shows },
-    'compares-lengths': { ...quiet, nemesis: 'brief-leaders', shows },
-    'ignores-restarts': { ...quiet, nemesis: 'chaos', shows },
+    'compares-lengths': { ...quiet, nemesis: 'partition:leader,kill:leader', rate: 20, time: '60s', shows },
+    'ignores-restarts': { ...quiet, nemesis: 'shifting-majorities', shows: [...shows, 'different entries'] },
     'promotes-anyone': { workload, nemesis: 'partition,kill', quorum: 'always', shows },
   },
   flaws: {
@@ -33,7 +33,11 @@ const catalog: BugCatalog<Bug> = {
       nemesis: 'clock:monotonic-slow,partition:leader',
       // A read waits for unreplicated writes to its key. With many writes, no read would complete.
       with: { read: '9', cas: '0', write: '1', keys: '3', zipf: '0' },
-      rate: 40,
+      rate: 15,
+      clients: 30,
+      quorum: 'always',
+      // The primary has to be isolated while its clock is slow.
+      time: '4m',
       about:
         'a primary with a slow clock relies on an expired lease, and returns values that its successor has overwritten (Gray & Cheriton 1989, §5)',
       shows,

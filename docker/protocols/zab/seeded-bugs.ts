@@ -23,20 +23,20 @@ const catalog: BugCatalog<Bug> = {
   bugs: {
     'ack-before-log': { workload, nemesis: 'kill:all', quorum: 'always', shows: stale },
     'acks-before-history': { ...quiet, nemesis: 'shifting-majorities', shows: stale },
-    'epoch-before-history': { ...quiet, nemesis: 'shifting-majorities', shows: stale },
+    'epoch-before-history': { ...quiet, nemesis: 'flapping-majorities', shows: stale },
     'begins-early': {
       ...quiet,
       workload: 'list-append',
       options: { reads: 'local' },
       with: { level: 'strong session serializable' },
-      nemesis: 'brief-leaders',
+      nemesis: 'shifting-majorities',
       shows: ['incompatible order'],
     },
     'counts-promises-twice': {
       ...quiet,
       nemesis: 'flapping-majorities',
       nodes: 5,
-      shows: stale,
+      shows: [...stale, 'broken rule'],
     },
     'ignores-gaps': { workload: 'set', nemesis: 'reset', shows: ['lost', 'stale'] },
     'accepts-old-epoch': { workload, nemesis: 'pause:leader', shows: stale },
