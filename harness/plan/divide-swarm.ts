@@ -3,7 +3,7 @@ import { seedOf, TIME_MS, type TestOptions } from './test-options.ts';
 
 /** The approximate duration of each test. */
 const TEST_MS = 15_000;
-/** The cost of a test, of a mark, of an operation, and of an element of an array in a message, in messages. See decision 16 for the processor time. */
+/** The cost of a test, of a mark, of an operation, and of an element of an array in a message, in messages. */
 const BUDGET = {
   messages: 1_000_000,
   perTest: 1500,

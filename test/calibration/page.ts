@@ -7,6 +7,7 @@ Labrys must find each bug below, and must not accuse a correct system. \`npm run
 
 *Found* is the number of runs with a violation, out of all runs, which have consecutive seeds. The options are those of the first run that found
 the bug. A row \`correct\` counts the false violations in all trials of the correct system; its \`seeded-bugs.ts\` lists them.
+These rows, and those of products, were mostly counted with an earlier schedule of faults.
 `;
 
 const PROTOCOLS = `
@@ -24,7 +25,7 @@ const PRODUCTS = `
 ## Real products
 
 Products have no seeded bugs, but settings that are documented as weak. \`npm run calibrate -- --products\` runs them on real nodes. There
-the seed does not determine the order of messages, so another run may differ. Most rows were counted with an earlier schedule of faults.
+the seed does not determine the order of messages, so another run may differ.
 
 \`\`\`
 npx labrys test SYSTEM OPTIONS

@@ -24,7 +24,7 @@ export type ProductCatalog = Omit<BugCatalog<never>, 'bugs'>;
 /** The options of `labrys test`, without the bug and the seed. */
 export type Trial = Omit<GivenOptions, 'bug' | 'seed' | 'runtime'>;
 
-/** The `time` of a trial that has none, and the maximum for a reproduction. */
+/** The `time` of a trial that has none. */
 export const TRIAL_TIME = '60s';
 
 export interface Reproduction extends Trial {
