@@ -43,8 +43,8 @@ test.each([
 test('no value of a member makes the validation throw', () => {
   fc.assert(
     fc.property(fc.constantFrom(...Object.keys(system), 'command', 'env'), fc.anything(), (member, value) => {
-      problemsOfSystem({ ...system, [member]: value });
-      problemsOfRecipe({ command: ['server'], [member]: value });
+      expect(problemsOfSystem({ ...system, [member]: value })).toBeInstanceOf(Array);
+      expect(problemsOfRecipe({ command: ['server'], [member]: value })).toBeInstanceOf(Array);
     }),
   );
 });

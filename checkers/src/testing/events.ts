@@ -26,11 +26,11 @@ export function eventsOfTransactions(
     const common = { time: 0, process, f: 'txn' };
     const asked = ops.map(([f, key, value]) => [f, key, f === 'r' ? null : value]);
     return [
-      { at: i, ...common, type: 'invoke' as const, value: asked },
-      { at: e ?? i + unknownAfter, ...common, type: t, ...(t === 'ok' && { value: ops }) },
+      { at: i, event: { ...common, type: 'invoke' as const, value: asked } },
+      { at: e ?? i + unknownAfter, event: { ...common, type: t, ...(t === 'ok' && { value: ops }) } },
     ];
   });
-  return events.toSorted((a, b) => a.at - b.at).map(({ at: _, ...event }, index) => ({ ...event, index }));
+  return events.toSorted((a, b) => a.at - b.at).map(({ event }, index) => ({ ...event, index }));
 }
 
 /** Replaces one answer by that of another operation with the same name and key, which is usually wrong. */
