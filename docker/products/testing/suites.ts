@@ -20,7 +20,9 @@ export function describeProducts(
     const unless = unavailable || missing;
     const runtime = makeRuntime();
     describe.skipIf(unless !== '')(`${name} on ${runtime.name}${unless}`, { concurrent: true }, () => {
-      describe('its cluster', { concurrent: false }, () => tests(runtime));
+      describe('its cluster', { concurrent: false }, () => {
+        tests(runtime);
+      });
     });
   }
 }
