@@ -70,6 +70,13 @@ test('nothing that the user has set is drawn', async () => {
   for (const { rate } of await drawsOf(raft, { rate: 7 })) expect(rate).toBe(7);
 });
 
+test('a simulated swarm draws every workload of a system', async () => {
+  const raft = await loadSystem('raft');
+  const drawn = new Set<string | undefined>();
+  for (let seed = 0; seed < 500; seed++) drawn.add((await drawTest(raft, { runtime: 'sim' }, seed)).workload);
+  expect(drawn).toEqual(new Set(raft.clients.map(({ workload }) => workload)));
+});
+
 const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
 
 test.each([
