@@ -35,7 +35,7 @@ export function linearizableKeys(options: TransactionOptions = {}): Checker {
 
 const nameOf = ({ level = 'serializable' }: TransactionOptions): string => `${level} with linearizable keys`;
 
-export function checkLinearizableKeys(
+function checkLinearizableKeys(
   txns: Transactions,
   options: TransactionOptions = {},
   context?: CheckContext,
