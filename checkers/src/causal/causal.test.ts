@@ -59,6 +59,7 @@ test('explanations contain the causal path', () => {
   expect(verdict.anomalies).toEqual([
     {
       kind: 'WriteCOInitRead',
+      impossible: 3,
       operations: [0, 1, 2, 3],
       explanation:
         'T0: write 0 1; T1: write 1 2; T2: read 1 → 2; T3: read 0 → nothing. ' +
