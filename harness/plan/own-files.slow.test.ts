@@ -46,7 +46,8 @@ async function recordRun(folder: string, workload: string): Promise<void> {
 beforeAll(() => {
   mkdirSync(join(project, 'sub'), { recursive: true });
   writeFileSync(join(project, 'package.json'), '{}');
-  writeWorkload(join(project, 'mine.ts'));
+  // A process loads a file only once.
+  for (const name of ['mine', 'absolute', 'indirect']) writeWorkload(join(project, `${name}.ts`));
   writeWorkload(join(project, 'artifact/theirs.ts'));
   writeWorkload(join(project, run, 'theirs.ts'));
   writeWorkload(join(project, 'results/theirs.ts'));
@@ -62,8 +63,8 @@ afterAll(() => {
 
 test.each([
   ['mine.ts', true],
-  [join(project, 'mine.ts'), true],
-  ['./sub/../mine.ts', true],
+  [join(project, 'absolute.ts'), true],
+  ['./sub/../indirect.ts', true],
   ['../theirs.ts', false],
   [join(root, 'theirs.ts'), false],
   ['./link.ts', false],
