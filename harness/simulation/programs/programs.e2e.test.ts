@@ -124,6 +124,7 @@ test('a search reuses threads, but not for a program that is changed by that', a
         time: 2000,
         rate: 20,
         nemesis: 'power-failure',
+        quorum: 'always',
       } as const;
       runs.push(await tryTest(await prepare(log, options)));
     }
