@@ -19,7 +19,7 @@ async function stopped(...argv: readonly string[]): Promise<Result> {
     '--results',
     results.path,
   );
-  expect([code, stderr]).toEqual([1, expect.stringMatching(/^Violation: Client \d+ read .* Healing/m)]);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/^Violation: .* x\d+ .* Healing/m)]);
   const result = JSON.parse(stdout) as Result;
   const history = readFileSync(join(results.path, result.run, 'history.jsonl'), 'utf8');
   expect(history).toContain('it was stopped at a violation');
