@@ -114,6 +114,10 @@ describe.skipIf(noChromium)(`hostile and very long values${unlessChromium}`, () 
     page.on('console', (message) => consoleOutput.push(message.text()));
     page.on('pageerror', (error) => consoleOutput.push(String(error)));
     page.on('dialog', (dialog) => consoleOutput.push(`a dialog: ${dialog.message()}`));
+    // A page that follows a run in progress would load itself again in the middle of a test.
+    await page.addInitScript(
+      `addEventListener('DOMContentLoaded', () => document.querySelector('.follow :checked')?.click())`,
+    );
     await page.goto(new URL(path, url).href);
     if ((await page.locator('run-explorer').count()) > 0)
       await page.waitForSelector('run-explorer[data-ready]');

@@ -45,7 +45,7 @@ describe.skipIf(noChromium)(`in a browser${unlessChromium}`, () => {
 
   test.each(names)('%s: opens from a file with one request and no errors', async (name) => {
     const opened = await open(name);
-    await opened.page.waitForFunction(`!document.querySelector('run-explorer:not([data-ready])')`);
+    await opened.page.waitForSelector('run-explorer:not([data-ready])', { state: 'detached' });
     // Browsers may report the icon, which is a data URL.
     expect(opened.requests.filter((url) => !url.startsWith('data:'))).toHaveLength(1);
     expect(opened.consoleOutput).toEqual([]);
