@@ -32,7 +32,9 @@ test.skipIf(noChromium)(
       await page.goto(`${server.url}now/`);
       const head = page.locator('#verdict');
       const before = await head.innerText();
-      await page.evaluate('scrollTo(0, 200); window.stayed = true');
+      // Without the timeline, the page is too short to scroll.
+      await page.waitForSelector('run-explorer[data-ready]');
+      expect(await page.evaluate('scrollTo(0, 200); window.stayed = true; scrollY')).toBe(200);
       await appendFile(join(folder, 'history.jsonl'), lines.slice(4000, 20_000).join(''));
       await head.filter({ hasNotText: before.split('\n')[0] as string }).waitFor();
       expect(await page.evaluate('[scrollY, window.stayed]')).toEqual([200, true]);

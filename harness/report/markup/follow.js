@@ -24,6 +24,8 @@ const update = async () => {
 const replaceContent = (page) => {
   const open = [...document.querySelectorAll('main details')].map((details) => details.open);
   document.title = page.title;
+  // The new timeline appears later. Until then, a shorter page would lose its scroll position.
+  document.body.style.minHeight = `${document.body.offsetHeight}px`;
   document.querySelector('main').replaceWith(page.querySelector('main'));
   for (const [i, details] of document.querySelectorAll('main details').entries())
     details.open = open[i] ?? false;
