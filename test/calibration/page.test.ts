@@ -48,7 +48,6 @@ test('the page is as `npm run calibrate` writes it, and has the options of each 
   for (const { protocol, catalog } of catalogs)
     for (const [bug, trial] of Object.entries(catalog.bugs)) {
       const row = page.split('\n').find((line) => line.startsWith(`| ${protocol} | \`${bug}\` |`));
-      if (row !== undefined)
-        expect(row).toContain(`| \`${optionsOf(trial, Number(/--seed (\d+)/.exec(row ?? '')?.[1]))}\` |`);
+      expect(row).toContain(`| \`${optionsOf(trial, Number(/--seed (\d+)/.exec(row ?? '')?.[1]))}\` |`);
     }
 });

@@ -16,8 +16,8 @@ const catalog: BugCatalog<Bug> = {
       time: '60s',
       shows,
     },
-    'gives-up-peers': { workload, nemesis: 'partition', shows },
-    'remembers-digests': { workload, nemesis: 'kill', rate: 20, shows },
+    'gives-up-peers': { workload, nemesis: 'partition', time: '20s', shows },
+    'remembers-digests': { workload, nemesis: 'kill', rate: 20, time: '20s', shows },
   },
   flaws: {
     'rumours alone': {

@@ -16,7 +16,7 @@ const catalog: BugCatalog<Bug> = {
       time: '40s',
       shows,
     },
-    'deletes-first': { workload, nemesis: 'partition,kill', shows },
+    'deletes-first': { workload, nemesis: 'partition,kill', time: '20s', shows },
   },
   flaws: {
     modulo: {

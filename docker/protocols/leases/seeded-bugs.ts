@@ -12,7 +12,7 @@ const catalog: BugCatalog<Bug> = {
     'measures-from-answer': { workload, nemesis: 'slow', time: '30s', options: { drift: '1' }, shows },
     'grants-after-restart': { workload, nemesis: 'kill', time: '30s', shows },
     'wall-clock': { workload, nemesis: 'clock:ahead', time: '30s', shows },
-    'assumes-renewal': { workload, nemesis: 'partition', shows: [...shows, 'lost lock'] },
+    'assumes-renewal': { workload, nemesis: 'partition', time: '20s', shows: [...shows, 'lost lock'] },
   },
   flaws: {
     'clocks that differ by more than the bound': {

@@ -16,6 +16,7 @@ const catalog: BugCatalog<Bug> = {
     'snapshot-too-new': {
       workload: 'list-append',
       nemesis: 'partition:leader,kill:leader',
+      time: '20s',
       shows: ['duplicate elements', 'incompatible order'],
     },
     'stale-read': { workload, nemesis: 'partition:leader', shows },

@@ -25,7 +25,7 @@ const catalog: BugCatalog<Bug> = {
   bugs: {
     'first-answer': { ...atomic, nemesis: 'partition', time: '30s', shows },
     'last-arrival': { ...atomic, time: '20s', shows },
-    'counts-sent': { ...atomic, nemesis: 'partition', shows },
+    'counts-sent': { ...atomic, nemesis: 'partition', time: '20s', shows },
     'ack-before-sync': {
       workload: 'register',
       with: { read: '1', write: '9' },
@@ -39,8 +39,13 @@ const catalog: BugCatalog<Bug> = {
     'stamps-by-clock': { ...atomic, nemesis: 'clock', time: '30s', shows },
     'numbers-by-client': { ...cart, time: '20s', shows: LOST },
     'drops-siblings': { ...cart, time: '20s', shows: LOST },
-    'hints-in-memory': { ...singleReplica, nemesis: 'partition,kill:all,rolling-restart', shows: LOST },
-    'drops-hints-early': { ...singleReplica, nemesis: 'partition', shows: LOST },
+    'hints-in-memory': {
+      ...singleReplica,
+      nemesis: 'partition,kill:all,rolling-restart',
+      time: '20s',
+      shows: LOST,
+    },
+    'drops-hints-early': { ...singleReplica, nemesis: 'partition', time: '20s', shows: LOST },
   },
   flaws: {
     'last write wins': {
@@ -56,6 +61,7 @@ const catalog: BugCatalog<Bug> = {
       nodes: 7,
       nemesis: 'partition',
       quorum: 'always',
+      time: '20s',
       about:
         'a read quorum with fallback nodes need not overlap with a write quorum, whatever N, R and W are (DeCandia et al. 2007, §4.6)',
       shows,
@@ -65,6 +71,7 @@ const catalog: BugCatalog<Bug> = {
       options: { repair: 'no' },
       nodes: 5,
       nemesis: 'partition,kill',
+      time: '20s',
       about:
         'an unfinished write is returned by one read and missed by the next: read quorums overlap only with the write quorums of confirmed writes (Attiya, Bar-Noy & Dolev 1995 let readers write back)',
       shows,

@@ -16,7 +16,7 @@ const catalog: BugCatalog<Bug> = {
     'ack-before-sync': { workload, nemesis: 'kill:all', quorum: 'always', shows },
     'compares-lengths': { ...quiet, nemesis: 'partition:leader,kill:leader', rate: 20, time: '60s', shows },
     'ignores-restarts': { ...quiet, nemesis: 'shifting-majorities', shows: [...shows, 'different entries'] },
-    'promotes-anyone': { workload, nemesis: 'partition,kill', quorum: 'always', shows },
+    'promotes-anyone': { workload, nemesis: 'partition,kill', quorum: 'always', time: '20s', shows },
   },
   flaws: {
     'asynchronous replication': {

@@ -10,9 +10,9 @@ const catalog: BugCatalog<Bug> = {
   bugs: {
     'stale-read': { workload, nemesis: 'partition:leader', shows },
     'long-lease': { ...quiet, nemesis: 'ambush', shows },
-    'vote-not-persisted': { workload, nemesis: 'partition,kill:leader', nodes: 5, shows },
+    'vote-not-persisted': { workload, nemesis: 'partition,kill:leader', nodes: 5, time: '20s', shows },
     'vote-before-sync': { ...quiet, nemesis: 'flapping-majorities', shows },
-    'votes-for-anyone': { workload, nemesis, shows },
+    'votes-for-anyone': { workload, nemesis, time: '20s', shows },
     'compares-lengths': { ...quiet, nemesis: 'brief-leaders', shows },
     'counts-old-terms': {
       ...quiet,

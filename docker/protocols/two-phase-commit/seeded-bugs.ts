@@ -9,13 +9,14 @@ const catalog: BugCatalog<Bug> = {
     'vote-before-sync': {
       workload,
       nemesis: 'kill',
+      time: '20s',
       shows: [...split, 'lost effect', 'in doubt after healing'],
     },
     'commit-before-sync': { workload, nemesis: 'kill:leader', shows: split },
     'impatient-participant': { workload, nemesis: 'pause:leader', shows: split },
     'silence-is-consent': { workload, nemesis: 'partition', time: '20s', shows: [...split, 'lost effect'] },
     'no-undo': { workload, nemesis: 'kill', time: '30s', shows: ['effect of an aborted transaction'] },
-    'forgets-early': { workload, nemesis: 'kill', shows: split },
+    'forgets-early': { workload, nemesis: 'kill', time: '20s', shows: split },
     'majority-commits': { workload, time: '10s', shows: ['commit against a no vote', ...split] },
   },
   clean: [

@@ -48,7 +48,7 @@ const catalog: BugCatalog<Bug> = {
     },
     'forgets-epochs': { ...quiet, nemesis: 'flapping-majorities', shows: stale },
     'sync-trusts-lead': { workload, nemesis: 'partition:leader', shows: stale },
-    'serves-before-synced': { ...local, nemesis: 'kill', shows: notSequential },
+    'serves-before-synced': { ...local, nemesis: 'kill', time: '20s', shows: notSequential },
     'delivers-proposals': { ...local, nemesis: 'partition:halves', nodes: 5, shows: notSequential },
   },
   flaws: {
