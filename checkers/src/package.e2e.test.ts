@@ -65,7 +65,7 @@ test('its command checks a file', () => {
 test('its command prints what the README shows, and exits with the documented code', () => {
   const readme = readFileSync(join(project, 'node_modules/knossos-js/README.md'), 'utf8');
   const codes = new Map(
-    [...readme.matchAll(/(\d+) (valid|violation|undecided)\b/g)].map(([, code, word]) => [
+    [...readme.matchAll(/(\d+) (pass|violation|undecided)\b/g)].map(([, code, word]) => [
       word,
       Number(code),
     ]),
@@ -81,7 +81,7 @@ test('its command prints what the README shows, and exits with the documented co
       encoding: 'utf8',
     });
     expect(`$ ${command}\n${stdout}${stderr}`).toMatch(transcript(`$ ${command}\n${says}`));
-    const [word] = /\b(valid|violation|undecided)\b/.exec(stdout) ?? [];
+    const [word] = /\b(pass|violation|undecided)\b/.exec(stdout) ?? [];
     expect([command, status]).toEqual([command, word === undefined ? 0 : codes.get(word)]);
   }
 }, 60_000);
