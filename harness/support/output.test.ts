@@ -1,4 +1,6 @@
 import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 /** What a program prints that has imported the module as `output`. */
@@ -33,4 +35,14 @@ test('a redirected console writes nothing to stdout', () => {
     output.redirectConsole();
     console.log('%d', 1); console.info(2); console.debug(3); console.dir(4); console.error(5); log(6); console.table([7]);`);
   expect([stdout, stderr]).toEqual(['', expect.stringMatching(/^1\n2\n3\n4\n5\n6\n.*│ 7 /s)]);
+});
+
+test('nothing else writes to the streams of the harness, so that no text escapes these functions', () => {
+  const cwd = join(import.meta.dirname, '..');
+  // The kit's nodes are processes of their own, whose output goes to files.
+  const sources = globSync('**/*.ts', { cwd, exclude: ['kit/**', '**/testing/**', '**/*.test.ts'] });
+  const writers = sources.filter((file) =>
+    /process\.std(out|err)\.write\(/.test(readFileSync(join(cwd, file), 'utf8')),
+  );
+  expect(writers).toEqual(['support/output.ts']);
 });
