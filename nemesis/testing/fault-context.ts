@@ -57,7 +57,7 @@ export function faultContexts(testbed: Testbed): {
       },
       scenario: {
         // Without clients and messages, there are no events.
-        next: async (_, ms) => void (await time.sleep(ms)),
+        next: (_, ms) => time.sleep(ms).then(() => undefined),
         acknowledgedWrites: () => Math.floor(time.now() / 1e6),
         hasElections: false,
         maxElectionMs: 5000,

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import type { BugCatalog, ProductCatalog } from '../../harness/kit/testing/bug-catalog.ts';
 import type { System } from '../../harness/system.ts';
 
-export const root = join(import.meta.dirname, '../..');
+const root = join(import.meta.dirname, '../..');
 export const pageFile = join(root, 'docs/reference/seeded-bugs.md');
 
 /** The bug catalog of a protocol or product. */

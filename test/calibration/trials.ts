@@ -89,7 +89,8 @@ export async function* runTrials(
 type Described = Partial<Reproduction> & { readonly about?: string };
 
 /** A trial as options of `labrys test`, without the bug and the runtime. */
-export function optionsOf({ shows: _, about: __, ...trial }: Described, seed: number): string {
+export function optionsOf(described: Described, seed: number): string {
+  const { shows: _, about: __, ...trial } = described;
   const options = parseOptions({ time: TRIAL_TIME, ...trial, seed });
   return wordsOf({ system: '', options }).slice(1).map(quoted).join(' ');
 }
