@@ -241,7 +241,7 @@ test('runs that start at the same time create their results folder together', as
   const results = mkdtempSync(join(tmpdir(), 'labrys-plan-'));
   const [rounds, threads] = [50, 2];
   const workerData = {
-    files: new URL('files.ts', import.meta.url).href,
+    files: new URL('../record/plan-file.ts', import.meta.url).href,
     arrived: new Int32Array(new SharedArrayBuffer(4)),
     plan: createPlan(request),
     results,
