@@ -1,6 +1,6 @@
 import { tabulate, type Anomaly } from 'knossos-js';
 import { expect, test } from 'vitest';
-import { faultsOf, mostTelling, operationsOf } from './counterexample.ts';
+import { faultsOf, mostTelling, operationsOf, shownOf } from './counterexample.ts';
 import type { RecordedFault } from '../record/recorded-faults.ts';
 import { formatResponse } from '../report/format.ts';
 
@@ -149,4 +149,12 @@ test('a fault that kills nodes is shown with the time of their restart', () => {
   }));
   const operation = { id: 0, process: 0, f: 'read', outcome: 'ok', call: 10, return: 11 } as const;
   expect(faultsAround([operation], faults).map(({ restart }) => restart)).toEqual([2, undefined]);
+});
+
+test('an anomaly that names an operation which does not exist is shown with its others', () => {
+  const { history } = tabulate([
+    { process: 0, type: 'invoke', f: 'read' },
+    { process: 0, type: 'ok', f: 'read', value: 1 },
+  ]);
+  expect(shownOf(anomaly(-1, 0, 7), history).operations).toMatchObject([{ id: 0 }]);
 });

@@ -17,6 +17,11 @@ const MAX_OPERATIONS = 16;
 /** The work for one anomaly. A few milliseconds. */
 const MAX_STEPS = 20_000;
 
+/** A checker of a user may name operations that the history does not have. */
+const canFollow = ({ operations }: Anomaly, { length }: History): boolean =>
+  operations.length <= MAX_OPERATIONS &&
+  operations.every((id) => Number.isInteger(id) && id >= 0 && id < length);
+
 /**
  * Follows the operations of an anomaly in real time, as if the object had no others, and adds `canBe` and `impossible`.
  *
@@ -38,7 +43,7 @@ export function withPossibleStates<Ops extends Operations, State>(
   model: Model<Ops, State>,
   subject?: string,
 ): Anomaly {
-  if (anomaly.operations.length > MAX_OPERATIONS) return anomaly;
+  if (!canFollow(anomaly, history)) return anomaly;
   const ids = anomaly.operations.toSorted((a, b) => a - b);
   // The caller has chosen the model for these operations.
   const found = deadEnd(select(history, ids) as unknown as History<Ops>, model, new Budget(), MAX_STEPS);
@@ -70,7 +75,7 @@ export function withElementStates(anomaly: Anomaly, history: History, element: s
  * Several reads alone get none, because their writes are left out, and neither does a read of an object or a list.
  */
 export function withRegisterStates(anomaly: Anomaly, history: History): Anomaly {
-  if (anomaly.canBe !== undefined || anomaly.operations.length > MAX_OPERATIONS) return anomaly;
+  if (anomaly.canBe !== undefined || !canFollow(anomaly, history)) return anomaly;
   const operations = anomaly.operations.map((id) => history.operation(id));
   const [first] = operations;
   const isOfRegister = ({ f, key, input }: Operation): boolean =>
