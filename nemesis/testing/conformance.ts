@@ -88,8 +88,8 @@ export function faultConformance(
         expect(await remainingEffects()).toEqual([]);
       });
 
-      test('can be healed after its nodes have died', async ({ skip }) => {
-        if (!capabilities.has('kill')) skip('this runtime cannot kill');
+      const unless = capabilities.has('kill') ? '' : ' (skipped: this runtime cannot kill)';
+      test.skipIf(unless !== '')(`can be healed after its nodes have died${unless}`, async () => {
         const injection = await inject(3);
         const dead = testbed.cluster.nodes.filter(({ name }) => injection.nodes.includes(name));
         await Promise.all(dead.map((node) => node.kill()));
