@@ -156,7 +156,7 @@ function events(load: RegisterLoad): HistoryEvent[] {
     output,
     outcome,
   } of history) {
-    const common = { process: client, f, ...(key !== undefined && { key }) };
+    const common = { process: client, f, key };
     all[call] = {
       index: call,
       time: callTime,

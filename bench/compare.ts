@@ -51,7 +51,7 @@ type Operations = readonly Operation[];
 function jsonLines(operations: Operations): string {
   const lines: string[] = [];
   for (const { process, f, key, call, return: returned, input, output } of operations) {
-    const common = { process, f, ...(key !== undefined && { key }) };
+    const common = { process, f, key };
     lines[call] = JSON.stringify({ index: call, time: call, type: 'invoke', ...common, value: input });
     lines[returned] = JSON.stringify({
       index: returned,

@@ -112,7 +112,7 @@ function checkerFor(checker: string, options: Picture['options']): Checker {
     return causal({ level: options['level'].replaceAll('-', ' ') as CausalLevel });
   const level = levelNamed(options['level'] ?? '');
   const found = checkers.get(checker)?.({
-    ...(level && { level }),
+    level,
     ...(options['k'] && { k: Number(options['k']) }),
     ...(options['delta-ms'] && { deltaMs: Number(options['delta-ms']) }),
   });

@@ -370,7 +370,7 @@ export class Load {
         this.#blockedWrites.started(operation, now);
         this.#request.moments.happened(`${f} was invoked`, node.name);
       }
-      source.observe?.({ process, type: 'invoke', f, ...(key !== undefined && { key }), value });
+      source.observe?.({ process, type: 'invoke', f, key, value });
       this.#armDeadline();
       this.#call(operation, client, method);
       return true;
@@ -544,7 +544,7 @@ export class Load {
         process,
         type,
         f,
-        ...(key !== undefined && { key }),
+        key,
         ...(type === 'ok' && { value: output }),
       });
     } catch (cause) {

@@ -430,9 +430,9 @@ export class Nemesis {
       number,
       evidence,
       since,
-      ...(cuts && { cuts }),
-      ...(finished && { finished }),
-      ...(fault.leaves && { leaves: fault.leaves }),
+      cuts,
+      finished,
+      leaves: fault.leaves,
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
     if (finished) this.#checkNodesAfter(injection);
@@ -482,9 +482,9 @@ export class Nemesis {
           for (const node of injection.nodes) this.#mayExitUntil.set(node, time.now() + lateExitMs * 1e6);
         log({ number: scheduled.number, fault: scheduled.fault, message: 'healed', evidence });
         this.#mark('heal', `${scheduled.fault} ${injection.what}`, {
-          ...(mark !== undefined && { ends: mark }),
+          ends: mark,
           nodes: injection.nodes,
-          details: { fault: scheduled.fault, number: scheduled.number, since, ...(evidence && { evidence }) },
+          details: { fault: scheduled.fault, number: scheduled.number, since, evidence },
         });
         journal.healed(scheduled.number);
         return;

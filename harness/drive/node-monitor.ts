@@ -55,7 +55,7 @@ export class NodeMonitor {
     const { cluster, system, time } = this.#request;
     const unwatch = (system.leaders && cluster.watchRoles)?.((node, role, term) => {
       if (signal.aborted) return;
-      if (role === 'leader') this.#leaders.set(node, { node, ...(term !== undefined && { term }) });
+      if (role === 'leader') this.#leaders.set(node, { node, term });
       else this.#leaders.delete(node);
       this.#onRoleTaken(node, role, term);
     });
@@ -160,7 +160,7 @@ export class NodeMonitor {
   }
 
   #markRole(node: string, what: string, role: string, term?: number): void {
-    const details = { role, ...(term !== undefined && { term }) };
+    const details = { role, term };
     this.#mark('role', `${node} ${what}`, node, details);
   }
 

@@ -141,7 +141,7 @@ export function contradictionRecorder(
     if (count > MAX_PER_KIND) return;
     recorder.mark('violation', explanation, {
       nodes,
-      details: { check, kind, since: Math.round(since), ...(details !== undefined && { details }) },
+      details: { check, kind, since: Math.round(since), details },
     });
   };
 }

@@ -98,7 +98,7 @@ export class RecoveryCheck {
     if (outages.length === 0 && this.#lastWriteAt > Math.max(...nemesis.healedAt)) return;
     let ended = false;
     const load = runLoad(
-      { name: 'main', ...(phase.perSecond && { perSecond: phase.perSecond }), faultsAllowed: false },
+      { name: 'main', perSecond: phase.perSecond, faultsAllowed: false },
       {
         next: (turn) => (ended ? 'done' : source.next(turn)),
         ...(source.observe && { observe: (event) => source.observe?.(event) }),

@@ -179,7 +179,7 @@ export class Run {
     });
     return {
       interrupted: signal.aborted,
-      ...(failure && { failure }),
+      failure,
       operations: { ...this.#load.counts },
       faults: this.#nemesis.counts,
       crashes: this.#monitor.crashes,

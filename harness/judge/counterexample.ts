@@ -136,11 +136,11 @@ function shownOperation(operation: Operation): ShownOperation {
   return {
     id,
     process,
-    ...(node !== undefined && { node }),
+    node,
     f,
-    ...(key !== undefined && { key }),
-    ...(input !== undefined && { input }),
-    ...(output !== undefined && { output }),
+    key,
+    input,
+    output,
     outcome,
     call: callTime / 1e9,
     ...(outcome !== 'info' && returnTime !== Infinity && { return: returnTime / 1e9 }),
@@ -215,5 +215,5 @@ const healedByRestart: ReadonlySet<string> = new Set(['kill', 'outage', 'power-f
 
 function intervalOf({ name, what, nodes, from, to, steady }: RecordedFault): FaultInterval {
   const restart = steady && healedByRestart.has(name) && { restart: steady[1] };
-  return { name, what, nodes, from, ...(to !== undefined && { to }), ...restart };
+  return { name, what, nodes, from, to, ...restart };
 }

@@ -61,7 +61,7 @@ export function coverageOf(
     undisturbedErrors.add(id);
   }
   return {
-    ...(least && { leastTestedFault: least }),
+    leastTestedFault: least,
     keys: { invoked: keys.length, ok: isOk.reduce((sum, ok) => sum + ok, 0) },
     ...errors.commonest(),
     ...neverSuccessful(history),

@@ -56,10 +56,10 @@ export function healthOf(
   const throughput = throughputOf(history, marks, losses, electionSeconds * 1e9, loadSeconds * 1e9);
   const growth = growthOf(history, marks, nodes);
   return {
-    ...(isolated && { isolated }),
-    ...(silence && { silence }),
-    ...(throughput && { throughput }),
-    ...(growth && { growth }),
+    isolated,
+    silence,
+    throughput,
+    growth,
   };
 }
 

@@ -120,7 +120,7 @@ function exampleOf(lost: Operation, reads: readonly Operation[], writes: readonl
   const later = others === 0 ? 'no read followed' : `${plural(others, 'later read')} also got older values`;
   return {
     kind: 'lost write',
-    ...(lost.key !== undefined && { key: lost.key }),
+    key: lost.key,
     operations: [...shown].map(({ id }) => id).toSorted((a, b) => a - b),
     explanation: `The ${lost.f} of ${valueOf(lost)}${keyPhrase(lost, 'on')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
   };

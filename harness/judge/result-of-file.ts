@@ -42,10 +42,10 @@ export function resultOfFile({
       valid,
       anomalies: examined.verdict.anomalies.slice(0, MAX_ANOMALIES),
       facts,
-      ...(reason !== undefined && { reason }),
-      ...(extents && { extents }),
-      ...(histograms && { histograms }),
-      ...(parts && { parts }),
+      reason,
+      extents,
+      histograms,
+      parts,
     },
   ];
   const surveyed = history ? surveyFile(history, marks) : emptySurvey;

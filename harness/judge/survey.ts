@@ -124,7 +124,7 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
     ),
     faults,
     sometimes: [],
-    ...(cutShort && { cutShort }),
+    cutShort,
     phases: marksNamed(marks, 'phase').map(({ what }) => what),
     crashes: marksNamed(marks, 'crash').map(recordedCrash),
     violations: marksNamed(marks, 'violation').map(recordedViolation),
@@ -153,7 +153,7 @@ function recordedCutShort(marks: readonly Mark[]): CutShort | undefined {
 function recordedCrash({ what, time, details }: Mark): RecordedCrash {
   const lines = details?.['lastLines'];
   const output = Array.isArray(lines) ? errorLine(lines.map(String)) : undefined;
-  return { what: `${what} at ${moment(time / 1e9)}`, ...(output !== undefined && { output }) };
+  return { what: `${what} at ${moment(time / 1e9)}`, output };
 }
 
 function recordedViolation({ what, time, details = {} }: Mark): RecordedViolation {

@@ -77,7 +77,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
   };
   const system: System = {
     name: kit.name,
-    ...(kit.about === undefined ? {} : { about: kit.about }),
+    about: kit.about,
     size: kit.size ?? 3,
     minNodes(settings) {
       make(settings); // reject invalid options before the run starts, on every runtime
@@ -132,14 +132,14 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
     },
 
     simulation: (seed, settings) => simulate(seed, make(settings)),
-    ...(kit.workloads && { workloads: kit.workloads }),
-    ...(kit.swarmWorkloads && { swarmWorkloads: kit.swarmWorkloads }),
-    ...(kit.intolerantOf && { intolerantOf: kit.intolerantOf }),
+    workloads: kit.workloads,
+    swarmWorkloads: kit.swarmWorkloads,
+    intolerantOf: kit.intolerantOf,
     ...(kit.monotonicLeases && { monotonicLeases: true }),
-    ...(kit.limits && { limits: kit.limits }),
-    ...(kit.specification && { specification: kit.specification }),
+    limits: kit.limits,
+    specification: kit.specification,
     ...(kit.roles && { roles: rolesFrom(kit.roles) }),
-    ...(kit.membership && { membership: kit.membership }),
+    membership: kit.membership,
     ...(kit.fixedLeader && { fixedLeader: true }),
   };
   return kit.hasLeader ? { ...system, leaders: reportedLeaders, setup: waitForLeader } : system;

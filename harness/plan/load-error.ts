@@ -31,7 +31,7 @@ export function loadError(named: string, file: string, error: unknown): UsageErr
   const hint = hintFor(error, message);
   return new UsageError(`${named} could not be loaded: ${reason}`, {
     cause: error,
-    ...(hint !== undefined && { hint }),
+    hint,
   });
 }
 

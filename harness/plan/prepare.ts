@@ -320,9 +320,9 @@ async function loadFaults(
       variants,
       killsNodes: fault.needs.includes('kill'),
       disablesNodes: fault.needs.some((need) => disablingCapabilities.has(need)),
-      ...(fault.injectionMs === undefined ? {} : { injectionMs: fault.injectionMs }),
+      injectionMs: fault.injectionMs,
       ...(fault.continuous && { continuous: true }),
-      ...(variant === undefined ? {} : { variant }),
+      variant,
     });
   }
   for (const [capability, name] of needed) {

@@ -95,7 +95,7 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
     const began = performance.now();
     const result = await act();
     const ms = Math.round((performance.now() - began) * 10) / 10;
-    this.request.log({ node: this.name, message: action, ms, ...(argv && { argv }) });
+    this.request.log({ node: this.name, message: action, ms, argv });
     return result;
   }
 

@@ -29,7 +29,7 @@ function sinceOf({ plan, result }: RunFiles, folder: string): Pick<RunFiles, 'si
   const ofTest = readTrend(results, undefined, line.test).filter(({ test }) => test === line.test);
   const index = ofTest.findIndex(({ run }) => run === line.run);
   const since = sinceWhen([...ofTest.slice(0, index < 0 ? ofTest.length : index), line]);
-  return { ...(since !== undefined && { since }), origin: originOf(folder, ofTest, ofTest[index] ?? line) };
+  return { since, origin: originOf(folder, ofTest, ofTest[index] ?? line) };
 }
 
 function originOf(

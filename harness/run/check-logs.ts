@@ -56,7 +56,7 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     writeFileSync(join(folder, 'trace.jsonl'), events.map((event) => `${JSON.stringify(event)}\n`).join(''));
     const { valid, reason, facts, anomalies } = judgeEvents(events, specification, plan);
     const [first] = anomalies;
-    if (first === undefined) return { valid, facts, ...(reason !== undefined && { reason }) };
+    if (first === undefined) return { valid, facts, reason };
     const { at, event } = logged[first.operations.at(-1) as number] as (typeof logged)[number];
     recorder.mark('violation', first.explanation.replace(/\.$/, ''), {
       nodes: [event.node],

@@ -60,12 +60,12 @@ export function simulate<Ops extends Operations>(
     const { key, value } = invocation;
     const f = invocation.f as keyof Ops & string;
     const isRead = reads.includes(f);
-    const common = { process, f, ...(key !== undefined && { key }) };
+    const common = { process, f, key };
     const record = (time: number, type: HistoryEvent['type'], fields: Partial<HistoryEvent>): void => {
       events.push({ index: events.length, time, ...common, type, ...fields } as HistoryEvent);
       generator.observe?.({ ...common, type, ...('value' in fields && { value: fields.value }) });
     };
-    record(at, 'invoke', { node, ...(value !== undefined && { value }) });
+    record(at, 'invoke', { node, value });
     const returnTime = at + latency(random);
     const effectTime = Math.round(at + random.fraction() * (returnTime - at));
     const fate = random.fraction();

@@ -42,8 +42,7 @@ export function parseArguments(
 function parse(argv: readonly string[]) {
   const options: util.ParseArgsConfig['options'] = {};
   for (const { name, value, default: usual } of OPTIONS)
-    options[name] =
-      value === undefined ? { type: 'boolean' } : { type: 'string', ...(usual && { default: usual }) };
+    options[name] = value === undefined ? { type: 'boolean' } : { type: 'string', default: usual };
   options['help'].short = 'h';
   try {
     return util.parseArgs({ args: [...argv], allowPositionals: true, options });

@@ -153,7 +153,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     file,
     format,
     model,
-    ...(torn && { torn }),
+    torn,
     ...verdict,
     facts: {
       ...verdict.facts,
@@ -164,7 +164,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     },
     ...(map?.some(({ proof }) => proof !== 'unknown') && { map }),
   };
-  return { report, history: recorded.history, marks, ...(countedIn && { countedIn }) };
+  return { report, history: recorded.history, marks, countedIn };
 }
 
 /** `5 is a1, 6 is setup`: the names of the clients whose operations the anomalies show. */

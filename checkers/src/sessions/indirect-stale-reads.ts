@@ -55,7 +55,7 @@ export interface IndirectStaleReads {
 function resultOf({ found, reason }: StaleReadClassifier, { incomplete }: IndirectPaths): IndirectStaleReads {
   return {
     found,
-    ...(reason !== undefined && { reason }),
+    reason,
     ...(incomplete && {
       incompletePathsReason:
         'too many reads needed a search for how their clients could know of a newer write',

@@ -6,7 +6,7 @@ export function eventsOf<Ops extends Operations>(history: History<Ops>): History
   const events: HistoryEvent[] = [];
   for (const op of history) {
     const { process, f, key, node } = op;
-    const common = { process, f, ...(key !== undefined && { key }), ...(node !== undefined && { node }) };
+    const common = { process, f, key, node };
     events.push({ ...common, index: op.call, time: op.callTime, type: 'invoke', value: op.input });
     if (op.return !== Infinity)
       events.push({ ...common, index: op.return, time: op.returnTime, type: op.outcome, value: op.output });

@@ -31,7 +31,7 @@ function* operations(
   for (const { 0: text, 1: inside, 2: end, index } of line.matchAll(/\|([^|]*?)(\||─\?|─✗)/g)) {
     const content = inside.replaceAll('─', ' ').trim();
     const { f, key, input, output } = parse(content);
-    const common = { index: 0, process, f, ...(key !== undefined && { key }) };
+    const common = { index: 0, process, f, key };
     yield {
       ...common,
       ...node,
@@ -53,7 +53,7 @@ function parse(content: string): { f: string; key?: string; input?: unknown; out
   if (f === undefined) throw new Error(`not an operation: ${content}`);
   return {
     f,
-    ...(key !== undefined && { key }),
+    key,
     ...(input && { input: value(input) }),
     ...(output !== undefined && { output: value(output.trim()) }),
   };

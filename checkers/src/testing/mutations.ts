@@ -120,7 +120,7 @@ function inject(
       type: HistoryEvent['type'],
       value: unknown,
     ): { at: number; event: EventWithoutIndex } => {
-      const about = { process, f, ...(key !== undefined && { key }), ...(node !== undefined && { node }) };
+      const about = { process, f, key, node };
       return { at, event: { ...about, time: time + shift, type, ...(value !== undefined && { value }) } };
     };
     const call = eventAt(op.call, op.callTime, 'invoke', op.input);
@@ -133,7 +133,7 @@ function inject(
   const addedEvents = (operations: readonly AddedOperation[], from: number): EventWithoutIndex[] =>
     operations.flatMap(({ f, input, output, key, node, client = 0 }, i) => {
       const process = NEW + client;
-      const common = { process, f, ...(key !== undefined && { key }), ...(node !== undefined && { node }) };
+      const common = { process, f, key, node };
       const time = from + 2e6 * i;
       return [
         { ...common, time, type: 'invoke', ...(input !== undefined && { value: input }) },

@@ -168,7 +168,7 @@ function explain<State>(specification: Specification<State>, { step, at }: Stuck
   const why = invariant === undefined ? 'is not enabled' : `breaks the invariant ${invariant}`;
   return {
     kind: invariant === undefined ? 'unexplained event' : 'broken invariant',
-    ...(key !== undefined && { key }),
+    key,
     operations: [...last, step].map(({ index }) => index),
     explanation: `No action of ${specification.name} explains ${describe(step)}${ofKey(step)}, in any order of the nodes’ events. ${after}, the state can be ${state}, in which ${action} ${why}.`,
   };

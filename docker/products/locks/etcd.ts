@@ -12,8 +12,8 @@ export const etcd: LockService = {
   about: 'an etcd key with a lease, created if it does not exist',
   recipe: etcdSystem.recipe,
   ready: etcdSystem.ready,
-  ...(etcdSystem.version && { version: etcdSystem.version }),
-  ...(etcdSystem.leaders && { leaders: etcdSystem.leaders }),
+  version: etcdSystem.version,
+  leaders: etcdSystem.leaders,
   open: keyLocks,
 };
 

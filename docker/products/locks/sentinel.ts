@@ -11,9 +11,9 @@ export const sentinel: LockService = {
   about: 'SET NX PX on a Redis primary under Sentinel',
   recipe: redis.recipe,
   ready: redis.ready,
-  ...(redis.version && { version: redis.version }),
-  ...(redis.setup && { setup: redis.setup }),
-  ...(redis.leaders && { leaders: redis.leaders }),
+  version: redis.version,
+  setup: redis.setup,
+  leaders: redis.leaders,
   open: primaryLocks,
 };
 

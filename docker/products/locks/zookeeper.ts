@@ -18,9 +18,9 @@ export const zookeeper: LockService = {
   about: 'sequential ephemeral nodes in ZooKeeper',
   recipe: zookeeperSystem.recipe,
   ready: zookeeperSystem.ready,
-  ...(zookeeperSystem.version && { version: zookeeperSystem.version }),
-  ...(zookeeperSystem.setup && { setup: zookeeperSystem.setup }),
-  ...(zookeeperSystem.leaders && { leaders: zookeeperSystem.leaders }),
+  version: zookeeperSystem.version,
+  setup: zookeeperSystem.setup,
+  leaders: zookeeperSystem.leaders,
   open: nodeLocks,
 };
 

@@ -60,7 +60,7 @@ export default defineSystem({
       context,
     );
   },
-  ...(postgresql.leaders && { leaders: postgresql.leaders }),
+  leaders: postgresql.leaders,
   clients: clientsOf({ hasFailover: true }),
   swarmWorkloads,
 });

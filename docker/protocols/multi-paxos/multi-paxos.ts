@@ -148,8 +148,8 @@ class MultiPaxos implements Node<MultiPaxosMessages, StateMachineOperations> {
       const round = ballot?.[0];
       this.#host.report({
         role: 'follower',
-        ...(round !== undefined && { term: round }),
-        ...(leader !== undefined && { leader }),
+        term: round,
+        leader,
       });
     }
     this.#leader = leader;

@@ -283,7 +283,7 @@ class Raft implements Node<RaftMessages, RaftOperations> {
     }
     this.#role = role;
     this.#leader = leader;
-    this.#host.report({ role, term: this.#term.current, ...(leader === undefined ? {} : { leader }) });
+    this.#host.report({ role, term: this.#term.current, leader });
     if (leader === undefined) return;
     this.#failedElections = 0;
     for (const wake of this.#leaderWaiters.splice(0)) wake();

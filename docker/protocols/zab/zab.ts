@@ -352,7 +352,7 @@ class Zab implements Node<ZabMessages, StateMachineOperations> {
     this.#host.report({
       role: isLeader ? 'leader' : 'follower',
       term: this.#epochs.current,
-      ...(leader !== undefined && { leader }),
+      leader,
     });
   }
 }

@@ -39,7 +39,7 @@ export async function list(
   if (options.json) {
     const plain = Object.entries(found).map(([name, items]) => [
       name,
-      items.map(({ name, about, choices }) => ({ name, about, ...(choices ? { choices } : {}) })),
+      items.map(({ name, about, choices }) => ({ name, about, choices })),
     ]);
     printOut(`${JSON.stringify(Object.fromEntries(plain))}\n`);
     return 0;

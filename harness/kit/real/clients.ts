@@ -54,7 +54,7 @@ export async function listenForClients(address: string, endpoints: ClientEndpoin
     if (client) messageLog.note('responded', number, client, outcome);
     if ('ok' in reply) return [200, { value: reply.ok }];
     const { error, notApplied, leader } = reply;
-    return [notApplied ? 409 : 500, { error, ...(leader === undefined ? {} : { leader }) }];
+    return [notApplied ? 409 : 500, { error, leader }];
   };
   const server = createServer((request, response) => {
     void respond(request)

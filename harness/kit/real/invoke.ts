@@ -13,8 +13,7 @@ export async function invoke(method: () => unknown, logError: (error: unknown) =
   try {
     return { ok: (await method()) ?? null };
   } catch (error) {
-    if (error instanceof NotApplied)
-      return { error: error.message, notApplied: true, ...(error.leader ? { leader: error.leader } : {}) };
+    if (error instanceof NotApplied) return { error: error.message, notApplied: true, leader: error.leader };
     if (!(error instanceof Unreachable)) logError(error);
     return { error: error instanceof Error ? error.message : String(error), notApplied: false };
   }

@@ -103,7 +103,7 @@ export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaig
       return linesOfNight === undefined ? [] : [nightOf(night, linesOfNight, fresh)];
     });
     const change = changeOf(nightsOfTest, nights, unexpected);
-    return { test, nights: nightsOfTest, ...(change && { change }) };
+    return { test, nights: nightsOfTest, change };
   });
   return {
     nights,
@@ -143,7 +143,7 @@ function nightOf(night: string, runs: readonly TrendLine[], fresh: ReadonlySet<T
     (a, b) => severity(a) - severity(b) || Number(fresh.has(b)) - Number(fresh.has(a)),
   ) as [TrendLine];
   const searched = runs.findLast((run) => run.searched)?.searched;
-  return { night, outcome: outcomeOf(worst), worst, runs, ...(searched && { searched }) };
+  return { night, outcome: outcomeOf(worst), worst, runs, searched };
 }
 
 /** With a seeded bug, a violation is the expected result. */

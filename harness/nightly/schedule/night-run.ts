@@ -333,7 +333,7 @@ export class NightRun {
       system: earlier?.system ?? systemName(test.system),
       workload: systemName(test.options.workload ?? earlier?.workload ?? '?'),
       faults: [],
-      ...(test.options.bug !== undefined && { bug: test.options.bug }),
+      bug: test.options.bug,
       seed,
       verdict: 'could-not-run',
       sentence,

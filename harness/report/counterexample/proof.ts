@@ -50,7 +50,7 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
     counterexample,
     operations,
     impossible,
-    ...(contradicted && { contradicted }),
+    contradicted,
     ...(states && { object: states.object }),
     stateChanges: states?.stateChanges ?? [],
     activeFaults: [...counterexample.faults, ...(counterexample.otherFaults ?? [])].filter(

@@ -76,7 +76,7 @@ function rolesOf(marks: readonly Mark[], until: number): Role[] {
         label: last.label,
         from: last.from,
         to,
-        ...(last.term !== undefined && { term: last.term }),
+        term: last.term,
       });
   };
   for (const { name, nodes = [], time, details } of marks) {

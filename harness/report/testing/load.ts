@@ -114,7 +114,7 @@ function eventsOf(
         type: 'invoke',
         f: o.f,
         key: o.key,
-        ...(o.input === undefined ? {} : { value: o.input }),
+        value: o.input,
       }),
     },
     {
@@ -127,7 +127,7 @@ function eventsOf(
         f: o.f,
         key: o.key,
         ...(o.type === 'ok' && o.output !== undefined ? { value: o.output } : {}),
-        ...(o.error === undefined ? {} : { error: o.error }),
+        error: o.error,
       }),
     },
   ]);

@@ -125,7 +125,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     system: nameOfSystem(plan),
     workload: plan.workload.name,
     faults: faultNamesOf(plan).toSorted(),
-    ...(plan.bug !== undefined && { bug: plan.bug }),
+    bug: plan.bug,
     seed: plan.night?.seed ?? plan.seed,
     verdict: result.verdict,
     sentence: result.sentence,
@@ -138,8 +138,8 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     p99Ms: metrics.latencyMs.p99,
     seconds: metrics.seconds,
     checkMs: metrics.checkMs,
-    ...(commit !== undefined && { commit }),
-    ...(version !== undefined && { version }),
+    commit,
+    version,
     machine: [kernel, cpu, node].filter(Boolean).join(' '),
   };
 }

@@ -26,7 +26,7 @@ export function judgeFinalReads(
     checker.check(select(history, rows), context) as Verdict,
     rows,
   );
-  return { anomalies, ...(unseen && { unseen }) };
+  return { anomalies, unseen };
 }
 
 /** The number of acknowledged elements of a set or list, of those that some node lacked in the end, and of all found. */

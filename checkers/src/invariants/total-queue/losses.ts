@@ -89,7 +89,7 @@ export function losses(
   }
   lost += certain.length;
   const neverSearched = all.filter(({ due }) => due === NEVER).length;
-  return { lost, unaccounted: all.length - lost, neverSearched, certain, ...(collective && { collective }) };
+  return { lost, unaccounted: all.length - lost, neverSearched, certain, collective };
 }
 
 /**

@@ -89,12 +89,12 @@ export class Conclusions {
           this.#record(promise, {
             proof: 'refuted',
             by,
-            ...(explanation !== undefined && { reason: explanation }),
+            reason: explanation,
           });
     } else if (isRegisterModel(by)) {
       if (valid === true)
         for (const promise of withWeaker(by)) this.#record(promise, { proof: 'proven', by });
-      else this.#record(by, { proof: 'unknown', by, ...(reason !== undefined && { reason }) });
+      else this.#record(by, { proof: 'unknown', by, reason });
     }
   }
 

@@ -234,10 +234,10 @@ function asPhantom({ operations, cycle }: Anomaly, all: readonly RowTransaction[
   const { key } = all[operations[0]].operation;
   return {
     kind: 'phantom',
-    ...(key !== undefined && { key }),
+    key,
     operations,
     explanation: `${members}. ${why}`,
-    ...(steps && { cycle: steps }),
+    cycle: steps,
   };
 }
 

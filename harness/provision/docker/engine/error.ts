@@ -6,7 +6,7 @@ export function dockerError(failure: string, cause: unknown): LabrysError {
   if (cause instanceof LabrysError && !(cause instanceof EngineTimeout)) return cause;
   const reason = reasonOf(cause);
   const hint = cause instanceof EngineTimeout ? cause.hint : hintFor(reason);
-  return new EnvironmentError(`${failure}: ${reason}`, { cause, ...(hint === undefined ? {} : { hint }) });
+  return new EnvironmentError(`${failure}: ${reason}`, { cause, hint });
 }
 
 /** The engine's error message, without the text that dockerode adds. */

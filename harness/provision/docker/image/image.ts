@@ -68,7 +68,7 @@ async function ensureBuilt(
           labels: { [INPUTS]: context.hash },
           forcerm: true,
           abortSignal,
-          ...(build.args === undefined ? {} : { buildargs: build.args }),
+          buildargs: build.args,
         }),
       signal,
       SILENCE_MS,
@@ -97,5 +97,5 @@ async function inspect(docker: Docker, image: string): Promise<{ id: string; inp
   if ((await imageId(docker, image)) === undefined) return undefined;
   const { Id: id, Config } = await docker.getImage(image).inspect();
   const inputs = Config.Labels?.[INPUTS];
-  return { id, ...(inputs === undefined ? {} : { inputs }) };
+  return { id, inputs };
 }

@@ -57,7 +57,7 @@ export function kubernetesError(failure: string, cause: unknown): LabrysError {
         : undefined;
   return new EnvironmentError(`${failure}: ${reasonOf(cause)}`, {
     cause,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
   });
 }
 

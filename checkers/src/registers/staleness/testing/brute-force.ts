@@ -53,14 +53,14 @@ function shifted(history: History, delta: number): History {
       process: id,
       type: 'invoke' as const,
       f,
-      ...(input !== undefined && { value: input }),
+      value: input,
     },
     {
       time: returnTime,
       process: id,
       type: outcome,
       f,
-      ...(output !== undefined && { value: output }),
+      value: output,
     },
   ]);
   events.sort((a, b) => a.time - b.time || Number(a.type !== 'invoke') - Number(b.type !== 'invoke'));
