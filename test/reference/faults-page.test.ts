@@ -9,7 +9,7 @@ const all = await allRuntimes();
 
 test('the reference page of faults is up to date; `npm run docs` writes it', async () => {
   const file = new URL('../../docs/reference/faults.md', import.meta.url);
-  expect(readFileSync(file, 'utf8')).toBe(await page(faults, all, measured));
+  expect(readFileSync(file, 'utf8')).toBe(page(faults, all, measured));
 });
 
 test('every fault is supported by a runtime, and documents its probe and its mechanisms', () => {
