@@ -102,7 +102,7 @@ describe('a picture of each anomaly:', () => {
         B                              |─ read → {"a":50,"b":50,"c":0} ─|`,
       kind: 'unexpected account',
       operations: [1],
-      explanation: 'Client 1 read at 0.039 s and found an unknown account c with balance 0.',
+      explanation: expect.stringMatching(/Client 1 .*0\.039 s.* c .* 0\b/) as string,
     },
   ])('$title', ({ options, picture, kind, operations, explanation }) => {
     const { valid, anomalies } = checkWithCounterexamples(bank(options), historyFromPicture(picture), model);

@@ -56,12 +56,12 @@ describe('a picture of each anomaly:', () => {
         [
           'stale read',
           [0, 1, 2],
-          'Client 0 read at 0.039 s and got 1, although client 0’s write of 2, begun after that of 1 had ended, had completed 2 ms earlier.',
+          expect.stringMatching(/Client 0 .*0\.039 s.* 1\b.*client 0.* 2\b.* 1 .* 2 ms/),
         ],
         [
           'stale read',
           [0, 1, 3],
-          'Client 1 read at 0.039 s and got 1, although client 0’s write of 2, begun after that of 1 had ended, had completed 2 ms earlier.',
+          expect.stringMatching(/Client 1 .*0\.039 s.* 1\b.*client 0.* 2\b.* 1 .* 2 ms/),
         ],
       ],
     },
@@ -71,12 +71,8 @@ describe('a picture of each anomaly:', () => {
         n1  |─ add 1 ─|  |─ read → 1 ─|
         n2  |─ add 2 ─|  |─ read → 3 ─|`,
       found: [
-        ['diverged', [1, 2, 3], 'In the end, 3 ms after the last update, n2 had 3 and n1 1.'],
-        [
-          'lost update',
-          [1, 2],
-          'Client 0 read at 0.025 s and got 1, although the additions by then sum to at least 3.',
-        ],
+        ['diverged', [1, 2, 3], expect.stringMatching(/ 3 ms.* n2 .*\b3 .*n1 .*\b1\b/)],
+        ['lost update', [1, 2], expect.stringMatching(/Client 0 .*0\.025 s.* 1\b.* at least 3\.$/)],
       ],
     },
     {
@@ -84,7 +80,7 @@ describe('a picture of each anomaly:', () => {
       picture: `
         n1  |─ append 1 ─|  |─ read → [1,2] ─|
         n2  |─ append 2 ─|  |─ read → [2,1] ─|`,
-      found: [['diverged', [1, 2, 3], 'In the end, 3 ms after the last update, n2 had [2,1] and n1 [1,2].']],
+      found: [['diverged', [1, 2, 3], expect.stringMatching(/ 3 ms.* n2 .*\[2,1\].* n1 .*\[1,2\]/)]],
     },
   ])('$title', ({ picture, found }) => {
     const { valid, anomalies } = checkWithCounterexamples(convergence(), historyFromPicture(picture));

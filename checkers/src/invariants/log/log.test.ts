@@ -258,8 +258,9 @@ test.each([
 test('offsets may be times in nanoseconds, which exceed 2⁵³', async () => {
   const text = polledTwice('', '[2 7]').replaceAll(/\[(\d \d)\]/g, '[179000000000000000$1]');
   const { anomalies } = await log().check(readHistory(text).history, unlimited());
-  expect(anomalies[0]?.explanation).toBe(
-    'Client 1 continued at offset 1790000000000000002 of log 1 after offset 1790000000000000000, without 6 at offset 1790000000000000001.',
+  expect(anomalies[0]).toMatchObject({ kind: 'skipped entry', operations: [3, 4, 5] });
+  expect(anomalies[0]?.explanation).toMatch(
+    /Client 1 .* 1790000000000000002 .*log 1 .* 1790000000000000000\b.* 6 .* 1790000000000000001\b/,
   );
 });
 

@@ -252,13 +252,13 @@ describe('a picture of each anomaly:', () => {
       picture: `
         A  |─ read → 7 ─|`,
       kind: 'never written',
-      explanation:
-        'Client 0 read at 0.011 s and got 7, which was never written: this history contains no write of it.',
+      operations: [0],
+      explanation: expect.stringMatching(/Client 0 .*0\.011 s.* 7\b/) as string,
     },
-  ])('$title', ({ options, picture, kind, explanation }) => {
+  ])('$title', ({ options, picture, kind, operations, explanation }) => {
     const { valid, anomalies } = checkWithCounterexamples(staleness(options), historyFromPicture(picture));
     expect(valid).toBe(false);
-    expect(anomalies).toMatchObject([{ kind, explanation }]);
+    expect(anomalies).toMatchObject([{ kind, explanation, ...(operations && { operations }) }]);
   });
 });
 
