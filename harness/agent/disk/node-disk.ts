@@ -21,7 +21,7 @@ export async function openNodeDisk(labfs: Agent, prober: Agent): Promise<NodeDis
 
     async probe(operation) {
       const [ms, error] = await prober.request('probe', operation);
-      return { ms: Number(ms), error };
+      return { ms: Number(ms), ...(error === undefined ? {} : { error }) };
     },
 
     faultHits: async (operation) => Number((await labfs.request('hits', operation))[0]),

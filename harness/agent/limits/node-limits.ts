@@ -35,7 +35,7 @@ export function agentLimits(agent: Agent, list: () => Promise<readonly number[]>
       each(async (pid): Promise<ResourceRequest> => {
         try {
           const [name, refused] = await agent.request('request', pid, what, amount);
-          return { process: `${name} (${pid})`, refused };
+          return { process: `${name} (${pid})`, ...(refused === undefined ? {} : { refused }) };
         } catch (cause) {
           if (!(cause instanceof AgentRefusal) || cause.message.endsWith(': gone')) throw cause;
           return { process: String(pid), notAttempted: cause.message.split(': ').at(-1) ?? '' };
