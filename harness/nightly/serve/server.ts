@@ -59,7 +59,7 @@ async function answer(
     'x-content-type-options': 'nosniff',
     'content-security-policy': `${policyFor(page)}; frame-ancestors 'none'`,
     'cross-origin-resource-policy': 'same-origin',
-    location: page.location,
+    ...(page.location !== undefined && { location: page.location }),
   });
   if (request.method === 'HEAD') response.end();
   else if (typeof page.body === 'string') response.end(page.body);
