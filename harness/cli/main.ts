@@ -7,7 +7,8 @@ import { run } from './program.ts';
 const lingerMs = 1_000;
 
 process.env['LABRYS_DIES_WITH'] = findLaunchers().join(' ');
-redirectConsole();
+// The library for completion answers the shell with `console.log`, and loads no file of the user.
+if (process.argv[2] !== 'complete') redirectConsole();
 for (const stream of [process.stdout, process.stderr])
   // A reader such as `head` may end early, and a closed terminal answers with EIO. A run must still end in order.
   stream.on('error', (error: NodeJS.ErrnoException) => {
