@@ -68,7 +68,7 @@ async function ensureBuilt(
           labels: { [INPUTS]: context.hash },
           forcerm: true,
           abortSignal,
-          buildargs: build.args,
+          ...(build.args && { buildargs: build.args }),
         }),
       signal,
       SILENCE_MS,
