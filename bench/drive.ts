@@ -126,7 +126,7 @@ try {
   assert.equal(operations.ok, operations.invoked, 'every operation was answered');
   assert.ok(history.outcome.every((code) => code === 0));
   assert.ok(history.returnTime.every(Number.isFinite));
-  const checks = register.checkers(register.defaults);
+  const checks = register.checkers(register.defaults, ['linearizable']);
   for (const checker of checks) {
     const now = (): number => performance.now();
     const verdict = await checker.check(history as never, {

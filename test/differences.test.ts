@@ -21,7 +21,7 @@ test.each(histories)(
   async ({ level, answer, text }) => {
     const file = join(folder, 'history.edn');
     writeFileSync(file, text);
-    const found = await checkFile(file, parseOptions({ level })).then(
+    const found = await checkFile(file, parseOptions({ model: level })).then(
       ({ report }) => report.verdict,
       (error: unknown) => (error instanceof MalformedHistory ? 'rejected' : String(error)),
     );

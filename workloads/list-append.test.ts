@@ -34,7 +34,8 @@ workloadConformance(workload, {
 });
 
 workloadConformance(workload, {
-  options: { level: 'serializable', linearizableKeys: true },
+  options: { linearizableKeys: true },
+  models: ['serializable'],
   operations: 500,
   reference: () => lists(),
   mistakes: { 'a read is stale': () => lists('reads a stale list') },

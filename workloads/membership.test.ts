@@ -20,7 +20,7 @@ test('with fewer clients than nodes, a list of all members is recognised', () =>
     JSON.stringify({ process: 0, type, f: 'members', node: 'n1', ...(value && { value }) });
   const { history } = readJsonl<MembershipOps>(`${list('invoke')}\n${list('ok', ['n1', 'n2', 'n3'])}\n`);
   const occurred = (nodes: number): unknown =>
-    Object.values(membership.sometimes?.(membership.defaults, { nodes, clients: 1 }) ?? {}).map((event) =>
+    Object.values(membership.sometimes?.(membership.defaults, { nodes, clients: 1 }, []) ?? {}).map((event) =>
       event(history),
     );
   expect([occurred(3), occurred(4)]).toEqual([[true], [false]]);

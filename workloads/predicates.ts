@@ -1,7 +1,7 @@
-import { levelNamed, LEVELS, predicates, type History, type Level } from 'knossos-js';
+import { checkersOf, LEVEL_MODELS, predicates, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Workload } from '../harness/workload.ts';
-import { oneOf, wholeNumber } from './shared/options.ts';
+import { wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
 
 /** A select returns the rows whose value has this remainder, as `{ row: value }` in place of `null`. */
@@ -21,8 +21,6 @@ export type PredicateOps = {
 export interface PredicateOptions {
   /** Number of transactions on a table, before the next one is used. */
   readonly perKey: number;
-  /** The isolation level to check. */
-  readonly level: Level;
 }
 
 /** Few remainders, so that concurrent transactions often insert what the other one selects. */
@@ -32,16 +30,16 @@ const DIVISOR = 2;
 const workload: Workload<PredicateOps, PredicateOptions> = {
   name: 'predicates',
   about: 'transactions that select rows by a predicate and insert others; no phantoms may occur',
-  defaults: { perKey: 20, level: 'serializable' },
+  defaults: { perKey: 20 },
   reads: [],
   returnsObjects: true,
   allowedValues: {
     perKey: wholeNumber(2, 1000),
-    level: { ...oneOf(...LEVELS), holds: (level) => levelNamed(level) !== undefined },
   },
   main: selectsAndInserts,
   final: () => [{ f: 'txn', key: keyName(0), value: [select(0), select(1)] }],
-  checkers: ({ level }) => [predicates({ level: levelNamed(level) ?? level })],
+  models: { refutes: LEVEL_MODELS, usual: ['serializable'] },
+  checkers: (_, models) => checkersOf(models, { ofLevel: (level) => predicates({ level }) }),
   sometimes: () => ({ 'a select returned a row': selectedRow }),
 };
 

@@ -54,7 +54,7 @@ test('the checker agrees with brute force, also with unknown outcomes', async ()
   const answers = new Set<unknown>();
   const flaws = fc.constantFrom(undefined, 'loses', 'repeats', 'overtakes' as const);
   const options = { ...queue.defaults, queues: 1 };
-  const [checker] = queue.checkers(options);
+  const [checker] = queue.checkers(options, []);
   await fc.assert(
     fc.asyncProperty(fc.nat(1e6), flaws, fc.integer({ min: 2, max: 5 }), async (seed, flaw, every) => {
       const settings = { seed, operations: 8, clients: 3, lost: 0.25, reads: [] };

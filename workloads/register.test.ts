@@ -55,8 +55,12 @@ workloadConformance(register, { reference: registers, mistakes });
 workloadConformance(register, { options: { values: 'small', keys: 4 }, reference: registers, mistakes });
 
 // Sequential consistency allows stale reads, but not after the same process has read a newer value.
-const sequential = { level: 'sequential' as const, keys: 3 };
-workloadConformance(register, { options: sequential, reference: registers, mistakes: { stale, careless } });
+workloadConformance(register, {
+  options: { keys: 3 },
+  models: ['sequential'],
+  reference: registers,
+  mistakes: { stale, careless },
+});
 
 const options = fc.record({
   keys: fc.integer({ min: 1, max: 30 }),

@@ -1,13 +1,4 @@
-import {
-  restrictTo,
-  casRegister,
-  linearizable,
-  regularRegister,
-  sequential,
-  staleness,
-  type Checker,
-  type History,
-} from 'knossos-js';
+import { checkersOf, restrictTo, SESSION_MODELS, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type {
   Invocation,
@@ -40,28 +31,11 @@ export interface RegisterOptions extends RotatingKeysOptions {
    * but take longer to check.
    */
   readonly values: 'unique' | 'small';
-  /**
-   * The consistency model to check. `linearizable`: each register by itself. `sequential`: one order of all
-   * operations that respects the order of each process; reads may be stale, but no process observes older
-   * values than before. `regular`: a read returns the last value written, or one that is being written.
-   * `staleness`: only measures how stale reads are.
-   */
-  readonly level: keyof typeof LEVELS;
   /** The relative frequency of each operation. */
   readonly read: number;
   readonly write: number;
   readonly cas: number;
 }
-
-const LEVELS = {
-  linearizable: (): Checker<RegisterOps> => linearizable(casRegister),
-  sequential: () => registerChecker(sequential()),
-  regular: () => registerChecker(regularRegister()),
-  staleness: () => registerChecker(staleness()),
-};
-/** Adapts a checker of arbitrary operations. */
-const registerChecker = (checker: Checker): Checker<RegisterOps> =>
-  restrictTo(['read', 'write', 'cas'], checker);
 
 const SMALL_VALUES = 5;
 /** The share of reads of any earlier key, since a value may be lost long after its last use. */
@@ -82,7 +56,6 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     zipf: 0.8,
     perKey: 250,
     values: 'unique',
-    level: 'linearizable',
     read: 5,
     write: 3,
     cas: 2,
@@ -94,7 +67,6 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     zipf: numberFrom({ to: 100 }),
     perKey: wholeNumber(1, 1e9),
     values: oneOf('unique', 'small'),
-    level: oneOf(...(Object.keys(LEVELS) as (keyof typeof LEVELS)[])),
     read: WEIGHT,
     write: WEIGHT,
     cas: WEIGHT,
@@ -102,7 +74,11 @@ const register: Workload<RegisterOps, RegisterOptions> = {
   main: (options, random) => new Registers(options, random),
   final: ({ keys }, _, main) =>
     finalReadsPerNode(keys, main instanceof Registers ? main.keys.created : undefined),
-  checkers: ({ level }) => [LEVELS[level]()],
+  models: {
+    refutes: ['linearizable', ...SESSION_MODELS, 'strongly-regular', 'regular', 'safe', 'staleness'],
+    usual: ['linearizable'],
+  },
+  checkers: (_, models) => checkersOf(models).map((checker) => restrictTo(['read', 'write', 'cas'], checker)),
   sometimes: ({ read, write, cas }, { clients }) => ({
     ...(clients > 1 && read > 0 && write > 0 && { 'a read overlapped a write': readOverlappedWrite }),
     ...(read > 0 &&

@@ -1,4 +1,4 @@
-import { restrictTo, sessions, type History, type Key } from 'knossos-js';
+import { checkersOf, restrictTo, type History, type Key } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
@@ -40,9 +40,11 @@ const workload: Workload<SessionOps, SessionsOptions> = {
   main: (options, random) => new SessionVisits(options, random),
   final: (_, random, main) =>
     new FinalSessionVisits(random, main instanceof SessionVisits ? main.values : Infinity),
-  checkers: () => [
-    restrictTo(['read', 'write'], sessions({ guarantees: ['read your writes', 'monotonic reads'] })),
-  ],
+  models: {
+    refutes: ['read-your-writes', 'monotonic-reads'],
+    usual: ['read-your-writes', 'monotonic-reads'],
+  },
+  checkers: (_, models) => checkersOf(models).map((checker) => restrictTo(['read', 'write'], checker)),
   sometimes: () => ({ 'a session was read after a write': readAfterWrite }),
 };
 

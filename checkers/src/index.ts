@@ -35,6 +35,20 @@ export { setFull, type SetFullOptions } from './invariants/set-full/set-full.ts'
 export { readHistory, type Format, type ReadOptions } from './history/format/read-history.ts';
 export type { Semantics } from './history/format/semantics.ts';
 export { checkers, type NamedOptions } from './named-checkers.ts';
+export {
+  aboutModel,
+  checkersOf,
+  isAboutSessions,
+  LEVEL_MODELS,
+  MODEL_NAMES,
+  modelImplies,
+  modelsNamed,
+  SESSION_GUARANTEES,
+  SESSION_MODELS,
+  titleOf,
+  type ModelName,
+  type ModelOptions,
+} from './consistency-models.ts';
 export type { MapLine } from './registers/map/inferred.ts';
 export { registerMap } from './registers/map/register-map.ts';
 export type { MicroOperation, TransactionOperations } from './transactions/from-history.ts';

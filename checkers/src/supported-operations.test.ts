@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { checkFile } from './cli/check-file.ts';
+import { parseOptions } from './cli/options.ts';
 import type { Verdict } from './checker.ts';
 import { MalformedHistory } from './history/format/malformed.ts';
 import type { UntypedOperations } from './history.ts';
@@ -24,7 +25,7 @@ async function judge(content: string, model?: string): Promise<string> {
   const file = join(folder, 'history');
   writeFileSync(file, content);
   try {
-    const { report } = await checkFile(file, { model });
+    const { report } = await checkFile(file, parseOptions({ model }));
     return report.verdict === 'undecided' ? `undecided: ${report.reason}` : report.verdict;
   } catch (error) {
     if (!(error instanceof MalformedHistory)) throw error;

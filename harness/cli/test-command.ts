@@ -14,6 +14,7 @@ export interface TestFlags extends GivenOptions {
 const COMMON: readonly OptionName[] = ['results', 'config'];
 /** `labrys errors` has all others. */
 const ONLY_OF_TEST: readonly OptionName[] = [
+  'model',
   'outages',
   'onlyFaults',
   'onlyOperations',
@@ -74,6 +75,7 @@ export function addCommonOptions(command: Command): Command {
 const examples = `
 Examples:
   labrys test raft -w register --nemesis partition,kill,pause --time 60s
+  labrys test zab --model causal --option reads=local --nemesis partition
   labrys test raft --bug stale-read --nemesis partition:leader --seed 7
   labrys test etcd -w register --nemesis partition --runtime docker --option reads=serializable
   labrys test ./my-system.ts -w set --nemesis kill --nodes 5

@@ -26,7 +26,7 @@ export type ScenarioFault = Pick<ScheduledFault, 'fault' | 'variant' | 'atMs' | 
 
 export interface SimulationOptions extends Pick<
   RunOptions,
-  'workload' | 'with' | 'nemesis' | 'nodes' | 'options' | 'bug' | 'checkBudget' | 'results'
+  'workload' | 'model' | 'with' | 'nemesis' | 'nodes' | 'options' | 'bug' | 'checkBudget' | 'results'
 > {
   /** The most operations in a scenario. Default 200. */
   readonly operations?: number;

@@ -15,7 +15,11 @@ const operation = (at: number, f: string, value: unknown): readonly HistoryEvent
 function violationIn(checkers: unknown, events: readonly HistoryEvent[]): Promise<string | undefined> {
   const workload = { name: 'test', checkers: () => checkers } as unknown as AnyWorkload;
   const budget = { deadline: Infinity, memoryBytes: 2 ** 28 };
-  return firstViolation({ workload, options: {}, nodes: ['n1'] }, { ...tabulate(events), marks: [] }, budget);
+  return firstViolation(
+    { workload, options: {}, models: [], nodes: ['n1'] },
+    { ...tabulate(events), marks: [] },
+    budget,
+  );
 }
 
 test('the beginning of a history has a violation as soon as the wrong read has returned', async () => {

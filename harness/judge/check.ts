@@ -1,5 +1,5 @@
 /** The one place in which the checkers of a workload are called. */
-import type { Mark, ReadHistory } from 'knossos-js';
+import type { Mark, ModelName, ReadHistory } from 'knossos-js';
 import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
@@ -8,6 +8,7 @@ import { checkedOf, type Checked } from './checked.ts';
 export interface Subject {
   readonly workload: AnyWorkload;
   readonly options: Readonly<Record<string, unknown>>;
+  readonly models: readonly ModelName[];
   readonly nodes: readonly string[];
 }
 
@@ -21,12 +22,12 @@ type Recorded = Pick<ReadHistory, 'history' | 'marks'>;
 
 /** Check a history with the workload's checker of this index. */
 export async function check(
-  { workload, options, nodes }: Subject,
+  { workload, options, models, nodes }: Subject,
   checker: number,
   { history, marks }: Recorded,
   { deadline, memoryBytes }: Budget,
 ): Promise<Checked> {
-  const selected = workload.checkers(options)[checker];
+  const selected = workload.checkers(options, models)[checker];
   if (selected === undefined) throw new RangeError(`${workload.name} has no checker ${checker}`);
   const now = (): number => performance.now();
   const context = {
@@ -54,7 +55,8 @@ export async function firstViolation(
   soFar: Recorded,
   budget: Budget,
 ): Promise<string | undefined> {
-  for (const [checker, { name, isSafety }] of subject.workload.checkers(subject.options).entries()) {
+  const { workload, options, models } = subject;
+  for (const [checker, { name, isSafety }] of workload.checkers(options, models).entries()) {
     if (isSafety !== true) continue;
     const { verdict, shown } = await check(subject, checker, soFar, budget);
     if (verdict.valid === false)

@@ -3,6 +3,7 @@ import { dataOf, type ReadHistory } from 'knossos-js';
 import { inferredMap } from 'knossos-js/results';
 import pMap from 'p-map';
 import type { Plan } from '../record/plan.ts';
+import { modelsOf } from '../record/plan-models.ts';
 import { validateOptions } from '../support/validate-options.ts';
 import type { Result } from '../record/result.ts';
 import type { AnyWorkload } from '../workload.ts';
@@ -69,7 +70,7 @@ export async function judge(
   const [history, { marks }] = [dataOf(read.history), read];
 
   // An empty history satisfies every model, so it is not checked.
-  const checkers = read.history.length === 0 ? [] : workload.checkers(subject.options);
+  const checkers = read.history.length === 0 ? [] : workload.checkers(subject.options, subject.models);
   const concurrency = Math.max(1, Math.min(checkers.length, availableParallelism()));
   const budget = { deadline, memoryBytes: Math.floor(memoryBytes / concurrency) };
   const checks = await pMap(
@@ -81,7 +82,7 @@ export async function judge(
     },
     { concurrency },
   );
-  const surveyed = surveyRun(test, subject.options, read, folder);
+  const surveyed = surveyRun(test, subject, read, folder);
   const checkMs = Math.round(performance.now() - began);
   const result = resultOf({ folder, plan, ...surveyed, checks, cutShort, checkMs });
   onResult?.(result);
@@ -120,18 +121,24 @@ function subjectOf({ plan, workload, workloadFile }: JudgedTest): NamedSubject {
   // Plans from before an option was added to the workload lack it.
   const options = { ...workload.defaults, ...plan.workload.options };
   validateOptions(workload, options);
-  return { workloadFile, workloadName: workload.name, options, nodes: plan.nodes };
+  return {
+    workloadFile,
+    workloadName: workload.name,
+    options,
+    models: modelsOf(plan, workload),
+    nodes: plan.nodes,
+  };
 }
 
 /** The facts about a run that do not depend on a consistency model. A failure to find them does not hide a violation. */
 function surveyRun(
   { plan, workload }: JudgedTest,
-  options: NamedSubject['options'],
+  { options, models }: NamedSubject,
   { history, marks, torn }: ReadHistory,
   folder: string | undefined,
 ): Pick<JudgedRun, 'survey' | 'surveyProblems'> {
   try {
-    const found = survey(history, marks, workload, options, plan);
+    const found = survey(history, marks, workload, options, plan, models);
     const messages = folder === undefined ? undefined : countMessages(folder);
     return { survey: { ...found, metrics: { ...found.metrics, messages }, torn }, surveyProblems: [] };
   } catch (error) {

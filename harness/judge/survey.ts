@@ -1,5 +1,6 @@
 import type { History, Mark, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../support/inspect-error.ts';
+import type { ModelName } from 'knossos-js';
 import type { Plan } from '../record/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
@@ -76,6 +77,7 @@ export function survey<Options>(
   workload: Pick<Workload<Operations, Options>, 'sometimes' | 'reads' | 'checkers'>,
   options: Options,
   { nodes, clients, requires, phases }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
+  models: readonly ModelName[] = [],
 ): Survey {
   const found = surveyFile(history, marks);
   const size = { nodes: nodes.length, clients };
@@ -88,12 +90,12 @@ export function survey<Options>(
     health: healthOf(history, marks, found.faults, {
       nodes,
       reads: workload.reads,
-      needsMajority: needsMajority(workload.checkers(options), options),
+      needsMajority: needsMajority(workload.checkers(options, models), options),
       electionSeconds: requires.electionSeconds ?? 5,
       loadSeconds: phases?.[0]?.seconds,
     }),
     concurrency: concurrencyOf(history),
-    sometimes: Object.entries(workload.sometimes?.(invoked, size) ?? {}).map(([what, seen]) =>
+    sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) =>
       evaluate(what, () => seen(history)),
     ),
   };

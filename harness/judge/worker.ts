@@ -51,9 +51,9 @@ async function perform(task: Task): Promise<Answers[Task['kind']]> {
   }
 }
 
-async function subjectOf({ workloadFile, workloadName, options, nodes }: NamedSubject): Promise<Subject> {
+async function subjectOf({ workloadFile, workloadName, ...others }: NamedSubject): Promise<Subject> {
   const imported = (await import(pathToFileURL(workloadFile).href)) as { default: unknown };
-  return { workload: workloadIn(imported.default, workloadName) as AnyWorkload, options, nodes };
+  return { workload: workloadIn(imported.default, workloadName) as AnyWorkload, ...others };
 }
 
 redirectConsole();

@@ -44,6 +44,8 @@ export interface KitSystem<M extends Messages, Ops extends Messages> {
   /** How members are added and removed, if the protocol supports it. */
   readonly membership?: Membership;
   readonly clients: readonly ClientBinding[];
+  /** See {@link System.promises}. */
+  readonly promises?: NonNullable<System['promises']>;
   readonly swarmWorkloads?: NonNullable<System['swarmWorkloads']>;
   readonly intolerantOf?: NonNullable<System['intolerantOf']>;
   readonly monotonicLeases?: true;
@@ -133,6 +135,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
 
     simulation: (seed, settings) => simulate(seed, make(settings)),
     workloads: kit.workloads,
+    promises: kit.promises,
     swarmWorkloads: kit.swarmWorkloads,
     intolerantOf: kit.intolerantOf,
     ...(kit.monotonicLeases && { monotonicLeases: true }),

@@ -1,10 +1,12 @@
+import type { ModelName } from 'knossos-js';
 import { seeded, type Random } from '../random.ts';
-import type { System } from '../system.ts';
+import type { Settings, System } from '../system.ts';
 import { defaultNodes } from './create-plan.ts';
 import { systemOptions } from './plugin-options.ts';
 import { workloadIn } from '../support/bound-workload.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { loadWorkload } from './plugins.ts';
+import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from './select-models.ts';
 import { swarmTarget, wantsScenario } from './swarm.ts';
 import type { Pairs, TestOptions } from './test-options.ts';
 
@@ -35,17 +37,32 @@ const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
  * Let the seed choose what the command line and the system leave open: the workload and its settings, the system's settings, the number
  * of nodes and of clients, and in the simulation the rate. Many bugs need one particular shape of test. The result contains all choices
  * as options, so that the command that repeats the run contains them as well.
+ *
+ * @param models those that `--model` names
  */
-export async function drawTest(system: System, given: TestOptions, seed: number): Promise<TestOptions> {
+export async function drawTest(
+  system: System,
+  given: TestOptions,
+  seed: number,
+  models?: readonly ModelName[],
+): Promise<TestOptions> {
   const { runtime = 'local' } = given;
   const random = seeded(seed).fork('test');
   const target = swarmTarget(system, runtime);
   const hasScenario = wantsScenario(seed, target);
   const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : SIMULATED_MIX;
-  const drawnOptions = drawSystemOptions(system, given, random.fork('options'));
+  const draw = (workloads: readonly string[]) =>
+    drawWorkload(workloads, target === 'real', random.fork('workload'));
+  // A model narrows the workloads, and the workload may narrow the options.
+  const required = given.workload ?? (models && draw(await refutingWorkloads(system, given, models)));
+  const drawnOptions = drawSystemOptions(
+    system,
+    { ...given, workload: required },
+    models ?? [],
+    random.fork('options'),
+  );
   const options = systemOptions(system, drawnOptions);
-  const workload =
-    given.workload ?? drawWorkload(system, options, target === 'real', random.fork('workload'));
+  const workload = required ?? draw(swarmWorkloadsOf(system, options));
   // The size of a real product may be part of its design, and over ssh the machines determine it.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
@@ -67,29 +84,52 @@ export async function drawTest(system: System, given: TestOptions, seed: number)
   };
 }
 
-/** The given options, and a variation of each other one that suits those before it. */
-function drawSystemOptions(system: System, given: TestOptions, random: Random): Pairs {
+/** The given options, and a variation of each other one that suits those before it, and gives up no promise that `--model` checks. */
+function drawSystemOptions(
+  system: System,
+  given: TestOptions,
+  models: readonly ModelName[],
+  random: Random,
+): Pairs {
   const pairs = { ...given.options };
+  const keptWith = (options: Pairs): readonly ModelName[] =>
+    models.filter((model) => isPromised(model, promisesOf(system, systemOptions(system, options))));
   for (const [name, { variations = [] }] of Object.entries(system.options ?? {})) {
-    const choices =
+    if (Object.hasOwn(pairs, name)) continue;
+    const all =
       typeof variations === 'function'
         ? variations(systemOptions(system, pairs), given.workload)
         : variations;
-    if (!Object.hasOwn(pairs, name) && choices.length > 0) pairs[name] = random.fork(name).pick(choices);
+    const choices = all.filter((value) =>
+      keptWith(pairs).every((model) => keptWith({ ...pairs, [name]: value }).includes(model)),
+    );
+    if (choices.length > 0) pairs[name] = random.fork(name).pick(choices);
   }
   return pairs;
 }
 
-/** A system lists first the workloads that find most. The first three get most simulated tests, and the first one half of the real ones. */
-function drawWorkload(
+function swarmWorkloadsOf(
   { clients, swarmWorkloads }: System,
-  options: Readonly<Record<string, string>>,
-  isReal: boolean,
-  random: Random,
-): string | undefined {
-  const workloads = (typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads) ?? [
-    ...new Set(clients.map(({ workload }) => workload)),
-  ];
+  options: Settings['options'],
+): readonly string[] {
+  const listed = typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads;
+  return listed ?? [...new Set(clients.map(({ workload }) => workload))];
+}
+
+/** The workloads of a swarm that can refute these models, the best first. If it has none, the best of all. */
+async function refutingWorkloads(
+  system: System,
+  given: TestOptions,
+  models: readonly ModelName[],
+): Promise<readonly string[]> {
+  const refutable = await refutableBy(system);
+  const listed = swarmWorkloadsOf(system, systemOptions(system, given.options));
+  const found = workloadsFor(models, refutable).filter((name) => listed.includes(name));
+  return found.length > 0 ? found : [workloadFor(models, system, refutable)];
+}
+
+/** A system lists first the workloads that find most. The first three get most simulated tests, and the first one half of the real ones. */
+function drawWorkload(workloads: readonly string[], isReal: boolean, random: Random): string | undefined {
   if (workloads.length === 0) return undefined;
   const [first, share] = isReal ? [1, 0.5] : [3, 0.85];
   return random.pick(random.fraction() < share ? workloads.slice(0, first) : workloads);

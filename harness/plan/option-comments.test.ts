@@ -12,5 +12,5 @@ test('every option of a workload has a comment, which `labrys list` shows', asyn
   expect(missing).toEqual([]);
   const comments = optionComments(workloadFile('register'));
   expect(comments.get('keys')).toBe('Number of keys in use at a time');
-  expect(comments.get('level')).toMatch(/`sequential`: .*`staleness`: /);
+  expect(comments.get('values')).toMatch(/`unique`: .*`small`: /);
 });

@@ -1,3 +1,4 @@
+import { inPlaceOfLevel } from 'knossos-js/cli';
 import { UsageError } from '../errors.ts';
 import type { System } from '../system.ts';
 import type { Pairs } from './test-options.ts';
@@ -32,6 +33,13 @@ export function systemOptions({ name, options = {} }: System, pairs: Pairs = {})
 export function workloadOptions(workload: OptionsOfWorkload, given: Pairs): Record<string, unknown> {
   const options: Record<string, unknown> = { ...workload.defaults };
   for (const [option, value] of Object.entries(given)) {
+    if (option === 'level' && workload.models && !Object.hasOwn(workload.defaults, option))
+      throw new UsageError(
+        `--with level=${value}: the workload ${workload.name} has no such option any more`,
+        {
+          hint: `Use ${inPlaceOfLevel(String(value))} in its place. In a system’s file, name the model in \`promises\`.`,
+        },
+      );
     if (!Object.hasOwn(workload.defaults, option))
       throw new UsageError(`the workload ${workload.name} has no option ${JSON.stringify(option)}`, {
         hint: availableNames(Object.keys(options)),

@@ -46,6 +46,9 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   admin: v.optional(object),
   failpoints: v.optional(object),
   workloads: v.optional(object),
+  promises: v.optional(
+    v.union([v.array(string), func], "a list of models, such as ['causal'], or a function of the options"),
+  ),
 });
 
 export const problemsOfWorkload = defaultExport('a Workload', {
@@ -55,6 +58,7 @@ export const problemsOfWorkload = defaultExport('a Workload', {
   reads: anyList,
   main: func,
   final: v.optional(func),
+  models: v.optional(record({ refutes: list(string), usual: list(string) })),
   checkers: func,
 });
 

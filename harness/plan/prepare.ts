@@ -12,6 +12,17 @@ import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { selectFaults } from './select-faults.ts';
+import {
+  combinations,
+  isPromised,
+  parseModels,
+  promisesOf,
+  refutableBy,
+  requireRefutable,
+  usualModels,
+  workloadFor,
+  workloadsFor,
+} from './select-models.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { readConfig } from './load-config.ts';
 import { drawTest } from './draw-test.ts';
@@ -58,11 +69,18 @@ export async function prepare(
   const runtime = given.runtime ?? 'local';
   const system = await loadSystem(specifier);
   const seed = seedOf(given);
-  const options = given.nemesis?.trim() === 'swarm' ? await drawTest(system, given, seed) : given;
+  const refutable = await refutableBy(system);
+  const asked = given.model && parseModels(given.model, combinations(refutable));
+  const isSwarm = given.nemesis?.trim() === 'swarm';
+  const options = isSwarm ? await drawTest(system, given, seed, asked) : given;
+  const settings: Settings = { options: systemOptions(system, options.options), bug: options.bug, runtime };
+  const promises = promisesOf(system, settings.options);
   const bound = system.clients.map((client) => client.workload);
-  // Without `register`, the default is the system's first workload.
-  const defaultWorkload = bound.includes('register') ? undefined : bound[0];
-  const requested = options.workload ?? defaultWorkload ?? 'register';
+  const requested =
+    options.workload ??
+    (asked && workloadFor(asked, system, refutable)) ??
+    (promises.length > 0 ? workloadsFor(promises.slice(0, 1), refutable)[0] : undefined) ??
+    (bound.includes('register') ? 'register' : (bound[0] as string));
   const alias = system.workloads?.[requested] ?? { workload: requested };
   const inSystem = await bringsWorkload(specifier, system, alias.workload);
   const source = inSystem ? specifier : alias.workload;
@@ -75,7 +93,9 @@ export async function prepare(
     throw new UsageError(`${system.name} has no bug called ${JSON.stringify(options.bug)}`, {
       hint: availableNames(Object.keys(system.bugs ?? {})),
     });
-  const settings: Settings = { options: systemOptions(system, options.options), bug: options.bug, runtime };
+  if (asked) requireRefutable(workload, asked, combinations(refutable));
+  const usual = usualModels(workload, promises);
+  const models = asked ?? usual;
   requirePackages(system.packages?.(settings) ?? [], system.name);
   if (runtime === 'kubernetes') requirePackages(['@kubernetes/client-node@2'], '--runtime kubernetes');
   const machines = await selectMachines(runtime, options);
@@ -107,6 +127,7 @@ export async function prepare(
     ...options,
     seed,
     workload: requested,
+    model: asked,
     nemesis: everyFault ?? (possible.map(nameOf).join(',') || undefined),
     outages: options.outages && possible.length > 0,
   };
@@ -130,6 +151,8 @@ export async function prepare(
       options: chosenOptions,
       finalWaitMs: workload.final && (workload.finalWaitMs?.(chosenOptions) ?? 0),
     },
+    models: models.length > 0 ? models : undefined,
+    promisesLinearizability: isPromised('linearizable', [...promises, ...usual]) || undefined,
     runtime,
     faults: possible,
     oneByOne: everyFault !== undefined,
@@ -151,7 +174,7 @@ export async function prepare(
   });
   checkSize(plan.nodes.length, system, settings);
   checkRecipes(plan, system, settings);
-  if (plan.stopOnViolation && !workload.checkers(plan.workload.options).some(({ isSafety }) => isSafety))
+  if (plan.stopOnViolation && !workload.checkers(chosenOptions, models).some(({ isSafety }) => isSafety))
     throw new UsageError(
       `--stop-on-violation: what ${workload.name} checks is known only at the end of the test`,
       {

@@ -60,6 +60,20 @@ const names: Kind<readonly string[]> = {
   print: (all) => [all.join(',')],
 };
 
+/** One text with commas, or a list. A repeated flag adds to it. */
+const models: Kind<string | readonly string[], readonly string[]> = {
+  schema: () =>
+    v.pipe(
+      v.union(
+        [v.string(), v.pipe(v.array(v.string()), v.nonEmpty('at least one name'))],
+        'a name, or a list of names',
+      ),
+      v.transform((given) => [given].flat().flatMap((one) => one.split(',').map((name) => name.trim()))),
+    ),
+  read: (word, _, earlier) => (earlier === undefined ? word : `${earlier as string},${word}`),
+  print: (all) => [all.join(',')],
+};
+
 const numbers: Kind<readonly number[]> = {
   schema: () => v.message(v.array(v.pipe(v.number(), v.integer(), v.minValue(0))), 'a list of whole numbers'),
   read: (word, flag) => parseNumbers(flag, word),
@@ -110,7 +124,12 @@ export const OPTIONS = {
   workload: row(
     '-w, --workload <name>',
     text,
-    'operations to invoke and consistency models to check (default: register, or the system’s first)',
+    'operations to invoke (default: one that can refute the model; else register, or the system’s first)',
+  ),
+  model: row(
+    '--model <names>',
+    models,
+    'consistency models to check: linearizable, causal, read-your-writes,monotonic-reads, serializable; see `labrys list models` (default: what the system promises, or else the workload’s)',
   ),
   nemesis: row(
     '--nemesis <faults>',

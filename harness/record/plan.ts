@@ -140,6 +140,10 @@ export const Plan = record({
   bug: v.optional(text),
   /** With `inSystem`, the file of the system has the workload of this name. */
   workload: record({ name: text, inSystem: v.optional(flag), options: mapOf(v.unknown()) }),
+  /** The consistency models to check, by their names for `--model`. Absent if the workload has only rules of its own, and in old plans. */
+  models: v.optional(list(text)),
+  /** The system promises linearizability for this workload, whichever models are checked. So its sessions need no tokens. */
+  promisesLinearizability: v.optional(flag),
   runtime: oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
   nodes: nodeNames,
   /** The number of concurrent clients. Client `i` connects to node `i mod nodes`. */

@@ -3,7 +3,7 @@ import type { Workload } from '../workload.ts';
 
 export type OptionsOfWorkload = Pick<
   Workload<never, Readonly<Record<string, unknown>>>,
-  'name' | 'defaults' | 'allowedValues'
+  'name' | 'defaults' | 'allowedValues' | 'models'
 >;
 
 /** Throws one {@link UsageError} with all options whose values the workload excludes. */

@@ -202,7 +202,7 @@ test('transactions on any values are judged as by brute force, in every format',
         ...files,
         { name: 'transactions', text: neutral, options: [] },
       ]) {
-        const output = await check(text, ...options, '--level', level);
+        const output = await check(text, ...options, '--model', level);
         // An error has another position in each format.
         answers.push(answer({ ...output, err: output.err.replace(/:\d+:\d+:/, ':') }));
         expect([name, answer(output)], text).not.toEqual([name, isValid ? 1 : 0]);
@@ -299,7 +299,7 @@ test('a file with errors is judged or rejected, whatever its names contain', asy
     ['--model', 'cas-register'],
     ['--keyed'],
     ['--initial', '0'],
-    ['--level', 'serializable'],
+    ['--model', 'serializable'],
   ]);
   await fc.assert(
     fc.asyncProperty(

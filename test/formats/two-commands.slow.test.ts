@@ -39,7 +39,7 @@ const CASES: readonly (readonly [file: keyof typeof FILES, options: string, code
   ['ambiguous', '--format edn --keyed --initial 0 --proof', 0],
   ['ambiguous', '--initial 0 --failed-cas refused --nil-read initial-value', 1],
   ['skew', '', 1],
-  ['skew', '--level snapshot-isolation', 0],
+  ['skew', '--model snapshot-isolation', 0],
   ['torn', '', 1],
   ['unread', '', 2],
   ['malformed', '', 64],

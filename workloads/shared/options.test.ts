@@ -48,7 +48,7 @@ test('any value of any option is either refused with a usage error, or generates
         return;
       }
       outcomes.accepted++;
-      expect(workload.checkers(options)).not.toHaveLength(0);
+      expect(workload.checkers(options, workload.models?.usual ?? [])).not.toHaveLength(0);
       expect(operationsOf(workload.main(options, seeded(1)))).toBe(20);
       expect(workload.final?.(options, seeded(1))).toBeDefined();
     }),
@@ -61,8 +61,8 @@ test('an error names every wrong option, its value and the possible ones', () =>
   expect(() => workloadOptions(counter, { counters: '1e9', read: '1', within: '2' })).toThrow(
     'workload counter: counters is 1000000000, and should be a whole number from 1 to 10,000; read is 1, and should be a number above 0 and below 1',
   );
-  expect(() => workloadOptions(register, { level: 'serializable' })).toThrow(
-    'workload register: level is "serializable", and should be one of: linearizable, sequential, regular, staleness',
+  expect(() => workloadOptions(register, { values: 'large' })).toThrow(
+    'workload register: values is "large", and should be one of: unique, small',
   );
   expect(() => workloadOptions(register, { read: '0', write: '0', cas: '0' })).toThrow(
     'not all of read, write and cas 0',

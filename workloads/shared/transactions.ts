@@ -1,7 +1,8 @@
 import {
-  levelNamed,
-  LEVELS,
+  checkersOf,
+  LEVEL_MODELS,
   linearizableKeys,
+  SESSION_MODELS,
   type Checker,
   type History,
   type Level,
@@ -10,7 +11,7 @@ import {
 import type { Random } from '../../harness/random.ts';
 import type { OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions } from './rotating-keys.ts';
-import { numberFrom, oneOf, wholeNumber } from './options.ts';
+import { numberFrom, wholeNumber } from './options.ts';
 
 /**
  * Transactions with a few steps each: `[write, key, value]`, and `["r", key, null]`, which returns the value
@@ -25,8 +26,6 @@ export interface TransactionOptions extends RotatingKeysOptions {
   readonly steps: number;
   /** The share of steps that read. */
   readonly read: number;
-  /** The isolation level to check. Elle's names, such as `snapshot-isolation`, are accepted as well. */
-  readonly level: Level;
   /** Whether each key must also be linearizable, at a level that does not respect real time. */
   readonly linearizableKeys: boolean;
 }
@@ -56,7 +55,6 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       perKey: 60,
       steps: 4,
       read: 0.5,
-      level: 'strict serializable',
       linearizableKeys: false,
     },
     variations: { keys: [2, 6, 20], perKey: [30, 60], steps: [2, 4], read: [0.3, 0.5] },
@@ -67,15 +65,20 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       perKey: wholeNumber(1, 1e9),
       steps: wholeNumber(1, 100),
       read: numberFrom(),
-      level: { ...oneOf(...LEVELS), holds: (level) => levelNamed(level) !== undefined },
     },
     main: (options, random) => new Transactions(write, options, random),
     final: ({ keys }, _, main) =>
       finalReads(keys, main instanceof Transactions ? main.keys.created : undefined),
-    checkers(options) {
-      const level = levelNamed(options.level) ?? options.level;
-      return [options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level)];
-    },
+    models: { refutes: ['linearizable', ...SESSION_MODELS, ...LEVEL_MODELS], usual: ['strict-serializable'] },
+    checkers: (options, models) =>
+      // Transactions are linearizable if they are strict serializable.
+      checkersOf(
+        [...new Set(models.map((model) => (model === 'linearizable' ? 'strict-serializable' : model)))],
+        {
+          ofLevel: (level) =>
+            options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level),
+        },
+      ),
     sometimes: ({ read, steps }, { clients }) => ({
       ...(read > 0 && read < 1 && { 'a transaction read a value written by another': readFromAnother }),
       ...(steps > 1 && { 'a transaction of several keys succeeded': usedSeveralKeys }),
@@ -85,7 +88,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
 }
 
 /** Names the checker after the level alone, since the report shows the workload anyway. */
-function levelChecker(kind: TransactionKind, level: Level): Checker<TransactionOps> {
+function levelChecker(kind: TransactionKind, level: Level): Checker {
   const checker = kind.checker({ level });
   return {
     ...checker,

@@ -1,4 +1,11 @@
-import { printEvent, readJsonl, type History, type Operations, type Verdict } from 'knossos-js';
+import {
+  printEvent,
+  readJsonl,
+  type History,
+  type ModelName,
+  type Operations,
+  type Verdict,
+} from 'knossos-js';
 import { describe, expect, test } from 'vitest';
 import { seeded } from '../../harness/random.ts';
 import type { Workload } from '../../harness/workload.ts';
@@ -6,6 +13,8 @@ import { simulate, type Reference, type SimulateOptions } from './simulate.ts';
 
 export interface WorkloadConformance<Ops extends Operations, Options> {
   readonly options?: Partial<Options>;
+  /** Default: the workload's usual ones. */
+  readonly models?: readonly ModelName[];
   /** Creates a correct object. */
   readonly reference: () => Reference<Ops>;
   /** Faulty objects by description. A checker must find a violation for each. */
@@ -18,7 +27,13 @@ const SEEDS = [1, 2, 3, 4, 5];
 /** Tests that apply to every workload. A workload's own test file calls this. */
 export function workloadConformance<Ops extends Operations, Options extends object>(
   workload: Workload<Ops, Options>,
-  { options: overrides, reference, mistakes, operations = 2000 }: WorkloadConformance<Ops, Options>,
+  {
+    options: overrides,
+    models = workload.models?.usual ?? [],
+    reference,
+    mistakes,
+    operations = 2000,
+  }: WorkloadConformance<Ops, Options>,
 ): void {
   const options: Options = { ...workload.defaults, ...overrides };
   const settings = { operations, clients: 8, lost: 0.04, reads: workload.reads };
@@ -56,7 +71,7 @@ export function workloadConformance<Ops extends Operations, Options extends obje
       const { history } = readJsonl<Ops>(run(seed));
       for (const verdict of await check(history)) expect(verdict).toMatchObject({ valid: true });
       for (const [what, occurred] of Object.entries(
-        workload.sometimes?.(options, { nodes: 3, clients: 5 }) ?? {},
+        workload.sometimes?.(options, { nodes: 3, clients: 5 }, models) ?? {},
       ))
         expect({ what, occurred: occurred(history) }).toEqual({ what, occurred: true });
     });
@@ -94,7 +109,8 @@ export function workloadConformance<Ops extends Operations, Options extends obje
       memoryBytes: 2 ** 29,
     };
     const verdicts: Verdict[] = [];
-    for (const checker of workload.checkers(options)) verdicts.push(await checker.check(history, context));
+    for (const checker of workload.checkers(options, models))
+      verdicts.push(await checker.check(history, context));
     return verdicts;
   }
 }

@@ -34,7 +34,7 @@ export function parseArguments(
   if (positionals.length !== 1) throw wrongUsage(`expected one file, found ${positionals.length}`);
   const inCamelCase = Object.entries(values).map(([name, value]) => [
     name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
-    value,
+    Array.isArray(value) ? value.join(',') : value,
   ]);
   return { file: positionals[0], values: Object.fromEntries(inCamelCase) as OptionValues };
 }
@@ -44,6 +44,8 @@ function parse(argv: readonly string[]) {
   for (const { name, value, default: usual } of OPTIONS)
     options[name] = value === undefined ? { type: 'boolean' } : { type: 'string', default: usual };
   options['help'].short = 'h';
+  options['model'].multiple = true;
+  options['level'] = { type: 'string' };
   try {
     return util.parseArgs({ args: [...argv], allowPositionals: true, options });
   } catch (error) {

@@ -1,4 +1,5 @@
-import type { CheckContext, Checker, Verdict } from '../checker.ts';
+import { combine, type CheckContext, type Checker, type Verdict } from '../checker.ts';
+import type { ModelName } from '../consistency-models.ts';
 import { check, contextOf, remaining } from '../check.ts';
 import { escapeControls } from '../escape-controls.ts';
 import type { ReadHistory } from '../history/format/file-format.ts';
@@ -14,14 +15,15 @@ import {
 import type { Source } from '../history/format/source.ts';
 import type { History, Mark } from '../history.ts';
 import { print } from '../linearizable/models/print.ts';
-import { checkers, descriptionNamed, suggestChecker } from '../named-checkers.ts';
+import { descriptionNamed, suggestChecker } from '../named-checkers.ts';
 import { asRegisters } from '../key-value.ts';
 import { registerMap } from '../registers/map/register-map.ts';
 import { inferredMap } from '../registers/map/inferred.ts';
 import { malformedOperations, unsupportedOperations } from '../supported-operations.ts';
 import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
 import { descriptionOf } from '../define-checker.ts';
-import type { Level } from '../transactions/levels.ts';
+import { checkersFor, modelsOfType, needsType } from './choose-checkers.ts';
+import { listOfModels } from './model-names.ts';
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
@@ -31,9 +33,11 @@ import type { Torn } from '../history/format/lines.ts';
 import { extraBudget } from '../tools/budget.ts';
 
 export interface CheckFileOptions {
-  /** A name from `checkers`. Default: the model that the operation names suggest. */
-  readonly model?: string | undefined;
-  /** The checker that `model` names, if it is not one of this package. */
+  /** The consistency models to check. Default: the strongest that the data type has. */
+  readonly models?: readonly ModelName[] | undefined;
+  /** The data type or invariant: a name from `checkers`. Default: the one that the operations suggest. */
+  readonly type?: string | undefined;
+  /** The checker that `type` names, if it is not one of this package. */
   readonly checker?: Checker | undefined;
   readonly read?: ReadOptions;
   /** With the model `staleness`: a read must return one of the last `k` versions. */
@@ -42,8 +46,6 @@ export interface CheckFileOptions {
    * With the model `staleness`: a read may return a value that was overwritten up to `deltaMs` ms earlier.
    */
   readonly deltaMs?: number | undefined;
-  /** With transactions: the isolation level. Default: strict serializable, or serializable without times. */
-  readonly level?: Level | undefined;
   /** Whether a valid verdict includes the order that proves it, whatever its length. */
   readonly proof?: boolean;
   /** Time limit of the check, after reading. Default: 60. */
@@ -100,47 +102,31 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   if (torn) onWarning(tornAt(file, torn));
   if (read.initial !== undefined && !FORMATS[format].takesInitial)
     throw new UsageError(`--initial: in a file of the format ${format}, registers begin with null`);
-  const registers = asRegisters(recorded.history);
-  const describe = (name: string): CheckerDescription =>
-    options.checker ? descriptionOf(options.checker) : descriptionNamed(name);
-  const named =
-    options.model && registers && describe(options.model).prefersRegisters ? undefined : options.model;
-  const model = named ?? suggestChecker(registers ?? recorded.history);
-  const history =
-    registers && model !== undefined && unsupportedOperations(registers, describe(model)).length === 0
-      ? registers
-      : recorded.history;
-  if (model === undefined) {
-    const first =
-      history.length > 0 ? positionOfEvent(contents, history.call[0], { ...read, format }) : undefined;
-    throw new UsageError(
-      `${file}${first ? `:${first.line}` : ''}: its operations (${history.names.join(', ') || 'none'}) suggest no model; name one with --model`,
-    );
-  }
   const place = { ...read, format, file };
-  const description = describe(model);
-  const unlike = options.model === undefined ? description.findUnsuitable?.(history) : undefined;
-  if (unlike && unsupportedOperations(history, description).length === 0) {
-    rejectMalformed(history, description, contents, place);
-    const reason = `for the guessed model ${model} (name another with --model, or this one if the result is wrong)`;
-    reject(unlike, reason, history, contents, place);
+  const { model, history, checkers } = choose(recorded.history, options, contents, place);
+  const verdicts: Verdict[] = [];
+  for (const [i, checker] of checkers.entries()) {
+    // Each gets an equal share of the time that is left.
+    const { seconds = 0, ...others } = remaining(context);
+    const found = await check(history, checker, { ...others, seconds: seconds / (checkers.length - i) });
+    const description = descriptionOf(checker);
+    if (found.valid === 'unknown' && unsupportedOperations(history, description).length === 0)
+      rejectMalformed(history, description, contents, place);
+    verdicts.push(found);
   }
+  const verdict = verdicts.length === 1 ? verdicts[0] : combineAll(verdicts);
   const checker =
-    options.checker ??
-    (checkers.get(model)?.({
-      proof: options.proof || undefined,
-      k: options.k,
-      deltaMs: options.deltaMs,
-      level: options.level ?? description.defaultLevel?.(history),
-    }) as Checker);
-  const verdict = await check(history, checker, remaining(context));
-  if (verdict.valid === 'unknown' && unsupportedOperations(history, description).length === 0)
-    rejectMalformed(history, description, contents, place);
+    checkers[
+      Math.max(
+        0,
+        verdicts.findIndex(({ valid }) => valid === false),
+      )
+    ];
   const extra = extraBudget(context, began, MAP_MS);
   const initial =
     verdict.valid === false &&
     read.initial === undefined &&
-    description.hasInitialValue &&
+    descriptionOf(checker).hasInitialValue &&
     FORMATS[format].takesInitial
       ? await findInitialValue(contents, read, checker, history, extra)
       : undefined;
@@ -165,6 +151,60 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     ...(map?.some(({ proof }) => proof !== 'unknown') && { map }),
   };
   return { report, history: recorded.history, marks, countedIn };
+}
+
+/** The checkers for a history, and the history as they understand it. `model` names them as `--model` does. */
+function choose(
+  recorded: History,
+  { models = [], type: named, checker: own, proof, k, deltaMs }: CheckFileOptions,
+  contents: Source,
+  place: Place,
+): { readonly model: string; readonly history: History; readonly checkers: readonly Checker[] } {
+  const registers = asRegisters(recorded);
+  const isGuessed = named === undefined && (models.length === 0 || models.some(needsType));
+  const isReplaced = named !== undefined && !own && registers && descriptionNamed(named).prefersRegisters;
+  const type = isGuessed || isReplaced ? suggestChecker(registers ?? recorded) : named;
+  if (type === undefined && (isGuessed || isReplaced)) {
+    const first = recorded.length > 0 ? positionOfEvent(contents, recorded.call[0], place) : undefined;
+    throw new UsageError(
+      `${place.file}${first ? `:${first.line}` : ''}: its operations (${recorded.names.join(', ') || 'none'}) suggest no ${models.length > 0 ? `data type; name one, as in --model register,${models.join(',')}` : 'model; name one with --model'}`,
+    );
+  }
+  const possible = type === undefined ? models : modelsOfType(type);
+  const impossible = models.filter((model) => !possible.includes(model));
+  if (impossible.length > 0)
+    throw new UsageError(
+      `--model ${impossible.join(',')}: cannot be checked on a history of ${type}. Use --model ${type} alone${possible.length > 0 ? `, or with ${listOfModels(possible)}` : ''}`,
+    );
+  const checkers = own
+    ? [own]
+    : checkersFor(models, type, recorded, { proof: proof || undefined, k, deltaMs });
+  const understands = (history: History): boolean =>
+    checkers.every((checker) => unsupportedOperations(history, descriptionOf(checker)).length === 0);
+  const history = registers && understands(registers) ? registers : recorded;
+  const guessed = isGuessed && type !== undefined ? descriptionNamed(type) : undefined;
+  const unlike = guessed?.findUnsuitable?.(history);
+  if (guessed && unlike && understands(history)) {
+    rejectMalformed(history, guessed, contents, place);
+    const reason = `for the guessed model ${type} (name another with --model, or this one if the result is wrong)`;
+    reject(unlike, reason, history, contents, place);
+  }
+  return { model: [...(type === undefined ? [] : [type]), ...models].join(','), history, checkers };
+}
+
+/** The verdicts on several models as one. Each anomaly is shown once, and an isolation level is known if any of them knows it. */
+function combineAll(verdicts: readonly MappedVerdict[]): MappedVerdict {
+  const combined = combine(verdicts.map(({ checker }) => checker).join(', '), verdicts);
+  const distinct = new Map(combined.anomalies.map((one) => [`${one.kind} ${one.operations.join()}`, one]));
+  const levels = verdicts.flatMap((verdict) => Object.entries(verdict.levels ?? {}));
+  const known = levels.filter(([, proof]) => proof !== 'unknown');
+  return {
+    ...combined,
+    anomalies: [...distinct.values()],
+    extents: verdicts.find(({ extents = [] }) => extents.length > 0)?.extents,
+    histograms: verdicts.flatMap(({ histograms = [] }) => histograms),
+    ...(levels.length > 0 && { levels: Object.fromEntries([...levels, ...known]) }),
+  };
 }
 
 /** `5 is a1, 6 is setup`: the names of the clients whose operations the anomalies show. */

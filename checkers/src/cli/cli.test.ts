@@ -193,7 +193,18 @@ test.each([
   [undefined, [], 'expected one file, found 0'],
   [undefined, ['nowhere.edn'], 'nowhere.edn: there is no such file'],
   ['[1]', [], '…/history:1:1: expected a map with :process, :type and :f, found "[1]"'],
-  [FRESH, ['--model', 'tree'], '--model tree: expected one of append-list, bank, cas-register,'],
+  [
+    FRESH,
+    ['--model', 'tree'],
+    '--model tree: there is no such consistency model. The models are linearizable, seq',
+  ],
+  [FRESH, ['--model', 'register,queue'], 'name only one of register, queue'],
+  [
+    FRESH,
+    ['--model', 'queue,causal'],
+    'cannot be checked on a history of queue. Use --model queue alone, or with linearizable',
+  ],
+  [FRESH, ['--model', 'list-append', '--level', 'PL-SI'], 'use --model list-append,snapshot-isolation'],
   [FRESH, ['--memory', '-1'], 'argument is ambiguous'],
   [FRESH, ['--check-budget', '0s'], '--check-budget 0s: expected a duration'],
   [FRESH, ['--colour'], "Unknown option '--colour'"],
@@ -287,13 +298,13 @@ test('transactions without times are checked for serializability, with a map of 
   expect(out).toContain('\n  G2-item: T0: read 1 → nothing');
 });
 
-test('--level selects the isolation level', async () => {
-  expect(await run(SKEW, '--level', 'snapshot isolation')).toMatchObject({ code: 0 });
-  expect(await run(SKEW, '--level', 'PL-2+')).toMatchObject({
+test('--model selects the isolation level', async () => {
+  expect(await run(SKEW, '--model', 'snapshot isolation')).toMatchObject({ code: 0 });
+  expect(await run(SKEW, '--model', 'PL-2+')).toMatchObject({
     code: 0,
     out: expect.stringContaining('rw-register parallel snapshot isolation'),
   });
-  expect(await run(SKEW, '--level', ':update-serializable')).toMatchObject({
+  expect(await run(SKEW, '--model', ':update-serializable')).toMatchObject({
     code: 64,
     err: expect.stringContaining('Check serializable, which implies it, or parallel-snapshot-isolation'),
   });

@@ -1,4 +1,4 @@
-import type { Histogram } from '../checker.ts';
+import type { Histogram, Verdict } from '../checker.ts';
 import { describeAnomaly } from '../describe-anomaly.ts';
 import { escapeControls } from '../escape-controls.ts';
 import { describeExtent } from '../extent.ts';
@@ -28,12 +28,23 @@ function describeReport(report: FileReport): string {
     `${escapeControls(file)}: ${verdict}\n`,
     ...extents.flatMap((extent) => describeExtent(extent) ?? []).map((phrase) => `  ${phrase}\n`),
     `  ${checker}, as ${model}, read as ${format}\n`,
+    ...(report.parts ? describeParts(report.parts) : []),
     ...facts,
     ...(reason === undefined ? [] : [`  because: ${escapeControls(reason)}\n`]),
     ...histograms.map(describeHistogram),
     describeMap(report),
   ].join('');
 }
+
+/** The result of each model, if several were checked. */
+function describeParts(parts: readonly Verdict[]): readonly string[] {
+  const leaves = parts.flatMap((part) => part.parts ?? part);
+  return leaves.length > 1
+    ? leaves.map(({ checker, valid }) => `  ${checker}: ${OUTCOMES[`${valid}`]}\n`)
+    : [];
+}
+
+const OUTCOMES = { true: 'holds', false: 'violated', unknown: 'undecided' } as const;
 
 /** One bar a line. The longest has 40 characters. */
 function describeHistogram({ name, unit, bars }: Histogram): string {

@@ -3,9 +3,10 @@ import { parseJson } from '../exact-json.ts';
 import { readEdn } from '../history/format/edn.ts';
 import { FORMAT_NAMES } from '../history/format/read-history.ts';
 import { checkers } from '../named-checkers.ts';
-import { levelNamed, unknownLevel, type Level } from '../transactions/levels.ts';
+import { MODEL_NAMES, modelsNamed } from '../consistency-models.ts';
 import type { CheckFileOptions } from './check-file.ts';
 import { UsageError } from './errors.ts';
+import { inPlaceOfLevel, listOfModels, TYPE_NAMES, unknownModel } from './model-names.ts';
 
 /** Option values as typed, by the camel-case names of their flags. Other members are ignored. */
 export interface OptionValues {
@@ -17,6 +18,7 @@ export interface OptionValues {
   readonly keyed?: boolean | undefined;
   readonly k?: string | undefined;
   readonly deltaMs?: string | undefined;
+  /** Of earlier versions. It is refused with the words that replace it. */
   readonly level?: string | undefined;
   readonly checkBudget?: string | undefined;
   readonly memory?: string | undefined;
@@ -37,18 +39,13 @@ export interface FileOption {
 export const FILE_OPTIONS: readonly FileOption[] = [
   {
     name: 'model',
-    value: 'name',
-    help: `the model to check (default: suggested by the names of the operations): ${[...checkers.keys()].toSorted().join(', ')}`,
+    value: 'names',
+    help: `what to check, with commas between the names. Consistency models: ${listOfModels(MODEL_NAMES)}; sessions for all four session guarantees (default: the strongest). At most one data type or invariant (default: suggested by the operations): ${TYPE_NAMES.join(', ')}`,
   },
   {
     name: 'format',
     value: 'name',
     help: `the format (default: detected): ${FORMAT_NAMES.toSorted().join(', ')}`,
-  },
-  {
-    name: 'level',
-    value: 'name',
-    help: 'with transactions, the isolation level, such as snapshot-isolation (default: strict-serializable, or serializable if the file has neither times nor an order of events)',
   },
   { name: 'k', value: 'versions', help: 'with --model staleness, reads return one of the last k values' },
   {
@@ -81,6 +78,8 @@ export function parseOptions(
   values: OptionValues,
   others: ReadonlyMap<string, () => Checker> = new Map(),
 ): CheckFileOptions {
+  if (values.level !== undefined)
+    throw new UsageError(`--level is now part of --model: use ${inPlaceOfLevel(values.level, values.model)}`);
   const failedCas = oneOf('--failed-cas', values.failedCas, {
     refused: 'refused',
     'did-not-happen': 'did not happen',
@@ -91,8 +90,7 @@ export function parseOptions(
   } as const);
   const format = oneOf('--format', values.format, byName(FORMAT_NAMES));
   return {
-    model: oneOf('--model', values.model, byName([...checkers.keys(), ...others.keys()].toSorted())),
-    checker: others.get(values.model ?? '')?.(),
+    ...parseModel(values.model, others),
     read: {
       format,
       failedCas,
@@ -105,7 +103,6 @@ export function parseOptions(
     megabytes: positive('--memory', values.memory),
     k: whole('--k', values.k),
     deltaMs: positive('--delta-ms', values.deltaMs),
-    level: parseLevel(values.level),
   };
 }
 
@@ -120,11 +117,25 @@ function oneOf<T>(
   return choices[given];
 }
 
-function parseLevel(given: string | undefined): Level | undefined {
-  const level = given === undefined ? undefined : levelNamed(given);
-  if (given !== undefined && level === undefined)
-    throw new UsageError(`--level ${given}: ${unknownLevel(given)}`);
-  return level;
+function parseModel(
+  given: string | undefined,
+  others: ReadonlyMap<string, () => Checker>,
+): Pick<CheckFileOptions, 'models' | 'type' | 'checker'> {
+  const words = [...new Set(given?.split(',').map((word) => word.trim()))];
+  const types = words.filter((word) => !modelsNamed(word));
+  const unknown = types.find((word) => !checkers.has(word) && !others.has(word));
+  if (unknown !== undefined)
+    throw new UsageError(
+      `--model ${unknown}: ${unknownModel(unknown).replace(/[^?]$/, '$&.')} The models are ${MODEL_NAMES.join(', ')}. ` +
+        `One data type or invariant may stand beside them, or alone: ${[...TYPE_NAMES, ...others.keys()].toSorted().join(', ')}`,
+    );
+  if (types.length > 1)
+    throw new UsageError(
+      `--model ${given}: name only one of ${types.join(', ')}, which are data types or invariants`,
+    );
+  const [type] = types;
+  const models = [...new Set(words.flatMap((word) => modelsNamed(word) ?? []))];
+  return { models, type, checker: others.get(type)?.() };
 }
 
 function byName<T extends string>(names: readonly T[]): Readonly<Record<string, T>> {

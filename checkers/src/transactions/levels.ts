@@ -99,16 +99,17 @@ export function levelNamed(name: string): Level | undefined {
   );
 }
 
-/** Why {@link levelNamed} knows no such level, and which names it knows. */
-export function unknownLevel(name: string): string {
+/** If this is a level that is not decided here: which ones to check instead. */
+export function unsupportedLevel(name: string): string | undefined {
   const plain = plainName(name);
   const nearest = Object.hasOwn(UNSUPPORTED, plain) ? UNSUPPORTED[plain] : undefined;
-  if (!nearest) return `expected one of ${LEVELS.map(withHyphens).join(', ')}`;
+  if (!nearest) return undefined;
   const [weaker, stronger] = nearest.map(withHyphens);
   return `this level is not supported. Check ${stronger}, which implies it, or ${weaker}, which it implies`;
 }
 
-function plainName(name: string): string {
+/** A name in lower case, with spaces between its words. */
+export function plainName(name: string): string {
   return name
     .toLowerCase()
     .replace(/^:/, '')

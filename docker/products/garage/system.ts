@@ -86,8 +86,9 @@ export default defineSystem({
   },
   clients: s3Clients(GARAGE),
   // A write that has reached one copy is seen by some reads and not by others. The latest timestamp wins.
+  promises: ['regular'],
   workloads: {
-    register: { workload: 'register', with: { cas: '0', level: 'regular' } },
+    register: { workload: 'register', with: { cas: '0' } },
     set: { workload: 'set', with: { mayBeStale: 'true' } },
   },
   swarmWorkloads: ['register'],

@@ -30,7 +30,7 @@ const catalog: ProductCatalog = {
     'write skew': {
       workload: 'list-append',
       time: '10s',
-      with: { level: 'serializable' },
+      model: 'serializable',
       about:
         'transactions read from a snapshot: two may each miss what the other writes; documented by MongoDB',
       shows: ['G2-item'],
@@ -43,7 +43,7 @@ const catalog: ProductCatalog = {
       workload: 'list-append',
       nemesis: 'partition,kill',
       time: '30s',
-      with: { level: 'snapshot isolation' },
+      model: 'snapshot-isolation',
     },
   ],
 };

@@ -116,7 +116,7 @@ export default defineSystem({
   },
   clients,
   // Transactions read from a snapshot. They are not serializable.
-  workloads: { 'list-append': { workload: 'list-append', with: { level: 'snapshot isolation' } } },
+  promises: ['linearizable', 'snapshot-isolation'],
 });
 
 /** Whether the node was added to an existing replica set, which may not have told it yet. */

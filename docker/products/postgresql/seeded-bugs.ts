@@ -46,7 +46,7 @@ const catalog: ProductCatalog = {
     {
       ...transactions,
       options: { isolation: 'repeatable-read' },
-      with: { level: 'strong snapshot isolation' },
+      model: 'strong-snapshot-isolation',
     },
     { workload: 'register', nemesis: 'kill,pause', time: '30s' },
   ],

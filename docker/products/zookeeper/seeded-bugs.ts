@@ -28,7 +28,7 @@ const catalog: ProductCatalog = {
       nemesis: 'partition,kill,pause',
       time: '30s',
       options: { reads: 'local' },
-      with: { level: 'sequential' },
+      model: 'sequential',
     },
     { workload: 'queue', nemesis: 'partition,kill', time: '30s' },
   ],

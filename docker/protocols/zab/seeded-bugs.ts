@@ -3,7 +3,7 @@ import type { Bug } from './bugs.ts';
 
 const workload = 'register';
 const nemesis = 'partition,kill,pause';
-const local = { workload, options: { reads: 'local' }, with: { level: 'sequential' } };
+const local = { workload, options: { reads: 'local' } };
 
 /**
  * The kinds of anomaly for registers that are not sequentially consistent, mostly cycles with the order of
@@ -28,7 +28,6 @@ const catalog: BugCatalog<Bug> = {
       ...quiet,
       workload: 'list-append',
       options: { reads: 'local' },
-      with: { level: 'strong session serializable' },
       nemesis: 'shifting-majorities',
       shows: ['incompatible order'],
     },
@@ -53,8 +52,8 @@ const catalog: BugCatalog<Bug> = {
   },
   flaws: {
     'local reads': {
-      workload,
-      options: { reads: 'local' },
+      ...local,
+      model: 'linearizable',
       nemesis: 'partition:leader',
       time: '30s',
       about:
@@ -70,7 +69,6 @@ const catalog: BugCatalog<Bug> = {
     {
       workload: 'list-append',
       options: { reads: 'local' },
-      with: { level: 'strong session serializable' },
       nemesis,
       time: '30s',
     },

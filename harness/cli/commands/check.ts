@@ -1,6 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { FILE_OPTIONS, isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
 import { rules } from '../../judge/judge-file.ts';
@@ -32,7 +32,7 @@ export function checkCommand(): Command {
       name === 'check-budget' ? help : `file: ${help}${name === 'model' ? models : ''}`,
       usual,
     );
-  return checking;
+  return checking.addOption(new Option('--level <name>').hideHelp());
 }
 
 /** `labrys check`: check the history of a run again, or one that another tool recorded. Needs no cluster. */

@@ -5,6 +5,7 @@ import type { Verdict } from 'knossos-js';
 import { divideSwarm } from '../../plan/divide-swarm.ts';
 import { prepare, type PreparedTest } from '../../plan/prepare.ts';
 import { parseOptions } from '../../plan/test-options.ts';
+import { modelsOf } from '../../record/plan-models.ts';
 import type { Result } from '../../record/result.ts';
 import { runTest } from '../../run/run-test.ts';
 import { TRIAL_TIME, type Trial } from './bug-catalog.ts';
@@ -47,7 +48,7 @@ async function simulated(prepared: PreparedTest): Promise<TrialResult> {
   using logs = mkdtempDisposableSync(join(tmpdir(), 'labrys-trial-'));
   const { result, failure } = await runTest(prepared, { logFolder: logs.path, needsMap: false });
   if (failure) throw failure;
-  const { length } = workload.checkers(plan.workload.options);
+  const { length } = workload.checkers(plan.workload.options, modelsOf(plan, workload));
   const verdicts = result.checks.slice(0, length);
   return {
     result,

@@ -49,6 +49,7 @@ const LOCAL: ReadonlySet<string> = new Set<keyof System>([
   'packages',
   'minNodes',
   'workloads',
+  'promises',
   'swarmWorkloads',
   'printedReports',
   'specification',

@@ -148,7 +148,7 @@ function isRegisterModel(name: string): name is RegisterPromise {
 }
 
 /** A model and all weaker ones. */
-function withWeaker(promise: RegisterPromise): ReadonlySet<RegisterPromise> & ReadonlySet<string> {
+export function withWeaker(promise: RegisterPromise): ReadonlySet<RegisterPromise> & ReadonlySet<string> {
   const models = new Set<RegisterPromise>([promise]);
   for (const model of models) for (const weaker of WEAKER_MODELS[model]) models.add(weaker);
   return models;

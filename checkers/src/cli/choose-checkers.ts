@@ -1,0 +1,71 @@
+/** From the words of `--model` and the operations of a history to the checkers. */
+import type { Checker } from '../checker.ts';
+import {
+  checkersOf,
+  LEVEL_MODELS,
+  MODEL_NAMES,
+  SESSION_MODELS,
+  type ModelName,
+} from '../consistency-models.ts';
+import { descriptionOf } from '../define-checker.ts';
+import type { History } from '../history.ts';
+import { checkers, type NamedOptions } from '../named-checkers.ts';
+import { implies, levelNamed, type Level } from '../transactions/levels.ts';
+
+const REGISTERS: readonly string[] = ['register', 'cas-register'];
+const TRANSACTIONS: readonly string[] = ['list-append', 'rw-register', 'linearizable-keys'];
+
+/** For a data type whose own checker decides something else: the checker of its linearizability, and that of its levels. */
+const LINEARIZABLE_AS: Readonly<Record<string, string>> = {
+  'set-full': 'set',
+  'total-queue': 'queue',
+  'counter-bounds': 'counter',
+};
+const LEVELS_AS: Readonly<Record<string, string>> = {
+  register: 'rw-register',
+  'cas-register': 'rw-register',
+  'append-list': 'list-append',
+};
+
+/** The consistency models that can be checked on the histories of a data type, which is a name from `checkers`. */
+export function modelsOfType(type: string): readonly ModelName[] {
+  if (REGISTERS.includes(type)) return MODEL_NAMES;
+  if (TRANSACTIONS.includes(type) || type === 'append-list')
+    return ['linearizable', ...SESSION_MODELS, ...LEVEL_MODELS];
+  if (type === 'predicates') return ['linearizable', ...LEVEL_MODELS];
+  // Weaker levels allow lost updates or fractured reads, and so a wrong total.
+  if (type === 'bank')
+    return [
+      'linearizable',
+      ...LEVEL_MODELS.filter((model) => implies(levelNamed(model) as Level, 'parallel snapshot isolation')),
+    ];
+  return isLinearizability(LINEARIZABLE_AS[type] ?? type) ? ['linearizable'] : [];
+}
+
+/** Whether the checker of a model depends on the data type. All others take the operations as they are. */
+export function needsType(model: ModelName): boolean {
+  return model === 'linearizable' || LEVEL_MODELS.includes(model);
+}
+
+/** The checkers of models, which must be among {@link modelsOfType}. Without models, the type's own checker. */
+export function checkersFor(
+  models: readonly ModelName[],
+  type: string | undefined,
+  history: History,
+  options: Omit<NamedOptions, 'level'>,
+): readonly Checker[] {
+  if (type === undefined) return checkersOf(models, options);
+  const make = (name: string, level?: Level): Checker =>
+    checkers.get(name)?.({ ...options, level }) as Checker;
+  if (models.length === 0) return [make(type, descriptionOf(make(type)).defaultLevel?.(history))];
+  const ofLevel = (level: Level): Checker => make(LEVELS_AS[type] ?? type, level);
+  const others = models.filter((model) => model !== 'linearizable');
+  return [
+    ...(others.length < models.length ? [make(LINEARIZABLE_AS[type] ?? type, 'strict serializable')] : []),
+    ...checkersOf(others, { ...options, ofLevel }),
+  ];
+}
+
+function isLinearizability(type: string): boolean {
+  return checkers.get(type)?.().name === 'linearizable';
+}

@@ -1,0 +1,32 @@
+/** The words of `--model`, and what errors say about them. */
+import { LEVEL_MODELS, MODEL_NAMES, modelsNamed, type ModelName } from '../consistency-models.ts';
+import { checkers } from '../named-checkers.ts';
+import { plainName, unsupportedLevel } from '../transactions/levels.ts';
+
+/** The data types and invariants: the names of `checkers` that are no consistency models. */
+export const TYPE_NAMES: readonly string[] = [...checkers.keys()]
+  .filter((name) => !modelsNamed(name))
+  .toSorted();
+
+/** Models for a message. All isolation levels together are abridged. */
+export function listOfModels(models: readonly ModelName[]): string {
+  if (!LEVEL_MODELS.every((level) => models.includes(level))) return models.join(', ');
+  const others = models.filter((model) => !LEVEL_MODELS.includes(model));
+  return [...others, 'read-committed, snapshot-isolation, serializable or another isolation level'].join(
+    ', ',
+  );
+}
+
+/** Why a word names no consistency model. */
+export function unknownModel(word: string): string {
+  const start = plainName(word).slice(0, 4);
+  const similar = MODEL_NAMES.filter((model) => start.length === 4 && plainName(model).startsWith(start));
+  const suggestion =
+    similar.length > 0 && similar.length <= 4 ? `; did you mean ${similar.join(' or ')}?` : '';
+  return unsupportedLevel(word) ?? `there is no such consistency model${suggestion}`;
+}
+
+/** `--model` for what an earlier version took as a level, and as a model beside it. */
+export function inPlaceOfLevel(level: string, model?: string): string {
+  return `--model ${[...(model ? [model] : []), ...(modelsNamed(level) ?? ['MODEL'])].join(',')}`;
+}

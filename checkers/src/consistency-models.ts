@@ -1,0 +1,210 @@
+/** The consistency models that `--model` names, in every command, and their checkers. */
+import { causal } from './causal/causal.ts';
+import type { Checker } from './checker.ts';
+import { convergence } from './invariants/convergence/convergence.ts';
+import { linearizable, type LinearizableOptions } from './linearizable/linearizable.ts';
+import { casRegister } from './linearizable/models/register.ts';
+import { withWeaker, type RegisterPromise } from './registers/map/inferred.ts';
+import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
+import { staleness, type StalenessOptions } from './registers/staleness/staleness.ts';
+import { sequential } from './sequential/sequential.ts';
+import { sessions, type Guarantee } from './sessions/sessions.ts';
+import { implies, levelNamed, LEVELS, plainName, requirementOf, type Level } from './transactions/levels.ts';
+import { rwRegister } from './transactions/registers/rw-register.ts';
+
+export interface ModelOptions extends LinearizableOptions, Pick<StalenessOptions, 'k' | 'deltaMs'> {
+  /** The checker of an isolation level, which depends on what transactions do. Default: `rwRegister`. */
+  readonly ofLevel?: (level: Level) => Checker;
+}
+
+interface Row {
+  /** Its name in verdicts and in the consistency map. */
+  readonly title: RegisterPromise;
+  readonly about: string;
+  /** Absent for the session guarantees and PRAM, which one checker decides together. */
+  readonly checker?: (options: ModelOptions) => Checker;
+}
+
+/** The models that are no isolation levels. */
+type RowName =
+  | 'linearizable'
+  | 'sequential'
+  | 'causal'
+  | 'causal-memory'
+  | 'weak-causal'
+  | 'pram'
+  | 'read-your-writes'
+  | 'monotonic-reads'
+  | 'monotonic-writes'
+  | 'writes-follow-reads'
+  | 'strongly-regular'
+  | 'regular'
+  | 'safe'
+  | 'staleness'
+  | 'convergence';
+
+const ROWS: Readonly<Record<RowName, Row>> = {
+  linearizable: {
+    title: 'linearizable',
+    about: 'every operation takes effect at one moment between its call and its return',
+    checker: (options) => linearizable(casRegister, options),
+  },
+  sequential: {
+    title: 'sequential',
+    about: 'all sessions see one order of all operations, which may lag behind real time',
+    checker: () => sequential(),
+  },
+  causal: {
+    title: 'CCv',
+    about: 'no effect is seen before its cause, and all sessions order concurrent writes alike (CCv)',
+    checker: () => causal({ level: 'CCv' }),
+  },
+  'causal-memory': {
+    title: 'CM',
+    about:
+      'no effect is seen before its cause, and each session keeps its own order of concurrent writes (CM)',
+    checker: () => causal({ level: 'CM' }),
+  },
+  'weak-causal': {
+    title: 'CC',
+    about: 'no effect is seen before its cause; each read may order concurrent writes anew (CC)',
+    checker: () => causal({ level: 'CC' }),
+  },
+  pram: { title: 'PRAM', about: 'each session sees the writes of every other one in their order' },
+  'read-your-writes': { title: 'read your writes', about: 'a session sees its own earlier writes' },
+  'monotonic-reads': { title: 'monotonic reads', about: 'a session never sees less than it has seen' },
+  'monotonic-writes': {
+    title: 'monotonic writes',
+    about: 'a write is seen only with the earlier writes of its session',
+  },
+  'writes-follow-reads': {
+    title: 'writes follow reads',
+    about: 'a write is seen only with the writes that its session had read',
+  },
+  'strongly-regular': {
+    title: 'strongly regular',
+    about: 'regular, and one order of the writes explains all reads',
+    checker: () => stronglyRegularRegister(),
+  },
+  regular: {
+    title: 'regular',
+    about: 'a read returns the last value written, or one that is being written',
+    checker: () => regularRegister(),
+  },
+  safe: {
+    title: 'safe',
+    about: 'a read that overlaps no write returns the last value written',
+    checker: () => safeRegister(),
+  },
+  staleness: {
+    title: 'staleness',
+    about: 'measures by how many versions and milliseconds reads are stale',
+    checker: staleness,
+  },
+  convergence: {
+    title: 'convergence',
+    about: 'after the last write, all nodes come to hold the same',
+    checker: () => convergence(),
+  },
+};
+
+type Hyphenated<Words extends string> = Words extends `${infer First} ${infer Rest}`
+  ? `${First}-${Hyphenated<Rest>}`
+  : Words;
+
+/** The name of a consistency model: `causal`, `read-your-writes`, `snapshot-isolation`. */
+export type ModelName = RowName | Hyphenated<Level>;
+
+/** The isolation levels of transactions. */
+export const LEVEL_MODELS: readonly ModelName[] = LEVELS.map(nameOfLevel);
+
+export const SESSION_GUARANTEES: readonly ModelName[] = [
+  'read-your-writes',
+  'monotonic-reads',
+  'monotonic-writes',
+  'writes-follow-reads',
+];
+
+/** The models that order the operations of each session, and ignore real time. They apply to registers, lists and transactions. */
+export const SESSION_MODELS: readonly ModelName[] = [
+  'sequential',
+  'causal',
+  'causal-memory',
+  'weak-causal',
+  'pram',
+  ...SESSION_GUARANTEES,
+];
+
+export const MODEL_NAMES: readonly ModelName[] = [...(Object.keys(ROWS) as ModelName[]), ...LEVEL_MODELS];
+
+/** Other names, besides the titles and those of {@link levelNamed}. */
+const SYNONYMS: Readonly<Record<string, readonly ModelName[]>> = {
+  sessions: SESSION_GUARANTEES,
+  'causal convergence': ['causal'],
+  ccv: ['causal'],
+  cm: ['causal-memory'],
+  cc: ['weak-causal'],
+  'strongly regular register': ['strongly-regular'],
+  'regular register': ['regular'],
+  'safe register': ['safe'],
+};
+
+/**
+ * The models that a name stands for: one, or the four session guarantees for `sessions`. Case does not matter, and spaces may
+ * replace hyphens. `undefined` if there is none.
+ */
+export function modelsNamed(name: string): readonly ModelName[] | undefined {
+  const plain = plainName(name);
+  if (Object.hasOwn(SYNONYMS, plain)) return SYNONYMS[plain];
+  const level = levelNamed(name);
+  if (level !== undefined) return [nameOfLevel(level)];
+  const found = MODEL_NAMES.find((model) => [model, titleOf(model)].some((one) => plainName(one) === plain));
+  return found && [found];
+}
+
+/** The name of a model in verdicts and in the consistency map: `CCv`, `snapshot isolation`. */
+export function titleOf(model: ModelName): string {
+  return levelNamed(model) ?? rowOf(model).title;
+}
+
+/** What a model requires, in one line. */
+export function aboutModel(model: ModelName): string {
+  return levelNamed(model) ? 'an isolation level of transactions' : rowOf(model).about;
+}
+
+/** Whether a model is about the order within sessions and not about real time, so that sessions must move to refute it. */
+export function isAboutSessions(model: ModelName): boolean {
+  const level = levelNamed(model);
+  return level ? requirementOf(level).family === 'process' : SESSION_MODELS.includes(model);
+}
+
+/** Whether a system that keeps `strong` also keeps `weak`. No model of single operations implies a level of transactions. */
+export function modelImplies(strong: ModelName, weak: ModelName): boolean {
+  const [strongLevel, weakLevel] = [levelNamed(strong), levelNamed(weak)];
+  if (weakLevel) return strongLevel !== undefined && implies(strongLevel, weakLevel);
+  if (!strongLevel) return withWeaker(rowOf(strong).title).has(rowOf(weak).title);
+  if (strong === 'strict-serializable') return modelImplies('linearizable', weak);
+  return strong === 'strong-session-serializable' && modelImplies('sequential', weak);
+}
+
+/** The checkers of models, for histories of registers, lists or transactions. The session guarantees and PRAM share the last one. */
+export function checkersOf(models: readonly ModelName[], options: ModelOptions = {}): readonly Checker[] {
+  const { ofLevel = (level) => rwRegister({ level }), ...others } = options;
+  const guarantees: Guarantee[] = [];
+  const own = models.flatMap((model) => {
+    const level = levelNamed(model);
+    if (level) return ofLevel(level);
+    const { checker, title } = rowOf(model);
+    if (!checker) guarantees.push(title as Guarantee);
+    return checker?.(others) ?? [];
+  });
+  return guarantees.length > 0 ? [...own, sessions({ guarantees })] : own;
+}
+
+function rowOf(model: ModelName): Row {
+  return ROWS[model as RowName];
+}
+
+function nameOfLevel(level: Level): ModelName {
+  return level.replaceAll(' ', '-') as ModelName;
+}

@@ -1,0 +1,32 @@
+import { modelsNamed, type ModelName } from 'knossos-js';
+import { UsageError } from '../errors.ts';
+import type { AnyWorkload } from '../workload.ts';
+import type { Plan } from './plan.ts';
+
+/**
+ * The consistency models that a run is checked for. Throws a {@link UsageError} if its workload does not know one, so that no run is
+ * judged by another model than its own.
+ */
+export function modelsOf(
+  plan: Pick<Plan, 'models' | 'workload'>,
+  { name, models }: Pick<AnyWorkload, 'name' | 'models'>,
+): readonly ModelName[] {
+  const recorded = plan.models ?? (models && ofOldPlan(plan.workload));
+  if (recorded === undefined) return models?.usual ?? [];
+  return recorded.flatMap((word) => {
+    const named = modelsNamed(word);
+    if (named?.every((model) => models?.refutes.includes(model))) return named;
+    throw new UsageError(
+      `plan.json names the model ${JSON.stringify(word)}, which the workload ${name} cannot check`,
+      {
+        hint: 'Check the run with the version of Labrys that recorded it, or name another model with --model.',
+      },
+    );
+  });
+}
+
+/** The model was the workload's option `level`. The workload `sessions` had none, and checked two guarantees. */
+function ofOldPlan({ name, options: { level } }: Plan['workload']): readonly string[] | undefined {
+  if (level !== undefined) return [typeof level === 'string' ? level : JSON.stringify(level)];
+  return name === 'sessions' ? ['read-your-writes', 'monotonic-reads'] : undefined;
+}
