@@ -58,12 +58,8 @@ test('the page shows every kind of anomaly that the checkers report', () => {
 
 test('the functions that create anomalies are found, and the kinds that cannot be traced are known', () => {
   const { makers, unresolved: elsewhere } = kindsInSources(root);
-  expect(makers).toEqual(
-    expect.arrayContaining(['anomaly 0', 'describeCycle 1', 'byAxioms 2', 'invalidBalance 0']),
-  );
+  expect(makers).toEqual(expect.arrayContaining(['anomaly 0', 'invalidBalance 0']));
   expect(elsewhere).toEqual([
-    // The violated axiom.
-    'checkers/src/causal/causal.ts: first.kind',
     // Copied from another finding.
     'checkers/src/transactions/findings.ts: kind',
     // The name of a circle.
@@ -127,7 +123,7 @@ function unexplained({ sentence, operations, history }: DescribedAnomaly): strin
       (gap) => Math.abs(gap / unit - Number(text)) <= 0.5 * 10 ** -(text.split('.')[1]?.length ?? 0) + 1e-6,
     );
   const facts: readonly (readonly [pattern: RegExp, holds: (...groups: string[]) => boolean])[] = [
-    [/\b[Cc]lient (\d+)/g, (client) => drawnClients.has(client)],
+    [/\b(?:[Cc]lient|[Ss]ession) (\d+)/g, (client) => drawnClients.has(client)],
     [/\bclients ([\d, and]+)/g, (all) => numbersIn(all).every((client) => clients.has(client))],
     [
       /\bT(\d+) \((?:client (\d+), )?([\d.]+) s\)/g,

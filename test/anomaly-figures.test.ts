@@ -80,7 +80,7 @@ test.each([
 });
 
 test('of a causal anomaly, the read of the initial value is marked, not the last one', async () => {
-  const { bars } = await documented('causal', 'WriteHBInitRead');
+  const { bars } = await shown(pictures.find(({ options }) => options['level'] === 'CM') as Picture);
   expect(bars.filter((bar) => bar.endsWith('✗'))).toEqual(['z: read → nothing ✗']);
 });
 

@@ -1,4 +1,4 @@
-import type { Anomaly, PossibleStates } from './checker.ts';
+import type { Anomaly, ChainStep, PossibleStates } from './checker.ts';
 import { escapeControls } from './escape-controls.ts';
 import { UNKNOWN_CALL_TIME } from './history/format/missing-calls.ts';
 import type { History, Operation } from './history.ts';
@@ -6,11 +6,12 @@ import { print } from './linearizable/models/print.ts';
 
 /** The explanation, then up to 40 operations with the possible states, and the longest legal order. */
 export function describeAnomaly(
-  { kind, key, operations, explanation, impossible, canBe = [], subject, longestOrder }: Anomaly,
+  { kind, key, operations, explanation, impossible, canBe = [], subject, longestOrder, chain }: Anomaly,
   history: History,
   countedIn: string = 'events',
 ): string {
   const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
+  if (chain) return `${title}${indented(describeChain(chain, impossible, history, countedIn))}`;
   const states = ({ states: listed, count }: PossibleStates): string =>
     `${subject === undefined ? '' : `${subject} `}can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
   const lines = operations.slice(0, 40).flatMap((id) => {
@@ -30,18 +31,38 @@ export function describeAnomaly(
     const order = `${ids.length > 8 ? '… ' : ''}${ids.slice(-8).join(', ')}`;
     lines.push(`the longest legal order, of length ${ids.length}: ${order}; it leaves ${state}`);
   }
-  return `${title}${lines.map((line) => `    ${escapeControls(line)}\n`).join('')}`;
+  return `${title}${indented(lines)}`;
 }
 
-function describeOperation(
-  { id, process, f, input, output, outcome, call, return: returned, callTime }: Operation,
+const indented = (lines: readonly string[]): string =>
+  lines.map((line) => `    ${escapeControls(line)}\n`).join('');
+
+/** Numbered steps, each with the place of its operation in the history. */
+function describeChain(
+  chain: readonly ChainStep[],
+  impossible: number | undefined,
+  history: History,
   countedIn: string,
-): string {
+): string[] {
+  return chain.map(({ operation: id, text }, i) => {
+    const operation = history.operation(id);
+    const node = operation.node === undefined ? '' : ` at ${operation.node}`;
+    const place = [`operation ${id}${node}`, ...spanOf(operation, countedIn)].join(', ');
+    return `${i + 1}. ${text}  (${place})${id === impossible ? '  ✗' : ''}`;
+  });
+}
+
+/** `events 3 to 5`. Empty if the history lacks the calls. */
+function spanOf({ call, return: returned, callTime }: Operation, countedIn: string): string[] {
+  return callTime === UNKNOWN_CALL_TIME
+    ? []
+    : [`${countedIn} ${call} to ${returned === Infinity ? '∞' : returned}`];
+}
+
+function describeOperation(operation: Operation, countedIn: string): string {
+  const { id, process, f, input, output, outcome } = operation;
   const argument = input === undefined ? '' : ` ${print(input)}`;
   const result = outcome === 'info' ? ' → ?' : output === undefined ? '' : ` → ${print(output)}`;
-  const span =
-    callTime === UNKNOWN_CALL_TIME
-      ? ''
-      : `  (${countedIn} ${call} to ${returned === Infinity ? '∞' : returned})`;
-  return `operation ${id}, client ${process}: ${f}${argument}${result}${span}`;
+  const span = spanOf(operation, countedIn).map((text) => `  (${text})`);
+  return `operation ${id}, client ${process}: ${f}${argument}${result}${span.join('')}`;
 }

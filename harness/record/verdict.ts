@@ -50,6 +50,16 @@ export const Anomaly = recordOf<knossos.Anomaly>({
   explanation: string,
   summary: v.optional(string),
   cycle: v.optional(list(Precedence)),
+  chain: v.optional(
+    list(
+      recordOf<knossos.ChainStep>({
+        operation: number,
+        text: string,
+        readFrom: list(number),
+        missed: list(number),
+      }),
+    ),
+  ),
   forbiddenBy: v.optional(string),
 });
 

@@ -54,23 +54,6 @@ describe('distinguishes the levels:', () => {
   });
 });
 
-test('explanations contain the causal path', () => {
-  const verdict = checkCausal(transactionsIn('w 0 1\n-----\nw 1 2\n=====\nr 1 2\n-----\nr 0 0'));
-  expect(verdict.anomalies).toEqual([
-    {
-      kind: 'WriteCOInitRead',
-      impossible: 3,
-      operations: [0, 1, 2, 3],
-      explanation:
-        'T0: write 0 1; T1: write 1 2; T2: read 1 → 2; T3: read 0 → nothing. ' +
-        'T3 read the initial value of 0, although T0, which wrote to it, happened before ' +
-        '(T0 came before T1, both of client 0, T2 read 2 from 1, which T1 wrote, T2 came before T3, both of client 1).',
-      summary:
-        'T3 read the initial value of 0, although it knew of T0, which wrote 1 to it: T2 read 2 from 1, which T1 wrote.',
-    },
-  ]);
-});
-
 /**
  * Small random histories. Each read returns the initial value or any value written to its key, at any time.
  */

@@ -19,6 +19,7 @@ import { clocksOf } from './clocks.ts';
 import { orderCycle, type CausalStep } from './commit-order.ts';
 import { describeCycle, describeStale, describeWeak } from './explain.ts';
 import { causalMemory } from './memory.ts';
+import { smallest } from './smallest.ts';
 import { weakViolations } from './weak.ts';
 import { writesBySession } from './writes-by-session.ts';
 import { Budget, withinBudget, whyUnknown } from '../tools/budget.ts';
@@ -125,7 +126,9 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
     );
   const base = causalBase(txns, reads);
   const found = judge(base, reads.reads, level, options.clockBytes ?? 256e6, budget);
-  if (found) return verdict([found.anomaly], undefined, found.extents);
+  const inPart = (part: CausalBase): Anomaly | undefined =>
+    judge(part, reads.reads, level, Infinity, new Budget())?.anomaly;
+  if (found) return verdict([smallest(base, found.anomaly, inPart)], undefined, found.extents);
   if (reads.ambiguous > 0)
     return verdict(
       [],
@@ -169,21 +172,20 @@ function judge(
   const ordering = new IncrementalOrder(base);
   if (ordering.order.length < base.members.length)
     return {
-      anomaly: describeCycle(base, 'CyclicCO', orderCycle(base, undefined, WR) as CausalStep[]),
+      anomaly: describeCycle(base, level, orderCycle(base, undefined, WR) as CausalStep[]),
     };
-  if (level === 'read committed')
-    return byAxioms(base, readCommittedAxioms(base), 'non-monotonic read', reads);
-  if (level === 'read atomic') return byAxioms(base, readAtomicAxioms(base), 'fractured read', reads);
+  if (level === 'read committed') return byAxioms(base, readCommittedAxioms(base), level, reads);
+  if (level === 'read atomic') return byAxioms(base, readAtomicAxioms(base), level, reads);
   const order = ordering.order.slice();
   // CCv implies CC, and most histories satisfy CCv, so check it first.
   if (level !== 'CM') {
     const converging = convergence(base, ordering, order, clockBytes, budget);
-    if (converging === undefined || level === 'CCv' || converging.anomaly.kind === 'WriteCOInitRead')
+    if (converging === undefined || level === 'CCv' || converging.anomaly.kind === 'missed write')
       return converging;
     return weak(base, order, budget);
   }
   const stale = convergence(base, ordering, order, clockBytes, budget);
-  if (stale?.anomaly.kind === 'WriteCOInitRead') return stale;
+  if (stale?.anomaly.kind === 'missed write') return stale;
   const memory = causalMemory(base, writesBySession(base), budget);
   if (memory.holds) return undefined;
   const { first, clients, isComplete } = memory;
@@ -195,10 +197,10 @@ function judge(
   );
   return {
     anomaly: first.steps
-      ? describeCycle(base, first.kind, first.steps, first.session, first.constraints)
+      ? describeCycle(base, level, first.steps, first.constraints)
       : describeStale(
           base,
-          first.kind,
+          level,
           { micro: first.micro as number, skipped: first.skipped as number },
           first.constraints,
         ),
@@ -222,16 +224,21 @@ function weak(base: CausalBase, order: Int32Array, budget: Budget): Violation | 
   };
 }
 
-function byAxioms(base: CausalBase, axioms: Axioms, kind: string, reads: number): Violation | undefined {
+function byAxioms(
+  base: CausalBase,
+  axioms: Axioms,
+  level: CausalLevel,
+  reads: number,
+): Violation | undefined {
   const stale = axioms.stale[0];
   if (stale) {
     const outdated = new Set(axioms.stale.map(({ micro }) => micro)).size;
     const affected = extent(outdated, reads, 'reads', 'missed a write that the transaction depended on');
     const isAll = topologicalOrder(base, axioms.constraints.edges).length === base.members.length;
-    return { anomaly: describeStale(base, kind, stale), extents: isAll ? affected : atLeast(affected) };
+    return { anomaly: describeStale(base, level, stale), extents: isAll ? affected : atLeast(affected) };
   }
   const cycle = orderCycle(base, axioms.constraints, WW | WR | SO);
-  return cycle && { anomaly: describeCycle(base, kind, cycle) };
+  return cycle && { anomaly: describeCycle(base, level, cycle) };
 }
 
 /** A violation of causal convergence, if there is one. */
@@ -246,7 +253,7 @@ function convergence(
   const found =
     arbitration.holds === 'unknown' ? arbitrateByClocks(base, order, clockBytes, budget) : arbitration;
   if (found.holds === true) return undefined;
-  if ('stale' in found) return { anomaly: describeStale(base, 'WriteCOInitRead', found.stale) };
+  if ('stale' in found) return { anomaly: describeStale(base, 'CCv', found.stale) };
   const cycle = orderCycle(base, found.constraints, WW);
-  return cycle && { anomaly: describeCycle(base, 'CyclicCF', cycle) };
+  return cycle && { anomaly: describeCycle(base, 'CCv', cycle) };
 }

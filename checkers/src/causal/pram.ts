@@ -1,5 +1,6 @@
 import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
-import { type Transactions, READ } from '../transactions/columns.ts';
+import { READ } from '../transactions/columns.ts';
+import { selectTransactions } from '../transactions/select.ts';
 import { type CausalBase, causalBase, topologicalOrder } from './base.ts';
 import type { Anomaly } from '../checker.ts';
 import { WR } from '../transactions/graph/graph.ts';
@@ -43,11 +44,11 @@ function violationOf(
   const { base, session: self } = sessionPast(session, whole, scratch);
   // The session reads a value that it writes only later.
   if (topologicalOrder(base).length < base.members.length)
-    return describeCycle(base, 'PRAM', orderCycle(base, undefined, WR) as CausalStep[], self);
+    return describeCycle(base, 'PRAM', orderCycle(base, undefined, WR) as CausalStep[]);
   const found = sessionViolation(base, writesBySession(base), self, budget);
   if (!found) return undefined;
   return found.steps
-    ? describeCycle(base, 'PRAM', found.steps, self, found.constraints)
+    ? describeCycle(base, 'PRAM', found.steps, found.constraints)
     : describeStale(
         base,
         'PRAM',
@@ -104,37 +105,4 @@ function sessionPast(session: number, whole: CausalBase, index: Int32Array): Ses
   const sessionInPast = base.txns.process[index[own[0]]];
   for (const t of selected) index[t] = -1;
   return { base, session: sessionInPast };
-}
-
-/** Copies the columns of these transactions, and returns the original numbers of their micro-operations. */
-function selectTransactions(
-  txns: Transactions,
-  rows: Int32Array,
-): { transactions: Transactions; micros: Int32Array } {
-  const start = new Int32Array(rows.length + 1);
-  const steps: number[] = [];
-  rows.forEach((t, i) => {
-    for (let m = txns.start[t]; m < txns.start[t + 1]; m++) steps.push(m);
-    start[i + 1] = steps.length;
-  });
-  const micros = Int32Array.from(steps);
-  const of = (column: Int32Array | Uint8Array, rowsToCopy = rows): Int32Array =>
-    rowsToCopy.map((position) => column[position]);
-  return {
-    micros,
-    transactions: {
-      ...txns,
-      length: rows.length,
-      process: of(txns.process),
-      outcome: Uint8Array.from(of(txns.outcome)),
-      call: of(txns.call),
-      return: of(txns.return),
-      operation: of(txns.operation),
-      start,
-      kind: Uint8Array.from(of(txns.kind, micros)),
-      key: of(txns.key, micros),
-      value: of(txns.value, micros),
-      size: of(txns.size, micros),
-    },
-  };
 }

@@ -1,0 +1,133 @@
+import type { ChainStep } from '../../checker.ts';
+import { joinNames } from '../../phrases.ts';
+import { OK, transactionOf, WRITE } from '../../transactions/columns.ts';
+import { lastWriteTo } from '../../transactions/registers/register-reads.ts';
+import type { CausalBase } from '../base.ts';
+import {
+  linksOf,
+  readerOf,
+  readFrom,
+  sessionOf,
+  type Contradiction,
+  type MissedWrite,
+} from './contradiction.ts';
+import { isLaterInSession } from './paths.ts';
+import { isNothing, keyOf, readPhrase, writePhrase } from './phrases.ts';
+
+/** A contradiction with what its steps need. */
+interface Chain extends Contradiction {
+  readonly base: CausalBase;
+  /** The transactions, in the order of the steps. */
+  readonly members: readonly number[];
+}
+
+/** One step for each transaction of a contradiction, causes first. A step names only the reads and writes that play a part. */
+export function stepsOf(base: CausalBase, contradiction: Contradiction): ChainStep[] {
+  const { txns, source } = base;
+  const { missed, earlier } = contradiction;
+  const closed = missed.length === 0 ? [...earlier, earlier[0]] : earlier;
+  const paths = [closed, ...missed.map(({ path }) => path)];
+  const reads = [
+    ...paths.flatMap((path) => linksOf(path).map(([from, to]) => readFrom(base, from, to))),
+    ...missed.map(({ micro }) => micro),
+  ].filter((m) => m >= 0);
+  const writes = [
+    ...reads.filter((m) => source[m] >= 0).map((m) => lastWriteTo(txns, source[m], txns.key[m])),
+    ...missed.map(({ micro, path }) => lastWriteTo(txns, path[0], txns.key[micro])),
+  ];
+  const micros = [...new Set([...reads, ...writes])].filter((m) => m >= 0).toSorted((a, b) => a - b);
+  const members = missed.length === 0 ? earlier : causesFirst(base, paths.flat());
+  const chain = { ...contradiction, base, members };
+  return members.map((t) =>
+    stepOf(
+      chain,
+      t,
+      micros.filter((m) => transactionOf(txns, m) === t),
+    ),
+  );
+}
+
+/** In order of invocation, except that each transaction follows those that it read from, and those before it in its session. */
+function causesFirst(base: CausalBase, transactions: readonly number[]): number[] {
+  const remaining = [...new Set(transactions)].toSorted((a, b) => a - b);
+  const isCause = (a: number, b: number): boolean =>
+    isLaterInSession(base, a, b) || readFrom(base, a, b) >= 0;
+  const ordered: number[] = [];
+  while (remaining.length > 0) {
+    const next = remaining.findIndex((t) => !remaining.some((other) => isCause(other, t)));
+    ordered.push(...remaining.splice(Math.max(0, next), 1));
+  }
+  return ordered;
+}
+
+function stepOf(chain: Chain, t: number, micros: readonly number[]): ChainStep {
+  const { base, members, missed } = chain;
+  const { txns, source } = base;
+  const follows = members.slice(0, members.indexOf(t)).some((other) => isLaterInSession(base, other, t));
+  const did = joinNames(micros.map((m) => clause(chain, m))) || 'went on';
+  const own = missed.filter((each) => readerOf(each) === t);
+  const sentences = [
+    `${follows ? 'Then session' : 'Session'} ${sessionOf(base, t)} ${did}${micros.length > 1 ? ', in one operation' : ''}.`,
+    ...(txns.outcome[t] === OK ? [] : ['It got no answer, but the write took effect.']),
+    ...own.map((each) => consequence(chain, each, micros)),
+    ...(missed.length === 0 && t === members.at(-1)
+      ? ['But step 1, which led to it, had already read it.']
+      : []),
+  ];
+  const idsOf = (transactions: readonly number[]): number[] =>
+    [...new Set(transactions)].map((each) => txns.operation[each]);
+  return {
+    operation: txns.operation[t],
+    text: sentences.join(' '),
+    readFrom: idsOf(micros.map((m) => source[m]).filter((writer) => writer >= 0)),
+    missed: idsOf(own.map(({ path }) => path[0])),
+  };
+}
+
+/** `wrote 1 to x`, `read 1 from x (written in step 2)`. */
+function clause(chain: Chain, m: number): string {
+  const { txns, source } = chain.base;
+  if (txns.kind[m] === WRITE) return writePhrase(txns, m);
+  if (source[m] < 0) return readPhrase(txns, m);
+  return `${readPhrase(txns, m)} (${isNothing(txns, m) ? 'deleted' : 'written'} in ${steps(chain, [source[m]])})`;
+}
+
+/** What follows from a missed write. */
+function consequence(chain: Chain, each: MissedWrite, micros: readonly number[]): string {
+  const { base, missed, earlier } = chain;
+  const { micro, path } = each;
+  const skipped = steps(chain, [path[0]]);
+  const isOwn = path.length === 2 && isLaterInSession(base, path[0], path[1]);
+  const it = micros.length > 1 ? `for ${keyOf(base.txns, micro)}, it` : 'it';
+  const knew = `${it} knew of ${skipped}${isOwn ? ', which was its own' : through(chain, path)}`;
+  if (base.source[micro] < 0) return `But ${knew}.`;
+  const returned = steps(chain, [base.source[micro]]);
+  if (missed.length === 1)
+    return `But ${knew}, and ${skipped} came after ${returned}${through(chain, earlier)}.`;
+  const demand = `${knew.charAt(0).toUpperCase()}${knew.slice(1)}, so ${skipped} must come before ${returned}.`;
+  return each === missed.at(-1)
+    ? `${demand} But ${returned} comes before ${skipped}${through(chain, earlier)}.`
+    : demand;
+}
+
+/** Why the ends of a path are in order: ` through steps 2 and 4, as step 5 demands`. Empty if they are neighbours. */
+function through(chain: Chain, path: readonly number[]): string {
+  const { base, missed } = chain;
+  const between = path.slice(1, -1);
+  const demanding = linksOf(path)
+    .filter(([from, to]) => !isLaterInSession(base, from, to) && readFrom(base, from, to) < 0)
+    .flatMap(
+      ([from, to]) => missed.find((each) => each.path[0] === from && base.source[each.micro] === to) ?? [],
+    )
+    .map(readerOf);
+  return [
+    between.length > 0 ? ` through ${steps(chain, between)}` : '',
+    demanding.length > 0 ? `, because of ${steps(chain, demanding)}` : '',
+  ].join('');
+}
+
+/** `step 2`, `steps 2, 3 and 5`. */
+function steps({ members }: Chain, transactions: readonly number[]): string {
+  const numbers = [...new Set(transactions)].map((t) => members.indexOf(t) + 1);
+  return `${numbers.length === 1 ? 'step' : 'steps'} ${joinNames(numbers)}`;
+}

@@ -1,0 +1,69 @@
+import { count } from '../../phrases.ts';
+import { transactionOf } from '../../transactions/columns.ts';
+import { lastWriteTo } from '../../transactions/registers/register-reads.ts';
+import type { CausalBase } from '../base.ts';
+import {
+  linksOf,
+  readerOf,
+  readFrom,
+  sessionOf,
+  type Contradiction,
+  type MissedWrite,
+} from './contradiction.ts';
+import { isLaterInSession } from './paths.ts';
+import { isNothing, keyOf, readPhrase, valueOf, writePhrase } from './phrases.ts';
+
+/** The number of reads that a summary names. */
+const MOST_READS = 3;
+
+/** A contradiction in one sentence. */
+export function summaryOf(base: CausalBase, { missed, earlier }: Contradiction): string {
+  const { txns, source } = base;
+  const [first] = missed;
+  if (first === undefined) {
+    const [reader, writer] = [earlier[0], earlier.at(-1) as number];
+    const m = readFrom(base, writer, reader);
+    return `Session ${sessionOf(base, reader)} ${readPhrase(txns, m)}, but session ${sessionOf(base, writer)} ${isNothing(txns, m) ? 'deleted' : 'wrote'} it only after that read.`;
+  }
+  if (missed.length === 1) {
+    const { micro } = first;
+    const read =
+      source[micro] < 0 || isNothing(txns, micro)
+        ? readPhrase(txns, micro)
+        : `read the older value ${valueOf(txns, micro)} from ${keyOf(txns, micro)}`;
+    return `Session ${sessionOf(base, readerOf(first))} ${read}, although ${knowledge(base, first)}.`;
+  }
+  const reads = missed
+    .toSorted((a, b) => a.micro - b.micro)
+    .slice(0, MOST_READS)
+    .map(
+      (each) =>
+        `session ${sessionOf(base, readerOf(each))} ${readPhrase(txns, each.micro)}, although ${knowledge(base, each)}`,
+    );
+  if (missed.length > MOST_READS) reads.push(`and ${count(missed.length - MOST_READS, 'more read')}`);
+  return `No single order of the writes explains these reads: ${reads.join('; ')}.`;
+}
+
+/** How a session knew of the write that it missed: `it had read 2 from y, which session 0 wrote after writing 1 to x`. */
+function knowledge(base: CausalBase, missed: MissedWrite): string {
+  const { txns } = base;
+  const { micro, path } = missed;
+  const [writer, reader] = [path[0], readerOf(missed)];
+  const write = lastWriteTo(txns, writer, txns.key[micro]);
+  const isOwn = (t: number): boolean => sessionOf(base, t) === sessionOf(base, reader);
+  const written = `session ${sessionOf(base, writer)} ${writePhrase(txns, write)}`;
+  const reads = linksOf(path).map(([from, to]) => readFrom(base, from, to));
+  const isCausal = linksOf(path).every(([from, to], i) => reads[i] >= 0 || isLaterInSession(base, from, to));
+  if (!isCausal) return `its other reads show that ${written} before`;
+  const seen = reads.findLast((m) => m >= 0);
+  if (seen === undefined) return `it had ${writePhrase(txns, write, 'written')}`;
+  const [through, seenBy] = [base.source[seen], transactionOf(txns, seen)];
+  const had = `it ${seenBy === reader ? 'also' : 'had already'} ${readPhrase(txns, seen)}`;
+  if (through === writer && txns.key[seen] === txns.key[micro])
+    return isNothing(txns, seen) ? `it had already seen that ${written}` : had;
+  const which = `${had}, which ${isOwn(through) ? 'it' : `session ${sessionOf(base, through)}`} ${isNothing(txns, seen) ? 'deleted' : 'wrote'}`;
+  if (through === writer) return `${which} while ${writePhrase(txns, write, 'writing')}`;
+  return sessionOf(base, through) === sessionOf(base, writer)
+    ? `${which} after ${writePhrase(txns, write, 'writing')}`
+    : `${which} after learning that ${written}`;
+}

@@ -1,0 +1,68 @@
+import type { Anomaly } from '../checker.ts';
+import { numberIn } from '../tools/groups.ts';
+import { minimise } from '../tools/minimise.ts';
+import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
+import { selectTransactions } from '../transactions/select.ts';
+import { causalBase, type CausalBase } from './base.ts';
+
+/** Longer chains are left as they are, because the search takes at least quadratic time. */
+const MOST_MINIMISED = 200;
+
+/**
+ * An anomaly of which every operation is needed: without any one of them, `find` reports nothing. `find` gets parts of the history
+ * that have only operations of the given anomaly.
+ */
+export function smallest(
+  base: CausalBase,
+  anomaly: Anomaly,
+  find: (part: CausalBase) => Anomaly | undefined,
+): Anomaly {
+  if (anomaly.operations.length > MOST_MINIMISED) return anomaly;
+  const among = (transactions: Iterable<number>, { operations }: Anomaly): number[] => {
+    const ids = new Set(operations);
+    const found: number[] = [];
+    for (const t of transactions) if (ids.has(base.txns.operation[t])) found.push(t);
+    return found.sort((a, b) => a - b);
+  };
+  const whole = among(base.members, anomaly);
+  const roots = new Map(whole.map((t) => [t, firstChainOf(base, t)]));
+  let best = anomaly;
+  minimise(
+    whole,
+    (remaining) => {
+      const found = remaining.length > 1 ? find(partOf(base, remaining, roots)) : undefined;
+      if (found === undefined) return undefined;
+      best = found;
+      return among(remaining, found);
+    },
+    () => false,
+  );
+  return best;
+}
+
+/** The session of the base from which that of a transaction has branched off, directly or not. */
+function firstChainOf({ txns, branchedFrom }: CausalBase, t: number): number {
+  let chain = txns.process[t];
+  while (branchedFrom[chain] >= 0) chain = txns.process[branchedFrom[chain]];
+  return chain;
+}
+
+/** Some transactions, in ascending order, as a history of their own. Reads of what the others wrote give no information. */
+function partOf(
+  base: CausalBase,
+  members: readonly number[],
+  roots: ReadonlyMap<number, number>,
+): CausalBase {
+  const { transactions, micros } = selectTransactions(base.txns, Int32Array.from(members));
+  const source = micros.map((m) => {
+    const from = base.source[m];
+    return from < 0 ? from : members.includes(from) ? members.indexOf(from) : NOT_EXTERNAL;
+  });
+  const sessions = new Map<number, number>();
+  const process = Int32Array.from(members, (t) => numberIn(sessions, roots.get(t) as number));
+  const processes = [...sessions.keys()].map((chain) => base.txns.processes[chain]);
+  return causalBase(
+    { ...transactions, process, processes },
+    { source, committed: new Uint8Array(members.length).fill(1) },
+  );
+}
