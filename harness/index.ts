@@ -28,7 +28,7 @@ export { checkInterpreter, missingCommand } from './support/missing-command.ts';
 
 // Clients
 export { clientFor, clientsOn, NotApplied } from './client.ts';
-export type { Call, Client, ClientBinding, Connection } from './client.ts';
+export type { Call, Client, ClientBinding, Connection, Session } from './client.ts';
 export { HttpClient, type HttpReply, type HttpRequest } from './support/http.ts';
 export { onLines, parseAddress } from './support/sockets.ts';
 export { deadline, type Time } from './time.ts';

@@ -4,6 +4,7 @@ import type { Node } from '../runtime.ts';
 import type { Settings } from '../system.ts';
 import type { Time } from '../time.ts';
 import type { ClientNodes } from './client-nodes.ts';
+import { ClientSession } from './sessions.ts';
 import { withTimeout } from './timeout.ts';
 
 export interface ClientOptions {
@@ -17,7 +18,7 @@ export interface ClientOptions {
 
 /**
  * A worker: runs one logical process at a time against one node, and connects a new client after each
- * failure. It uses another node only while its own has left the cluster.
+ * failure. It uses another node while its own has left the cluster, and if its session moves.
  */
 export class ClientWorker {
   readonly home: Node;
@@ -30,17 +31,21 @@ export class ClientWorker {
    * and its successor gets a new number.
    */
   process: number;
+  session: ClientSession;
   client: Client<Operations> | undefined;
   /** The number of consecutive failures. */
   failures = 0;
   /** The workload has no more operations for this worker in this phase. */
   done = false;
   readonly #options: ClientOptions;
+  /** The clients of the nodes that its session has left. They stay open, so that a move takes no time. */
+  readonly #otherClients = new Map<Node, Client<Operations>>();
   /** Its own, because adding a listener to a signal takes as long as the signal has listeners. */
   readonly #closing = new AbortController();
 
   constructor(process: number, node: Node, opening: ClientOptions) {
     this.process = process;
+    this.session = new ClientSession(process);
     this.home = node;
     this.node = node;
     this.targetNode = node;
@@ -61,6 +66,8 @@ export class ClientWorker {
     const { binding, clientNodes, settings, time, openTimeoutMs: limitMs } = this.#options;
     const { targetNode: node, process } = this;
     this.node = node;
+    this.client = this.#otherClients.get(node);
+    if (this.#otherClients.delete(node)) return onOpen();
     const nodes = clientNodes.seenFrom(node);
     withTimeout(time, limitMs, signal, async (limit) => {
       const client = await binding.open({ node, nodes, process, settings, time });
@@ -87,6 +94,12 @@ export class ClientWorker {
     );
   }
 
+  /** Keep the client for the next time that the worker uses its node. */
+  putClientAside(): void {
+    if (this.client) this.#otherClients.set(this.node, this.client);
+    this.client = undefined;
+  }
+
   /** Close the client without waiting for it. */
   discardClient(): void {
     void this.detachClient()();
@@ -103,7 +116,9 @@ export class ClientWorker {
     this.#closing.abort(new Error('the run is over'));
     const { client } = this;
     this.client = undefined;
-    await client?.[Symbol.asyncDispose]?.();
+    const others = [...this.#otherClients].map(([node, other]) => this.#dispose(other, node));
+    this.#otherClients.clear();
+    await Promise.all([client?.[Symbol.asyncDispose]?.(), ...others]);
   }
 
   async #dispose(client: Client<Operations>, { name }: Node = this.node): Promise<void> {

@@ -1,6 +1,6 @@
 import { linearizable, readJsonl, register, type HistoryEvent, type Mark, type Operations } from 'knossos-js';
-import { expect, test } from 'vitest';
-import { type Call, clientFor, NotApplied } from '../client.ts';
+import { describe, expect, test } from 'vitest';
+import { type Call, type ClientBinding, clientFor, NotApplied } from '../client.ts';
 import { ClientError, EnvironmentError, NodeError, UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { createPlan } from '../plan/create-plan.ts';
@@ -58,6 +58,7 @@ interface Driven {
 type More = Partial<Omit<DriveRequest, 'plan' | 'recorder'>> & {
   misbehaviour?: Misbehaviour;
   system?: System;
+  systemFrom?: (system: System) => System;
   recorder?: (recorder: Recorder) => Recorder;
   prepare?: (time: Time) => void;
   lost?: AbortSignal;
@@ -65,7 +66,7 @@ type More = Partial<Omit<DriveRequest, 'plan' | 'recorder'>> & {
 
 async function driven(
   plan: Partial<Plan> = {},
-  { misbehaviour, recorder: wrap, prepare, lost, ...more }: More = {},
+  { misbehaviour, systemFrom, recorder: wrap, prepare, lost, ...more }: More = {},
 ): Promise<Driven> {
   const time = virtualTime();
   const whole = { ...basePlan, ...plan };
@@ -76,7 +77,7 @@ async function driven(
   const summary = await time.run(() =>
     drive({
       plan: whole,
-      system: world.system,
+      system: systemFrom?.(world.system) ?? world.system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
       workload: anyRegisters,
       faults: Object.values(faults),
@@ -1225,4 +1226,84 @@ test('a scenario can run clients at full speed', async () => {
     [...history].filter(({ callTime }) => callTime >= since && callTime < until).length;
   expect(invocations(from, to)).toBeGreaterThan(200);
   expect(invocations(to + 5e7, to + 5.5e8)).toBeLessThan(40);
+});
+
+describe('sessions', () => {
+  /** A run with moving sessions, in which `around` gets each call and the function that performs it. */
+  async function withSessions(around: (call: Call, perform: () => Promise<unknown>) => Promise<unknown>) {
+    let world: System | undefined;
+    const binding: ClientBinding = {
+      workload: 'register',
+      async open(connection) {
+        const client = await (world?.clients[0] as ClientBinding).open(connection);
+        const method = (f: string) => (call: Call) =>
+          around(call, () => client[f]?.(call) as Promise<unknown>);
+        return { read: method('read'), write: method('write') };
+      },
+    };
+    const { history, summary } = await driven(
+      { faults: severalFaults },
+      {
+        workload: { ...anyRegisters, movesSessions: () => true, ignoreLateAnswers: ['read', 'write'] },
+        misbehaviour: { lossyPercent: 2 },
+        systemFrom: (system) => ({ ...(world = system), clients: [binding] }),
+      },
+    );
+    const operations = [...history];
+    return { summary, operations, sessions: [...Map.groupBy(operations, ({ session }) => session).values()] };
+  }
+
+  test('with a token, they visit every node and outlive their processes', async () => {
+    const calls = new Map<number, number>();
+    const { sessions } = await withSessions(({ session }, perform) => {
+      expect(session.token).toBe(calls.get(session.id));
+      calls.set(session.id, (session.token = (calls.get(session.id) ?? 0) + 1));
+      return perform();
+    });
+    expect(sessions).toHaveLength(basePlan.clients);
+    for (const session of sessions) expect(new Set(session.map(({ node }) => node)).size).toBe(3);
+    expect(sessions.some((session) => session[0]?.process !== session.at(-1)?.process)).toBe(true);
+  });
+
+  test('if the client never uses the token, they stay at their node and end with the connection', async () => {
+    const { sessions } = await withSessions((_, perform) => perform());
+    expect(sessions.length).toBeGreaterThan(2 * basePlan.clients);
+    for (const session of sessions) {
+      expect(new Set(session.map(({ node }) => node)).size).toBe(1);
+      expect(session.slice(0, -1).filter(({ error }) => error?.startsWith('no answer'))).toEqual([]);
+    }
+  });
+
+  test('one that has lost its token is a new one', async () => {
+    const { sessions } = await withSessions(({ session }, perform) => {
+      const calls = ((session.token as number | undefined) ?? 0) + 1;
+      session.token = calls < 5 ? calls : undefined;
+      return perform();
+    });
+    expect(Math.max(...sessions.map(({ length }) => length))).toBe(5);
+  });
+
+  test('a call that was given up cannot set the token', async () => {
+    const tokens = new Set<unknown>();
+    let late = 0;
+    await withSessions(({ session, signal }, perform) => {
+      tokens.add(session.token);
+      signal.addEventListener('abort', () => (session.token = `late ${++late}`));
+      return perform();
+    });
+    expect(late).toBeGreaterThan(0);
+    expect([...tokens]).toEqual([undefined]);
+  });
+
+  test('the history has the node that answered', async () => {
+    const { operations } = await withSessions(({ answeredBy }, perform) => (answeredBy('n2'), perform()));
+    expect(new Set(operations.map(({ node }) => node))).toEqual(new Set(['n2']));
+  });
+
+  test('an answer by something that is no node is a mistake of the client', async () => {
+    const { summary } = await withSessions(({ answeredBy }, perform) => (answeredBy('db:5432'), perform()));
+    expect(summary.failure?.message).toContain(
+      "passed 'db:5432' to answeredBy, which is not the name of a node",
+    );
+  });
 });

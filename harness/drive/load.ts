@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
@@ -17,6 +18,7 @@ import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
 import { BlockedWrites } from './blocked-writes.ts';
 import { OperationErrors } from './operation-errors.ts';
 import type { Moments } from './moments.ts';
+import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
@@ -38,6 +40,9 @@ const FOLLOW_UPS = 8;
 /** The share of arrivals that become reads at suspect nodes, if there are any. */
 const SUSPECT_READS = 0.2;
 
+const TOKEN_UNUSED =
+  '`session.token` is never used, so sessions cannot move; keep the token there, or set it to null if the system has none';
+
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
   readonly clients: number;
@@ -46,6 +51,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly reads: ReadonlySet<string>;
   /** See {@link Workload.ignoreLateAnswers}. */
   readonly ignoreLateAnswers: ReadonlySet<string>;
+  /** Absent if no model is about sessions. Each process is a session then. */
+  readonly sessions?: SessionRules | undefined;
   readonly recorder: Recorder;
   /** Whether a fault has been injected, which may be the reason for errors. */
   readonly hadFaults: () => boolean;
@@ -81,6 +88,7 @@ export class Load {
   readonly #errors: OperationErrors;
   readonly #mistakes: ClientMistakes;
   readonly #clientNodes: ClientNodes;
+  readonly #sessions: Sessions | undefined;
   /** The operations that were skipped because the client lacks them. */
   readonly #leftOut = new Set<string>();
   readonly #suspectRandom: Random;
@@ -116,6 +124,15 @@ export class Load {
       { length: request.clients },
       (_, i) => new ClientWorker(i, nodes[i % nodes.length] as Node, options),
     );
+    this.#sessions =
+      request.sessions &&
+      new Sessions(request.sessions, {
+        workers: request.clients,
+        random: request.random.fork('sessions'),
+        nodes: () =>
+          this.#phase?.name === 'main' ? nodes.filter((node) => !this.clients.isRedirected(node)) : [],
+        isSuspect: (node) => request.suspects.has(node.name),
+      });
     this.#lateAnswers = new LateAnswers(request.time, (operation) => {
       const ms = request.deadlineMs + Math.round((this.#time.now() - operation.deadline) / 1e6);
       this.#onLateEnd(operation, 'info', undefined, `no answer in ${ms} ms`);
@@ -141,7 +158,7 @@ export class Load {
 
   /** Errors that the user can probably fix, see {@link OperationErrors.lines}. */
   get errors(): readonly string[] {
-    return this.#errors.lines;
+    return [...this.#errors.lines, ...(this.#sessions?.couldNotMove ? [TOKEN_UNUSED] : [])];
   }
 
   /** See {@link ClientNodes.usedOthersSince}. */
@@ -163,6 +180,8 @@ export class Load {
     // The checks of final operations assume that all earlier ones have ended.
     void this.#lateAnswers.stop();
     for (const worker of this.#workers) worker.done = false;
+    // Every node needs clients for the final reads.
+    if (this.#sessions && phase.name === 'final') this.#assignNodes();
     await new Promise<void>((resolve) => {
       const timers = new PhaseTimers();
       const stop = (): void => {
@@ -315,15 +334,29 @@ export class Load {
       this.#errors.connected();
       this.#onIdle(worker);
     };
-    worker.open(onOpen, (error) => this.#countError('connect', error));
+    worker.open(onOpen, (error) => {
+      this.#countError('connect', error);
+      this.#sessions?.mayMove(worker, 'failure');
+    });
   }
 
   /** The worker has a connected client and no operation. */
   #onIdle(worker: ClientWorker): void {
     if (worker.node !== worker.targetNode) {
-      worker.discardClient();
+      if (this.#sessions?.survivesConnection(worker)) worker.putClientAside();
+      else {
+        worker.discardClient();
+        this.#sessions?.disconnected(worker);
+      }
       return this.#connect(worker);
     }
+    // Replicas may be behind for a millisecond only, so a session that has moved does not wait for an arrival.
+    if (
+      this.#sessions?.takeMove(worker) &&
+      !this.clients.isLimited(this.#time.now()) &&
+      this.#tryInvoke(worker)
+    )
+      return;
     // Other workers may have waited for the result of the operation that has just completed. This worker goes
     // first.
     if (!this.#isClosedLoop || !this.#tryInvoke(worker)) this.#idle.push(worker);
@@ -345,7 +378,8 @@ export class Load {
       const { process, node } = worker;
       const isBlocked = !this.clients.allowsBlockedWrites && this.#blockedWrites.isLimitReached(node, now);
       const readOnly = prefersRead || isBlocked || this.clients.isReadOnly(node);
-      const turn: Turn = { process, node: node.name, time: now, random, readOnly };
+      const session = this.#sessions?.idFor(worker);
+      const turn: Turn = { process, session, node: node.name, time: now, random, readOnly };
       const next = this.#nextFor(client, source, written === undefined ? turn : { ...turn, written });
       if (next === 'wait') return false;
       if (next === 'done') {
@@ -362,7 +396,7 @@ export class Load {
       const method = client[f] as (call: Call) => Promise<unknown>;
       const operation = new Operation(worker, f, key, value, now + this.#request.deadlineMs * 1e6);
       this.#mistakes.invoked(key, value);
-      this.#request.recorder.invoke(process, node.name, f, key, value);
+      this.#request.recorder.invoke(process, node.name, f, key, value, session);
       this.#counts.invoked++;
       this.clients.invoked(now, phase.perSecond);
       this.#underWay.add(operation);
@@ -401,7 +435,10 @@ export class Load {
     const { f, value } = operation;
     const mistakeOfCall = this.#mistakes.call(f);
     const onReply = (output: unknown): void => {
-      const mistake = this.#mistakes.inOutput(f, value, output) ?? mistakeOfCall?.(output);
+      const mistake =
+        this.#mistakes.inOutput(f, value, output) ??
+        mistakeOfCall?.(output) ??
+        unknownNode(this.#request, operation);
       // The output would be recorded as the system's answer.
       if (mistake !== undefined) this.#failRun(mistake);
       else this.#onReply(operation, output);
@@ -424,6 +461,7 @@ export class Load {
     if (!this.#end(operation, 'ok', output)) return;
     this.#errors.succeeded(operation.f);
     worker.failures = 0;
+    this.#sessions?.mayMove(worker, this.#request.reads.has(operation.f) ? 'read' : 'write');
     this.#onIdle(worker);
   }
 
@@ -439,6 +477,7 @@ export class Load {
     const { worker } = operation;
     this.#end(operation, 'fail', undefined, messageOf(error));
     worker.failures++;
+    this.#afterFailure(worker);
     this.#time.after(worker.backoffMs, () => this.#onIdle(worker));
   }
 
@@ -462,10 +501,17 @@ export class Load {
     // Whether a read happened makes no difference.
     const type = this.#request.reads.has(f) ? 'fail' : 'info';
     this.#end(operation, type, undefined, reason);
+    // The session continues on a copy before the call learns that it was given up.
+    this.#sessions?.disconnected(worker);
     operation.abort(reason);
-    if (type === 'info') worker.process += this.#workers.length;
+    if (type === 'info') this.#retireProcess(worker);
     worker.discardClient();
     this.#reconnect(worker);
+  }
+
+  #retireProcess(worker: ClientWorker): void {
+    worker.process += this.#workers.length;
+    if (!this.#sessions) worker.session = new ClientSession(worker.process);
   }
 
   /** The worker continues with a new process and client. The old client stays open for a late answer. */
@@ -476,7 +522,9 @@ export class Load {
     const { worker } = operation;
     if (!this.#end(operation, 'info', undefined, reason)) return;
     this.#lateAnswers.expect(operation, worker.detachClient());
-    worker.process += this.#workers.length;
+    this.#retireProcess(worker);
+    // The late answer belongs to the session, but not to the token of its next operations.
+    this.#sessions?.beginAnother(worker);
     this.#reconnect(worker);
   }
 
@@ -489,7 +537,14 @@ export class Load {
 
   #reconnect(worker: ClientWorker): void {
     worker.failures++;
+    this.#afterFailure(worker);
     this.#time.after(worker.backoffMs, () => this.#connect(worker));
+  }
+
+  #afterFailure(worker: ClientWorker): void {
+    // No node may ever reach the token of a write that was lost. That must not prevent the final reads.
+    if (this.#phase?.name === 'final' && worker.failures >= 2) this.#sessions?.beginAnother(worker);
+    this.#sessions?.mayMove(worker, 'failure');
   }
 
   /** A call has ended after its deadline, or was given up. */
@@ -500,7 +555,7 @@ export class Load {
     if (type === 'info' && !isRead) return;
     const outcome = type === 'info' ? 'fail' : type;
     try {
-      this.#request.recorder.end(process, outcome, f, key, output, error);
+      this.#request.recorder.end(process, outcome, f, key, output, error, operation.otherNode);
     } catch (cause) {
       // Without a representation in JSON, the result cannot be recorded, so it remains unknown.
       if (type !== 'ok' || cause instanceof LabrysError) this.#failRun(cause);
@@ -518,7 +573,7 @@ export class Load {
     this.#blockedWrites.ended(operation);
     const { process, f, key } = operation;
     try {
-      this.#request.recorder.end(process, type, f, key, output, error);
+      this.#request.recorder.end(process, type, f, key, output, error, operation.otherNode);
     } catch (cause) {
       if (type !== 'ok' || cause instanceof LabrysError) {
         this.#failRun(cause);
@@ -610,6 +665,16 @@ interface RunningPhase {
   stopped: boolean;
   stop(): void;
   onDrained(): void;
+}
+
+function unknownNode({ nodes }: LoadRequest, { f, answeredBy }: Operation): UsageError | undefined {
+  if (answeredBy === undefined || nodes.some(({ name }) => name === answeredBy)) return undefined;
+  return new UsageError(
+    `the client's ${f} passed ${inspect(answeredBy, { depth: 0 })} to answeredBy, which is not the name of a node`,
+    {
+      hint: `Pass one of ${nodes.map(({ name }) => name).join(', ')}: the \`name\` of the node that answered.`,
+    },
+  );
 }
 
 function missingOperation({ binding }: LoadRequest, f: string, client: object): UsageError {

@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import type { Call } from '../client.ts';
+import type { Call, Session } from '../client.ts';
 import { ExpectedError } from '../errors.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
@@ -8,6 +8,9 @@ import { HttpRequests } from './http-requests.ts';
 export class Operation {
   readonly worker: ClientWorker;
   readonly process: number;
+  readonly session: Session;
+  /** The name of the node that was asked. */
+  readonly node: string;
   readonly f: string;
   readonly key: Key;
   readonly value: unknown;
@@ -15,6 +18,8 @@ export class Operation {
   readonly deadline: number;
   /** Refused connections are failures, also if the client only passes on the error. */
   readonly requests: HttpRequests = new HttpRequests();
+  /** The node that has answered, if the client has named one. */
+  answeredBy: string | undefined;
   ended = false;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;
@@ -22,11 +27,18 @@ export class Operation {
   constructor(worker: ClientWorker, f: string, key: Key | undefined, value: unknown, deadline: number) {
     this.worker = worker;
     this.process = worker.process;
+    this.session = worker.session;
+    this.node = worker.node.name;
     this.f = f;
     // Either all operations of a workload have keys or none has, and its clients know which.
     this.key = key as Key;
     this.value = value;
     this.deadline = deadline;
+  }
+
+  /** The node that has answered, if it is not the one that was asked. */
+  get otherNode(): string | undefined {
+    return this.answeredBy === this.node || typeof this.answeredBy !== 'string' ? undefined : this.answeredBy;
   }
 
   /** Created on first access, because that is expensive and in-process clients never use it. */
@@ -47,6 +59,8 @@ export class ClientCall implements Call {
   readonly key: Key;
   readonly value: unknown;
   readonly process: number;
+  readonly session: Session;
+  readonly answeredBy: (node: string) => void;
   declare readonly signal: AbortSignal;
   readonly #operation: Operation;
 
@@ -62,6 +76,8 @@ export class ClientCall implements Call {
     this.key = operation.key;
     this.value = operation.value;
     this.process = operation.process;
+    this.session = operation.session;
+    this.answeredBy = (node) => void (operation.answeredBy = node);
     this.#operation = operation;
     Object.defineProperty(this, 'signal', ClientCall.#signal);
   }

@@ -35,6 +35,8 @@ export function withOwnKeys(binding: ClientBinding, run: string): ClientBinding 
               key: lengthen(call.key) as Call['key'],
               value: isTransaction ? renameSteps(call.value, lengthen) : call.value,
               process: call.process,
+              session: call.session,
+              answeredBy: call.answeredBy,
               get signal() {
                 return call.signal;
               },

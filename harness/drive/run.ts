@@ -10,6 +10,7 @@ import type { Node } from '../runtime.ts';
 import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
 import { Load } from './load.ts';
+import { sessionRulesOf } from './sessions.ts';
 import { restoreMembers } from './members.ts';
 import { Moments } from './moments.ts';
 import { SuspectNodes } from './suspect-nodes.ts';
@@ -139,6 +140,7 @@ export class Run {
         reads: new Set(workload.reads),
         hadFaults: () => this.#nemesis.hadFaults,
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
+        sessions: sessionRulesOf(plan, workload),
         returnsObjects: workload.returnsObjects,
         mayAnswerAtOnce:
           (isSimulated && request.system.simulation !== undefined) ||

@@ -1,4 +1,4 @@
-import type { Key, Operations } from 'knossos-js';
+import type { Operations } from 'knossos-js';
 import { NotApplied, type Call, type Client, type ClientBinding, type Connection } from '../client.ts';
 import { HttpClient, type HttpRequest } from '../support/http.ts';
 import type { Node } from '../runtime.ts';
@@ -15,7 +15,7 @@ const MAX_REDIRECTS = 2;
 /**
  * A client for any protocol on the kit and any workload. It sends `workload.operation` to its node. If the
  * operation was not applied and the node names the leader, the client tries there. It passes on all other
- * errors.
+ * errors. It carries the token of its session, which nodes may read and set.
  */
 export function kitClient<Ops extends Operations, Options>(workload: Workload<Ops, Options>): ClientBinding {
   return {
@@ -25,14 +25,15 @@ export function kitClient<Ops extends Operations, Options>(workload: Workload<Op
   };
 }
 
-function openClient(workload: string, { node, nodes, process }: Connection): Client<Operations> {
+function openClient(workload: string, { node, nodes }: Connection): Client<Operations> {
   const http = new HttpClient();
   const ask = async (f: string, call: Call): Promise<unknown> => {
     let at = node;
     for (let redirects = 0; ; redirects++) {
       try {
-        return await (at.ask?.(process, f, call.key, call.value, call) ??
-          askByHttp(at, process, f, call, http));
+        call.answeredBy(at.name);
+        return await (at.ask?.(call.process, f, call.key, call.value, call) ??
+          askByHttp(at, call.process, f, call, http));
       } catch (error) {
         if (error instanceof ConnectionRefused) throw new NotApplied(error.message);
         if (!(error instanceof Refused)) throw error;
@@ -58,11 +59,16 @@ async function askByHttp(
   node: Node,
   process: number,
   f: string,
-  { key, value, signal }: { key: Key; value: unknown; signal: AbortSignal },
+  { key, value, signal, session }: Pick<Call, 'key' | 'value' | 'signal'> & Partial<Pick<Call, 'session'>>,
   http?: HttpClient,
 ): Promise<unknown> {
-  const request = { path: `/${f}`, body: JSON.stringify({ key, value, process }), signal };
+  const request = {
+    path: `/${f}`,
+    body: JSON.stringify({ key, value, process, token: session?.token }),
+    signal,
+  };
   const { code, body } = await sendRequest(node, request, http);
+  if (code === 200 && session) session.token = body['token'];
   if (code === 200) return body['value'];
   const error = `${node.name}: ${typeof body['error'] === 'string' ? body['error'] : `HTTP ${code}`}`;
   if (code === 409) throw new Refused(error, body['leader'] as string | undefined);

@@ -31,8 +31,20 @@ export interface Node<M extends Messages, Ops extends Messages> {
    * precedence: `'set.read'` answers reads of the `set` workload, and `read` all other reads.
    */
   readonly client: {
-    readonly [F in keyof Ops]: (input: Ops[F]['in'], key: Key) => MaybePromise<Ops[F]['out']>;
+    readonly [F in keyof Ops]: (
+      input: Ops[F]['in'],
+      key: Key,
+      session: Session,
+    ) => MaybePromise<Ops[F]['out']>;
   };
+}
+
+/**
+ * The session of a client. Its `token` is any JSON, such as a vector clock, and `undefined` at first. What a method has set when it
+ * returns comes back with the session's next operation, at whichever node.
+ */
+export interface Session {
+  token: unknown;
 }
 
 export type MakeNode<M extends Messages, Ops extends Messages> = (host: Host<M>) => Node<M, Ops>;

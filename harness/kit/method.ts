@@ -1,4 +1,4 @@
-import type { Key, Messages, Node } from './kit.ts';
+import type { Key, Messages, Node, Session } from './kit.ts';
 
 /**
  * The client method for `workload.operation`: the one of that full name, or else the one named `operation`.
@@ -7,8 +7,8 @@ import type { Key, Messages, Node } from './kit.ts';
 export function clientMethod(
   node: Node<Messages, Messages>,
   operation: string,
-): ((input: unknown, key: Key) => unknown) | undefined {
+): ((input: unknown, key: Key, session: Session) => unknown) | undefined {
   const shortName = operation.slice(operation.lastIndexOf('.') + 1);
   const name = [operation, shortName].find((candidate) => Object.hasOwn(node.client, candidate));
-  return name === undefined ? undefined : (input, key) => node.client[name]?.(input, key);
+  return name === undefined ? undefined : (input, key, session) => node.client[name]?.(input, key, session);
 }

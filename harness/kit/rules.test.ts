@@ -49,7 +49,8 @@ test('the rules see an immediate answer before a message that arrives at the sam
   const twice: typeof make = (host) => {
     const node = make(host);
     const both = async () =>
-      (await Promise.all([0, 1].map(async () => node.client.count(undefined, 'x')))).length;
+      (await Promise.all([0, 1].map(async () => node.client.count(undefined, 'x', { token: undefined }))))
+        .length;
     return { ...node, client: { ...node.client, count: both } };
   };
   await brokenRules(() => twice, [['count']]);

@@ -17,8 +17,9 @@ export function invokeLine(
   f: string,
   key: Key | undefined,
   json: string,
+  session?: number,
 ): string {
-  return `{"index":${index},"time":${now},"process":${process},"node":${quoted(node)},"type":"invoke","f":${quoted(f)}${keyField(key)}${field('value', json)}}\n`;
+  return `{"index":${index},"time":${now},"process":${process}${field('session', jsonOf(session))},"node":${quoted(node)},"type":"invoke","f":${quoted(f)}${keyField(key)}${field('value', json)}}\n`;
 }
 
 export function endLine(
@@ -30,9 +31,11 @@ export function endLine(
   key: Key | undefined,
   json: string,
   error: string | undefined,
+  node?: string,
 ): string {
+  const by = node === undefined ? '' : field('node', quoted(node));
   const why = error === undefined ? '' : field('error', jsonOf(error));
-  return `{"index":${index},"time":${now},"process":${process},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}}\n`;
+  return `{"index":${index},"time":${now},"process":${process}${by},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}}\n`;
 }
 
 export function markLine(index: number, now: number, name: string, what: string, extra?: MarkExtra): string {

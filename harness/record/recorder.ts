@@ -23,8 +23,15 @@ import { endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.t
  * history is useless.
  */
 export interface Recorder {
-  invoke(process: number, node: string, f: string, key: Key | undefined, value: unknown): number;
-  /** `value` is the output of an `ok` operation, `error` the reason for any other outcome. */
+  invoke(
+    process: number,
+    node: string,
+    f: string,
+    key: Key | undefined,
+    value: unknown,
+    session?: number,
+  ): number;
+  /** `value` is the output of an `ok` operation, `error` the reason for any other outcome. `node` is the one that answered, if another one was asked. */
   end(
     process: number,
     type: Outcome,
@@ -32,6 +39,7 @@ export interface Recorder {
     key: Key | undefined,
     value: unknown,
     error?: string,
+    node?: string,
   ): number;
   /** Record an event that is not an operation, such as a fault or the start of a phase. */
   mark(name: string, what: string, extra?: MarkExtra): number;
@@ -162,15 +170,15 @@ function eventWriter(time: Time, append: (line: string, now: number) => void): O
   const marks: Mark[] = [];
   return {
     marks,
-    invoke: (process, node, f, key, value) => {
+    invoke: (process, node, f, key, value, session) => {
       const now = time.now();
-      append(invokeLine(next, now, process, node, f, key, jsonOf(value)), now);
+      append(invokeLine(next, now, process, node, f, key, jsonOf(value), session), now);
       return next++;
     },
-    end: (process, type, f, key, value, error) => {
+    end: (process, type, f, key, value, error, node) => {
       const now = time.now();
       const json = type === 'ok' ? jsonOf(value) : '';
-      append(endLine(next, now, process, type, f, key, json, error), now);
+      append(endLine(next, now, process, type, f, key, json, error, node), now);
       return next++;
     },
     mark: (name, what, extra) => {

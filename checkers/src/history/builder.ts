@@ -38,6 +38,8 @@ export class TableBuilder<Ops extends Operations = Operations> {
   readonly #pending = new Map<number, number>();
   #last = -1;
   #expected = 1024;
+  /** The number of rows that have a session. */
+  #withSession = 0;
 
   /**
    * Prepares for about this number of rows, so that they need not be moved. Rows that are not added take no memory. Throws
@@ -71,6 +73,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     key: number,
     input: number,
     node: number,
+    session?: number,
   ): string | undefined {
     if ((this.#pending.get(process) ?? -1) >= 0)
       return `process ${process} invokes ${this.names.entries[f]} before its last operation has ended`;
@@ -81,6 +84,10 @@ export class TableBuilder<Ops extends Operations = Operations> {
     const to = this.#columns;
     to.f[row] = f;
     to.process[row] = process;
+    if (session !== undefined) {
+      to.session[row] = session;
+      this.#withSession++;
+    }
     to.key[row] = key;
     to.outcome[row] = 2;
     to.call[row] = index;
@@ -97,8 +104,8 @@ export class TableBuilder<Ops extends Operations = Operations> {
 
   /**
    * Adds the end of an operation. `outcome` is 0 for `ok`, 1 for `fail`, 2 for `info`. An `ok` or `fail` may
-   * follow an `info` of the same operation: its answer came late. Returns why the event is invalid here, or
-   * `undefined`.
+   * follow an `info` of the same operation: its answer came late. `node` is the one that answered, if it was not the one
+   * that was asked. Returns why the event is invalid here, or `undefined`.
    */
   endOf(
     index: number,
@@ -108,6 +115,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     outcome: number,
     output: number,
     error: number,
+    node = -1,
   ): string | undefined {
     const pending = this.#pending.get(process) ?? -1;
     const row = pending < 0 && outcome !== 2 ? -2 - pending : pending;
@@ -124,12 +132,15 @@ export class TableBuilder<Ops extends Operations = Operations> {
     if (outcome === 0)
       to.output[row] = output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
     to.error[row] = error;
+    if (node >= 0) to.node[row] = node;
     to.returnTime[row] = time;
     return undefined;
   }
 
   /** Adds a call with its end. Calls must be in order, but may precede earlier ends, even of their own process. */
-  addOperation(row: Readonly<Record<Exclude<keyof Columns, 'node' | 'error'>, number>>): string | undefined {
+  addOperation(
+    row: Readonly<Record<Exclude<keyof Columns, 'session' | 'node' | 'error'>, number>>,
+  ): string | undefined {
     const problem =
       this.callOf(row.call, row.callTime, row.process, row.f, row.key, row.input, -1) ??
       this.endOf(row.return, row.returnTime, row.process, row.f, row.outcome, row.output, -1);
@@ -140,6 +151,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
   finish(): History<Ops> {
     // The first access to memory is slow, so columns are not copied. That of further rows was never used, and therefore does not exist.
     const columns = mapColumns(this.#columns, (column) => column.subarray(0, this.#length));
+    if (this.#withSession < this.#length || hasOverlappingSession(columns)) columns.session = columns.process;
     const lists = this.encoder.lists.finish();
     return historyWith({
       length: this.#length,
@@ -175,6 +187,16 @@ export class TableBuilder<Ops extends Operations = Operations> {
   }
 }
 
+/** Whether an operation began before the previous one of its session had ended. Such a field means something else than ours. */
+function hasOverlappingSession({ session, call, return: returned }: Columns): boolean {
+  const lastReturns = new Map<number, number>();
+  return session.some((id, row) => {
+    const lastReturn = lastReturns.get(id) ?? -1;
+    lastReturns.set(id, returned[row]);
+    return lastReturn !== NEVER && lastReturn > call[row];
+  });
+}
+
 /** Numbers distinct names from 0 in order of first appearance. */
 export class Dictionary<T extends string | number> {
   readonly entries: T[] = [];
@@ -196,6 +218,7 @@ function emptyColumns(): Columns {
   return {
     f: new Uint8Array(),
     process: new Int32Array(),
+    session: new Int32Array(),
     key: new Int32Array(),
     outcome: new Uint8Array(),
     call: new Int32Array(),

@@ -8,6 +8,7 @@ export type TableData = Omit<History, 'operation' | 'byKey' | typeof Symbol.iter
 const COLUMNS = [
   'f',
   'process',
+  'session',
   'key',
   'outcome',
   'call',
@@ -41,6 +42,7 @@ function operation(this: History, id: number): Operation {
   return {
     id,
     process: this.process[id],
+    session: this.session[id],
     node: node < 0 ? undefined : this.nodes[node],
     f: this.names[this.f[id]],
     key: key < 0 ? undefined : this.keys[key],

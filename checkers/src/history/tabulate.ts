@@ -55,7 +55,7 @@ export function historyOf(events: AnyHistory): History {
   return 'byKey' in events ? events : tabulate(events).history;
 }
 
-const FIELDS = ['process', 'type', 'f', 'key', 'value', 'index', 'time', 'node', 'error'];
+const FIELDS = ['process', 'session', 'type', 'f', 'key', 'value', 'index', 'time', 'node', 'error'];
 
 /** Other fields are not ignored, because a misspelt `key` or `value` would change the verdict. */
 function findMisspelling(
@@ -75,7 +75,8 @@ export function add<Ops extends Operations>(
   builder: TableBuilder<Ops>,
   event: HistoryEvent<Ops>,
 ): string | undefined {
-  const { index, time, process, key, node, error } = event;
+  const { index, time, process, session, key, error } = event;
+  const node = event.node === undefined ? -1 : builder.nodes.indexOf(event.node);
   const f = builder.names.indexOf(event.f as keyof Ops & string);
   const code = builder.encoder.encode(event.value);
   if (event.type === 'invoke') {
@@ -87,7 +88,8 @@ export function add<Ops extends Operations>(
       f,
       keyNumber,
       code,
-      node === undefined ? -1 : builder.nodes.indexOf(node),
+      node,
+      session === ((session as number) | 0) ? session : undefined,
     );
   }
   const outcome = OUTCOMES.indexOf(event.type);
@@ -100,5 +102,6 @@ export function add<Ops extends Operations>(
     outcome,
     code,
     error === undefined ? -1 : builder.errors.indexOf(error),
+    node,
   );
 }

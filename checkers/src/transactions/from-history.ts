@@ -36,9 +36,9 @@ export function transactionsOf(history: History, contents: Contents = contentsOf
     // A step that did not happen has no effect, whatever it is.
     const steps = outcome === FAIL ? known?.filter(([f]) => STEPS.includes(f)) : known;
     if (!steps) continue;
-    if (row.callTime === UNKNOWN_CALL_TIME) builder.begin(row.id, row.process, outcome);
+    if (row.callTime === UNKNOWN_CALL_TIME) builder.begin(row.id, row.session, outcome);
     else
-      builder.begin(row.id, row.process, outcome, row.call, row.return < Infinity ? row.return : undefined);
+      builder.begin(row.id, row.session, outcome, row.call, row.return < Infinity ? row.return : undefined);
     const [first, ...others] = steps;
     if (first && outcome === INFO && row.f === 'cas') {
       builder.require(first[1], (row.input as readonly unknown[])[0]);

@@ -27,7 +27,14 @@ test('the example redirects clients to the primary, and confirms no write while 
 
     const client = await present(system.clients[0]).open({ node: backup, nodes, process: 0, settings, time });
     const ask = (f: string, value?: unknown): Promise<unknown> =>
-      present(client[f])({ key: 'x', value, process: 0, signal });
+      present(client[f])({
+        key: 'x',
+        value,
+        process: 0,
+        session: { id: 0, token: undefined },
+        answeredBy() {},
+        signal,
+      });
     await ask('write', 1);
     const answers = [await ask('cas', [1, 2]), await ask('cas', [1, 3]), await ask('read')];
     await nodes[1]?.kill();

@@ -24,7 +24,7 @@ interface ClientEndpoints {
 /**
  * Serve clients over HTTP:
  *
- * - `POST /<operation>` with `{"key"?, "value", "process"?}` returns 200 `{"value"}`, 409 `{"error", "leader"?}` if the
+ * - `POST /<operation>` with `{"key"?, "value", "process"?, "token"?}` returns 200 `{"value", "token"?}`, 409 `{"error", "leader"?}` if the
  *   operation was not applied and never will be, or 500 `{"error"}` if the outcome is unknown;
  * - `GET /status` returns `{"id", "role"?, "term"?, "leader"?}`;
  * - `GET /messages?<cursor>` returns `{"at", "next", "events"}`, the messages since then, see
@@ -49,10 +49,11 @@ export async function listenForClients(address: string, endpoints: ClientEndpoin
     const number = messageLog.nextNumber();
     const client = typeof body.process === 'number' && body.process >= 0 ? String(body.process) : undefined;
     if (client) messageLog.note('requested', number, client, 'request');
-    const reply = await invoke(() => method(body.value, body.key), logError);
+    const session = { token: body.token };
+    const reply = await invoke(() => method(body.value, body.key, session), logError);
     const outcome = 'ok' in reply ? 'answer' : reply.notApplied ? 'refusal' : 'error';
     if (client) messageLog.note('responded', number, client, outcome);
-    if ('ok' in reply) return [200, { value: reply.ok }];
+    if ('ok' in reply) return [200, { value: reply.ok, token: session.token }];
     const { error, notApplied, leader } = reply;
     return [notApplied ? 409 : 500, { error, leader }];
   };
@@ -84,9 +85,12 @@ async function readBody(request: IncomingMessage): Promise<string | undefined> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function isOperation(
-  body: unknown,
-): body is { readonly key: Key; readonly value?: unknown; readonly process?: unknown } {
+function isOperation(body: unknown): body is {
+  readonly key: Key;
+  readonly value?: unknown;
+  readonly process?: unknown;
+  readonly token?: unknown;
+} {
   if (typeof body !== 'object' || body === null) return false;
   // Some workloads have operations without a key.
   if (!('key' in body)) return true;

@@ -2,7 +2,15 @@ import { isMistake } from '../../support/inspect-error.ts';
 import type { Random } from '../../random.ts';
 import { CLIENTS } from '../../runtime.ts';
 import { copyJson } from '../copy-json.ts';
-import { NotApplied, Unreachable, type Key, type MakeNode, type Messages, type Status } from '../kit.ts';
+import {
+  NotApplied,
+  Unreachable,
+  type Key,
+  type MakeNode,
+  type Messages,
+  type Session,
+  type Status,
+} from '../kit.ts';
 import { clientMethod } from '../method.ts';
 import { ReportLog } from '../report-log.ts';
 import { hostOf, type SimCluster } from './host.ts';
@@ -85,12 +93,20 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
    * `reports` returns what the node has told about itself. Rejects as a socket would. With the process number
    * of a `client`, the request and its answer are recorded.
    */
-  ask(node: string, f: string, key: Key, value: unknown, call?: Abortable, client = -1): Promise<unknown> {
+  ask(
+    node: string,
+    f: string,
+    key: Key,
+    value: unknown,
+    call?: Abortable & { readonly session?: Session },
+    client = -1,
+  ): Promise<unknown> {
     const machine = this.machine(node);
     // These are no messages to the node.
     if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = value as string));
     if (f === 'reports') return Promise.resolve(this.reportsOf(node).collect(value as string));
     const argument = copyJson(value) ?? null;
+    const session = { token: copyJson(call?.session?.token) };
     return new Promise((resolve, reject) => {
       let signal: AbortSignal | undefined;
       const onAbort = (): void => reject(signal?.reason as Error);
@@ -120,11 +136,15 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
             const method = clientMethod(target, f);
             if (!method) throw new Unreachable(`no operation ${f}`);
             machine.handles = 'request';
-            return method(argument, key);
+            return method(argument, key, session);
           },
           (output) => {
             if (client >= 0) this.onReaction?.('answer', `${f} after ${machine.handles}`, node);
-            reply('answer', () => resolve(output));
+            const token = copyJson(session.token);
+            reply('answer', () => {
+              if (call?.session) call.session.token = token;
+              resolve(output);
+            });
           },
           (error) => reply(nameOf(error), () => reject(error)),
           client >= 0,

@@ -148,7 +148,14 @@ export function testCluster(
 
 /** The argument for calling a client's operation directly. */
 export function invocation<Value = undefined>(key: string, value?: Value, timeoutMs = 5_000) {
-  return { key, value: value as Value, process: 0, signal: AbortSignal.timeout(timeoutMs) };
+  return {
+    key,
+    value: value as Value,
+    process: 0,
+    session: { id: 0, token: undefined as unknown },
+    answeredBy() {},
+    signal: AbortSignal.timeout(timeoutMs),
+  };
 }
 
 /** Poll until the result is neither undefined nor false. Throws after `seconds`. */

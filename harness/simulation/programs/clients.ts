@@ -2,7 +2,7 @@
  * The program of the clients' machine. It loads the system's file, so that `ready`, the clients and all else that talks to nodes use
  * the simulated network and time, whatever library they use. `remote-system.ts` calls it.
  */
-import type { Call, ClientBinding } from '../../client.ts';
+import type { Call, ClientBinding, Session } from '../../client.ts';
 import { HttpRequests } from '../../drive/http-requests.ts';
 import { resolveOwnPackages } from '../../support/resolve-packages.ts';
 import type { Node } from '../../runtime.ts';
@@ -23,6 +23,8 @@ const time = { now, after, sleep };
 const clients = new Map<number, Methods>();
 /** The calls that have not returned, and their abort controllers if they have asked for a signal. */
 const calls = new Map<number, AbortController | undefined>();
+/** By session: its token, whether the driver knows that it is set, and the only call that may set it. */
+const tokens = new Map<number, { token?: unknown; isSet?: boolean; call?: number }>();
 const nodeRequests = new Map<number, PromiseWithResolvers<unknown>>();
 let lastNodeRequest = 0;
 
@@ -107,12 +109,41 @@ async function open(
   return [...names];
 }
 
-async function invoke(id: number, client: number, f: string, call: Omit<Call, 'signal'>): Promise<unknown> {
+/** The session for this call. Its earlier calls, which the driver has given up, can no longer set the token. */
+function sessionOf(session: number, id: number): Session {
+  const state = tokens.get(session) ?? {};
+  tokens.set(session, state);
+  state.call = id;
+  const tellDriver = (): void => {
+    const isSet = state.token !== undefined;
+    if (isSet !== state.isSet && state.call === id) send('token', id, (state.isSet = isSet));
+  };
+  return {
+    id: session,
+    get token() {
+      tellDriver();
+      return state.token;
+    },
+    set token(token) {
+      if (state.call === id) state.token = token;
+      tellDriver();
+    },
+  };
+}
+
+async function invoke(
+  id: number,
+  client: number,
+  f: string,
+  call: Omit<Call, 'signal' | 'answeredBy'>,
+): Promise<unknown> {
   const requests = new HttpRequests();
   const whole = {
     key: call.key,
     value: call.value,
     process: call.process,
+    session: call.session,
+    answeredBy: (node: string) => send('answeredBy', id, String(node)),
     get signal() {
       return signalOf(id);
     },
@@ -147,8 +178,13 @@ async function perform(
       return open(system.clients[binding] as ClientBinding, id, ...connection);
     }
     case 'invoke': {
-      const [, id, client, f, key, process, ...value] = request;
-      return invoke(id, client, f, { key: key ?? (undefined as never), process, value: unpack(value) });
+      const [, id, client, f, key, process, session, ...value] = request;
+      return invoke(id, client, f, {
+        key: key ?? (undefined as never),
+        process,
+        session: sessionOf(session, id),
+        value: unpack(value),
+      });
     }
     case 'close': {
       const client = clients.get(request[2]);
@@ -165,6 +201,7 @@ channel.listen((message: ToClients) => {
   const id = message[1];
   if (message[0] === 'abort') {
     signalOf(id);
+    for (const state of tokens.values()) if (state.call === id) state.call = undefined;
     return calls.get(id)?.abort(new Error(message[2]));
   }
   if (message[0] === 'node') {

@@ -31,6 +31,7 @@ export type ToClients =
       f: string,
       key: Key | null,
       process: number,
+      session: number,
       ...value: unknown[],
     ]
   | readonly ['close', id: number, client: number]
@@ -40,6 +41,8 @@ export type ToClients =
 export type FromClients =
   | readonly ['returned', id: number, ...value: unknown[]]
   | readonly ['threw', id: number, PackedError]
+  | readonly ['token', id: number, isSet: boolean]
+  | readonly ['answeredBy', id: number, node: string]
   | readonly ['uses', client: number, node: string]
   | readonly ['node', request: number, node: string, method: keyof Node, args: readonly unknown[]];
 
@@ -76,6 +79,8 @@ export class RemoteSystem {
   readonly #calls = new Map<number, (error: Error | undefined, value?: unknown) => void>();
   /** The nodes that each client was given. */
   readonly #connections = new Map<number, readonly Node[]>();
+  /** The operations that have not returned. */
+  readonly #operations = new Map<number, Call>();
   #lastId = 0;
 
   constructor(system: System) {
@@ -118,10 +123,19 @@ export class RemoteSystem {
       return ['open', id, binding, node.name, nodes.map(({ name }) => name), process];
     })) as readonly string[];
     const method = (f: string) => (call: Call) =>
-      this.#call(
-        (id) => ['invoke', id, client, f, call.key ?? null, call.process, ...pack(call.value)],
-        call.signal,
-      );
+      this.#call((id) => {
+        this.#operations.set(id, call);
+        return [
+          'invoke',
+          id,
+          client,
+          f,
+          call.key ?? null,
+          call.process,
+          call.session.id,
+          ...pack(call.value),
+        ];
+      }, call.signal);
     return {
       ...Object.fromEntries(methods.map((f) => [f, method(f)])),
       [Symbol.asyncDispose]: async () => {
@@ -154,6 +168,14 @@ export class RemoteSystem {
   #onMessage(message: FromClients): void {
     const id = message[1];
     switch (message[0]) {
+      case 'token': {
+        // The token stays with the clients. The driver only needs to know whether there is one.
+        const operation = this.#operations.get(id);
+        if (operation) operation.session.token = message[2] ? null : undefined;
+        return;
+      }
+      case 'answeredBy':
+        return this.#operations.get(id)?.answeredBy(message[2]);
       case 'uses':
         // The driver observes this access.
         return void this.#connections.get(id)?.find(({ name }) => name === message[2])?.address;
@@ -168,6 +190,7 @@ export class RemoteSystem {
       default: {
         const settle = this.#calls.get(id);
         this.#calls.delete(id);
+        this.#operations.delete(id);
         if (message[0] === 'threw') settle?.(unpackError(message[2]));
         else settle?.(undefined, unpack(message.slice(2)));
       }

@@ -46,7 +46,18 @@ export function printEvent(event: HistoryEvent | Mark): string {
   return printJson(event);
 }
 
-const FIELDS: readonly string[] = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'node', 'error'];
+const FIELDS: readonly string[] = [
+  'index',
+  'time',
+  'process',
+  'type',
+  'f',
+  'key',
+  'value',
+  'node',
+  'error',
+  'session',
+];
 
 const EVENT = 'an event, {"index":…,"type":…}';
 
@@ -99,12 +110,13 @@ function eventOf(lines: LineScanner, isNumbered: boolean): RecordedEvent {
     value: values[6],
     node: values[7],
     error: values[8],
+    session: values[9],
   };
 }
 
 function translator(clients: Clients): Translator {
   return {
-    translate({ process: recorded, type, f, key, value, node, error }, index, time) {
+    translate({ process: recorded, session, type, f, key, value, node, error }, index, time) {
       if (type === 'mark') return { ...(value as Mark), index, time };
       const process = clients.numberOf(recorded, type);
       if (process === undefined) return markOf(f as string, value, index, time);
@@ -112,6 +124,7 @@ function translator(clients: Clients): Translator {
         index,
         time,
         process,
+        session: typeof session === 'number' ? session : undefined,
         type,
         f,
         key,

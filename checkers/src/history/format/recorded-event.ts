@@ -6,6 +6,7 @@ export interface RecordedEvent extends Position {
   readonly index?: unknown;
   readonly time?: unknown;
   readonly process: unknown;
+  readonly session?: unknown;
   readonly type: unknown;
   readonly f: unknown;
   readonly key?: unknown;

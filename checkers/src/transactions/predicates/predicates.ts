@@ -179,7 +179,7 @@ function asRegisters(
 ): Transactions {
   const builder = new TransactionsBuilder();
   for (const { operation, steps } of all) {
-    const { id, process, f: kind, key, outcome, call, callTime } = operation;
+    const { id, session, f: kind, key, outcome, call, callTime } = operation;
     const table = tables.get(key) as Table;
     const register = (row: unknown): string => (key === undefined ? String(row) : `${key}.${String(row)}`);
     const view = (row: unknown, predicate: Predicate): string =>
@@ -206,7 +206,7 @@ function asRegisters(
     };
     builder.begin(
       id,
-      process,
+      session,
       outcome === 'ok' ? OK : outcome === 'fail' ? FAIL : INFO,
       callTime === UNKNOWN_CALL_TIME ? undefined : call,
       Number.isFinite(operation.return) ? operation.return : undefined,

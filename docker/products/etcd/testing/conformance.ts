@@ -11,6 +11,7 @@ import {
   type Runtime,
   type Settings,
 } from '../../../../harness/index.ts';
+import { invocation as call } from '../../../../harness/provision/testing/test-cluster.ts';
 import { membersOf } from '../../../../harness/drive/members.ts';
 import { faultContexts } from '../../../../nemesis/testing/fault-context.ts';
 import membership from '../../../../nemesis/membership.ts';
@@ -339,10 +340,6 @@ export function etcdConformance(runtime: Runtime): void {
     settings: settingsOf(reads),
     time,
   });
-}
-
-function call<Value = undefined>(key: string, value?: Value) {
-  return { key, value: value as Value, process: 0, signal: AbortSignal.timeout(5_000) };
 }
 
 /** Poll until the result is neither undefined nor false. */

@@ -79,7 +79,13 @@ export async function swarm({
 
     const operate = async (client: Client<Registers>, process: number, key: string, f: 'read' | 'write') => {
       using timeout = deadline(time, DEADLINE_MS);
-      const call = { key, process, signal: timeout.signal };
+      const call = {
+        key,
+        process,
+        session: { id: process, token: undefined },
+        answeredBy() {},
+        signal: timeout.signal,
+      };
       const value = f === 'write' ? ++written : null;
       const called = clock++;
       try {

@@ -1,0 +1,140 @@
+import { isAboutSessions } from 'knossos-js';
+import type { Session } from '../client.ts';
+import type { Random } from '../random.ts';
+import type { Plan } from '../record/plan.ts';
+import { modelsOf } from '../record/plan-models.ts';
+import type { Node } from '../runtime.ts';
+import type { AnyWorkload } from '../workload.ts';
+
+/** The probability of a move after each kind of result. After a write, other nodes are most likely to be behind. */
+const MOVES = { read: 0.2, write: 0.5, failure: 0.5 } as const;
+/** The share of moves that lead to a suspect node, if there is one. */
+const TO_SUSPECT = 0.5;
+
+/** How a run treats sessions. */
+export interface SessionRules {
+  /** Whether they move between the nodes. */
+  readonly moves: boolean;
+  /** Whether a session needs its token on a new connection. A linearizable system keeps all guarantees without one. */
+  readonly needToken: boolean;
+}
+
+/** `undefined` if sessions do not move and no model is about them. */
+export function sessionRulesOf(plan: Plan, workload: AnyWorkload): SessionRules | undefined {
+  const models = modelsOf(plan, workload);
+  const moves = workload.movesSessions?.(plan.workload.options, models) ?? false;
+  return moves || models.some(isAboutSessions)
+    ? { moves, needToken: !plan.promisesLinearizability }
+    : undefined;
+}
+
+/** A session that notes what its clients do with the token. */
+export class ClientSession implements Session {
+  readonly id: number;
+  /** Whether a client has read or set the token. */
+  isTokenUsed = false;
+  isTokenLost = false;
+  #token: unknown;
+
+  constructor(id: number) {
+    this.id = id;
+  }
+
+  get token(): unknown {
+    this.isTokenUsed = true;
+    return this.#token;
+  }
+
+  set token(token: unknown) {
+    this.isTokenUsed = true;
+    this.isTokenLost ||= token === undefined && this.#token !== undefined;
+    this.#token = token;
+  }
+
+  /** The same session, on which calls that have been given up cannot set an older token. */
+  copy(): ClientSession {
+    const copy = Object.assign(new ClientSession(this.id), this);
+    copy.#token = this.#token;
+    return copy;
+  }
+}
+
+/** The part of a worker that sessions need. */
+interface Worker {
+  session: ClientSession;
+  readonly node: Node;
+  targetNode: Node;
+}
+
+interface Surroundings {
+  /** The number of workers. Their first sessions have the numbers below it. */
+  readonly workers: number;
+  readonly random: Random;
+  /** The nodes to which a session may move now. */
+  readonly nodes: () => readonly Node[];
+  /** Whether a node is cut off, or has just come back. */
+  readonly isSuspect: (node: Node) => boolean;
+}
+
+/** Decides when the session of a worker ends, and when it moves to which node. See {@link Session}. */
+export class Sessions {
+  readonly #rules: SessionRules;
+  readonly #surroundings: Surroundings;
+  /** The workers that have moved since their last operation. */
+  readonly #moved = new Set<Worker>();
+  #nextId: number;
+  #hasMoved = false;
+  #hadToStay = false;
+
+  constructor(rules: SessionRules, surroundings: Surroundings) {
+    this.#rules = rules;
+    this.#surroundings = surroundings;
+    this.#nextId = surroundings.workers;
+  }
+
+  /** Whether sessions should have moved, and none has, because the client does not use the token. */
+  get couldNotMove(): boolean {
+    return this.#hadToStay && !this.#hasMoved;
+  }
+
+  /** The session of the worker's next operation. */
+  idFor(worker: Worker): number {
+    if (worker.session.isTokenLost) this.beginAnother(worker);
+    return worker.session.id;
+  }
+
+  beginAnother(worker: Worker): void {
+    worker.session = new ClientSession(this.#nextId++);
+  }
+
+  /** Whether another client can continue the worker's session. */
+  survivesConnection({ session }: Worker): boolean {
+    return session.isTokenUsed || !this.#rules.needToken;
+  }
+
+  /** The worker's client has been closed, and with it any token of its own. */
+  disconnected(worker: Worker): void {
+    if (this.survivesConnection(worker)) worker.session = worker.session.copy();
+    else this.beginAnother(worker);
+  }
+
+  /** Draws whether the session moves after this result, and sets the worker's `targetNode` if it does. */
+  mayMove(worker: Worker, after: keyof typeof MOVES): void {
+    const { random, nodes, isSuspect } = this.#surroundings;
+    if (!this.#rules.moves || random.fraction() >= MOVES[after]) return;
+    const others = nodes().filter((node) => node !== worker.node);
+    if (others.length === 0) return;
+    if (!this.survivesConnection(worker)) return void (this.#hadToStay = true);
+    this.#hasMoved = true;
+    const suspects = others.filter(isSuspect);
+    worker.targetNode = random.pick(
+      suspects.length > 0 && random.fraction() < TO_SUSPECT ? suspects : others,
+    );
+    if (after !== 'failure') this.#moved.add(worker);
+  }
+
+  /** Whether the worker has moved after a successful operation, since the last call. */
+  takeMove(worker: Worker): boolean {
+    return this.#moved.delete(worker);
+  }
+}
