@@ -34,7 +34,7 @@ test('an array needs no indexes, times or limits', async () => {
   expect(verify(verdict, fresh)).toBeUndefined();
   expect(await check(stale, linearizable(register))).toMatchObject({ anomalies: [{ operations: [0, 1] }] });
   expect(await registerMap(stale)).toContainEqual(
-    expect.objectContaining({ promise: 'CC', proof: 'proven' }),
+    expect.objectContaining({ promise: 'weak causal', proof: 'proven' }),
   );
 });
 

@@ -55,18 +55,18 @@ const ROWS: Readonly<Record<RowName, Row>> = {
     checker: () => sequential(),
   },
   causal: {
-    title: 'CCv',
+    title: 'causal',
     about: 'no effect is seen before its cause, and all sessions order concurrent writes alike (CCv)',
     checker: () => causal({ level: 'CCv' }),
   },
   'causal-memory': {
-    title: 'CM',
+    title: 'causal memory',
     about:
       'no effect is seen before its cause, and each session keeps its own order of concurrent writes (CM)',
     checker: () => causal({ level: 'CM' }),
   },
   'weak-causal': {
-    title: 'CC',
+    title: 'weak causal',
     about: 'no effect is seen before its cause; each read may order concurrent writes anew (CC)',
     checker: () => causal({ level: 'CC' }),
   },
@@ -162,7 +162,7 @@ export function modelsNamed(name: string): readonly ModelName[] | undefined {
   return found && [found];
 }
 
-/** The name of a model in verdicts and in the consistency map: `CCv`, `snapshot isolation`. */
+/** The name of a model in verdicts and in the consistency map: `causal memory`, `snapshot isolation`. */
 export function titleOf(model: ModelName): string {
   return levelNamed(model) ?? rowOf(model).title;
 }

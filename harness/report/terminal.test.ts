@@ -73,14 +73,14 @@ test('the models that a history still satisfies, and the number of skipped fault
     { promise: 'linearizable', proof: 'refuted', by: 'a check' },
     { promise: 'strongly regular', proof: 'proven', by: 'a check' },
     { promise: 'regular', proof: 'proven', by: 'a check' },
-    { promise: 'CCv', proof: 'proven', by: 'a check' },
+    { promise: 'causal', proof: 'proven', by: 'a check' },
   ] as const;
   const block = plain({
     ...run,
     result: { ...run.result, map, metrics: { ...run.result.metrics, faultsSkipped: 34 } },
   });
   expect(block).toContain(
-    '\n  The history still satisfies: strongly regular, CCv (causal, and all replicas converge).\n',
+    '\n  The history still satisfies: strongly regular, causal (causes first, and one order of writes for\n  all).\n',
   );
   expect(block).toContain('3 of 3 faults confirmed. 34 skipped.');
 });

@@ -202,9 +202,9 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
 
 /** The weaker consistency models that hold after a violation. They tell lag from loss. */
 function stillSatisfied({ verdict, map = [] }: Result, paint: Paint, width: number): string[] {
-  // Abbreviations, such as CCv, are explained.
+  // The name of a causal model does not tell which variant it is.
   const models = strongestSatisfied(map).map((model) =>
-    /^[A-Z]/.test(model) ? `${model} (${consistencyModels.get(model)?.meaning})` : model,
+    /causal|PRAM/.test(model) ? `${model} (${consistencyModels.get(model)?.meaning})` : model,
   );
   if (verdict !== 'violation' || models.length === 0 || map.every(({ proof }) => proof === 'proven'))
     return [];

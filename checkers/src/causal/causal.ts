@@ -40,6 +40,15 @@ import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
  */
 export type CausalLevel = 'read committed' | 'read atomic' | 'CC' | 'CCv' | 'CM';
 
+/** The name of each level in verdicts. */
+export const CAUSAL_NAMES: Readonly<Record<CausalLevel, string>> = {
+  'read committed': 'causal read committed',
+  'read atomic': 'causal read atomic',
+  CC: 'weak causal',
+  CCv: 'causal',
+  CM: 'causal memory',
+};
+
 export interface CausalOptions {
   readonly level?: CausalLevel;
   /**
@@ -55,7 +64,7 @@ export interface CausalOptions {
  */
 export function causal(options: CausalOptions = {}): Checker {
   return defineChecker({
-    name: `causal ${options.level ?? 'CCv'}`,
+    name: CAUSAL_NAMES[options.level ?? 'CCv'],
     id: 'causal',
     ...OF_TRANSACTIONS,
     hasInitialValue: true,
@@ -85,7 +94,7 @@ function checkRegisters(
   return withinBudget(
     () => checkWithin(txns, options, budget),
     (reached) =>
-      verdictFrom(`causal ${options.level ?? 'CCv'}`, {
+      verdictFrom(CAUSAL_NAMES[options.level ?? 'CCv'], {
         reason: whyUnknown(reached),
         facts: { transactions: txns.length, sessions: txns.processes.length },
       }),
@@ -106,10 +115,10 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
     reason?: string,
     extents: readonly Extent[] = extentOfExamples(anomalies, txns.length, 'operations'),
   ): Verdict =>
-    verdictFrom(`causal ${level}`, {
+    verdictFrom(CAUSAL_NAMES[level], {
       anomalies,
       reason,
-      disproves: [level],
+      disproves: [level === 'read committed' || level === 'read atomic' ? level : CAUSAL_NAMES[level]],
       extents,
       facts: { ...facts, ...findings.counts },
     });

@@ -14,7 +14,7 @@ const CAUSAL_RULE =
 /** What each model requires, for readers who do not know it. */
 const RULES = {
   CC: 'Causal consistency requires that the reads of one transaction agree on the order of the writes.',
-  CCv: 'Causal convergence requires that all sessions agree on the order of the writes.',
+  CCv: 'Causal consistency with convergence requires that all sessions agree on the order of the writes.',
   CM: 'Causal memory requires that a session keeps to one order of the writes.',
   PRAM: 'PRAM requires that a session keeps to one order of the writes, which has those of each session in their order.',
   'read your writes': '“Read your writes” requires that a session sees its own writes, or newer ones.',

@@ -19,7 +19,7 @@ const styles = {
  *
  * ```
  *   ✗ linearizable ──┬── ✗ strongly regular ── ✗ regular ── ✗ safe
- *                    └── ✓ sequential ──┬── ✓ CCv ── …
+ *                    └── ✓ sequential ──┬── ✓ causal ── …
  * ```
  */
 export function modelMap(lines: readonly MapLine[]): Html {

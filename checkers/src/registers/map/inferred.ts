@@ -4,7 +4,7 @@ import type { Proof } from '../../transactions/levels.ts';
 /** Whether a history satisfies one consistency model. */
 export interface MapLine {
   /**
-   * The name of the model's checker: `linearizable`, `CCv`, `monotonic reads`. For staleness, the measured
+   * The name of the model's checker: `linearizable`, `causal`, `monotonic reads`. For staleness, the measured
    * bound: `3-atomic`, `42 ms-atomic`.
    */
   readonly promise: string;
@@ -24,9 +24,9 @@ export interface MapLine {
  * ```
  *  linearizable ─┬─ strongly regular ── regular ── safe
  *                ├─ staleness (k-atomic, Δ-atomic), convergence
- *                └─ sequential ─┬─ CCv ── CC ── read your writes, monotonic writes, writes follow reads
- *                               └─ CM ─┬─ CC
- *                                      └─ PRAM ── read your writes, monotonic reads, monotonic writes
+ *                └─ sequential ─┬─ causal ── weak causal ── read your writes, monotonic writes, writes follow reads
+ *                               └─ causal memory ─┬─ weak causal
+ *                                                 └─ PRAM ── read your writes, monotonic reads, monotonic writes
  * ```
  */
 const WEAKER_MODELS = {
@@ -35,10 +35,10 @@ const WEAKER_MODELS = {
   regular: ['safe'],
   safe: [],
   staleness: [],
-  sequential: ['CCv', 'CM'],
-  CCv: ['CC'],
-  CM: ['CC', 'PRAM'],
-  CC: ['read your writes', 'monotonic writes', 'writes follow reads'],
+  sequential: ['causal', 'causal memory'],
+  causal: ['weak causal'],
+  'causal memory': ['weak causal', 'PRAM'],
+  'weak causal': ['read your writes', 'monotonic writes', 'writes follow reads'],
   PRAM: ['read your writes', 'monotonic reads', 'monotonic writes'],
   'read your writes': [],
   'monotonic reads': [],
@@ -77,7 +77,7 @@ export class Conclusions {
     // A verdict on sessions has a part for each guarantee.
     for (const part of verdict.parts ?? []) this.add(part);
     const { valid, reason, disproves = [], anomalies, facts } = verdict;
-    const by = nameOf(verdict);
+    const by = verdict.checker;
     if (by === 'staleness') this.#measured = facts;
     if (valid === false) {
       const anomaly = anomalies.at(0);
@@ -132,15 +132,10 @@ function withMeasurement(result: Omit<MapLine, 'promise'>, measured: Verdict['fa
 }
 
 function isAboutRegisters(verdict: Verdict): boolean {
-  const name = nameOf(verdict);
+  const name = verdict.checker;
   if (name === 'linearizable') return /^(cas-)?register$/.test(String(verdict.facts['model']));
   // Convergence is also checked for sets and lists.
   return (isRegisterModel(name) && name !== 'convergence') || (verdict.parts ?? []).some(isAboutRegisters);
-}
-
-/** The model that a checker decides: `CC` for `causal CC`. */
-function nameOf({ checker }: Verdict): string {
-  return checker.replace(/^causal /, '');
 }
 
 function isRegisterModel(name: string): name is RegisterPromise {

@@ -25,7 +25,9 @@ const checkerByModel: Readonly<Record<string, Checker>> = {
   safe: named('safe-register'),
   convergence: convergence({ withinMs: 1000 }),
   sequential: named('sequential'),
-  ...Object.fromEntries((['CCv', 'CM', 'CC'] as const).map((level) => [level, causal({ level })])),
+  causal: causal({ level: 'CCv' }),
+  'causal memory': causal({ level: 'CM' }),
+  'weak causal': causal({ level: 'CC' }),
   ...Object.fromEntries(GUARANTEES.map((guarantee) => [guarantee, sessions({ guarantees: [guarantee] })])),
 };
 
@@ -104,14 +106,14 @@ test('after a violation it lists the models that hold, and how stale reads were'
     'proven 2-atomic, by staleness',
     'proven 3 ms-atomic, by staleness',
     'proven sequential, by sequential',
-    'proven CCv, by CCv',
-    'proven CM, by sequential',
-    'proven CC, by CCv',
+    'proven causal, by causal',
+    'proven causal memory, by sequential',
+    'proven weak causal, by causal',
     'proven PRAM, by sequential',
-    'proven read your writes, by CCv',
+    'proven read your writes, by causal',
     'proven monotonic reads, by sequential',
-    'proven monotonic writes, by CCv',
-    'proven writes follow reads, by CCv',
+    'proven monotonic writes, by causal',
+    'proven writes follow reads, by causal',
     'unknown convergence, by convergence',
   ]);
   expect(map[0]?.reason).toBe(

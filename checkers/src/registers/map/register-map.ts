@@ -29,11 +29,11 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
   [['staleness'], staleness()],
   // Nodes may differ for one second after the last write.
   [['convergence'], convergence({ withinMs: 1000 })],
-  [['CCv'], causal({ level: 'CCv' })],
+  [['causal'], causal({ level: 'CCv' })],
   [['sequential'], sequential()],
-  [['CC'], causal({ level: 'CC' })],
+  [['weak causal'], causal({ level: 'CC' })],
   [GUARANTEES, sessions({ guarantees: GUARANTEES })],
-  [['CM'], causal({ level: 'CM' })],
+  [['causal memory'], causal({ level: 'CM' })],
 ];
 
 /**

@@ -1,4 +1,4 @@
-import type { CausalLevel } from '../../causal/causal.ts';
+import { CAUSAL_NAMES, type CausalLevel } from '../../causal/causal.ts';
 import type { Verdict } from '../../checker.ts';
 import { GUARANTEES, type Guarantee } from '../../sessions/sessions.ts';
 import type { Transactions } from '../../transactions/columns.ts';
@@ -25,7 +25,7 @@ export function findVerdictError(verdict: Verdict, txns: Transactions): string |
     );
   }
   const disproving = anomalies.filter(({ kind }) => !kind.endsWith(' (inferred)'));
-  const level = /^causal (.*)$/.exec(checker)?.[1] as CausalLevel | undefined;
+  const level = (Object.keys(CAUSAL_NAMES) as CausalLevel[]).find((each) => CAUSAL_NAMES[each] === checker);
   for (const anomaly of disproving) {
     const wrong = requirement
       ? findEvidenceError(plain, anomaly, requirement)
