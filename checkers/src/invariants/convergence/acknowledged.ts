@@ -5,7 +5,9 @@ import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
 import { counterBounds } from '../counter-bounds/counter-bounds.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { withElementStates } from '../../linearizable/possible-states.ts';
-import { regularRegister } from '../../registers/regular/regular.ts';
+import { groupBy } from '../../tools/groups.ts';
+import { findOverwriting } from './overwritten.ts';
+import { overwritten, registerAnomalies } from './registers.ts';
 import { select } from '../../history/table.ts';
 import { atTime, joinNames, keyPhrase, subject } from '../../phrases.ts';
 import { withOriginalIds } from '../../restrict-to.ts';
@@ -20,10 +22,10 @@ export function judgeFinalReads(
 ): Pick<Verdict, 'anomalies' | 'unseen'> {
   if (replicas.kind === 'set' || replicas.kind === 'list')
     return { anomalies: elementAnomalies(history, replicas) };
+  if (replicas.kind === 'register') return { anomalies: registerAnomalies(history, replicas) };
   const rows = Int32Array.from([...replicas.updates, ...replicas.finalReads.values()]).sort();
-  const checker = replicas.kind === 'register' ? regularRegister() : counterBounds();
   const { anomalies, unseen } = withOriginalIds(
-    checker.check(select(history, rows), context) as Verdict,
+    counterBounds().check(select(history, rows), context) as Verdict,
     rows,
   );
   return { anomalies, unseen };
@@ -53,32 +55,56 @@ export function countElements(
   return { acknowledged: expected.size, missing: missing.size, found: found.size };
 }
 
-/** Acknowledged elements that are missing on all nodes, and elements on some node that no client added. */
-function elementAnomalies(history: History, { updates, finalReads, lastUpdate }: Replicas): Anomaly[] {
-  const added = new Map<string, number>();
-  const removed = new Set<string>();
-  for (const row of updates) {
-    const element = canonical(updateValue(history, row));
-    if (isRemoval(history, row)) removed.add(element);
-    else if (!added.has(element) || history.outcome[added.get(element) as number] !== 0)
-      added.set(element, row);
-  }
-  const found = new Map<string, number>();
-  for (const row of finalReads.values())
-    for (const element of elementsOf(history, row)) if (!found.has(element)) found.set(element, row);
+/**
+ * Acknowledged elements that are missing on all nodes, elements on some node that no client added, and those that were removed by an
+ * update that had seen them.
+ */
+function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
+  const { updates, allReads, finalReads, lastUpdate } = replicas;
+  if (finalReads.size === 0) return [];
+  const updatesOf = groupBy(updates, (row) => canonical(updateValue(history, row)));
+  const found = readsByElement(history, finalReads.values());
   const reads = [...finalReads.values()].map((row) => history.operation(row));
   const nodes = joinNames([...finalReads.keys()]);
+  const isAcknowledged = (row: number): boolean => history.outcome[row] === 0;
   const anomalies: Anomaly[] = [];
-  for (const [element, row] of added) {
-    if (history.outcome[row] !== 0 || removed.has(element) || found.has(element) || reads.length === 0)
-      continue;
-    const update = history.operation(row);
-    const what = `${subject(update)}’s ${update.f} of ${print(update.input)}${keyPhrase(update, 'on')} was acknowledged${atTime(update.returnTime)}`;
-    const lost = anomaly('lost', [update, ...reads], `${what}; in the end ${nodes} did not have it.`);
-    anomalies.push(anomalies.length < EXPLAINED_PER_KIND ? withElementStates(lost, history, element) : lost);
+  const report = (one: Anomaly, element: string): void =>
+    void anomalies.push(
+      anomalies.length < EXPLAINED_PER_KIND ? withElementStates(one, history, element) : one,
+    );
+  let readers: ReadonlyMap<string, readonly number[]> | undefined;
+  for (const [element, rows] of updatesOf) {
+    const removals = rows.filter((row) => isRemoval(history, row));
+    const additions = rows.filter((row) => !isRemoval(history, row));
+    const having = found.get(element);
+    if (having === undefined) {
+      const others = additions.filter(isAcknowledged);
+      const lost = findOverwriting(history, { writes: removals, reads: [], others, isInitial: true });
+      if (!lost) continue;
+      const update = history.operation(lost.by);
+      const what = `${subject(update)}’s ${update.f} of ${print(update.input)}${keyPhrase(update, 'on')} was acknowledged${atTime(update.returnTime)}`;
+      const operations = [...lost.seen.map((row) => history.operation(row)), update, ...reads];
+      report(anomaly('lost', operations, `${what}; in the end ${nodes} did not have it.`), element);
+    } else if (removals.some(isAcknowledged)) {
+      readers ??= readsByElement(
+        history,
+        allReads,
+        (each) => found.has(each) && (updatesOf.get(each)?.length ?? 0) > 1,
+      );
+      const removed = findOverwriting(history, {
+        writes: additions,
+        reads: readers.get(element) ?? [],
+        others: removals.filter(isAcknowledged),
+        isInitial: false,
+      });
+      if (!removed) continue;
+      const last = having.map((row) => history.operation(row));
+      const end = `In the end ${joinNames(having.map((row) => replicaOf(history, row)))} had ${element}${keyPhrase(last[0], 'in')}`;
+      report(overwritten(history, 'resurrected', removed, last, end), element);
+    }
   }
-  for (const [element, row] of found) {
-    if (added.has(element)) continue;
+  for (const [element, [row]] of found) {
+    if (updatesOf.get(element)?.some((update) => !isRemoval(history, update))) continue;
     const what = `In the end ${replicaOf(history, row)} had ${element}, which no client had added`;
     anomalies.push(
       anomaly(
@@ -89,6 +115,22 @@ function elementAnomalies(history: History, { updates, finalReads, lastUpdate }:
     );
   }
   return anomalies;
+}
+
+/** For each element, those of these reads that returned it. */
+function readsByElement(
+  history: History,
+  rows: Iterable<number>,
+  isWanted: (element: string) => boolean = () => true,
+): ReadonlyMap<string, readonly number[]> {
+  const reads = new Map<string, number[]>();
+  for (const row of rows)
+    for (const element of elementsOf(history, row)) {
+      const earlier = reads.get(element);
+      if (earlier === undefined && isWanted(element)) reads.set(element, [row]);
+      else if (earlier && earlier.at(-1) !== row) earlier.push(row);
+    }
+  return reads;
 }
 
 /** More comparisons would take longer than a second. */

@@ -1,6 +1,6 @@
 import type { History } from '../../history.ts';
 import { canonical, decode, NOTHING } from '../../history/values.ts';
-import type { Kind, Replicas } from './replicas.ts';
+import { replicaOf, type Kind, type Replicas } from './replicas.ts';
 import { numberIn } from '../../tools/groups.ts';
 
 /**
@@ -20,6 +20,7 @@ const NONE: ReadonlySet<string> = new Set();
 export class Comparison {
   readonly #history: History;
   readonly #kind: Kind;
+  readonly #reads: readonly number[];
   /** Elements that updates of unknown outcome add or remove. */
   readonly #uncertain: ReadonlySet<string>;
   /** Those of them that are never removed. */
@@ -27,9 +28,10 @@ export class Comparison {
   readonly #contents = new Map<number, Contents>();
   readonly #ids = new Map<string, number>();
 
-  constructor(history: History, { kind, updates }: Replicas) {
+  constructor(history: History, { kind, updates, reads }: Replicas) {
     this.#history = history;
     this.#kind = kind;
+    this.#reads = reads;
     const name = (row: number): string => canonical(updateValue(history, row));
     this.#uncertain = new Set(updates.filter((row) => history.outcome[row] === 2).map(name));
     const removed = new Set(updates.filter((row) => isRemoval(history, row)).map(name));
@@ -52,9 +54,13 @@ export class Comparison {
     return !this.#mayBeWrittenAfter(a, b) && !this.#mayBeWrittenAfter(b, a);
   }
 
-  /** Whether the register value returned by `row` may have been written only after the read `other`. */
+  /** Whether the register value returned by `row` may have reached its node only after the read `other`. */
   #mayBeWrittenAfter(row: number, other: number): boolean {
-    return !this.#isBefore(row, other) && this.#uncertain.has(canonical(valueOf(this.#history, row)));
+    if (!this.#uncertain.has(canonical(valueOf(this.#history, row)))) return false;
+    const node = replicaOf(this.#history, row);
+    const ofNode = this.#reads.filter((read) => replicaOf(this.#history, read) === node);
+    const changed = ofNode.findLastIndex((read) => this.certainId(read) !== this.certainId(row));
+    return !this.#isBefore(ofNode[changed + 1], other);
   }
 
   /**
@@ -96,12 +102,13 @@ export function elementsOf(history: History, row: number): string[] {
   return Array.isArray(value) ? (value as readonly unknown[]).map(canonical) : [];
 }
 
-function valueOf(history: History, row: number): unknown {
+/** What a read returned. */
+export function valueOf(history: History, row: number): unknown {
   const code = history.output[row];
   return code === NOTHING ? null : decode(code, history.values);
 }
 
-/** The value that an update writes, adds or removes. */
+/** The value that an update writes, adds or removes. A delete writes null. */
 export function updateValue(history: History, row: number): unknown {
   const code = history.input[row];
   const input = code === NOTHING ? null : decode(code, history.values);

@@ -54,14 +54,42 @@ describe('a picture of each anomaly:', () => {
         n2                             |─ read → 1 ─|`,
       found: [
         [
-          'stale read',
-          [0, 1, 2],
-          expect.stringMatching(/Client 0 .*0\.039 s.* 1\b.*client 0.* 2\b.* 1 .* 2 ms/),
+          'lost',
+          [0, 1, 2, 3],
+          'In the end n1 and n2 had 1, although client 0’s write of 2 was acknowledged by n1 at 0.037 s. It began after client 0’s write of 1 had been acknowledged there.',
         ],
+      ],
+    },
+    {
+      title: 'a value that is back after a client had read and deleted it',
+      picture: `
+        n1  |─ write 1 ─|                                |─ read → 1 ─|
+        n2                |─ read → 1 ─| |─ delete ─|    |─ read → 1 ─|`,
+      found: [
         [
-          'stale read',
-          [0, 1, 3],
-          expect.stringMatching(/Client 1 .*0\.039 s.* 1\b.*client 0.* 2\b.* 1 .* 2 ms/),
+          'resurrected',
+          [0, 1, 2, 3, 4],
+          expect.stringMatching(/had 1, although client 1’s delete .* had read/),
+        ],
+      ],
+    },
+    {
+      title: 'a value that a compare-and-set at another node had replaced',
+      picture: `
+        n1  |─ write 1 ─|                          |─ read → 1 ─|
+        n2                |─ cas [1,2] → true ─|   |─ read → 1 ─|`,
+      found: [['lost', [0, 1, 2, 3], expect.stringMatching(/had 1, although client 1’s cas/)]],
+    },
+    {
+      title: 'a removed element that is back',
+      picture: `
+        n1  |─ add 1 ─| |─ remove 1 ─|  |─ read → [1] ─|
+        n2                              |─ read → [1] ─|`,
+      found: [
+        [
+          'resurrected',
+          [0, 1, 2, 3],
+          expect.stringMatching(/n1 and n2 had 1, although client 0’s remove of 1/),
         ],
       ],
     },
@@ -156,15 +184,28 @@ test('the convergence time is bounded by two reads', () => {
   });
 });
 
-test('reads within withinMs prove no divergence', () => {
-  const history = historyFromPicture(`
-    n1  |─ add 1 ─|   |─ read → [] ─|  |─ read → [1] ─|
-    n2                |─ read → [1] ─|`);
-  expect(checkWithCounterexamples(convergence(), history).valid).toBe(true);
-  expect(checkWithCounterexamples(convergence({ withinMs: 10 }), history)).toMatchObject({
+test('reads within withinMs of the last update or fault can show agreement, but no violation', () => {
+  const verdict = (last: string, withinMs: number, healedAt?: number): Verdict =>
+    convergence({ withinMs }).check(
+      historyFromPicture(`
+        n1  |─ add 1 ─|          |─ read → [1] ─|
+        n2                       |─ read → ${last} ─|`),
+      { ...unlimited(), healedAt },
+    ) as Verdict;
+  expect(verdict('[1]', 20).valid).toBe(true);
+  expect(verdict('[]', 20)).toMatchObject({
     valid: 'unknown',
-    reason: expect.stringContaining('from n2;') as string,
+    reason: expect.stringContaining('from n1') as string,
   });
+  expect(verdict('[]', 10).valid).toBe(false);
+  expect(verdict('[]', 10, 30e6).valid).toBe('unknown');
+});
+
+test('a delete of unknown outcome excuses no difference that outlasts a second read', () => {
+  const history = historyFromPicture(`
+    n1  |─ write 1 ─| |─ delete ─?  |─ read → ∅ ─|                 |─ read → ∅ ─|
+    n2                                              |─ read → 1 ─|`);
+  expect(convergence().check(history, unlimited())).toMatchObject({ anomalies: [{ kind: 'diverged' }] });
 });
 
 test('the only node of a cluster must have every acknowledged update', () => {
@@ -182,6 +223,7 @@ test.each([
     'n1 |─ add 1 ─| |─ read → [1] ─|\nn2 |─ read → [] ─|',
     'after the last update from n2;',
   ],
+  ['a set that is deleted as a whole', 'n1 |─ add 1 ─| |─ delete ─| |─ read → [] ─|', 'keys of one kind'],
   ['a history without updates', 'n1 |─ read → [] ─|\nn2 |─ read → [] ─|', 'there were no updates'],
 ])('the verdict is unknown for %s', (_, picture, reason) => {
   expect(checkWithCounterexamples(convergence(), historyFromPicture(picture))).toMatchObject({

@@ -10,16 +10,18 @@ import { canonical } from '../../history/values.ts';
 import { duration, keyPhrase } from '../../phrases.ts';
 import { judgeFinalReads, countElements, deliveryTimes } from './acknowledged.ts';
 import { Comparison, elementsOf, updateValue } from './contents.ts';
-import { replicaOf, replicasOf, type Replicas } from './replicas.ts';
+import { replicaOf, replicasOf, withReadsFrom, type Replicas } from './replicas.ts';
 import { verdictFrom, anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { UPDATE } from '../../forms.ts';
+import { isMissing, UPDATE } from '../../forms.ts';
 import { CAS_REGISTER } from '../../linearizable/models/register.ts';
+
+const DELETE = { ...UPDATE, input: { matches: isMissing, description: 'a delete without a value' } };
 
 export interface ConvergenceOptions {
   /**
-   * Time that the nodes have for converging after the last update, in ms. Reads that begin earlier measure
-   * the convergence time but prove no divergence. Default 0: all reads after the last update must agree.
+   * Time that the nodes have for converging after the last update and the last fault, in ms. Reads that begin earlier can show
+   * that they have converged, but prove no violation. Default 0: the last reads after the last update must agree.
    */
   readonly withinMs?: number;
 }
@@ -36,23 +38,36 @@ export interface ConvergenceOptions {
  * n3                                   |─ [2] ─|              diverged: the last read of n3 differs
  * ```
  *
- * The kind of an object follows from its operations: `write` is for registers; `add` with reads of arrays for
- * sets (also `broadcast` and `remove`); `append` for lists; `add` with reads of numbers for counters. A
- * register must end with a value that was not certainly overwritten, a counter within its bounds, a set or
- * list with every acknowledged element. An update of unknown outcome may take effect at any time, also
- * between two reads. Linear in the size of the results.
+ * The kind of an object follows from its operations: `write`, `cas` and `delete` are for registers, which hold null at first and after
+ * a delete; `add` with reads of arrays for sets (also `broadcast` and `remove`); `append` for lists; `add` with reads of numbers
+ * for counters. A register must end with a value that was written, and not overwritten or deleted by an update that had seen it
+ * (see {@link findOverwriting}). The same holds for the presence of each element of a set or list. A counter must end within its
+ * bounds. An update of unknown outcome may take effect at any time, also between two reads. Almost linear in the size of the results.
  */
 export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker {
   if (!(withinMs >= 0))
     throw new RangeError(`withinMs must be a non-negative number of milliseconds, not ${withinMs}`);
   return defineChecker({
     name: 'convergence',
-    operations: { ...CAS_REGISTER, append: UPDATE, add: UPDATE, remove: UPDATE, broadcast: {} },
+    operations: {
+      ...CAS_REGISTER,
+      delete: DELETE,
+      append: UPDATE,
+      add: UPDATE,
+      remove: UPDATE,
+      broadcast: {},
+    },
     excusable: 'same key',
     bytesPerOperation: 100,
     check: (history, context) => check(history, withinMs, context),
   });
 }
+
+const EFFECTS_ON_KEYS = {
+  resurrected: 'ended with data that had been deleted',
+  lost: 'ended without an acknowledged write',
+  unexpected: 'ended with a value that had never been written',
+};
 
 function check(history: History, withinMs: number, context: CheckContext): Verdict {
   const nodes = new Set<string>();
@@ -67,18 +82,22 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     kinds.set(found.kind, reported);
     if (reported <= EXPLAINED_PER_KIND) anomalies.push(found);
   };
+  const keysWith = new Map<string, number>();
   const unread: string[] = [];
+  let mixed: string | undefined;
   const unseen: Extent[] = [];
   const delivery: number[] = [];
   for (const { key, rows } of rowsByKey(history)) {
-    const replicas = replicasOf(history, rows, withinMs, context.healedAt ?? -Infinity);
-    if (!replicas) continue;
+    const name = key < 0 ? '' : ` (key ${history.keys[key]})`;
+    const all = replicasOf(history, rows, context.healedAt ?? -Infinity);
+    if (all === 'mixed')
+      mixed ??= `one object${name} is both written or deleted, and added to or removed from; use keys of one kind each`;
+    if (typeof all !== 'object') continue;
+    const comparison = new Comparison(history, all);
+    const { replicas, pairs, finalReads } = judgeKey(history, all, comparison, withinMs, context);
     counts.keys++;
     counts['reads after the last update'] += replicas.reads.length;
-    const name = key < 0 ? '' : ` (key ${history.keys[key]})`;
     for (const node of nodes) if (!replicas.finalReads.has(node)) unread.push(`${node}${name}`);
-    const comparison = new Comparison(history, replicas);
-    const pairs = divergentReads(replicas, comparison);
     if (pairs.length > 0) {
       counts['keys diverged']++;
       totals.differing += pairs.length;
@@ -90,8 +109,10 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     totals.found += found;
     for (const ms of deliveryTimes(history, rows)) delivery.push(ms);
     for (const [row, other] of pairs) report(divergence(history, replicas, row, other));
-    const finalReads = judgeFinalReads(history, replicas, context);
     for (const found of finalReads.anomalies) report(found);
+    for (const kind of new Set(finalReads.anomalies.map((found) => found.kind)))
+      if (replicas.kind === 'register' || kind === 'resurrected')
+        keysWith.set(kind, (keysWith.get(kind) ?? 0) + 1);
     if (finalReads.unseen) unseen.push(finalReads.unseen);
 
     if (pairs.length > 0) continue;
@@ -102,7 +123,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
   const ms = (nanoseconds: number): number => Math.round(nanoseconds / 1e5) / 10;
   return verdictFrom('convergence', {
     anomalies,
-    reason: missingEvidence(counts, unread, context.nodes?.length === 1),
+    reason: mixed ?? missingEvidence(counts, unread, context.nodes?.length === 1),
     disproves: ['linearizable', 'convergence'],
     unseen: unseen.length > 0 ? sumOf(unseen) : undefined,
     extents: [
@@ -116,11 +137,14 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
       ),
       ...extent(totals.differing, totals.reads, 'final reads', 'differed from other nodes', 'diverged'),
       ...extent(
-        kinds.get('unexpected') ?? 0,
+        totals.found > 0 ? (kinds.get('unexpected') ?? 0) : 0,
         totals.found,
         'elements in final reads',
         'had never been added',
         'unexpected',
+      ),
+      ...Object.entries(EFFECTS_ON_KEYS).flatMap(([kind, effect]) =>
+        extent(keysWith.get(kind) ?? 0, counts.keys, 'keys', effect, kind),
       ),
     ],
     facts: {
@@ -138,6 +162,29 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
       histograms: [histogram('messages by time until every read returned them', 'ms', delivery)],
     }),
   });
+}
+
+/** If the last reads contradict each other or the updates, only those count for which the nodes had had their time. */
+function judgeKey(
+  history: History,
+  all: Replicas,
+  comparison: Comparison,
+  withinMs: number,
+  context: CheckContext,
+) {
+  const judge = (replicas: Replicas) => ({
+    replicas,
+    pairs: divergentReads(replicas, comparison),
+    finalReads: judgeFinalReads(history, replicas, context),
+  });
+  const judged = judge(all);
+  if (judged.pairs.length === 0 && judged.finalReads.anomalies.length === 0) return judged;
+  const late = withReadsFrom(
+    history,
+    all,
+    Math.max(all.quietSince, context.healedAt ?? -Infinity) + withinMs * 1e6,
+  );
+  return late === all ? judged : judge(late);
 }
 
 /** The extents have the same meaning. */
@@ -209,6 +256,9 @@ function timeToConverge(
   return { least: least - quietSince, most: most - quietSince };
 }
 
+/** Deletes and repeated values can have many. */
+const MOST_SOURCES = 6;
+
 function divergence(history: History, replicas: Replicas, row: number, other: number): Anomaly {
   const { kind, lastUpdate, updates, quietSince } = replicas;
   const [a, b] = [history.operation(row), history.operation(other)];
@@ -218,7 +268,9 @@ function divergence(history: History, replicas: Replicas, row: number, other: nu
   const sources =
     kind === 'counter'
       ? []
-      : updates.filter((update) => values.includes(canonical(updateValue(history, update))));
+      : updates
+          .filter((update) => values.includes(canonical(updateValue(history, update))))
+          .slice(-MOST_SOURCES);
   const elapsed = Math.min(a.callTime, b.callTime) - quietSince;
   const when = Number.isFinite(elapsed) ? `, ${duration(elapsed)} after the last update` : '';
   const what = differs
@@ -254,6 +306,7 @@ function missingElement(
 }
 
 function truncated(value: unknown): string {
+  if (isMissing(value)) return 'no value';
   const text = print(value);
   return text.length > 60 ? `${text.slice(0, 59)}…` : text;
 }

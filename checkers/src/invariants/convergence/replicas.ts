@@ -13,9 +13,11 @@ export interface Replicas {
   readonly lastUpdate: number;
   /** The time of that return or call, in ns. */
   readonly quietSince: number;
-  /** Reads called after the last update, in order of call. */
+  /** Successful reads, in order of call. */
+  readonly allReads: readonly number[];
+  /** Those called after the last update. */
   readonly reads: readonly number[];
-  /** The last read of each node, if it began late enough to count. */
+  /** The last of those of each node, if it began after all faults were healed. */
   readonly finalReads: ReadonlyMap<string, number>;
 }
 
@@ -28,19 +30,19 @@ export function replicaOf(history: History, row: number): string {
 const UPDATES: Readonly<Record<string, Kind>> = {
   write: 'register',
   cas: 'register',
+  delete: 'register',
   append: 'list',
   add: 'set',
   remove: 'set',
   broadcast: 'set',
 };
 
-/** `undefined` if the key has no supported updates. */
+/** `undefined` if the key has no supported updates, and `mixed` if it is updated both as a register and as a collection. */
 export function replicasOf(
   history: History,
   rows: ArrayLike<number>,
-  withinMs: number,
   healedAt: number,
-): Replicas | undefined {
+): Replicas | 'mixed' | undefined {
   const updates: number[] = [];
   const reads: number[] = [];
   let kind: Kind | undefined;
@@ -53,8 +55,10 @@ export function replicasOf(
       reads.push(row);
       returnsNumbers ||= typeof decode(history.output[row], history.values) === 'number';
     } else if (Object.hasOwn(UPDATES, name)) {
+      if (name === 'cas' && history.operation(row).output === false) continue;
       updates.push(row);
       kind ??= UPDATES[name];
+      if ((kind === 'register') !== (UPDATES[name] === 'register')) return 'mixed';
     }
   }
   if (kind === undefined) return undefined;
@@ -66,7 +70,12 @@ export function replicasOf(
   const readsAfter = reads.filter((row) => history.call[row] > endOf(lastUpdate));
   const finalReads = new Map<string, number>();
   for (const row of readsAfter)
-    if (!(history.callTime[row] < quietSince + withinMs * 1e6 || history.callTime[row] < healedAt))
-      finalReads.set(replicaOf(history, row), row);
-  return { kind, updates, lastUpdate, quietSince, reads: readsAfter, finalReads };
+    if (!(history.callTime[row] < healedAt)) finalReads.set(replicaOf(history, row), row);
+  return { kind, updates, lastUpdate, quietSince, allReads: reads, reads: readsAfter, finalReads };
+}
+
+/** The same without the final reads that began before this time, in ns. */
+export function withReadsFrom(history: History, replicas: Replicas, time: number): Replicas {
+  const finalReads = new Map([...replicas.finalReads].filter(([, row]) => !(history.callTime[row] < time)));
+  return finalReads.size === replicas.finalReads.size ? replicas : { ...replicas, finalReads };
 }

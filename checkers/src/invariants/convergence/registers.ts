@@ -1,0 +1,90 @@
+import type { Anomaly } from '../../checker.ts';
+import type { History, Operation } from '../../history.ts';
+import { canonical } from '../../history/values.ts';
+import { print } from '../../linearizable/models/print.ts';
+import { atTime, clientName, joinNames, keyPhrase } from '../../phrases.ts';
+import { groupBy } from '../../tools/groups.ts';
+import { anomaly } from '../../verdict-from.ts';
+import { updateValue, valueOf } from './contents.ts';
+import { findOverwriting, type Overwriting } from './overwritten.ts';
+import { replicaOf, type Replicas } from './replicas.ts';
+
+/** Final values of a register that no client wrote, or that were overwritten or deleted by an update that had seen them. */
+export function registerAnomalies(history: History, replicas: Replicas): Anomaly[] {
+  const { updates, allReads, finalReads, lastUpdate } = replicas;
+  const returned = (row: number): string => canonical(valueOf(history, row));
+  const written = updates.map((row) => canonical(updateValue(history, row)));
+  return [...groupBy(finalReads.values(), returned)].flatMap(([value, rows]) => {
+    const isInitial = value === 'null';
+    const writes = updates.filter((_, i) => written[i] === value);
+    const others = updates.filter((row, i) => written[i] !== value && history.outcome[row] === 0);
+    const reads = rows.map((row) => history.operation(row));
+    const nodes = joinNames(rows.map((row) => replicaOf(history, row)));
+    const end = `In the end ${nodes} had ${isInitial ? 'no value' : print(reads[0].output)}${keyPhrase(reads[0], 'in')}`;
+    if (writes.length === 0 && !isInitial)
+      return anomaly(
+        'unexpected',
+        [history.operation(lastUpdate), ...reads],
+        `${end}, which no client had written.`,
+      );
+    const overwriting =
+      findOverwriting(history, {
+        writes,
+        reads: allReads.filter((row) => returned(row) === value),
+        others,
+        isInitial,
+      }) ?? (writes.length === 1 && !isInitial ? swapped(history, writes, others, value) : undefined);
+    if (!overwriting) return [];
+    const isDeleted = updateValue(history, overwriting.by) === null;
+    return overwritten(history, isDeleted ? 'resurrected' : 'lost', overwriting, reads, end);
+  });
+}
+
+/** A successful compare-and-set has seen the value that it expected. */
+function swapped(
+  history: History,
+  writes: readonly number[],
+  others: readonly number[],
+  value: string,
+): Overwriting | undefined {
+  const by = others.find((row) => {
+    if (history.names[history.f[row]] !== 'cas') return false;
+    return canonical((history.operation(row).input as readonly unknown[])[0]) === value;
+  });
+  return by === undefined ? undefined : { by, seen: writes };
+}
+
+/** The anomaly of final reads that lack the effect of an update. `end` says what they returned. */
+export function overwritten(
+  history: History,
+  kind: string,
+  { by, seen }: Overwriting,
+  finalReads: readonly Operation[],
+  end: string,
+): Anomaly {
+  const update = history.operation(by);
+  const known = seen.map((row) => history.operation(row));
+  const last = known.at(-1);
+  const where = update.node === undefined ? '' : ` by ${update.node}`;
+  const how =
+    last === undefined || update.f === 'cas'
+      ? ''
+      : last.f === 'read'
+        ? ' The client had read that value there before.'
+        : ` It began after ${nameOf(last)} had been acknowledged there.`;
+  return {
+    ...anomaly(
+      kind,
+      [...known, update, ...finalReads],
+      `${end}, although ${nameOf(update)} was acknowledged${where}${atTime(update.returnTime)}.${how}`,
+    ),
+    impossible: finalReads[0].id,
+  };
+}
+
+/** `client 2’s write of 5`, `client 2’s delete`. */
+function nameOf(update: Operation): string {
+  const { f, input = null } = update;
+  const isDelete = f === 'delete' || (f === 'write' && input === null);
+  return `${clientName(update)}’s ${isDelete ? 'delete' : `${f} of ${print(input)}`}`;
+}

@@ -1,0 +1,129 @@
+import type { Key, Operations } from 'knossos-js';
+import type { Observation, OperationGenerator, Turn } from '../../harness/workload.ts';
+import { MAX_TRIES } from './final-reads.ts';
+
+/** The least time between two reads of a key at one node. It doubles. */
+const RETRY_NS = 100e6;
+
+/**
+ * Wraps the generator of a main phase that reads, writes and deletes registers, and notes what {@link agreedReads} needs: the
+ * nodes, and for each key the values that no update can have replaced.
+ */
+export class ObservedRegisters<Ops extends Operations> implements OperationGenerator<Ops> {
+  readonly next: OperationGenerator<Ops>['next'];
+  readonly nodes = new Set<string>();
+  readonly #generator: OperationGenerator<Ops>;
+  /** For each key that was updated, and each of its latest values, the event at which that was first acknowledged or read. */
+  readonly #latest = new Map<Key | undefined, Map<unknown, number>>();
+  readonly #updates = new Map<number, { readonly value: unknown; readonly call: number }>();
+  #events = 0;
+
+  constructor(generator: OperationGenerator<Ops>) {
+    this.#generator = generator;
+    this.next = (turn) => (this.nodes.add(turn.node), generator.next(turn));
+  }
+
+  observe(event: Observation<Ops>): void {
+    this.#generator.observe?.(event);
+    const { process, type, f, key, value = null } = event;
+    const now = ++this.#events;
+    const latest = this.#latest.get(key) ?? new Map([[null, 0]]);
+    const know = (known: unknown): void => void (latest.get(known) === Infinity && latest.set(known, now));
+    if (f === 'read') return type === 'ok' ? know(value) : undefined;
+    this.#latest.set(key, latest);
+    if (type === 'invoke') {
+      this.#updates.set(process, { value, call: now });
+      return void latest.set(value, Infinity);
+    }
+    const update = this.#updates.get(process);
+    if (update === undefined) return;
+    this.#updates.delete(process);
+    if (type === 'ok') know(update.value);
+    else latest.delete(update.value);
+    // An update of unknown outcome may still be acknowledged after its deadline.
+    if (type === 'fail') return;
+    for (const [older, known] of latest) if (known < update.call) latest.delete(older);
+  }
+
+  /** Whether a register can end with this value whatever the order of concurrent updates. If not, it may still be possible. */
+  isLatest(key: Key, value: unknown): boolean {
+    return this.#latest.get(key)?.has(value) ?? value === null;
+  }
+}
+
+interface PendingRead {
+  readonly key: Key;
+  /** When to invoke it, in ns. */
+  readonly due: number;
+  readonly failures: number;
+}
+
+/**
+ * A final phase for `convergence({ withinMs })`: reads these keys at every node, again and again, until all nodes return one of
+ * a key's latest values. The other keys are read for the last time after `withinMs`.
+ *
+ * @param main the generator of the main phase. Unless it is an {@link ObservedRegisters}, no key is finished early.
+ */
+export function agreedReads(keys: readonly Key[], withinMs: number, main?: object): AgreedReads {
+  return new AgreedReads(keys, withinMs, main instanceof ObservedRegisters ? main : undefined);
+}
+
+class AgreedReads {
+  readonly #keys: readonly Key[];
+  readonly #withinNs: number;
+  readonly #main: Pick<ObservedRegisters<Operations>, 'nodes' | 'isLatest'> | undefined;
+  /** The reads that each node still owes, the next one first. */
+  readonly #queues = new Map<string, Set<PendingRead>>();
+  readonly #underWay = new Map<number, PendingRead & Pick<Turn, 'node' | 'time'>>();
+  /** The last answer of each node about each key. It is removed while the node is asked again. */
+  readonly #answers: ReadonlyMap<Key, Map<string, unknown>>;
+  #began: number | undefined;
+
+  constructor(keys: readonly Key[], withinMs: number, main?: ObservedRegisters<Operations>) {
+    this.#keys = keys;
+    this.#withinNs = withinMs * 1e6;
+    this.#main = main;
+    this.#answers = new Map(keys.map((key) => [key, new Map()]));
+  }
+
+  next({ process, node, time }: Turn): { readonly f: 'read'; readonly key: Key } | 'wait' | 'done' {
+    this.#began ??= time;
+    const queue = this.#queues.get(node) ?? new Set(this.#keys.map((key) => ({ key, due: 0, failures: 0 })));
+    this.#queues.set(node, queue);
+    for (const read of queue) {
+      const isFinished = this.#isAgreed(read.key, node);
+      if (!isFinished && time < read.due) return 'wait';
+      queue.delete(read);
+      if (isFinished) continue;
+      this.#answers.get(read.key)?.delete(node);
+      this.#underWay.set(process, { ...read, node, time });
+      return { f: 'read', key: read.key };
+    }
+    return 'done';
+  }
+
+  observe({
+    process,
+    type,
+    value = null,
+  }: Pick<Observation<Operations>, 'process' | 'type' | 'value'>): void {
+    const read = this.#underWay.get(process);
+    if (read === undefined || type === 'invoke') return;
+    this.#underWay.delete(process);
+    const { key, node, time } = read;
+    const began = this.#began ?? time;
+    const end = began + this.#withinNs;
+    const failures = read.failures + Number(type !== 'ok' && time >= end);
+    if (type === 'ok') this.#answers.get(key)?.set(node, value);
+    if (type === 'ok' ? time >= end : failures === MAX_TRIES) return;
+    const due = Math.min(end, time + Math.max(RETRY_NS, time - began));
+    this.#queues.get(node)?.add({ key, due, failures });
+  }
+
+  #isAgreed(key: Key, node: string): boolean {
+    const answers = this.#answers.get(key);
+    const value = answers?.get(node);
+    if (value === undefined || this.#main?.isLatest(key, value) !== true) return false;
+    return [...this.#main.nodes].every((other) => answers?.get(other) === value);
+  }
+}
