@@ -11,6 +11,7 @@ import type {
 } from '../harness/workload.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions, type LiveKey } from './shared/rotating-keys.ts';
 import { numberFrom, oneOf, wholeNumber } from './shared/options.ts';
+import { needMovingSessions, sessionsMet, sessionsMoved } from './shared/session-evidence.ts';
 import { MAX_TRIES } from './shared/final-reads.ts';
 
 export type RegisterOps = {
@@ -78,9 +79,11 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     refutes: ['linearizable', ...SESSION_MODELS, 'strongly-regular', 'regular', 'safe', 'staleness'],
     usual: ['linearizable'],
   },
+  movesSessions: (_, models) => needMovingSessions(models),
   checkers: (_, models) => checkersOf(models).map((checker) => restrictTo(['read', 'write', 'cas'], checker)),
-  sometimes: ({ read, write, cas }, { clients }) => ({
-    ...(clients > 1 && read > 0 && write > 0 && { 'a read overlapped a write': readOverlappedWrite }),
+  sometimes: ({ read, write, cas }, size, models) => ({
+    ...(needMovingSessions(models) && { ...sessionsMoved(size), ...sessionsMet(size) }),
+    ...(size.clients > 1 && read > 0 && write > 0 && { 'a read overlapped a write': readOverlappedWrite }),
     ...(read > 0 &&
       write > 0 && {
         'a read returned a value': hasResult('read', (output) => output !== null),

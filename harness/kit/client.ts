@@ -5,6 +5,7 @@ import type { Node } from '../runtime.ts';
 import type { MessageBatch, NodeReport, ReportBatch } from '../system.ts';
 import type { Workload } from '../workload.ts';
 import { NotApplied as Refused } from './kit.ts';
+import { UnknownOperation } from './method.ts';
 import { ConnectionRefused } from './sim/request.ts';
 
 /**
@@ -15,7 +16,8 @@ const MAX_REDIRECTS = 2;
 /**
  * A client for any protocol on the kit and any workload. It sends `workload.operation` to its node. If the
  * operation was not applied and the node names the leader, the client tries there. It passes on all other
- * errors. It carries the token of its session, which nodes may read and set.
+ * errors. It carries the token of its session, which nodes may read and set. Operations for which the nodes
+ * have no method are left out after the first attempt.
  */
 export function kitClient<Ops extends Operations, Options>(workload: Workload<Ops, Options>): ClientBinding {
   return {
@@ -25,7 +27,12 @@ export function kitClient<Ops extends Operations, Options>(workload: Workload<Op
   };
 }
 
-function openClient(workload: string, { node, nodes }: Connection): Client<Operations> {
+/** The operations that the nodes of each run have no method for. */
+const unknownOperations = new WeakMap<Connection['settings'], Set<string>>();
+
+function openClient(workload: string, { node, nodes, settings }: Connection): Client<Operations> {
+  const unknown = unknownOperations.get(settings) ?? new Set();
+  unknownOperations.set(settings, unknown);
   const http = new HttpClient();
   const ask = async (f: string, call: Call): Promise<unknown> => {
     let at = node;
@@ -37,6 +44,7 @@ function openClient(workload: string, { node, nodes }: Connection): Client<Opera
       } catch (error) {
         if (error instanceof ConnectionRefused) throw new NotApplied(error.message);
         if (!(error instanceof Refused)) throw error;
+        if (error instanceof UnknownOperation) unknown.add(f.slice(workload.length + 1));
         const leader = nodes.find(({ name }) => name === error.leader);
         if (!leader || leader === at || redirects === MAX_REDIRECTS) throw new NotApplied(error.message);
         at = leader;
@@ -44,11 +52,10 @@ function openClient(workload: string, { node, nodes }: Connection): Client<Opera
     }
   };
   const methods = new Map<string, (call: Call) => Promise<unknown>>();
-  // Every operation name is accepted. The node rejects those that it does not know.
   return new Proxy({} as Client<Operations>, {
     get: (_, f) => {
       if (f === Symbol.asyncDispose) return () => http[Symbol.asyncDispose]();
-      if (typeof f !== 'string' || f === 'then') return undefined;
+      if (typeof f !== 'string' || f === 'then' || unknown.has(f)) return undefined;
       if (!methods.has(f)) methods.set(f, ask.bind(undefined, `${workload}.${f}`));
       return methods.get(f);
     },
@@ -71,6 +78,7 @@ async function askByHttp(
   if (code === 200 && session) session.token = body['token'];
   if (code === 200) return body['value'];
   const error = `${node.name}: ${typeof body['error'] === 'string' ? body['error'] : `HTTP ${code}`}`;
+  if (code === 404) throw new UnknownOperation(error);
   if (code === 409) throw new Refused(error, body['leader'] as string | undefined);
   throw new Error(error);
 }

@@ -11,6 +11,7 @@ import {
 import type { Random } from '../../harness/random.ts';
 import type { OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions } from './rotating-keys.ts';
+import { needMovingSessions, sessionsMoved } from './session-evidence.ts';
 import { numberFrom, wholeNumber } from './options.ts';
 
 /**
@@ -70,6 +71,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     final: ({ keys }, _, main) =>
       finalReads(keys, main instanceof Transactions ? main.keys.created : undefined),
     models: { refutes: ['linearizable', ...SESSION_MODELS, ...LEVEL_MODELS], usual: ['strict-serializable'] },
+    movesSessions: (_, models) => needMovingSessions(models),
     checkers: (options, models) =>
       // Transactions are linearizable if they are strict serializable.
       checkersOf(
@@ -79,10 +81,11 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
             options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level),
         },
       ),
-    sometimes: ({ read, steps }, { clients }) => ({
+    sometimes: ({ read, steps }, size, models) => ({
+      ...(needMovingSessions(models) && sessionsMoved(size)),
       ...(read > 0 && read < 1 && { 'a transaction read a value written by another': readFromAnother }),
       ...(steps > 1 && { 'a transaction of several keys succeeded': usedSeveralKeys }),
-      ...(clients > 1 && { 'transactions overlapped': overlapped }),
+      ...(size.clients > 1 && { 'transactions overlapped': overlapped }),
     }),
   };
 }

@@ -1,22 +1,20 @@
 import type { Key } from 'labrys/kit';
-import type { Cookie } from './cookie.ts';
 
-/** A session’s value. Each write increments the version. */
+/** A session’s value. Each write increments the version. Of equal versions, the higher value is the newer one. */
 export interface Session {
   readonly value: number | null;
   readonly version: number;
 }
+
+export const isNewer = (a: Session, b: Session): boolean =>
+  a.version > b.version || (a.version === b.version && (a.value ?? 0) > (b.value ?? 0));
 
 export type SessionMessages = {
   get: { in: Key; out: Session };
   put: { in: { readonly key: Key; readonly data: Session }; out: void };
 };
 
-/**
- * The operations of the workload `sessions`. Clients send their cookie with each request, and may receive a
- * new one.
- */
-export type CookieOperations = {
-  read: { in: Cookie | null; out: readonly [value: number | null, cookie: Cookie | null] };
-  write: { in: readonly [value: number, cookie: Cookie | null]; out: Cookie | null };
+export type SessionOperations = {
+  read: { in: void; out: number | null };
+  write: { in: number; out: void };
 };

@@ -1,8 +1,8 @@
 import { type Key, type RuleSettings, StoredVersions, majorityOf } from 'labrys/kit';
-import type { CookieOperations, Session, SessionMessages } from './messages.ts';
+import { isNewer, type Session, type SessionMessages, type SessionOperations } from './messages.ts';
 
 /** A value is returned or confirmed only when enough replicas have it (Attiya, Bar-Noy & Dolev 1995). */
-export const sessionRules: RuleSettings<SessionMessages, CookieOperations> = {
+export const sessionRules: RuleSettings<SessionMessages, SessionOperations> = {
   durable: { get: true, put: true },
   rules({ id, peers, disk, broken }, _, { options }) {
     const store = options['store'] ?? 'replicated';
@@ -10,9 +10,9 @@ export const sessionRules: RuleSettings<SessionMessages, CookieOperations> = {
     const all = [id, ...peers].toSorted();
     const replicas = store === 'central' ? all.slice(-1) : all;
     const majority = majorityOf(replicas.length);
-    const versions = new StoredVersions<number>((a, b) => a > b);
-    const add = (key: Key, node: string, { value, version }: Session): void => {
-      if (version > 0 && replicas.includes(node)) versions.add(key, node, value, version);
+    const versions = new StoredVersions<Session>(isNewer);
+    const add = (key: Key, node: string, session: Session): void => {
+      if (session.version > 0 && replicas.includes(node)) versions.add(key, node, session.value, session);
     };
     const check = (key: Key, value: number | null, what: string): void => {
       if (value === null) return;
@@ -26,17 +26,17 @@ export const sessionRules: RuleSettings<SessionMessages, CookieOperations> = {
       asks: {
         get: (key, to) => (session) => add(key, to, session),
         put: ({ key, data }, to) => {
-          versions.addValue(key, data.value, data.version);
+          versions.addValue(key, data.value, data);
           return () => add(key, to, data);
         },
       },
       executes: {
         read:
-          (_cookie, key) =>
-          ([value]) =>
+          (_input, key) =>
+          (value) =>
             check(key, value, 'returned'),
         write:
-          ([value], key) =>
+          (value, key) =>
           () =>
             check(key, value, 'confirmed'),
       },

@@ -31,7 +31,6 @@ const catalog: BugCatalog<Bug> = {
     { workload, nemesis: 'partition,kill,pause', time: '30s' },
     { workload, options: { store: 'central' }, nemesis: 'partition,kill,pause', time: '30s' },
     { workload, options: { store: 'cookie' }, nemesis: 'partition,kill,pause', time: '30s' },
-    { workload, options: { store: 'sticky' }, nemesis: 'partition,pause', time: '30s' },
   ],
 };
 export default catalog;

@@ -7,7 +7,7 @@ import {
   type Protocol,
   withRules,
 } from 'labrys/kit';
-import type { CookieOperations, Session, SessionMessages } from './messages.ts';
+import { isNewer, type Session, type SessionMessages, type SessionOperations } from './messages.ts';
 import { isBug, type Bug } from './bugs.ts';
 import { signCookie, valueOf, type Cookie } from './cookie.ts';
 import { sessionRules } from './rules.ts';
@@ -22,7 +22,7 @@ const EMPTY: Session = { value: null, version: 0 };
  * Sessions of a web application, stored in one of four ways: in the memory of the node that a client sticks
  * to, on a majority of the nodes, in a central store (the last node), or only in a signed cookie.
  */
-const sessions: Protocol<SessionMessages, CookieOperations> = ({ bug, options }) => {
+const sessions: Protocol<SessionMessages, SessionOperations> = ({ bug, options }) => {
   if (bug !== undefined && !isBug(bug)) throw new Error(`sessions has no bug ${bug}`);
   return (host) => makeNode(host, options['store'] ?? 'replicated', bug);
 };
@@ -32,7 +32,7 @@ function makeNode(
   host: Host<SessionMessages>,
   store: string,
   bug: Bug | undefined,
-): Node<SessionMessages, CookieOperations> {
+): Node<SessionMessages, SessionOperations> {
   const all = [host.id, ...host.peers].toSorted();
   const central = all.at(-1) as string;
   /** For `store=sticky`. */
@@ -46,7 +46,7 @@ function makeNode(
     return session;
   };
   const put = async (key: Key, session: Session): Promise<void> => {
-    if (session.version > ownCopy(key).version) host.disk.set(`session ${key}`, session);
+    if (isNewer(session, ownCopy(key))) host.disk.set(`session ${key}`, session);
     host.stores(key, ownCopy(key).value);
     if (bug !== 'central-before-sync') await host.disk.sync();
   };
@@ -59,7 +59,7 @@ function makeNode(
   const replicas = store === 'central' ? [central] : all;
   const readLatest = async (key: Key): Promise<Session> => {
     const copies = await majority(replicas.map((node) => getFrom(node, key)));
-    return copies.reduce((best, other) => (other.version > best.version ? other : best));
+    return copies.reduce((best, other) => (isNewer(other, best) ? other : best));
   };
   const replicate = (key: Key, session: Session): Promise<unknown> =>
     majority(replicas.map((node) => putTo(node, key, session)));
@@ -96,12 +96,13 @@ function makeNode(
       put: ({ key, data }) => put(key, data),
     },
     client: {
-      read: async (cookie, key) => [await load(key, cookie), cookie],
-      async write([value, cookie], key) {
+      read: (_, key, { token }) => load(key, (token as Cookie | undefined) ?? null),
+      async write(value, key, client) {
         await save(key, value);
-        if (store !== 'cookie') return null;
+        if (store !== 'cookie') return;
+        const cookie = (client.token as Cookie | undefined) ?? null;
         valueOf(key, cookie); // throws if the signature is invalid
-        return bug === 'cookie-not-renewed' && cookie !== null ? cookie : signCookie(key, value);
+        if (bug !== 'cookie-not-renewed' || cookie === null) client.token = signCookie(key, value);
       },
     },
   };

@@ -11,7 +11,7 @@ import {
   type Session,
   type Status,
 } from '../kit.ts';
-import { clientMethod } from '../method.ts';
+import { clientMethod, UnknownOperation } from '../method.ts';
 import { ReportLog } from '../report-log.ts';
 import { hostOf, type SimCluster } from './host.ts';
 import { SimulatedNetwork } from '../../simulation/network.ts';
@@ -134,7 +134,7 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
           (target) => {
             if (f === 'status') return { id: node, ...machine.status };
             const method = clientMethod(target, f);
-            if (!method) throw new Unreachable(`no operation ${f}`);
+            if (!method) throw new UnknownOperation(`no operation ${f}`);
             machine.handles = 'request';
             return method(argument, key, session);
           },

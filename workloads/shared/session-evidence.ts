@@ -1,0 +1,49 @@
+import { SESSION_MODELS, type History, type ModelName, type Operations } from 'knossos-js';
+import type { RunSize } from '../../harness/workload.ts';
+
+type Evidence<Ops extends Operations> = Record<string, (history: History<Ops>) => boolean>;
+
+/** Whether one of the models is a session guarantee or a kind of causal consistency. Nodes that never replicate keep these until a session moves. */
+export function needMovingSessions(models: readonly ModelName[]): boolean {
+  return models.some((model) => model !== 'sequential' && SESSION_MODELS.includes(model));
+}
+
+/** For {@link Workload.sometimes}: sessions have moved. */
+export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evidence<Ops> {
+  return nodes > 1 ? { 'a session moved to another node': (history) => isOneNode(history) || hasMoved(history) } : {};
+}
+
+/** For {@link Workload.sometimes}, of registers with unique values: sessions have seen each other, across nodes if there are several. */
+export function sessionsMet<Ops extends Operations>({ nodes, clients }: RunSize): Evidence<Ops> {
+  if (clients === 1) return {};
+  return {
+    [`a session read what another had written${nodes > 1 ? ' at another node' : ''}`]: (history) =>
+      hasReadFromAnother(history, !isOneNode(history)),
+  };
+}
+
+/** All clients were sent to the same node, such as a leader. The system has acted as a single node, so there was nowhere to move. */
+function isOneNode({ node }: Pick<History, 'node'>): boolean {
+  return node.every((one) => one === node[0]);
+}
+
+/** Only operations of one name are compared, since a client may send its writes to another node than its reads. */
+function hasMoved<Ops extends Operations>({ session, f, node, outcome }: History<Ops>): boolean {
+  const firstNodes = new Map<string, number>();
+  return node.some((at, id) => {
+    if (outcome[id] !== 0) return false;
+    const kind = `${session[id]} ${f[id]}`;
+    if (!firstNodes.has(kind)) firstNodes.set(kind, at);
+    return firstNodes.get(kind) !== at;
+  });
+}
+
+function hasReadFromAnother<Ops extends Operations>(history: History<Ops>, atAnotherNode: boolean): boolean {
+  const writers = new Map<unknown, { readonly session: number; readonly node: string | undefined }>();
+  for (const { f, input, output, session, node } of history) {
+    if (f === 'write') writers.set(input, { session, node });
+    const writer = f === 'read' ? writers.get(output) : undefined;
+    if (writer && writer.session !== session && !(atAnotherNode && writer.node === node)) return true;
+  }
+  return false;
+}
