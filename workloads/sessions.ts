@@ -1,4 +1,12 @@
-import { checkersOf, convergence, restrictTo, SESSION_MODELS, type History, type Key, type ModelName } from 'knossos-js';
+import {
+  checkersOf,
+  convergence,
+  restrictTo,
+  SESSION_MODELS,
+  type History,
+  type Key,
+  type ModelName,
+} from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
@@ -126,9 +134,10 @@ class Chains implements OperationGenerator<SessionOps> {
     this.observed.observe(event);
     const { process, type, f, key, value } = event;
     const used = this.#sessions.get(this.#sessionOfProcess.get(process) ?? process)?.used;
-    if (type !== 'ok' || key === undefined || used === undefined || value === null && f === 'read') return;
+    if (type !== 'ok' || key === undefined || used === undefined || (value === null && f === 'read')) return;
     const cause = used.findLast((other) => other !== key);
-    if (f !== 'read' && cause !== undefined) remember(this.#dependencies, { effect: key, cause }, REMEMBERED.dependencies);
+    if (f !== 'read' && cause !== undefined)
+      remember(this.#dependencies, { effect: key, cause }, REMEMBERED.dependencies);
     if (used.at(-1) !== key) remember(used, key, REMEMBERED.keys);
   }
 
@@ -139,9 +148,11 @@ class Chains implements OperationGenerator<SessionOps> {
     if (this.#options.ownKeys)
       return this.#invocation({ f: readOnly || random.fraction() < 0.6 ? 'read' : 'write', key: ownKey(id) });
     if (written !== undefined) session.script.unshift(read(written), read(written));
-    if (readOnly && session.script[0]?.f !== 'read') session.script.unshift(...this.#readerScript(session.used, random));
+    if (readOnly && session.script[0]?.f !== 'read')
+      session.script.unshift(...this.#readerScript(session.used, random));
     if (session.script.length === 0)
-      session.script = random.fraction() < 0.5 ? this.#writerScript(random) : this.#readerScript(session.used, random);
+      session.script =
+        random.fraction() < 0.5 ? this.#writerScript(random) : this.#readerScript(session.used, random);
     return this.#invocation(session.script.shift() as Step);
   }
 

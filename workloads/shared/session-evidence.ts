@@ -10,7 +10,9 @@ export function needMovingSessions(models: readonly ModelName[]): boolean {
 
 /** For {@link Workload.sometimes}: sessions have moved. */
 export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evidence<Ops> {
-  return nodes > 1 ? { 'a session moved to another node': (history) => isOneNode(history) || hasMoved(history) } : {};
+  return nodes > 1
+    ? { 'a session moved to another node': (history) => isOneNode(history) || hasMoved(history) }
+    : {};
 }
 
 /** For {@link Workload.sometimes}, of registers with unique values: sessions have seen each other, across nodes if there are several. */

@@ -31,14 +31,8 @@ export const sessionRules: RuleSettings<SessionMessages, SessionOperations> = {
         },
       },
       executes: {
-        read:
-          (_input, key) =>
-          (value) =>
-            check(key, value, 'returned'),
-        write:
-          (value, key) =>
-          () =>
-            check(key, value, 'confirmed'),
+        read: (_input, key) => (value) => check(key, value, 'returned'),
+        write: (value, key) => () => check(key, value, 'confirmed'),
       },
     };
   },

@@ -1,0 +1,45 @@
+import type { DurableList } from 'labrys/kit';
+import type { VersionVector, Write } from './messages.ts';
+
+/** The writes that a node has, in the order in which it got them. Each comes after all that its origin had before. */
+export class WriteLog {
+  readonly #writes: DurableList<Write>;
+  /** For each origin, the positions of its writes in the log. */
+  readonly #positions = new Map<string, number[]>();
+
+  constructor(writes: DurableList<Write>) {
+    this.#writes = writes;
+    for (const [position, write] of writes.items.entries()) this.#index(write, position);
+  }
+
+  get vector(): VersionVector {
+    return Object.fromEntries([...this.#positions].map(([origin, { length }]) => [origin, length]));
+  }
+
+  count(origin: string): number {
+    return this.#positions.get(origin)?.length ?? 0;
+  }
+
+  /** Appends a write if it is the next one of its origin. Returns whether it was. */
+  add(write: Write): boolean {
+    if (write.number !== this.count(write.origin) + 1) return false;
+    this.#index(write, this.#writes.items.length);
+    this.#writes.push(write);
+    return true;
+  }
+
+  /** The first `limit` writes that `vector` does not include, in the order of the log. */
+  after(vector: VersionVector, limit: number): Write[] {
+    return [...this.#positions]
+      .flatMap(([origin, positions]) => positions.slice(vector[origin] ?? 0, (vector[origin] ?? 0) + limit))
+      .toSorted((a, b) => a - b)
+      .slice(0, limit)
+      .map((position) => this.#writes.items[position] as Write);
+  }
+
+  #index({ origin }: Write, position: number): void {
+    const positions = this.#positions.get(origin) ?? [];
+    this.#positions.set(origin, positions);
+    positions.push(position);
+  }
+}
