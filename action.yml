@@ -2,7 +2,7 @@ name: Labrys
 description: Tests the consistency of a distributed system, and keeps the reports
 inputs:
   command:
-    description: The arguments of `labrys`, such as `test ./my-system.ts --nemesis partition --time 60s`
+    description: The arguments of `labrys`, such as `test ./my-system.ts --model causal --nemesis partition --time 60s`
     default: nightly
   node-version:
     description: The version of Node, 22.18 or later

@@ -88,7 +88,7 @@ try {
     faults: [],
     clients,
     rate: 'max',
-    ms: seconds * 1000,
+    time: seconds * 1000,
     reproduce: 'again',
     versions: {},
   });

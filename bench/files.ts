@@ -117,7 +117,7 @@ async function writeRun(path: string): Promise<void> {
     faults: [],
     clients: registers.clients,
     rate: 'max',
-    ms: 1000,
+    time: 1000,
     reproduce: 'npx labrys test raft',
     versions: {},
   });

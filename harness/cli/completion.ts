@@ -2,6 +2,8 @@ import { existsSync, globSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
+import { MODEL_NAMES } from 'knossos-js';
+import { TYPE_NAMES } from 'knossos-js/cli';
 import { namesOf } from '../plan/plugins.ts';
 
 /**
@@ -22,12 +24,17 @@ export function addCompletion(program: Command): void {
       else if (/^(runs?|other)$/.test(argument) && name !== 'clean') slot.handler = suggest(recordedRuns);
     const workload = command.options.get('workload');
     if (workload) workload.handler = suggest(() => namesOf('workload'));
+    const model = command.options.get('model');
+    const models = [...MODEL_NAMES, 'sessions', ...(name === 'check' ? TYPE_NAMES : [])];
+    if (model) model.handler = suggest((word) => lastOfList(word, models));
     const nemesis = command.options.get('nemesis');
-    // Several faults are separated by commas.
-    if (nemesis)
-      nemesis.handler = suggest((word) => namesOf('fault').map((fault) => word.replace(/[^,]*$/, fault)));
+    if (nemesis) nemesis.handler = suggest((word) => lastOfList(word, namesOf('fault')));
   }
 }
+
+/** A word of names with commas between them, with each of these names as its last one. */
+const lastOfList = (word: string, names: readonly string[]): readonly string[] =>
+  names.map((name) => word.replace(/[^,]*$/, name));
 
 /** History files of other tools in the folder that was typed. */
 const historiesIn = (word: string): readonly string[] => {

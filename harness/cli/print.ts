@@ -3,7 +3,7 @@ import { styleText } from 'node:util';
 import { updateOverview } from '../nightly/overview/overview.ts';
 import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
-import { verdictBlock } from '../report/terminal.ts';
+import { closingPart, verdictBlock, verdictPart, type BlockOptions } from '../report/terminal.ts';
 import type { Judged } from '../run/check-run.ts';
 import { displayPath } from '../support/source-location.ts';
 import { printError, printOut } from '../support/output.ts';
@@ -31,6 +31,36 @@ export async function printRun(run: Judged, options: PrintOptions): Promise<void
   printResult(run.plan, run.result, run.folder, options);
 }
 
+/** Prints a run in two steps: its verdict as soon as that is known, and the rest after the consistency map and the report. */
+export class RunPrinter {
+  readonly #options: PrintOptions;
+  #hasPrintedVerdict = false;
+
+  constructor(options: PrintOptions) {
+    this.#options = options;
+  }
+
+  verdict({ plan, result }: Pick<Judged, 'plan' | 'result'>): void {
+    if (this.#options.json) return;
+    printOut(`${verdictPart(plan, result, blockOptions())}\n`);
+    this.#hasPrintedVerdict = true;
+  }
+
+  async finish(run: Judged): Promise<void> {
+    if (!this.#hasPrintedVerdict) return printRun(run, this.#options);
+    await refreshOverview(run);
+    printOut(
+      `${closingPart(run.plan, run.result, { ...blockOptions(), folder: displayPath(run.folder) })}\n`,
+    );
+  }
+}
+
+const blockOptions = (): BlockOptions => ({
+  // As Node decides it, which respects FORCE_COLOR and NO_COLOR.
+  colour: styleText('red', '.', { stream: process.stdout }) !== '.',
+  width: process.stdout.columns ?? 100,
+});
+
 /** Print the result to stdout: as text, or as one JSON object. */
 function printResult(plan: Plan, result: Result, folder: string, options: PrintOptions): void {
   if (options.json) {
@@ -38,12 +68,6 @@ function printResult(plan: Plan, result: Result, folder: string, options: PrintO
     printOut(`${JSON.stringify({ ...result, ...(reason && failure(reason)) })}\n`);
     return;
   }
-  const { stdout } = process;
-  const block = verdictBlock(plan, result, {
-    // As Node decides it, which respects FORCE_COLOR and NO_COLOR.
-    colour: styleText('red', '.', { stream: stdout }) !== '.',
-    width: stdout.columns ?? 100,
-    folder: displayPath(folder),
-  });
+  const block = verdictBlock(plan, result, { ...blockOptions(), folder: displayPath(folder) });
   printOut(`${block.trimEnd()}\n`);
 }

@@ -1,18 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { UsageError } from '../errors.ts';
 import { check, checkCommand } from './commands/check.ts';
-import { clean } from './commands/clean.ts';
-import { demo } from './commands/demo.ts';
-import { doctor } from './commands/doctor.ts';
-import { errors } from './commands/errors.ts';
-import { exportHistory } from './commands/export.ts';
-import { init } from './commands/init.ts';
-import { list } from './commands/list.ts';
-import { merge, nightly } from './commands/nightly.ts';
-import { report } from './commands/report.ts';
-import { serve } from './commands/serve.ts';
-import { shrink } from './commands/shrink.ts';
-import { test } from './commands/test.ts';
 import { addCompletion } from './completion.ts';
 import { reportError } from './failure.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
@@ -35,21 +23,30 @@ export async function run(argv: readonly string[]): Promise<number> {
     .version(versionOf(), '--version')
     .exitOverride()
     .configureOutput({ writeOut: printOut, writeErr: printError, outputError: () => {} });
+  // A command is loaded when it is used: all of them together take longer to load than a small file to check.
   const action =
-    <Args extends unknown[]>(command: (...args: Args) => Promise<number>) =>
+    <Args extends unknown[]>(load: () => Promise<(...args: Args) => Promise<number>>) =>
     async (...args: Args): Promise<void> => {
-      exitCode = await command(...args);
+      exitCode = await (await load())(...args);
     };
-  program.addCommand(testCommand().copyInheritedSettings(program).action(action(test)));
+  program.addCommand(
+    testCommand()
+      .copyInheritedSettings(program)
+      .action(action(async () => (await import('./commands/test.ts')).test)),
+  );
 
-  program.addCommand(errorsCommand().copyInheritedSettings(program).action(action(errors)));
+  program.addCommand(
+    errorsCommand()
+      .copyInheritedSettings(program)
+      .action(action(async () => (await import('./commands/errors.ts')).errors)),
+  );
 
   program
     .command('init')
     .description('Write an example to start from, with a bug to find, and print the next command.')
     .argument('[kind]', 'http, image, maelstrom or kit (default: asks)')
     .option('--to <dir>', 'folder for the files', 'labrys')
-    .action(action(init));
+    .action(action(async () => (await import('./commands/init.ts')).init));
 
   program
     .command('nightly')
@@ -71,7 +68,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--notify <services>', NOTIFY)
     .option('--on-change <command>', ON_CHANGE)
     .option('--report-url <url>', REPORT_URL)
-    .action(action(nightly));
+    .action(action(async () => (await import('./commands/nightly.ts')).nightly));
 
   program
     .command('merge')
@@ -81,28 +78,32 @@ export async function run(argv: readonly string[]): Promise<number> {
     .option('--notify <services>', NOTIFY)
     .option('--on-change <command>', ON_CHANGE)
     .option('--report-url <url>', REPORT_URL)
-    .action(action(merge));
+    .action(action(async () => (await import('./commands/nightly.ts')).merge));
 
   program
     .command('shrink')
     .description('Find the fewest faults, clients and operations that still show a run’s violation.')
     .argument('<run>', 'a folder in results/')
     .option('--budget <duration>', 'time limit (default: 30m with real nodes, none in the simulation)')
-    .action(action(shrink));
+    .action(action(async () => (await import('./commands/shrink.ts')).shrink));
 
-  program.addCommand(checkCommand().copyInheritedSettings(program).action(action(check)));
+  program.addCommand(
+    checkCommand()
+      .copyInheritedSettings(program)
+      .action(action(async () => check)),
+  );
 
   program
     .command('report')
     .description('Render the reports of recorded runs again.')
     .argument('[runs...]', 'folders in results/ (default: all)')
-    .action(action(report));
+    .action(action(async () => (await import('./commands/report.ts')).report));
 
   program
     .command('serve')
     .description('Serve the results as web pages, for this machine only, and follow runs in progress.')
     .option('--port <n>', 'port on 127.0.0.1; 0: any free one', '4711')
-    .action(action(serve));
+    .action(action(async () => (await import('./commands/serve.ts')).serve));
 
   program
     .command('export')
@@ -110,30 +111,35 @@ export async function run(argv: readonly string[]): Promise<number> {
     .argument('<run>', 'a folder in results/')
     .option('--key <key>', 'export only this key’s operations, without the key, as Knossos expects')
     .option('--to <file>', 'output file (default: history.edn in the run’s folder)')
-    .action(action(exportHistory));
+    .action(action(async () => (await import('./commands/export.ts')).exportHistory));
 
   program
     .command('list')
-    .description('List systems, workloads, faults or recorded runs, or describe one with its options.')
-    .argument('[what]', 'systems, workloads, faults, runs, or a name such as raft (default: all names)')
-    .action(action(list));
+    .description(
+      'List systems, workloads, consistency models, faults or recorded runs, or describe one with its options.',
+    )
+    .argument(
+      '[what]',
+      'systems, workloads, models, faults, runs, or a name such as raft (default: all names)',
+    )
+    .action(action(async () => (await import('./commands/list.ts')).list));
 
   program
     .command('doctor')
     .description('Show which features and faults this machine supports, and the leftovers of earlier runs.')
-    .action(action(doctor));
+    .action(action(async () => (await import('./commands/doctor.ts')).doctor));
 
   program
     .command('clean')
     .description('Remove what killed runs left behind on this machine, and list it.')
     .argument('[run]', 'a run’s id (default: all runs that have ended, except data in other results folders)')
     .option('--force', 'also take down runs in progress')
-    .action(action(clean));
+    .action(action(async () => (await import('./commands/clean.ts')).clean));
 
   program
     .command('demo')
     .description('Find a seeded bug in Raft, then see the correct version pass.')
-    .action(action(demo));
+    .action(action(async () => (await import('./commands/demo.ts')).demo));
 
   for (const command of program.commands) addCommonOptions(command);
   addCompletion(program);

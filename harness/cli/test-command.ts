@@ -1,8 +1,7 @@
 import { Command } from 'commander';
 import { flagOf, OPTION_NAMES } from '../plan/command-line.ts';
 import { printDuration } from '../plan/parse.ts';
-import type { GivenOptions, OptionName } from '../plan/test-options.ts';
-import { ERRORS_DEFAULTS } from '../run/survey-errors.ts';
+import { ERRORS_DEFAULTS, type GivenOptions, type OptionName } from '../plan/test-options.ts';
 
 /** What Commander makes of the words of a command that runs a cluster. */
 export interface TestFlags extends GivenOptions {

@@ -38,7 +38,7 @@ async function simulated(
     runtime: 'sim',
     faults,
     hasLeader: true,
-    ms: 20_000,
+    time: 20_000,
     reproduce: 'again',
     versions: {},
   });

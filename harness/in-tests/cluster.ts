@@ -133,6 +133,6 @@ function launch(
   signal?.throwIfAborted();
   const { runtime } = test.options;
   const child = new Child({ runtime, interrupts: { stop: signal }, showsOutput: true, beforeLoad });
-  const judged = child.call.test({ ...test, waitsForParent: beforeLoad !== undefined });
+  const judged = child.call.test({ ...test, needsMap: 'complete', waitsForParent: beforeLoad !== undefined });
   return { child, finished: judged.then(({ result, folder }) => completedRun(result, folder)) };
 }

@@ -164,7 +164,7 @@ class SimulatedSystem {
       };
     };
     const { result, failure } = await tryTest(await this.#testOf(scenario, POLL_RATE, main), {
-      needsMap: true,
+      needsMap: 'complete',
     });
     if (failure) throw failure;
     // A part of the operations may show nothing, such as writes without reads. Shrinking must not take that for the violation.

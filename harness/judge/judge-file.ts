@@ -23,10 +23,15 @@ export const rules: ReadonlyMap<string, () => Checker> = new Map(
 export async function judgeFile(
   path: string,
   values: OptionValues,
-  notices: Pick<CheckFileOptions, 'onWarning' | 'onProgress'>,
+  notices: Pick<CheckFileOptions, 'onWarning' | 'onProgress' | 'onVerdict'>,
 ): Promise<FileResult> {
+  return asUsageError(() => checkFile(path, { ...parseOptions(values, rules), ...notices }));
+}
+
+/** Call knossos-js. An error that the user can fix becomes a {@link UsageError}. */
+export async function asUsageError<T>(call: () => T | Promise<T>): Promise<T> {
   try {
-    return await checkFile(path, { ...parseOptions(values, rules), ...notices });
+    return await call();
   } catch (cause) {
     const reason = explainError(cause);
     throw reason === undefined ? cause : new UsageError(reason, { cause });

@@ -565,7 +565,10 @@ test('a checker that does not stop is terminated, and does not block this thread
   const timer = setInterval(() => ticks++, 10);
   const result = await misbehaved(['spins'], { seconds: 0.5 });
   clearInterval(timer);
-  expect(result).toMatchObject({ verdict: 'undecided', reason: 'it did not stop at its deadline' });
+  expect(result).toMatchObject({
+    verdict: 'undecided',
+    reason: 'it did not stop at its deadline. Try a longer --check-budget, or a shorter history',
+  });
   expect(ticks).toBeGreaterThan(5);
 });
 
@@ -573,7 +576,10 @@ test.each(['hoards', 'hoards buffers'])(
   'a checker that %s is terminated at its memory limit',
   async (name) => {
     const result = await misbehaved([name], { memoryBytes: 2 ** 26, seconds: 90 });
-    expect(result).toMatchObject({ verdict: 'undecided', reason: 'it needed more than 576 MiB' });
+    expect(result).toMatchObject({
+      verdict: 'undecided',
+      reason: expect.stringMatching(/^it needed more than 576 MiB\. Try .* --memory/),
+    });
   },
   120_000,
 );

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { dataOf, type ReadHistory } from 'knossos-js';
-import { inferredMap } from 'knossos-js/results';
+import { inferredMap, mapMsAfter } from 'knossos-js/results';
 import pMap from 'p-map';
 import type { Plan } from '../record/plan.ts';
 import { modelsOf } from '../record/plan-models.ts';
@@ -30,16 +30,19 @@ export interface JudgeOptions {
   readonly cutShort?: CutShort;
   /** Stops the checkers. Those that have not finished return `unknown`. */
   readonly signal?: AbortSignal;
-  /** Whether to decide which weaker models a violating history satisfies, see {@link Result.map}. Default true. */
-  readonly needsMap?: boolean;
+  /**
+   * Whether to decide which other models the history satisfies, see {@link Result.map}. Default true: for as long as the check took.
+   * `complete`: up to the time limit of the plan.
+   */
+  readonly needsMap?: boolean | 'complete';
   /** Called as soon as the verdict is known, and again if the map adds to the result. */
   readonly onResult?: (result: Result) => void;
+  /** Called once, after the first call of `onResult`. */
+  readonly onVerdict?: (result: Result) => void;
 }
 
 /** Checkers stop within 100 ms of their deadline. Others are terminated after this time. */
 const GRACE_MS = 1000;
-/** The time limit for the consistency map, which the user waits for after the verdict. */
-const MAP_MS = 10_000;
 /** The time limit for a check while the run goes on. */
 const WATCH_MS = 2000;
 /** Memory for the program and the history, in addition to the checker's limit: 512 MiB for up to eight million operations. */
@@ -86,9 +89,10 @@ export async function judge(
   const checkMs = Math.round(performance.now() - began);
   const result = resultOf({ folder, plan, ...surveyed, checks, cutShort, checkMs });
   onResult?.(result);
+  options.onVerdict?.(result);
 
   if (!needsMap || !inferredMap(result.checks)?.some(({ proof }) => proof === 'unknown')) return result;
-  const until = Math.min(deadline, Date.now() + MAP_MS);
+  const until = needsMap === 'complete' ? deadline : Math.min(deadline, Date.now() + mapMsAfter(checkMs));
   const mapped = await inThread(
     { kind: 'map', history, known: result.checks, deadline: until, memoryBytes },
     { ...limits, until: until + GRACE_MS },

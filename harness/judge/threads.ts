@@ -28,7 +28,7 @@ export async function inThread<T extends Task>(
 ): Promise<Reply<Answers[T['kind']]>> {
   if (signal?.aborted) return { failed: INTERRUPTED };
   const heapMb = Math.ceil(memoryBytes / 2 ** 20);
-  const outOfMemory = `it needed more than ${heapMb} MiB`;
+  const outOfMemory = `it needed more than ${heapMb} MiB. Try \`labrys check\` of the run with more --memory, or a shorter history`;
   const worker = takeThread(heapMb);
   const { promise, resolve } = Promise.withResolvers<Reply<Answers[T['kind']]>>();
   const stop = (failed: string): void => resolve({ failed });
@@ -39,7 +39,10 @@ export async function inThread<T extends Task>(
   worker.on('message', resolve).on('error', onError).on('exit', onExit).postMessage(task);
   signal?.addEventListener('abort', interrupt);
   const ms = Math.min(Math.max(0, until - Date.now()), MAX_TIMER_MS);
-  const timer = setTimeout(() => stop('it did not stop at its deadline'), ms);
+  const timer = setTimeout(
+    () => stop('it did not stop at its deadline. Try a longer --check-budget, or a shorter history'),
+    ms,
+  );
   const memoryCheck = setInterval(() => {
     worker.getHeapStatistics().then(
       ({ used_heap_size: heap, external_memory: outside }) => {

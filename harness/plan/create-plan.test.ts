@@ -30,14 +30,14 @@ const request: PlanRequest = {
     { name: 'kill', variants: ['one', 'leader'], variant: 'leader' },
   ],
   hasLeader: true,
-  ms: 60_000,
+  time: 60_000,
   versions: { labrys: '0.1.0' },
 };
 
 const anyRequest = fc
   .record({
     seed: fc.nat(),
-    ms: fc.integer({ min: 1000, max: 300_000 }),
+    time: fc.integer({ min: 1000, max: 300_000 }),
     faults: fc.subarray([...request.faults, { name: 'pause', variants: ['one', 'all'] }]),
     hasLeader: fc.boolean(),
     system: fc.constantFrom(request.system, { ...request.system, electionMs: 5000 }),
@@ -56,7 +56,7 @@ test('the request determines the plan, which survives serialization', () => {
 });
 
 test('a longer run requires no more operations, so that a slow system can pass', () => {
-  const required = (ms: number): number => createPlan({ ...request, ms }).requires.okOperations;
+  const required = (ms: number): number => createPlan({ ...request, time: ms }).requires.okOperations;
   expect([required(1000), required(3_600_000)]).toEqual([10, 10]);
 });
 
@@ -79,7 +79,7 @@ test.each([
     const faults = [{ name, variants, ...(variant !== undefined && { variant }) }];
     const longest = (seed: number, electionMs?: number): number => {
       const system = { ...request.system, ...(electionMs !== undefined && { electionMs }) };
-      const { faults: schedule } = createPlan({ ...request, seed, faults, ms, system });
+      const { faults: schedule } = createPlan({ ...request, seed, faults, time: ms, system });
       return Math.max(...schedule.map((it) => (it.variant === 'leader' ? it.durationMs : 0)));
     };
     const seeds = Array.from({ length: 50 }, (_, seed) => seed);
@@ -93,9 +93,9 @@ test('there are no faults at the beginning and the end, and never more than thre
     fc.property(anyRequest, (asked) => {
       const { faults } = createPlan(asked);
       expect(faults.length > 0).toBe(asked.faults.length > 0);
-      const end = asked.ms - Math.min(5000, asked.ms * 0.25);
+      const end = asked.time - Math.min(5000, asked.time * 0.25);
       for (const { atMs, durationMs, fault, variant } of faults) {
-        expect(atMs).toBeGreaterThanOrEqual(Math.floor(Math.min(3000, asked.ms * 0.15)));
+        expect(atMs).toBeGreaterThanOrEqual(Math.floor(Math.min(3000, asked.time * 0.15)));
         expect(durationMs).toBeGreaterThanOrEqual(20);
         expect(atMs + durationMs).toBeLessThanOrEqual(end + 1);
         const { variants, variant: requested } = asked.faults.find(({ name }) => name === fault)!;
@@ -128,7 +128,7 @@ test('with all faults, each is injected by itself first, and then they are mixed
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 0, max: 300_000 }), (seed, extraMs) => {
       const ms = Math.ceil(minOneByOneMs(faults)) + extraMs;
-      const plan = createPlan({ ...request, seed, faults, ms, oneByOne: true });
+      const plan = createPlan({ ...request, seed, faults, time: ms, oneByOne: true });
       const { faults: schedule } = plan;
       const [single, mixed] = [schedule.slice(0, faults.length), schedule.slice(faults.length)];
       expect(single.map(({ fault }) => fault).toSorted()).toEqual(faults.map(({ name }) => name).toSorted());
@@ -190,6 +190,24 @@ test('selected faults and operations keep their numbers, and everything else rem
   expect(problemsOfPlan(some)).toEqual([]);
 });
 
+test('faults and operations that a run does not have cannot be selected', () => {
+  expect(() => createPlan({ ...request, onlyFaults: [1, 98, 99] })).toThrow(
+    'the schedule has no fault 98-99',
+  );
+  expect(() => createPlan({ ...request, faults: [], onlyFaults: [1] })).toThrow(
+    'the schedule has no fault 1',
+  );
+  expect(() => createPlan({ ...request, faults: [], onlyOperations: [999_999] })).toThrow(
+    'has only about 18000 operations',
+  );
+});
+
+test('the error for a duration says what is wrong with it', () => {
+  expect(() => parseDuration('0s', '--deadline')).toThrow('--deadline 0s: should be a duration above 0');
+  expect(() => parseDuration('3', '--deadline')).toThrow('with a unit');
+  expect(() => parseDuration('200h', '--deadline')).toThrow('up to a week');
+});
+
 test('a quoted command line is split into the same words', () => {
   fc.assert(
     fc.property(fc.array(fc.string()), (words) => {
@@ -201,7 +219,7 @@ test('a quoted command line is split into the same words', () => {
 });
 
 test('a plan has the given settings', () => {
-  const plan = createPlan({ ...request, faults: [], nodes: 5, rate: 'max', deadlineMs: 10_000 });
+  const plan = createPlan({ ...request, faults: [], nodes: 5, rate: 'max', deadline: 10_000 });
   expect(plan.deadlineMs).toBe(10_000);
   expect(plan.nodes).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
   expect(plan.phases[0]).toEqual({ name: 'main', seconds: 60, faultsAllowed: false });

@@ -1,7 +1,10 @@
+import { UsageError } from '../errors.ts';
 import { seeded } from '../random.ts';
 import { scheduleOneByOne } from './schedule-one-by-one.ts';
-import type { Phase, Plan, Requirements } from '../record/plan.ts';
+import type { Phase, Plan, Requirements, ScheduledFault } from '../record/plan.ts';
 import type { PlanRequest } from './request.ts';
+import { printNumbers } from './parse.ts';
+import { TIME_MS } from './test-options.ts';
 import { runId } from './run-id.ts';
 import { scheduleFaults } from './fault-schedule.ts';
 
@@ -16,35 +19,36 @@ import { scheduleFaults } from './fault-schedule.ts';
 const defaults = {
   clients: 20,
   rate: 300,
-  ms: 60_000,
   finalSeconds: 20,
   deadlineMs: 3000,
-  check: { seconds: 60, memoryBytes: 1 << 30 },
+  checkMs: 60_000,
+  checkBytes: 1 << 30,
 } as const;
 
 export const defaultNodes = 3;
 
-/** Create the plan of a run. A pure function: the same request, including its seed, yields the same plan. */
+/**
+ * Create the plan of a run. A pure function: the same request, including its seed, yields the same plan. Throws a {@link UsageError}
+ * if `onlyFaults` or `onlyOperations` select what the run does not have.
+ */
 export function createPlan(request: PlanRequest): Plan {
-  const { now, system, workload, faults, oneByOne, hasLeader = false, ...others } = request;
-  const { onlyFaults, onlyOperations, outages, requires, check, ...settings } = others;
+  const { system, workload, faults, oneByOne, hasLeader = false, onlyFaults } = request;
   const {
     nodes = system.size ?? defaultNodes,
     rate = system.rate ?? defaults.rate,
-    ms = defaults.ms,
-    clients = defaults.clients,
-    // The seed decides for each fault whether it may take down a majority.
-    quorum = 'mix',
-    deadlineMs = defaults.deadlineMs,
-    ...unchanged
-  } = settings;
+    time: ms = TIME_MS.test,
+  } = request;
   const random = seeded(request.seed).fork('plan');
   const schedule = oneByOne
     ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
     : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
+  requireScheduled(onlyFaults ?? [], schedule);
+  // Faults may add load.
+  if (request.nemesis === undefined && rate !== 'max')
+    requireReached(request.onlyOperations ?? [], (rate * ms) / 1000);
   return {
     format: 'labrys/plan@2',
-    run: runId(now, system.name, workload.name, request.seed),
+    run: runId(request.now, system.name, workload.name, request.seed),
     system: system.specifier,
     name: system.name,
     workload: {
@@ -52,17 +56,47 @@ export function createPlan(request: PlanRequest): Plan {
       ...(workload.inSystem && { inSystem: true }),
       options: workload.options,
     },
-    ...unchanged,
+    seed: request.seed,
+    options: request.options,
+    bug: request.bug,
+    models: request.models,
+    promisesLinearizability: request.promisesLinearizability,
+    runtime: request.runtime,
     nodes: Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
-    clients,
-    phases: phases(rate, ms, schedule.length > 0, workload.finalWaitMs, onlyOperations),
-    quorum,
-    outages: outages && schedule.length > 0,
+    clients: request.clients ?? defaults.clients,
+    phases: phases(rate, ms, schedule.length > 0, workload.finalWaitMs, request.onlyOperations),
+    // The seed decides for each fault whether it may take down a majority.
+    quorum: request.quorum ?? 'mix',
+    outages: request.outages && schedule.length > 0,
     faults: schedule.filter(({ number }) => onlyFaults?.includes(number) ?? true),
-    requires: { ...requirements, ...requires },
-    deadlineMs,
-    check: { ...defaults.check, ...check },
+    requires: { ...requirements, allowCrashes: request.allowCrashes, ...request.requires },
+    deadlineMs: request.deadline ?? defaults.deadlineMs,
+    stopOnViolation: request.stopOnViolation,
+    check: { seconds: (request.checkBudget ?? defaults.checkMs) / 1000, memoryBytes: defaults.checkBytes },
+    reproduce: request.reproduce,
+    versions: request.versions,
   };
+}
+
+function requireScheduled(selected: readonly number[], schedule: readonly ScheduledFault[]): void {
+  const numbers = new Set(schedule.map(({ number }) => number));
+  const missing = selected.filter((number) => !numbers.has(number));
+  if (missing.length === 0) return;
+  const present = printNumbers([...numbers].toSorted((a, b) => a - b));
+  throw new UsageError(`--only-faults: the schedule has no fault ${printNumbers(missing)}`, {
+    hint: `${numbers.size === 0 ? 'It is empty.' : `It has ${present}.`} Give --nemesis, --time and --seed as in the run that has these numbers.`,
+  });
+}
+
+/** Operations arrive at random, so only numbers far beyond the expected count are certain to be missed. */
+function requireReached(selected: readonly number[], expected: number): void {
+  if (selected.length === 0 || selected.some((number) => number <= 2 * expected + 100)) return;
+  throw new UsageError(
+    `--only-operations ${printNumbers(selected)}: the run has only about ${Math.round(expected)} operations`,
+    {
+      hint: 'Give --time and --rate as in the run that has these numbers.',
+    },
+  );
 }
 
 function phases(

@@ -93,7 +93,9 @@ function drawSystemOptions(
 ): Pairs {
   const pairs = { ...given.options };
   const keptWith = (options: Pairs): readonly ModelName[] =>
-    models.filter((model) => isPromised(model, promisesOf(system, systemOptions(system, options))));
+    models.filter((model) =>
+      isPromised(model, promisesOf(system, systemOptions(system, options), given.workload)),
+    );
   for (const [name, { variations = [] }] of Object.entries(system.options ?? {})) {
     if (Object.hasOwn(pairs, name)) continue;
     const all =

@@ -10,10 +10,11 @@ const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 
 export function parseDuration(text: string, flag = 'duration'): number {
   const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text.trim()) ?? [];
   const ms = Number(number) * (units[unit ?? ''] ?? Number.NaN);
-  if (!(ms > 0 && ms <= 7 * 24 * 3_600_000))
-    throw new UsageError(`${flag} ${text}: should be a duration of up to a week`, {
-      hint: 'Examples: 500ms, 60s, 5m, 2h.',
-    });
+  const hint = 'Examples: 500ms, 60s, 5m, 2h.';
+  if (Number.isNaN(ms)) throw new UsageError(`${flag} ${text}: should be a duration with a unit`, { hint });
+  if (ms === 0) throw new UsageError(`${flag} ${text}: should be a duration above 0`, { hint });
+  if (ms > 7 * 24 * 3_600_000)
+    throw new UsageError(`${flag} ${text}: should be a duration of up to a week`, { hint });
   return ms;
 }
 

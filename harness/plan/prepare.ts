@@ -21,7 +21,7 @@ import {
   requireRefutable,
   usualModels,
   workloadFor,
-  workloadsFor,
+  usualWorkload,
 } from './select-models.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { readConfig } from './load-config.ts';
@@ -74,13 +74,10 @@ export async function prepare(
   const isSwarm = given.nemesis?.trim() === 'swarm';
   const options = isSwarm ? await drawTest(system, given, seed, asked) : given;
   const settings: Settings = { options: systemOptions(system, options.options), bug: options.bug, runtime };
-  const promises = promisesOf(system, settings.options);
   const bound = system.clients.map((client) => client.workload);
   const requested =
     options.workload ??
-    (asked && workloadFor(asked, system, refutable)) ??
-    (promises.length > 0 ? workloadsFor(promises.slice(0, 1), refutable)[0] : undefined) ??
-    (bound.includes('register') ? 'register' : (bound[0] as string));
+    (asked ? workloadFor(asked, system, refutable) : usualWorkload(system, settings.options, refutable));
   const alias = system.workloads?.[requested] ?? { workload: requested };
   const inSystem = await bringsWorkload(specifier, system, alias.workload);
   const source = inSystem ? specifier : alias.workload;
@@ -94,6 +91,7 @@ export async function prepare(
       hint: availableNames(Object.keys(system.bugs ?? {})),
     });
   if (asked) requireRefutable(workload, asked, combinations(refutable));
+  const promises = promisesOf(system, settings.options, workload.name);
   const usual = usualModels(workload, promises);
   const models = asked ?? usual;
   requirePackages(system.packages?.(settings) ?? [], system.name);
@@ -106,7 +104,7 @@ export async function prepare(
       hint: 'Others may use these machines. If faults are allowed on them, add --yes.',
     });
   const environment = await selectRuntime(system, specifier, seed, settings, machines?.config);
-  const { nodes = machines?.nodes, time: ms = TIME_MS.test, checkBudget } = options;
+  const { nodes = machines?.nodes, time = TIME_MS.test } = options;
   const { faults, possible, everyFault, unavailable } = await loadFaults(
     nemesis,
     checkMachine
@@ -118,7 +116,7 @@ export async function prepare(
     workload.intolerantOf ?? [],
     settings.options,
   );
-  if (everyFault !== undefined) checkTime(possible, ms);
+  if (everyFault !== undefined) checkTime(possible, time);
   const preset = typeof alias.with === 'function' ? alias.with(settings.options) : alias.with;
   const chosenOptions = workloadOptions(workload, { ...preset, ...options.with });
   // Faults of files call it. The first call loads a module that uses `Math.random`, which a running simulation forbids.
@@ -132,6 +130,7 @@ export async function prepare(
     outages: options.outages && possible.length > 0,
   };
   const plan = createPlan({
+    ...options,
     now: new Date(),
     seed,
     system: {
@@ -143,7 +142,6 @@ export async function prepare(
       ...(system.simulation === undefined && { electionMs: maxElectionMs(system) }),
     },
     options: settings.options,
-    bug: options.bug,
     workload: {
       name: workload.name,
       specifier: alias.workload,
@@ -158,17 +156,8 @@ export async function prepare(
     oneByOne: everyFault !== undefined,
     hasLeader: system.leaders !== undefined,
     nodes,
-    clients: options.clients,
-    rate: options.rate,
-    ms,
-    deadlineMs: options.deadline,
-    quorum: options.quorum,
-    outages: options.outages,
-    onlyFaults: options.onlyFaults,
-    onlyOperations: options.onlyOperations,
-    stopOnViolation: options.stopOnViolation,
-    requires: { allowCrashes: options.allowCrashes, mayForget: system.mayForget, ...limitsOf(system) },
-    check: checkBudget === undefined ? {} : { seconds: checkBudget / 1000 },
+    time,
+    requires: { mayForget: system.mayForget, ...limitsOf(system) },
     reproduce: reproduceCommand({ system: specifier, options: repeating }),
     versions: versions(specifier),
   });

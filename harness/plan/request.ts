@@ -1,25 +1,15 @@
 import type { Plan } from '../record/plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
+import type { TestOptions } from './test-options.ts';
 
-/** What {@link createPlan} makes of the fields below. */
-type Derived =
-  | 'format'
-  | 'run'
-  | 'system'
-  | 'name'
-  | 'workload'
-  | 'nodes'
-  | 'phases'
-  | 'faults'
-  | 'requires'
-  | 'check';
-/** What it has defaults for. */
-type Defaulted = 'clients' | 'quorum' | 'deadlineMs';
-/** A plan takes over all its other fields as they are, so a new one needs no line here. */
-type Settings = Omit<Plan, Derived | Defaulted> & Partial<Pick<Plan, Defaulted>>;
+/** The fields that a plan takes over as they are. */
+type Resolved = Pick<
+  Plan,
+  'seed' | 'options' | 'models' | 'promisesLinearizability' | 'runtime' | 'reproduce' | 'versions'
+>;
 
-/** The settings of a run, before any random choice. */
-export interface PlanRequest extends Settings {
+/** The options of a test, with what was loaded for them. A new option needs no line here. */
+export interface PlanRequest extends Omit<TestOptions, keyof Resolved | 'workload'>, Resolved {
   readonly now: Date;
   readonly system: {
     /** The name or path that the command line gave. */
@@ -43,14 +33,5 @@ export interface PlanRequest extends Settings {
   readonly oneByOne?: boolean;
   /** Whether the system reports its leaders. */
   readonly hasLeader?: boolean;
-  /** Inject only the faults with these numbers. The others are scheduled and omitted. */
-  readonly onlyFaults?: readonly number[] | undefined;
-  /** See {@link Phase.operations}. */
-  readonly onlyOperations?: readonly number[] | undefined;
-  readonly nodes?: number | undefined;
-  readonly rate?: number | 'max' | undefined;
-  /** The duration of the main phase. */
-  readonly ms?: number | undefined;
   readonly requires?: Partial<Plan['requires']>;
-  readonly check?: Partial<Plan['check']>;
 }

@@ -1,7 +1,15 @@
 /** Which consistency models a test checks, and which workload can refute them. */
-import { isAboutSessions, LEVEL_MODELS, modelImplies, modelsNamed, type ModelName } from 'knossos-js';
+import {
+  isAboutSessions,
+  LEVEL_MODELS,
+  MODEL_NAMES,
+  modelImplies,
+  modelsNamed,
+  type ModelName,
+} from 'knossos-js';
 import { listOfModels, unknownModel } from 'knossos-js/cli';
 import { UsageError } from '../errors.ts';
+import { didYouMean } from '../support/did-you-mean.ts';
 import { workloadIn } from '../support/bound-workload.ts';
 import type { Settings, System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
@@ -36,24 +44,27 @@ export function parseModels(words: readonly string[], hint: string): readonly Mo
   const models = words.flatMap((word) => {
     const named = modelsNamed(word);
     if (named) return named;
-    throw new UsageError(`--model ${word}: ${unknownModel(word)}`, { hint });
+    throw new UsageError(`--model ${word}: ${unknownModel(word)}`, {
+      hint: `${didYouMean(word, MODEL_NAMES)}${hint}`,
+    });
   });
   return [...new Set(models)];
 }
 
-/** What a system promises with these options. Throws a {@link UsageError} for an unknown name. */
+/** What a system promises with these options, for a workload or in general. Throws a {@link UsageError} for an unknown name. */
 export function promisesOf(
   { name, promises = [] }: System,
   options: Settings['options'],
+  workload?: string,
 ): readonly ModelName[] {
-  const words = typeof promises === 'function' ? promises(options) : promises;
+  const words = typeof promises === 'function' ? promises(options, workload) : promises;
   if (!Array.isArray(words))
     throw new UsageError(`${name}: promises should return a list, such as ['causal']`);
   return words.flatMap((word: string) => {
     const named = modelsNamed(String(word));
     if (named) return named;
     throw new UsageError(`${name} promises ${JSON.stringify(word)}: ${unknownModel(String(word))}`, {
-      hint: '`labrys list models` shows the names.',
+      hint: `${didYouMean(String(word), MODEL_NAMES)}\`labrys list models\` shows the names.`,
     });
   });
 }
@@ -77,6 +88,14 @@ export function workloadsFor(models: readonly ModelName[], refutable: Refutable)
   return [...new Set([...preferred, ...refutable.keys()])].filter((name) =>
     models.every((model) => refutable.get(name)?.includes(model)),
   );
+}
+
+/** The workload without `-w` and `--model`: the best for the system's first promise, else `register`, else its first. */
+export function usualWorkload(system: System, options: Settings['options'], refutable: Refutable): string {
+  const [promise] = promisesOf(system, options);
+  const bound = system.clients.map(({ workload }) => workload);
+  const [best] = promise === undefined ? [] : workloadsFor([promise], refutable);
+  return best ?? (bound.includes('register') ? 'register' : (bound[0] as string));
 }
 
 /** The best workload for these models. Throws a {@link UsageError} if the system has none. */

@@ -1,6 +1,6 @@
 /**
  * The options of a test, described once. This table gives their types, their checks, the flags of `labrys test` with their help,
- * and the command that repeats a run. A new option is a row here, and its use in `prepare.ts`.
+ * and the command that repeats a run. A new option is a row here, and its use in `create-plan.ts` or `prepare.ts`.
  */
 import * as v from 'valibot';
 import { UsageError } from '../errors.ts';
@@ -102,6 +102,9 @@ const pairs: Kind<Pairs> = {
 /** The default of `--time`, and that of a simulated swarm: 240 tests, or fewer if they are expensive. */
 export const TIME_MS = { test: 30_000, swarm: 3_600_000 } as const;
 
+/** The defaults of `labrys errors`, in milliseconds. */
+export const ERRORS_DEFAULTS = { time: 90_000, deadline: 10_000, wait: 30_000 } as const;
+
 export interface OptionRow<Given = unknown, Value = unknown> {
   /** As in the help: `-w, --workload <name>`. */
   readonly flags: string;
@@ -124,7 +127,7 @@ export const OPTIONS = {
   workload: row(
     '-w, --workload <name>',
     text,
-    'operations to invoke (default: one that can refute the model; else register, or the system’s first)',
+    'operations to invoke (default: one that can refute the model, or else register or the system’s first)',
   ),
   model: row(
     '--model <names>',

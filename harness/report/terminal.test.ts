@@ -25,8 +25,8 @@ test('a violation has a sentence, a figure, all checks, and commands', () => {
 
   ✗ linearizable  2 of 14,801 reads   ✓ sequential   ✓ causal   ✓ monotonic reads   ✓ monotonic writes
   ✓ read your writes   ✓ writes follow reads
-  The history still satisfies: sequential.
   29,893 operations: 29,310 ok, 459 failed, 124 unknown. 8,071 overlapped a fault. 3 of 3 faults confirmed.
+  The history still satisfies: sequential.
 
   report      results/2026-11-21T02-14-07-toykv-register-4711/index.html
   reproduce   npx labrys test toykv -w register --nemesis partition,pause,kill --seed 4711 --time 50s

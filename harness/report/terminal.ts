@@ -32,9 +32,26 @@ export interface BlockOptions {
 }
 
 /** The last output of `labrys test` and `labrys check`: the verdict, the counterexample, all checks, and commands. */
-export function verdictBlock(plan: Plan, result: Result, options: BlockOptions): string {
+export const verdictBlock = (plan: Plan, result: Result, options: BlockOptions): string =>
+  `${verdictPart(plan, result, options)}\n${closingPart(plan, result, options)}`;
+
+const widthOf = ({ width }: BlockOptions): number => Math.max(40, Math.min(width, 110));
+
+/** The end of {@link verdictBlock}, which waits for the consistency map and the report. */
+export function closingPart(plan: Plan, result: Result, options: BlockOptions): string {
   const paint = painter(options.colour);
-  const width = Math.max(40, Math.min(options.width, 110));
+  const folder = options.folder ?? `results/${result.run}`;
+  return [
+    ...stillSatisfied(result, paint, widthOf(options)),
+    '',
+    ...commands(plan, result, paint, folder),
+  ].join('\n');
+}
+
+/** The beginning of {@link verdictBlock}, which can be printed as soon as the verdict is known. */
+export function verdictPart(plan: Plan, result: Result, options: BlockOptions): string {
+  const paint = painter(options.colour);
+  const width = widthOf(options);
   const blocks = [
     title(plan, result, paint, width),
     result.unrepeatable === undefined
@@ -45,7 +62,6 @@ export function verdictBlock(plan: Plan, result: Result, options: BlockOptions):
     figure(result, paint, width),
     longestOrder(result, paint, width),
     checkLines(plan, result, paint, width),
-    commands(plan, result, paint, options.folder ?? `results/${result.run}`),
   ];
   return blocks
     .filter((lines) => lines.length > 0)
@@ -192,7 +208,6 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
   if (line !== '') lines.push(line);
   return [
     ...lines,
-    ...stillSatisfied(result, paint, width),
     ...metricsLine(result),
     ...broadcastLines(plan, result),
     ...errorLines(result, paint),

@@ -11,7 +11,9 @@ import type { Result } from '../record/result.ts';
 import { command } from '../support/hints.ts';
 import { displayPath } from '../support/source-location.ts';
 import { checkProgress } from './check-progress.ts';
-import { ResultFiles, type Print } from './store.ts';
+import type { Observer } from './run-test.ts';
+import { ResultFiles } from './store.ts';
+import { withModels } from './with-models.ts';
 
 /** A run's folder, with what it says. */
 export interface Judged {
@@ -26,40 +28,48 @@ export interface CheckRequest {
   readonly workload?: string;
   /** The time limit in ms. Default: that of the plan. */
   readonly checkBudget?: number;
+  /** The memory limit in bytes. Default: that of the plan. */
+  readonly memoryBytes?: number;
+  /** The words of `--model`. Default: the models of the plan. */
+  readonly model?: readonly string[];
 }
 
 /** The name or file from which the workload of a run was loaded. */
 export const workloadOf = ({ workload, system }: Plan): string =>
   workload.inSystem ? system : workload.name;
 
-/** Judge a recorded run again, and replace its result and its report. Throws a {@link UsageError} if it has no history. */
+/**
+ * Judge a recorded run again, and replace its result and its report. For other models than its own, a copy of the run is judged, so that
+ * its own verdict remains. Throws a {@link UsageError} if it has no history, or if its workload cannot refute the models.
+ */
 export async function checkRun(
-  { folder, workload, checkBudget }: CheckRequest,
-  print: Print,
+  { folder, workload, checkBudget, memoryBytes, model }: CheckRequest,
+  { print, onVerdict }: Pick<Observer, 'print' | 'onVerdict'>,
 ): Promise<Judged> {
   if (!existsSync(join(folder, 'history.jsonl')))
     throw new UsageError(`${folder}: has no history.jsonl`, {
       hint: 'Its nodes never became ready; run.log says why.',
     });
   const recorded = readPlan(folder);
-  const seconds = checkBudget === undefined ? recorded.check.seconds : checkBudget / 1000;
-  const plan = { ...recorded, check: { ...recorded.check, seconds } };
-  const name = workload ?? workloadOf(plan);
+  const name = workload ?? workloadOf(recorded);
   if (workload === undefined)
     requireOwnFiles(
       folder,
       [name],
       `Loading it would execute it. Read it first; if you trust it: ${command('check', displayPath(folder) || folder, '--workload', name)}`,
     );
-  const test = {
-    plan,
-    workload: await loadWorkload(name, plan.workload.name),
-    workloadFile: workloadFile(name),
-  };
+  const loaded = await loadWorkload(name, recorded.workload.name);
+  const judged = model ? withModels({ folder, plan: recorded }, loaded, model) : { folder, plan: recorded };
+  const seconds = checkBudget === undefined ? recorded.check.seconds : checkBudget / 1000;
+  const plan = { ...judged.plan, check: { seconds, memoryBytes: memoryBytes ?? recorded.check.memoryBytes } };
   using _ = checkProgress(print, seconds);
-  const files = new ResultFiles(folder, print);
-  const read = readHistory(folder);
-  const result = await judge(test, read, { folder, onResult: (known) => files.keep(plan, known) });
+  const files = new ResultFiles(judged.folder, print);
+  const read = readHistory(judged.folder);
+  const result = await judge({ plan, workload: loaded, workloadFile: workloadFile(name) }, read, {
+    folder: judged.folder,
+    onResult: (known) => files.keep(plan, known),
+    onVerdict: (known) => onVerdict?.({ plan, result: known }),
+  });
   await files.report(plan, result, read);
-  return { folder, plan, result };
+  return { folder: judged.folder, plan, result };
 }

@@ -26,7 +26,7 @@ function interruptibly<T>(work: () => Promise<T>): Promise<T> {
 }
 
 const functions: ChildFunctions = {
-  async test({ night, waitsForParent, ...test }) {
+  async test({ night, needsMap, waitsForParent, ...test }) {
     // The parent has started this process there. If that failed, this throws the reason.
     if ((test.options.runtime ?? 'local') === 'local') enterNamespace();
     const { folder, plan, result } = await interruptibly(() =>
@@ -37,13 +37,13 @@ const functions: ChildFunctions = {
           onStart: ({ run }) => void parent.$callOptional('onStart', run),
           beforeLoad: waitsForParent ? waitForParent : undefined,
         },
-        night,
+        { night, needsMap },
       ),
     );
     return { folder, plan, result };
   },
   search: (swarm) => Array.fromAsync(searchSwarm(swarm), summaryOf),
-  check: (request) => checkRun(request, print),
+  check: (request) => checkRun(request, { print }),
   shrink: (request) => interruptibly(() => shrinkRun(request, print)),
   async control(name, action) {
     const node = waiting?.nodes.find((one) => one.name === name);

@@ -3,12 +3,14 @@ import type { Test } from '../plan/command-line.ts';
 import type { Plan } from '../record/plan.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
+import type { RunOptions } from './run-test.ts';
 import type { Tried } from './search.ts';
 
 export interface ChildFunctions {
   /** See {@link testSystem}. With `waitsForParent`, it calls {@link ParentFunctions.beforeLoad}. */
   test(
-    request: Test & { readonly night?: Plan['night']; readonly waitsForParent?: boolean },
+    request: Test &
+      Pick<RunOptions, 'needsMap'> & { readonly night?: Plan['night']; readonly waitsForParent?: boolean },
   ): Promise<Judged>;
   /** See {@link searchSwarm}. */
   search(swarm: Test): Promise<readonly Tried[]>;

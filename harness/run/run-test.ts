@@ -6,7 +6,7 @@ import { drive } from '../drive/drive.ts';
 import type { DriveRequest, DriveSummary, Progress } from '../drive/request.ts';
 import { ClientError, LabrysError } from '../errors.ts';
 import { needFailingDisks } from '../fault.ts';
-import { judge, violationSoFar } from '../judge/judge.ts';
+import { judge, type JudgeOptions, violationSoFar } from '../judge/judge.ts';
 import { readHistory, type HistorySource } from '../judge/read-history.ts';
 import type { CutShort } from '../judge/survey.ts';
 import type { Plan } from '../record/plan.ts';
@@ -33,6 +33,8 @@ export interface Observer {
   readonly print: Print;
   /** The run has its plan and its folder. Nothing has been started yet. */
   readonly onStart?: (plan: Plan) => void;
+  /** The verdict is known, and recorded. The consistency map and the report are still to come. */
+  readonly onVerdict?: (run: Pick<Run, 'plan' | 'result'>) => void;
   /** Called about four times per second of the load. */
   readonly update?: (now: Progress) => void;
   /** All nodes are ready. The load begins when this has resolved. The signal is aborted if the run must end. */
@@ -47,7 +49,7 @@ export interface RunOptions extends Pick<TestOptions, 'keepData'> {
   readonly observer?: Observer;
   readonly interrupts?: Pick<Interrupts, 'stop' | 'abandon'>;
   /** See {@link JudgeOptions.needsMap}. */
-  readonly needsMap?: boolean;
+  readonly needsMap?: JudgeOptions['needsMap'];
   /** When the test began, by `performance.now()`, if a search came first. */
   readonly began?: number;
 }
@@ -115,6 +117,7 @@ export async function runTest(prepared: PreparedTest, options: RunOptions = {}):
       signal: interrupts.abandon,
       needsMap: options.needsMap,
       onResult: (known) => store.keepResult(known),
+      onVerdict: (known) => observer.onVerdict?.({ plan, result: known }),
     });
   }
   await stopped;

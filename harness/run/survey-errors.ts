@@ -9,15 +9,12 @@ import { printDuration } from '../plan/parse.ts';
 import { loadFault, loadSystem } from '../plan/plugins.ts';
 import { prepare } from '../plan/prepare.ts';
 import { supportedFaults } from '../plan/supported-faults.ts';
-import type { Pairs, TestOptions } from '../plan/test-options.ts';
+import { ERRORS_DEFAULTS, type Pairs, type TestOptions } from '../plan/test-options.ts';
 import { intolerancesOf, type System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import type { ErrorsResult } from './errors-result.ts';
 import type { Observer } from './run-test.ts';
 import { recordTest, type RecordedRun } from './test-system.ts';
-
-/** In milliseconds. */
-export const ERRORS_DEFAULTS = { time: 90_000, deadline: 10_000, wait: 30_000 } as const;
 
 /**
  * The workloads that can write unique values and read all of them at the end, the preferred ones first, with the options

@@ -5,11 +5,11 @@ import { divideSwarm, recordedOf } from '../plan/divide-swarm.ts';
 import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
-import type { RunVerdict } from '../record/result.ts';
+import type { Result, RunVerdict } from '../record/result.ts';
 import { plural } from '../report/format.ts';
 import { localCommand } from '../support/hints.ts';
 import { interrupts } from '../support/interrupt.ts';
-import { runTest, type Observer, type Run } from './run-test.ts';
+import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
 import { searchSwarm } from './search.ts';
 import type { Print } from './store.ts';
 
@@ -19,13 +19,11 @@ export type RecordedRun = Run & { readonly folder: string };
 /**
  * Run a test, and record it in a folder. Of a simulated swarm, only the test that stands for all is recorded. On the runtime `local`,
  * this process must be in its namespaces. Throws a {@link UsageError} if the system or an option is wrong.
- *
- * @param night the night that the run is part of
  */
 export async function testSystem(
   test: Test,
   observer: Observer,
-  night?: Plan['night'],
+  { night, needsMap }: Pick<Plan, 'night'> & Pick<RunOptions, 'needsMap'> = {},
 ): Promise<RecordedRun> {
   const began = performance.now();
   const { system, options } = test;
@@ -34,8 +32,16 @@ export async function testSystem(
     observer.print,
   );
   const prepared = await prepare(system, selected.options);
-  const run = await recordTest({ ...prepared, plan: { ...prepared.plan, night } }, options, observer, began);
-  if (isFailure(selected.verdict) && !run.interrupted && !isFailure(run.result.verdict))
+  const isRepeated = ({ verdict }: Result): boolean => !isFailure(selected.verdict) || isFailure(verdict);
+  const onVerdict: Observer['onVerdict'] = (known) =>
+    void (isRepeated(known.result) && observer.onVerdict?.(known));
+  const run = await recordTest(
+    { ...prepared, plan: { ...prepared.plan, night } },
+    options,
+    { ...observer, onVerdict },
+    { began, needsMap },
+  );
+  if (!run.interrupted && !isRepeated(run.result))
     throw new EnvironmentError(
       `a test of the swarm has failed, but its seed does not repeat it: ${selected.sentence}`,
       {
@@ -75,7 +81,7 @@ export async function recordTest(
   prepared: PreparedTest,
   { results = 'results', keepData }: TestOptions,
   observer: Observer,
-  began?: number,
+  more: Pick<RunOptions, 'began' | 'needsMap'> = {},
 ): Promise<RecordedRun> {
   const { print } = observer;
   // Not before: a file that hangs while it is loaded must end with the first signal.
@@ -89,6 +95,6 @@ export async function recordTest(
     for (const line of prepared.unavailableFaults) print(`unavailable: ${line}`);
     print(`to repeat it: ${localCommand(reproduce)}`);
   };
-  const options = { results, keepData, began, observer: { ...observer, onStart }, interrupts: interrupted };
+  const options = { results, keepData, ...more, observer: { ...observer, onStart }, interrupts: interrupted };
   return (await runTest(prepared, options)) as RecordedRun;
 }

@@ -1,6 +1,6 @@
 import { combine, type CheckContext, type Checker, type Verdict } from '../checker.ts';
 import type { ModelName } from '../consistency-models.ts';
-import { check, contextOf, remaining } from '../check.ts';
+import { check, contextOf, remaining, type CheckOptions } from '../check.ts';
 import { escapeControls } from '../escape-controls.ts';
 import type { ReadHistory } from '../history/format/file-format.ts';
 import { printJson } from '../exact-json.ts';
@@ -18,7 +18,7 @@ import { print } from '../linearizable/models/print.ts';
 import { descriptionNamed, suggestChecker } from '../named-checkers.ts';
 import { asRegisters } from '../key-value.ts';
 import { registerMap } from '../registers/map/register-map.ts';
-import { inferredMap } from '../registers/map/inferred.ts';
+import { inferredMap, type MapLine } from '../registers/map/inferred.ts';
 import { malformedOperations, unsupportedOperations } from '../supported-operations.ts';
 import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
 import { descriptionOf } from '../define-checker.ts';
@@ -30,7 +30,7 @@ import { UsageError } from './errors.ts';
 import { findInitialValue } from './initial-value.ts';
 import { findJepsenHistory } from './jepsen-store.ts';
 import type { Torn } from '../history/format/lines.ts';
-import { extraBudget } from '../tools/budget.ts';
+import { extraBudget, mapMsAfter } from '../tools/budget.ts';
 
 export interface CheckFileOptions {
   /** The consistency models to check. Default: the strongest that the data type has. */
@@ -55,6 +55,8 @@ export interface CheckFileOptions {
 
   /** Called before the check if only part of the file could be read. */
   readonly onWarning?: (message: string) => void;
+  /** Called with the result as soon as the verdict is known. The consistency map is added afterwards. */
+  readonly onVerdict?: (result: FileResult) => void;
   /** Called about every ten seconds with the time spent and the time limit, in seconds. */
   readonly onProgress?: (seconds: number, limit: number) => void;
 }
@@ -81,8 +83,8 @@ export interface FileResult {
 
 const PROGRESS_MS = 10_000;
 
-/** Time limit of the consistency map, in ms: enough for a million operations. */
-const MAP_MS = 20_000;
+/** The least time limit of the search for an initial value that explains a violation, in ms. */
+const INITIAL_VALUE_MS = 5000;
 
 const VERDICTS = { true: 'pass', false: 'violation', unknown: 'undecided' } as const;
 
@@ -122,7 +124,8 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
         verdicts.findIndex(({ valid }) => valid === false),
       )
     ];
-  const extra = extraBudget(context, began, MAP_MS);
+  const checkMs = performance.now() - began;
+  const extra = extraBudget(context, began, INITIAL_VALUE_MS);
   const initial =
     verdict.valid === false &&
     read.initial === undefined &&
@@ -130,10 +133,6 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     FORMATS[format].takesInitial
       ? await findInitialValue(contents, read, checker, history, extra)
       : undefined;
-  const inferred = history.length > 0 ? inferredMap([verdict]) : undefined;
-  const map = inferred?.some(({ proof }) => proof === 'unknown')
-    ? await registerMap(history, remaining(extra), [verdict])
-    : inferred;
   const report = {
     verdict: VERDICTS[`${verdict.valid}`],
     file,
@@ -148,9 +147,27 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
       }),
       ...(clients && verdict.anomalies.length > 0 && { clients: namesOf(clients, verdict, history) }),
     },
-    ...(map?.some(({ proof }) => proof !== 'unknown') && { map }),
   };
-  return { report, history: recorded.history, marks, countedIn };
+  const result = { report, history: recorded.history, marks, countedIn };
+  options.onVerdict?.(result);
+  const { seconds = 0, ...others } = remaining(context);
+  const map = await mapOf(history, verdict, {
+    ...others,
+    seconds: Math.min(seconds, mapMsAfter(checkMs) / 1000),
+  });
+  return map?.some(({ proof }) => proof !== 'unknown') ? { ...result, report: { ...report, map } } : result;
+}
+
+/** The consistency map, if the verdict is about registers. */
+async function mapOf(
+  history: History,
+  verdict: Verdict,
+  options: CheckOptions,
+): Promise<readonly MapLine[] | undefined> {
+  const inferred = history.length > 0 ? inferredMap([verdict]) : undefined;
+  return inferred?.some(({ proof }) => proof === 'unknown')
+    ? registerMap(history, options, [verdict])
+    : inferred;
 }
 
 /** The checkers for a history, and the history as they understand it. `model` names them as `--model` does. */

@@ -48,7 +48,7 @@ test('a violation gives exit code 1 and is printed with its operations', async (
   const { code, out } = await run(STALE, '--nil-read', 'initial-value');
   expect(code).toBe(1);
   expect(out).toContain('\n  consistency map\n    refuted  linearizable\n    refuted  strongly regular\n');
-  expect(out.slice(out.lastIndexOf('\n\n') + 2)).toBe(
+  expect(`${out.split('\n\n').at(-2)}\n`).toBe(
     '  stale read: Client 1 read at 0.003 s and got ∅, the initial value, although client 0’s write of 1 had completed 1 ms earlier.\n' +
       '    at first: can be ∅\n' +
       '    operation 0, client 0: write 1  (lines 1 to 2)\n' +
@@ -296,6 +296,33 @@ test('transactions without times are checked for serializability, with a map of 
     '    proven   snapshot isolation\n    refuted  repeatable read\n    refuted  serializable\n',
   );
   expect(out).toContain('\n  G2-item: T0: read 1 → nothing');
+});
+
+test('the verdict and its operations are printed before the map is made', async () => {
+  const file = join(folder, 'stale');
+  writeFileSync(file, STALE);
+  const pieces: string[] = [];
+  await main([file, '--nil-read', 'initial-value'], { out: (text) => void pieces.push(text), err: () => {} });
+  expect(pieces).toEqual([
+    expect.stringMatching(/: violation\n.*stale read: /s),
+    expect.stringMatching(/^\n {2}consistency map\n/),
+  ]);
+});
+
+test('each model of a list gets its result, and one violation is enough', async () => {
+  const options = ['--nil-read', 'initial-value', '--model', 'causal,read-your-writes'];
+  expect((await run(STALE, ...options)).code).toBe(0);
+  const { code, out } = await run(STALE, ...options, '--model', 'regular');
+  expect(code).toBe(1);
+  expect(out).toMatch(/: holds\n {2}regular: violated\n {2}read your writes: holds\n/);
+  expect((await run(SKEW, '--model', 'rw-register,read-committed,snapshot-isolation')).code).toBe(0);
+  expect((await run(SKEW, '--model', 'snapshot-isolation,serializable')).code).toBe(1);
+});
+
+test('a level is checked on single operations too, in place of linearizability', async () => {
+  const options = ['--nil-read', 'initial-value', '--model'];
+  expect((await run(STALE, ...options, 'serializable')).code).toBe(0);
+  expect((await run(STALE, ...options, 'strict-serializable')).code).toBe(1);
 });
 
 test('--model selects the isolation level', async () => {

@@ -4,7 +4,7 @@ import { parseArguments, USAGE } from './arguments.ts';
 import { checkFile } from './check-file.ts';
 import { explainError } from './errors.ts';
 import { parseOptions } from './options.ts';
-import { EXIT_CODES, noticesTo, outputOf } from './output.ts';
+import { EXIT_CODES, noticesTo, printCheck } from './output.ts';
 
 export { checkFile, type CheckFileOptions, type FileReport, type FileResult } from './check-file.ts';
 export { describeResult } from './describe-result.ts';
@@ -12,7 +12,7 @@ export { explainError } from './errors.ts';
 export { isTestFolder } from './jepsen-store.ts';
 export { inPlaceOfLevel, listOfModels, TYPE_NAMES, unknownModel } from './model-names.ts';
 export { FILE_OPTIONS, parseOptions, type OptionValues } from './options.ts';
-export { checkingLine, EXIT_CODES, noticesTo, outputOf } from './output.ts';
+export { checkingLine, EXIT_CODES, noticesTo, printCheck } from './output.ts';
 export { piecesOf } from './read-contents.ts';
 
 export interface Streams {
@@ -29,11 +29,8 @@ export async function main(argv: readonly string[], { out, err }: Streams): Prom
       return 0;
     }
     const { file, values } = parsed;
-    const result = await checkFile(file, {
-      ...parseOptions(values),
-      ...noticesTo(err, 'knossos-js', values),
-    });
-    out(outputOf(result, values));
+    const options = { ...parseOptions(values), ...noticesTo(err, 'knossos-js', values) };
+    const result = await printCheck(out, values, (printing) => checkFile(file, { ...options, ...printing }));
     return EXIT_CODES[result.report.verdict];
   } catch (error) {
     const reason = explainError(error);

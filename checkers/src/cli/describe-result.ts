@@ -4,10 +4,9 @@ import { escapeControls } from '../escape-controls.ts';
 import { describeExtent } from '../extent.ts';
 import { withDecisiveAppends } from '../linearizable/decisive-appends.ts';
 import type { FileReport, FileResult } from './check-file.ts';
-import { describeMap } from './describe-map.ts';
 
 /**
- * The result as text for a terminal: verdict, facts, histograms, consistency map and anomalies. Names and values from the
+ * The result as text for a terminal: verdict, facts, histograms and anomalies. Names and values from the
  * file cannot control the terminal or add lines.
  */
 export function describeResult({ report, history, countedIn }: FileResult): string {
@@ -32,7 +31,6 @@ function describeReport(report: FileReport): string {
     ...facts,
     ...(reason === undefined ? [] : [`  because: ${escapeControls(reason)}\n`]),
     ...histograms.map(describeHistogram),
-    describeMap(report),
   ].join('');
 }
 

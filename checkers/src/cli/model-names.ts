@@ -1,7 +1,7 @@
 /** The words of `--model`, and what errors say about them. */
-import { LEVEL_MODELS, MODEL_NAMES, modelsNamed, type ModelName } from '../consistency-models.ts';
+import { LEVEL_MODELS, modelsNamed, type ModelName } from '../consistency-models.ts';
 import { checkers } from '../named-checkers.ts';
-import { plainName, unsupportedLevel } from '../transactions/levels.ts';
+import { unsupportedLevel } from '../transactions/levels.ts';
 
 /** The data types and invariants: the names of `checkers` that are no consistency models. */
 export const TYPE_NAMES: readonly string[] = [...checkers.keys()]
@@ -19,11 +19,7 @@ export function listOfModels(models: readonly ModelName[]): string {
 
 /** Why a word names no consistency model. */
 export function unknownModel(word: string): string {
-  const start = plainName(word).slice(0, 4);
-  const similar = MODEL_NAMES.filter((model) => start.length === 4 && plainName(model).startsWith(start));
-  const suggestion =
-    similar.length > 0 && similar.length <= 4 ? `; did you mean ${similar.join(' or ')}?` : '';
-  return unsupportedLevel(word) ?? `there is no such consistency model${suggestion}`;
+  return unsupportedLevel(word) ?? 'there is no such consistency model';
 }
 
 /** `--model` for what an earlier version took as a level, and as a model beside it. */

@@ -126,7 +126,7 @@ function parseModel(
   const unknown = types.find((word) => !checkers.has(word) && !others.has(word));
   if (unknown !== undefined)
     throw new UsageError(
-      `--model ${unknown}: ${unknownModel(unknown).replace(/[^?]$/, '$&.')} The models are ${MODEL_NAMES.join(', ')}. ` +
+      `--model ${unknown}: ${unknownModel(unknown)}. The models are ${MODEL_NAMES.join(', ')}. ` +
         `One data type or invariant may stand beside them, or alone: ${[...TYPE_NAMES, ...others.keys()].toSorted().join(', ')}`,
     );
   if (types.length > 1)
@@ -176,7 +176,7 @@ function seconds(option: string, given: string | undefined): number | undefined 
   const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(given) ?? [];
   const duration = Number(number) * SECONDS[unit];
   if (!(duration > 0))
-    throw new UsageError(`${option} ${given}: expected a duration, such as 500ms, 60s, 5m or 2h`);
+    throw new UsageError(`${option} ${given}: expected a duration above 0, such as 500ms, 60s, 5m or 2h`);
   return duration;
 }
 

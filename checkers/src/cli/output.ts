@@ -1,5 +1,6 @@
 import { printJson } from '../exact-json.ts';
 import type { CheckFileOptions, FileReport, FileResult } from './check-file.ts';
+import { describeMap } from './describe-map.ts';
 import { describeResult } from './describe-result.ts';
 import type { OptionValues } from './options.ts';
 
@@ -9,9 +10,18 @@ export const EXIT_CODES: Readonly<Record<FileReport['verdict'], number>> = {
   undecided: 2,
 };
 
-/** What a command prints to stdout for a checked file: text, or with `json` one object. */
-export function outputOf(result: FileResult, { json }: OptionValues): string {
-  return json ? `${printJson({ schema: 'labrys/check@1', ...result.report })}\n` : describeResult(result);
+/**
+ * Runs a check and prints its result to `out`: the verdict as soon as it is known, and then the consistency map. With `json`, one
+ * object with both.
+ */
+export async function printCheck(
+  out: (text: string) => void,
+  { json }: OptionValues,
+  check: (options: Pick<CheckFileOptions, 'onVerdict'>) => Promise<FileResult>,
+): Promise<FileResult> {
+  const result = await check(json ? {} : { onVerdict: (known) => out(describeResult(known)) });
+  out(json ? `${printJson({ schema: 'labrys/check@1', ...result.report })}\n` : describeMap(result.report));
+  return result;
 }
 
 /** The options with which `command` prints warnings to stderr, and its progress unless it is `quiet`. */

@@ -8,6 +8,14 @@ const FAST_STEPS_PER_READING = 8192;
 /** The time for results beyond the requested one. An order that is not found within it is seldom found later. */
 const EXTRA_MS = 5000;
 
+/** The time that the consistency map may take after a check that took less. It is enough for all models of a short history. */
+const LEAST_MAP_MS = 1000;
+
+/** The time limit of the consistency map after a check of this duration, in ms. */
+export function mapMsAfter(checkMs: number): number {
+  return Math.max(LEAST_MAP_MS, checkMs);
+}
+
 export type Limits = Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;
 
 /**

@@ -1,7 +1,6 @@
-import { EXIT_CODES, noticesTo, outputOf, type FileResult, type OptionValues } from 'knossos-js/cli';
+import { EXIT_CODES, noticesTo, printCheck, type FileResult, type OptionValues } from 'knossos-js/cli';
 import { escapeControls } from 'knossos-js/results';
 import { judgeFile } from '../../judge/judge-file.ts';
-import { writeFileReport } from '../../run/file-report.ts';
 import { printError, printOut } from '../../support/output.ts';
 import { quoted } from '../../support/shell-words.ts';
 
@@ -14,14 +13,21 @@ export interface CheckOptions extends OptionValues {
 /** `labrys check` of a history file: what `knossos-js` prints, and the path of a report. Returns the exit code. */
 export async function checkHistoryFile(path: string, options: CheckOptions): Promise<number> {
   const began = Date.now();
-  const result = await judgeFile(path, options, noticesTo(printError, 'labrys', options));
-  printOut(outputOf(result, options));
-  if (!options.json) report(result, options, Date.now() - began);
+  const notices = noticesTo(printError, 'labrys', options);
+  const result = await printCheck(printOut, options, (printing) =>
+    judgeFile(path, options, { ...notices, ...printing }),
+  );
+  if (!options.json) await report(result, options, Date.now() - began);
   return EXIT_CODES[result.report.verdict];
 }
 
 /** Write the report, and print its path. An error does not affect the verdict, which has been printed. */
-function report(result: FileResult, { results = 'results' }: CheckOptions, checkMs: number): void {
+async function report(
+  result: FileResult,
+  { results = 'results' }: CheckOptions,
+  checkMs: number,
+): Promise<void> {
+  const { writeFileReport } = await import('../../run/file-report.ts');
   try {
     const command = `npx labrys check ${process.argv.slice(3).map(quoted).join(' ')}`;
     const path = writeFileReport(result, { results, command, checkMs });

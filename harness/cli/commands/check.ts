@@ -4,17 +4,21 @@ import { Command, Option } from 'commander';
 import { FILE_OPTIONS, isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
 import { rules } from '../../judge/judge-file.ts';
-import { parseDuration } from '../../plan/parse.ts';
-import { exitCodes } from '../../record/exit-codes.ts';
-import { checkRun } from '../../run/check-run.ts';
-import { printRun, progress } from '../print.ts';
-import { folderOf } from '../../record/run-folders.ts';
 import { checkHistoryFile, type CheckOptions } from './check-history-file.ts';
-import { checkTraceFile } from './check-trace-file.ts';
 import { command } from '../../support/hints.ts';
 
 /** The options that apply to a recorded run. All others describe a history file. */
-const RUN_OPTIONS = ['workload', 'checkBudget', 'results', 'json', 'quiet', 'config'];
+const RUN_OPTIONS = [
+  'workload',
+  'model',
+  'level',
+  'memory',
+  'checkBudget',
+  'results',
+  'json',
+  'quiet',
+  'config',
+];
 
 /** `labrys check` with its options. Those for a history file are the ones of `knossos-js`. */
 export function checkCommand(): Command {
@@ -25,13 +29,16 @@ export function checkCommand(): Command {
       'a folder in results/, a history file (.jsonl, .edn, .log, .txt), - for the standard input, or a folder of Jepsen’s store',
     )
     .option('-w, --workload <name>', 'run: the workload, if it is a file that is not part of this project');
-  const models = `; also ${[...rules.keys()].join(', ')}, or the file of a specification`;
-  for (const { name, value, help, default: usual } of FILE_OPTIONS)
-    checking.option(
-      `--${name}${value === undefined ? '' : ` <${value}>`}`,
-      name === 'check-budget' ? help : `file: ${help}${name === 'model' ? models : ''}`,
-      usual,
-    );
+  const models = `; also ${[...rules.keys()].join(', ')}, or the file of a specification. A run takes the consistency models that its workload can refute (default: its own), and is copied for others`;
+  for (const { name, value, help, default: usual } of FILE_OPTIONS) {
+    const flags = `--${name}${value === undefined ? '' : ` <${value}>`}`;
+    if (name === 'model')
+      checking.option(flags, `${help}${models}`, (word, earlier?: string) =>
+        earlier === undefined ? word : `${earlier},${word}`,
+      );
+    else checking.option(flags, ['check-budget', 'memory'].includes(name) ? help : `file: ${help}`, usual);
+  }
+  // Of earlier versions. Its error names the words that replace it.
   return checking.addOption(new Option('--level <name>').hideHelp());
 }
 
@@ -50,7 +57,8 @@ export async function check(path: string, options: CheckOptions, parsed: Command
       throw new UsageError(`--workload: applies only to recorded runs, and ${path} is a history file`, {
         hint: 'Choose the consistency model of a file with --model.',
       });
-    if (/\.[cm]?[jt]s$/.test(options.model ?? '')) return checkTraceFile(path, options);
+    if (/\.[cm]?[jt]s$/.test(options.model ?? ''))
+      return (await import('./check-trace-file.ts')).checkTraceFile(path, options);
     return checkHistoryFile(path, options);
   }
   if (!existsSync(path) && !existsSync(join(options.results ?? 'results', path)))
@@ -66,10 +74,6 @@ export async function check(path: string, options: CheckOptions, parsed: Command
     throw new UsageError(`${fileOption.long}: applies only to history files, and ${path} is a folder`, {
       hint: 'A run is checked as its workload and its plan.json specify.',
     });
-  const folder = folderOf(path, options.results ?? 'results');
-  const checkBudget =
-    options.checkBudget === undefined ? undefined : parseDuration(options.checkBudget, '--check-budget');
-  const run = await checkRun({ folder, workload: options.workload, checkBudget }, progress(options));
-  await printRun(run, options);
-  return exitCodes[run.result.verdict];
+  // The engine and the report take longer to load than a small file to check.
+  return (await import('./check-run-folder.ts')).checkRunFolder(path, options);
 }

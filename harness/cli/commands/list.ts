@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { aboutModel, MODEL_NAMES, type ModelName } from 'knossos-js';
+import { listOfModels } from 'knossos-js/cli';
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, UsageError } from '../../errors.ts';
 import type { Fault } from '../../fault.ts';
@@ -7,6 +9,8 @@ import { readVerdict } from '../../report/run-files.ts';
 import { rolesOf, type System } from '../../system.ts';
 import { didYouMean } from '../../support/did-you-mean.ts';
 import { optionComments } from '../../plan/option-comments.ts';
+import { systemOptions } from '../../plan/plugin-options.ts';
+import { promisesOf } from '../../plan/select-models.ts';
 import { isPath, loadAll, loadSystem, workloadFile } from '../../plan/plugins.ts';
 import type { AnyWorkload } from '../../workload.ts';
 import { table } from '../table.ts';
@@ -21,12 +25,16 @@ interface ListEntry {
   readonly choices?: Readonly<Record<string, string>>;
 }
 
-const kinds = ['systems', 'workloads', 'faults'] as const;
+const kinds = ['systems', 'workloads', 'models', 'faults'] as const;
 type Kind = (typeof kinds)[number];
 
 const lists: Readonly<Record<Kind, () => Promise<readonly ListEntry[]>>> = {
   systems: async () => ((await plugins('system')) as System[]).map(describeSystem),
   workloads: async () => ((await plugins('workload')) as AnyWorkload[]).map(describeWorkload),
+  models: async () => {
+    const workloads = (await plugins('workload')) as AnyWorkload[];
+    return MODEL_NAMES.map((model) => describeModel(model, workloads));
+  },
   faults: async () => ((await plugins('fault')) as Fault[]).map(describeFault),
 };
 
@@ -89,8 +97,8 @@ function overview(found: Readonly<Record<string, readonly ListEntry[]>>): string
     return `${kind.padEnd(indent)}${lines.join(`\n${' '.repeat(indent)}`)}\n`;
   });
   return `${paragraphs.join('\n')}
-labrys list raft      describes a system, workload or fault, with its options
-labrys list systems   describes each in a line; also: workloads, faults, runs
+labrys list raft      describes a system, workload, model or fault, with its options
+labrys list systems   describes each in a line; also: workloads, models, faults, runs
 `;
 }
 
@@ -99,17 +107,29 @@ function details(kind: string, { name, about, choices = {} }: ListEntry): string
   return `${name} (${kind.slice(0, -1)}): ${about}\n${rows.length > 0 ? `\n${table(rows)}` : ''}\n`;
 }
 
-function describeWorkload({ name, about, defaults }: AnyWorkload): ListEntry {
+function describeModel(model: ModelName, workloads: readonly AnyWorkload[]): ListEntry {
+  const refuting = workloads.filter(({ models }) => models?.refutes.includes(model)).map(({ name }) => name);
+  return {
+    name: model,
+    about: aboutModel(model),
+    choices: refuting.length > 0 ? { [`-w ${refuting.join('|')}`]: 'the workloads that can refute it' } : {},
+  };
+}
+
+function describeWorkload({ name, about, defaults, models }: AnyWorkload): ListEntry {
   const comments = optionComments(workloadFile(name));
   return {
     name,
     about,
-    choices: Object.fromEntries(
-      Object.entries(defaults).map(([option, usual]) => [
+    choices: Object.fromEntries([
+      ...(models
+        ? [[`--model ${models.usual.join(',')}`, `It can refute: ${listOfModels(models.refutes)}`]]
+        : []),
+      ...Object.entries(defaults).map(([option, usual]) => [
         `--with ${option}=${String(usual)}`,
         comments.get(option) ?? '',
       ]),
-    ),
+    ]),
   };
 }
 
@@ -120,6 +140,7 @@ const describeFault = ({ name, about, variants }: Fault): ListEntry => ({
 });
 
 function describeSystem(system: System): ListEntry {
+  const promises = promisesOf(system, systemOptions(system));
   const { name, about = '', options = {}, bugs = {}, clients, workloads = {} } = system;
   const usable = [...clients.map(({ workload }) => workload), ...Object.keys(workloads)];
   return {
@@ -127,6 +148,9 @@ function describeSystem(system: System): ListEntry {
     about,
     choices: Object.fromEntries([
       [`-w ${[...new Set(usable)].join('|')}`, 'its workloads'],
+      ...(promises.length > 0
+        ? [[`--model ${promises.join('|')}`, 'what it promises with its default options']]
+        : []),
       ...Object.entries(options).map(([option, { about, default: usual, choices }]) => [
         `--option ${option}=${(choices ?? [usual]).join('|')}`,
         `${about} (default ${usual})`,

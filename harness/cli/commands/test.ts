@@ -1,8 +1,9 @@
 import { parseOptions, type TestOptions } from '../../plan/test-options.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
+import type { Observer } from '../../run/run-test.ts';
 import { testSystem } from '../../run/test-system.ts';
-import { printRun } from '../print.ts';
+import { RunPrinter } from '../print.ts';
 import { openProgressView } from '../progress-view.ts';
 import type { TestFlags } from '../test-command.ts';
 
@@ -11,9 +12,13 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
   const options = parseOptions(given);
   prepareProcess(options);
   await using view = await openProgressView({ quiet });
-  const run = await testSystem({ system, options }, view);
-  view.clear();
-  await printRun(run, { json });
+  const printer = new RunPrinter({ json });
+  const onVerdict: Observer['onVerdict'] = (known) => {
+    view.clear();
+    printer.verdict(known);
+  };
+  const run = await testSystem({ system, options }, { ...view, onVerdict });
+  await printer.finish(run);
   const exitCode = exitCodes[run.result.verdict];
   // A violation determines the exit code even if the run was interrupted.
   return run.interrupted && exitCode !== 1 ? 130 : exitCode;

@@ -42,7 +42,8 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
  * versions or 42 ms stale.
  *
  * `known` are verdicts on this history that already exist; results that follow from them are not computed
- * again. Every other checker gets an equal share of the remaining time, and the whole memory limit. A result
+ * again. Every other checker gets half of the remaining time, and the whole memory limit. Linear passes cannot be
+ * interrupted, so none is started with less time left than the slowest one has taken. A result
  * that it does not decide is `unknown`, with the reason. A linearizable history needs no further check. Any
  * other costs as much as the checkers that run: nearly linear if every value is written once.
  *
@@ -57,15 +58,22 @@ export async function registerMap(
   const results = new Conclusions(known);
   const others = unsupportedOperations(history, descriptionOf(linearizable(casRegister)));
   if (others.length > 0) return results.lines(`the history has other operations: ${others.join(', ')}`);
+  let slowestMs = 0;
   for (const [i, [decides, checker]] of CHECKERS.entries()) {
     if (decides.every((promise) => results.isSettled(promise))) continue;
     const now = context.now();
-    if (now >= context.deadline)
+    if (now + slowestMs >= context.deadline)
       return results.lines(
-        whyUnknown({ limit: 'out of time', after: `${i} of ${CHECKERS.length} checkers` }),
+        whyUnknown({
+          limit: 'out of time',
+          after: `${i} of ${CHECKERS.length} checkers`,
+          proven: 'the models that have a result',
+          advice: 'a check of this model by itself, with --model',
+        }),
       );
-    const deadline = now + (context.deadline - now) / (CHECKERS.length - i);
+    const deadline = now + (context.deadline - now) / (i < CHECKERS.length - 1 ? 2 : 1);
     results.add(await checker.check(history, { ...context, deadline }));
+    slowestMs = Math.max(slowestMs, context.now() - now);
   }
   return results.lines();
 }

@@ -1,0 +1,91 @@
+import type { ModelName } from 'knossos-js';
+import { expect, test } from 'vitest';
+import listAppend from '../../workloads/list-append.ts';
+import register from '../../workloads/register.ts';
+import type { UsageError } from '../errors.ts';
+import { modelsOf } from '../record/plan-models.ts';
+import { argumentsOf } from '../support/shell-words.ts';
+import type { AnyWorkload } from '../workload.ts';
+import { parseTest } from './command-line.ts';
+import { drawTest } from './draw-test.ts';
+import { loadSystem } from './plugins.ts';
+import { prepare } from './prepare.ts';
+import { usualModels } from './select-models.ts';
+
+async function planOf(line: string) {
+  const { system, options } = parseTest(argumentsOf(`${line} --runtime sim --time 2s`));
+  return (await prepare(system, options)).plan;
+}
+
+test.each([
+  ['zab', 'register', ['linearizable'], true],
+  ['zab --model CCv,pram --model causal', 'register', ['causal', 'pram'], true],
+  ['zab --model PL-SI', 'list-append', ['snapshot-isolation'], true],
+  ['zab --model causal,serializable', 'list-append', ['causal', 'serializable'], true],
+  ['zab --option reads=local', 'register', ['sequential'], undefined],
+  ['zab --option reads=local -w list-append', 'list-append', ['strong-session-serializable'], undefined],
+  ['zab --option reads=local --model linearizable', 'register', ['linearizable'], undefined],
+  ['nwr --model monotonic-reads', 'sessions', ['monotonic-reads'], undefined],
+  ['nwr --model regular', 'register', ['regular'], true],
+])(
+  '%s runs %s and checks %j, and so does the command that repeats it',
+  async (line, workload, models, promised) => {
+    const plan = await planOf(line);
+    expect([plan.workload.name, plan.models, plan.promisesLinearizability]).toEqual([
+      workload,
+      models,
+      promised,
+    ]);
+    const { system, options } = parseTest(argumentsOf(plan.reproduce).slice(3));
+    expect((await prepare(system, options)).plan.models).toEqual(models);
+  },
+);
+
+test.each([
+  [
+    'zab --model causel',
+    /--model causel: there is no such.*Did you mean causal\?.*-w register --model linearizable, /s,
+  ],
+  [
+    'zab -w register --model serializable',
+    /register cannot refute serializable.*-w list-append --model .*serializable/s,
+  ],
+  ['zab -w set --model causal', /set checks only rules of its own.*-w register --model/s],
+  ['zab --model regular,serializable', /no workload of zab can refute all of these/],
+  ['nwr --model serializable --nemesis swarm', /no workload of nwr can refute serializable/],
+  ['zab --with "level=snapshot isolation" -w list-append', /Use --model snapshot-isolation in its place/],
+])('%s is refused, with what works', async (line, expected) => {
+  const text = await planOf(line).then(String, ({ message, hint }: UsageError) => `${message}\n${hint}`);
+  expect(text).toMatch(expected);
+});
+
+test('transactions are held to a promised level, and to other promises only without one', () => {
+  const usual = (workload: unknown, ...promises: ModelName[]) =>
+    usualModels(workload as AnyWorkload, promises);
+  expect(usual(listAppend, 'linearizable', 'snapshot-isolation')).toEqual(['snapshot-isolation']);
+  expect(usual(listAppend, 'causal')).toEqual(['causal']);
+  expect(usual(register, 'causal', 'snapshot-isolation')).toEqual(['causal']);
+  expect(usual(register, 'snapshot-isolation')).toEqual(['linearizable']);
+});
+
+test('a swarm draws only workloads that can refute the model, and options with which the system promises it', async () => {
+  const zab = await loadSystem('zab');
+  const drawn = async (model: ModelName): Promise<readonly string[]> => {
+    const seeds = Array.from({ length: 40 }, (_, seed) => seed);
+    const tests = await Promise.all(seeds.map((seed) => drawTest(zab, { runtime: 'sim' }, seed, [model])));
+    return [...new Set(tests.map(({ workload, options }) => `${workload} ${options?.['reads']}`))].toSorted();
+  };
+  expect(await drawn('regular')).toEqual(['register sync']);
+  expect(await drawn('snapshot-isolation')).toEqual(['list-append local', 'list-append sync']);
+  expect(await drawn('linearizable')).toEqual(['list-append sync', 'register sync']);
+});
+
+test('a plan of an earlier version is checked at its level, or refused', () => {
+  const old = (name: string, level: unknown) => ({ workload: { name, options: { level } } });
+  expect(modelsOf(old('register', 'sequential'), register)).toEqual(['sequential']);
+  expect(modelsOf(old('list-append', 'snapshot isolation'), listAppend)).toEqual(['snapshot-isolation']);
+  for (const level of ['serializable', 'none', 3])
+    expect(() => modelsOf(old('register', level), register)).toThrow(
+      'which the workload register cannot check',
+    );
+});

@@ -1,0 +1,48 @@
+import { constants, cpSync } from 'node:fs';
+import { dirname, relative, resolve } from 'node:path';
+import { parseTest, reproduceCommand } from '../plan/command-line.ts';
+import { combinations, parseModels, requireRefutable } from '../plan/select-models.ts';
+import { writePlan, type StartedRun } from '../record/plan-file.ts';
+import { argumentsOf } from '../support/shell-words.ts';
+import type { AnyWorkload } from '../workload.ts';
+
+/** What a run has recorded before its check. The nodes' data may be large, and no check needs it. */
+const RECORDED =
+  /^(history\.jsonl|messages\.jsonl(\.gz)?|trace\.jsonl|run\.log|nodes(\/[^/]+(\/[^/]+\.(log|jsonl))?)?)?$/;
+
+/**
+ * A run as one of the models that these words of `--model` name: itself if its plan has just these, or else a copy in a folder beside it.
+ * Throws a {@link UsageError} if its workload cannot refute them.
+ */
+export function withModels(run: StartedRun, workload: AnyWorkload, words: readonly string[]): StartedRun {
+  const hint = workload.models
+    ? combinations(new Map([[workload.name, workload.models.refutes]]))
+    : 'Omit --model.';
+  const models = parseModels(words, hint);
+  requireRefutable(workload, models, hint);
+  const { night: _, ...plan } = run.plan;
+  if (models.toSorted().join() === plan.models?.toSorted().join()) return run;
+  const source = resolve(run.folder);
+  const copy = writePlan(dirname(source), {
+    ...plan,
+    run: `${plan.run.slice(0, 200)}-${models[0]}`,
+    models,
+    reproduce: commandWith(models, plan.reproduce),
+  });
+  cpSync(source, copy.folder, {
+    recursive: true,
+    mode: constants.COPYFILE_FICLONE,
+    filter: (path) => RECORDED.test(relative(source, path)),
+  });
+  return copy;
+}
+
+/** The command of a run, with other models. Property tests and `labrys errors` have none. */
+function commandWith(model: readonly string[], command: string): string {
+  const [, , name, ...words] = argumentsOf(command);
+  if (name !== 'test') return command;
+  const { system, options } = parseTest(words);
+  // Earlier versions took the model as an option of the workload.
+  const { level: _, ...others } = options.with ?? {};
+  return reproduceCommand({ system, options: { ...options, with: others, model } });
+}
