@@ -2,63 +2,76 @@ import { isSteps } from './history/format/jepsen-translator.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 import type { MalformedOperation } from './checker-description.ts';
-import { canonical, decode } from './history/values.ts';
+import { isMissing, isStatus, meansNothing } from './forms.ts';
+import { dataOf, historyWith } from './history/table.ts';
+import { canonical, decode, NULL } from './history/values.ts';
 
-const WRITES = new Set(['write', 'put', 'enqueue', 'push', 'add', 'append', 'w', 'a']);
-const READS = new Set(['read', 'get', 'dequeue', 'pop', 'drain', 'receive', 'r']);
+/** The operations that add to what a read returns. */
+const ADDS = new Set(['add', 'append', 'a', 'broadcast']);
+const WRITES = new Set([...ADDS, 'write', 'put', 'enqueue', 'push', 'insert', 'w']);
+const READS = new Set(['read', 'get', 'dequeue', 'pop', 'take', 'drain', 'receive', 'r']);
 
-/** {@link unlikeWritten} for models whose answers are single values that were written. */
-export function unlikeWrittenValues(history: History): MalformedOperation | undefined {
-  return unlikeWritten(history, false);
-}
-
-/** {@link unlikeWritten} for models whose answers are lists of the values that were written. */
-export function unlikeWrittenElements(history: History): MalformedOperation | undefined {
-  return unlikeWritten(history, true);
+/**
+ * The first answer that has the form of nothing written: a row instead of its value, a value with its version, all values
+ * instead of the last, or a status such as `timeout`. It is no evidence against the system, because its meaning is unknown. Linear.
+ */
+export function unlikeWritten(history: History): MalformedOperation | undefined {
+  const written = new Map<string, unknown>();
+  const statuses = new Set<unknown>();
+  let hasAdds = false;
+  for (const operation of history)
+    for (const [name, , value = null] of accessesOf(operation)) {
+      if (!WRITES.has(name)) continue;
+      hasAdds ||= ADDS.has(name);
+      written.set(formOf(value), value);
+      if (isStatus(value)) statuses.add(value);
+    }
+  if (written.size === 0) return undefined;
+  const isAlike = (value: unknown): boolean =>
+    isStatus(value) ? statuses.has(value) : written.has(formOf(value));
+  for (const operation of history)
+    for (const [name, , found] of operation.outcome === 'ok' ? accessesOf(operation) : []) {
+      if (!READS.has(name) || isMissing(found)) continue;
+      const isList = Array.isArray(found) && (hasAdds || name === 'drain');
+      if (isList ? found.every(isAlike) : isAlike(found)) continue;
+      const example = [...written.values()].find((value) => value !== null) ?? null;
+      const expected = `a result like what was written, such as ${print(example)}`;
+      return { id: operation.id, at: 'return', expected, found };
+    }
+  return undefined;
 }
 
 /**
- * The first answer, if none has the form of anything written: a row instead of its value, a value with its version, or all
- * values instead of the last. A model that was guessed from the names of operations is then not the right one, and the
- * answers are no evidence. The same holds if the input of a read names what to read, which these models do not know. Linear.
+ * The same history, in which reads return `null` in place of a word for nothing, such as `empty` or `not-found`, unless a
+ * client wrote that word. Linear.
  */
-function unlikeWritten(history: History, ofLists: boolean): MalformedOperation | undefined {
-  const asking = readWithInput(history);
-  if (asking) return { id: asking.id, at: 'call', expected: 'a read without input', found: asking.input };
-  const written = new Map<string, unknown>();
-  const read = new Set<string>();
-  let first: { readonly id: number; readonly found: unknown } | undefined;
+export function withNullForNothing(history: History): History {
+  const { names, f, output, values } = history;
+  const isRead = names.map((name) => READS.has(name));
+  const words = new Set<unknown>(values.filter(meansNothing));
+  if (words.size === 0) return history;
   for (const operation of history)
-    for (const [name, , value] of accessesOf(operation)) {
-      if (READS.has(name)) {
-        if (operation.outcome !== 'ok' || value === null || value === undefined) continue;
-        const values = ofLists && Array.isArray(value) ? (value as readonly unknown[]) : [value];
-        if (values.length > 0) first ??= { id: operation.id, found: value };
-        for (const each of values) read.add(formOf(each));
-        if (values.some((each) => written.has(formOf(each)))) return undefined;
-      } else if (WRITES.has(name) && value !== null && value !== undefined) {
-        if (read.has(formOf(value))) return undefined;
-        written.set(formOf(value), value);
-      }
-    }
-  const [example] = written.values();
-  if (!first || written.size === 0) return undefined;
-  return { ...first, at: 'return', expected: `a result like what was written, such as ${print(example)}` };
+    for (const [name, , value] of accessesOf(operation)) if (WRITES.has(name)) words.delete(value);
+  return historyWith({
+    ...dataOf(history),
+    output: output.map((code, id) => (isRead[f[id]] && words.has(decode(code, values)) ? NULL : code)),
+  });
 }
 
-/** The first read that was invoked with a list or an object. Knossos repeats the output there. */
-function readWithInput(history: History): Operation | undefined {
+/** The first read whose input names what to read, as a list or an object. Knossos repeats the output there. Linear. */
+export function readWithInput(history: History): MalformedOperation | undefined {
   const read = history.names.indexOf('read');
-  const row = history.f.findIndex((f, id) => {
-    if (f !== read || history.outcome[id] !== 0) return false;
-    const input = decode(history.input[id], history.values);
+  const id = history.f.findIndex((f, row) => {
+    if (f !== read || history.outcome[row] !== 0) return false;
+    const input = decode(history.input[row], history.values);
     return (
       typeof input === 'object' &&
       input !== null &&
-      canonical(input) !== canonical(history.operation(id).output)
+      canonical(input) !== canonical(history.operation(row).output)
     );
   });
-  return row < 0 ? undefined : history.operation(row);
+  if (id < 0) return undefined;
+  return { id, at: 'call', expected: 'a read without input', found: history.operation(id).input };
 }
 
 /** A read or write of one value, in an operation or a transaction. */
@@ -76,7 +89,8 @@ export function accessesOf({ f, key, input, output }: Operation): readonly Acces
 /** What kind of value it is. Objects with other fields, and transactions with other steps, have another form. */
 function formOf(value: unknown): string {
   if (typeof value === 'bigint') return 'number';
-  if (typeof value !== 'object' || value === null) return typeof value;
+  if (value === null) return 'null';
+  if (typeof value !== 'object') return typeof value;
   if (!Array.isArray(value)) return `{${Object.keys(value).toSorted().join()}}`;
   return isSteps(value, true) ? `steps ${value.map(([name]: readonly unknown[]) => name).join()}` : 'list';
 }

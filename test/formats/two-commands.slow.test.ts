@@ -36,7 +36,7 @@ const CASES: readonly (readonly [file: keyof typeof FILES, options: string, code
   ['stale', '--check-budget 5s --memory 100 --quiet', 1],
   ['stale', '--check-budget 5', 64],
   ['stale', '--initial 0', 64],
-  ['ambiguous', '--format edn --keyed --initial 0 --proof', 0],
+  ['ambiguous', '--format edn --keyed --initial 0 --nil-read nothing-known --proof', 0],
   ['ambiguous', '--initial 0 --failed-cas refused --nil-read initial-value', 1],
   ['skew', '', 1],
   ['skew', '--model snapshot-isolation', 0],

@@ -24,6 +24,7 @@ import type { CheckerDescription, MalformedOperation } from '../checker-descript
 import { descriptionOf } from '../define-checker.ts';
 import { checkersFor, modelsOfType, needsType } from './choose-checkers.ts';
 import { listOfModels } from './model-names.ts';
+import { unlikeWritten, withNullForNothing } from '../unlike-written.ts';
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
@@ -86,6 +87,8 @@ const PROGRESS_MS = 10_000;
 /** The least time limit of the search for an initial value that explains a violation, in ms. */
 const INITIAL_VALUE_MS = 5000;
 
+const INITIAL_ADVICE = ' (or name the initial value with --initial)';
+
 const VERDICTS = { true: 'pass', false: 'violation', unknown: 'undecided' } as const;
 
 /**
@@ -105,15 +108,24 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   if (read.initial !== undefined && !FORMATS[format].takesInitial)
     throw new UsageError(`--initial: in a file of the format ${format}, registers begin with null`);
   const place = { ...read, format, file };
-  const { model, history, checkers } = choose(recorded.history, options, contents, place);
+  const { model, history, checkers } = choose(
+    options.checker ? recorded.history : withNullForNothing(recorded.history),
+    options,
+    contents,
+    place,
+  );
   const verdicts: Verdict[] = [];
   for (const [i, checker] of checkers.entries()) {
     // Each gets an equal share of the time that is left.
     const { seconds = 0, ...others } = remaining(context);
     const found = await check(history, checker, { ...others, seconds: seconds / (checkers.length - i) });
     const description = descriptionOf(checker);
-    if (found.valid === 'unknown' && unsupportedOperations(history, description).length === 0)
-      rejectMalformed(history, description, contents, place);
+    if (found.valid !== true && unsupportedOperations(history, description).length === 0) {
+      if (found.valid === 'unknown') rejectMalformed(history, description, contents, place);
+      const unlike = options.checker ? undefined : unlikeWritten(history);
+      const advice = description.hasInitialValue && FORMATS[format].takesInitial ? INITIAL_ADVICE : '';
+      if (unlike) reject(unlike, `for the model ${description.id}${advice}`, history, contents, place);
+    }
     verdicts.push(found);
   }
   const verdict = verdicts.length === 1 ? verdicts[0] : combineAll(verdicts);

@@ -45,7 +45,7 @@ test('it works if Node does not tell the available memory, as before 20.13', asy
 });
 
 test('a violation gives exit code 1 and is printed with its operations', async () => {
-  const { code, out } = await run(STALE, '--nil-read', 'initial-value');
+  const { code, out } = await run(STALE);
   expect(code).toBe(1);
   expect(out).toContain('\n  consistency map\n    refuted  linearizable\n    refuted  strongly regular\n');
   expect(`${out.split('\n\n').at(-2)}\n`).toBe(
@@ -93,12 +93,12 @@ test('no initial value is reported if data was lost', async () => {
     write('5').replace(':ok', ':fail') + read('5', 3),
   ];
   for (const text of lost.flatMap((each) => [each, txn(each)])) {
-    const { code, out } = await run(text, '--nil-read', 'initial-value');
+    const { code, out } = await run(text);
     expect([code, out]).toEqual([1, expect.not.stringContaining('registers began with')]);
   }
 });
 
-test('a guessed model is rejected if no answer has the form of anything written', async () => {
+test('an answer that has the form of nothing written is rejected, also if the model is named', async () => {
   const event = (process: number, type: string, f: string, value: string): string =>
     `{:process ${process} :type :${type} :f :${f} :value ${value}}\n`;
   const history = (write: string, written: string, read: string, answer: string, input = 'nil'): string =>
@@ -119,21 +119,10 @@ test('a guessed model is rejected if no answer has the form of anything written'
     expect(await run(text)).toMatchObject({
       code: 64,
       err: expect.stringMatching(
-        /history:4:1: expected a result like what was written, such as .* guessed model/,
+        /history:4:1: expected a result like what was written, such as .* for the model/,
       ),
     });
-    // One answer of this form is enough, and so is the name of the model.
-    expect((await run(text, '--model', model)).code).toBe(1);
-    if (read !== 'txn')
-      expect(
-        (
-          await run(
-            text +
-              event(2, 'invoke', read, 'nil') +
-              event(2, 'ok', read, read === 'read' && write === 'add' ? `[${written}]` : written),
-          )
-        ).code,
-      ).toBe(1);
+    expect((await run(text, '--model', model)).code).toBe(64);
   }
   expect(await run(history('write', '{:k 1 :v 3}', 'read', '{:k 1 :v 3}', '{:k 1}'))).toMatchObject({
     code: 64,
@@ -154,7 +143,7 @@ test('names from a file cannot control the terminal or add lines to the output',
 });
 
 test('--json prints the same result as one object', async () => {
-  const { code, out } = await run(STALE, '--nil-read', 'initial-value', '--json');
+  const { code, out } = await run(STALE, '--json');
   expect(code).toBe(1);
   expect(JSON.parse(out)).toMatchObject({
     verdict: 'violation',
@@ -166,7 +155,7 @@ test('--json prints the same result as one object', async () => {
 });
 
 test('staleness is measured, printed as a histogram, and checked against a given limit', async () => {
-  const measured = await run(STALE, '--nil-read', 'initial-value', '--model', 'staleness');
+  const measured = await run(STALE, '--model', 'staleness');
   expect(measured.code).toBe(0);
   expect(measured.out).toContain('  k: 2\n  Δ, ms: 1\n');
   expect(measured.out).toContain(
@@ -176,7 +165,7 @@ test('staleness is measured, printed as a histogram, and checked against a given
     ['--k', '1'],
     ['--delta-ms', '0.5'],
   ])
-    expect(await run(STALE, '--nil-read', 'initial-value', '--model', 'staleness', ...limit)).toMatchObject({
+    expect(await run(STALE, '--model', 'staleness', ...limit)).toMatchObject({
       code: 1,
       out: expect.stringContaining('stale read: Client 1 read at 0.003 s'),
     });
@@ -236,7 +225,7 @@ test('a file that is longer than the longest string is rejected without being re
 test('a gzip file is decompressed and checked', async () => {
   const file = join(folder, 'history.edn.gz');
   writeFileSync(file, gzipSync(STALE));
-  const { code, out } = await run(undefined, file, '--nil-read', 'initial-value');
+  const { code, out } = await run(undefined, file);
   expect([code, out]).toEqual([1, expect.stringContaining('register, read as edn')]);
   writeFileSync(file, gzipSync(STALE).subarray(0, 60));
   expect(await run(undefined, file)).toMatchObject({

@@ -19,13 +19,16 @@ export function drainedQueue(turns: number): SimulatedObject {
 }
 
 /** Some logs with offsets, to which clients send entries. A poll returns the next entries that its client has not seen. */
-export function offsetLogs(): SimulatedObject {
+export function offsetLogs(turns: number): SimulatedObject {
   const logs = Array.from({ length: 4 }, (): number[] => []);
   const positions = new Map<string, number>();
   return {
     ask: (turn, random) => {
       const log = Math.floor(random() * logs.length);
-      return { f: 'txn', input: random() < 0.5 ? [['send', log, turn]] : [['poll']] };
+      return {
+        f: 'txn',
+        input: random() < 0.5 && turn < turns - Math.min(40, turns / 2) ? [['send', log, turn]] : [['poll']],
+      };
     },
     answer({ input }, process) {
       const [[f, log, value]] = input as [[string, number, number]];

@@ -121,7 +121,7 @@ export function stepsOf(
   output: unknown,
   ok: boolean,
 ): readonly MicroOperation[] | undefined {
-  if (ok && isSteps(output)) return output;
+  if (ok && isSteps(output) && (f === 'txn' || isSteps(input))) return output;
   // Without a result, nothing is known of what its reads returned.
   if (isSteps(input))
     return ok

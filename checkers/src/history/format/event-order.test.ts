@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { HistoryEvent } from '../../history.ts';
+import type { HistoryEvent, Operation } from '../../history.ts';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { eventsOf } from '../../testing/events.ts';
 import { registerHistory } from '../../testing/register-history.ts';
@@ -32,7 +32,7 @@ const formats: Readonly<Record<string, (events: readonly object[]) => string>> =
 };
 
 const operationsIn = (text: string): object[] => {
-  const { history } = readHistory(text, { nilRead: 'initial value' });
+  const { history } = readHistory(text);
   // Positions are lines in some formats.
   return Array.from(history, (operation) => ({ ...operation, call: undefined, return: undefined }));
 };
@@ -72,6 +72,51 @@ test.each(Object.entries(formats))(
   },
 );
 
+/** Which operations returned before which others were called. */
+function precedencesIn(text: string): string[] {
+  const operations = [...readHistory(text).history];
+  const name = ({ process, callTime }: Operation): string => `${process} at ${callTime}`;
+  return operations
+    .flatMap((a) => operations.filter((b) => a.return < b.call).map((b) => `${name(a)} before ${name(b)}`))
+    .toSorted();
+}
+
+/** The events of each operation together, in the order in which the operations ended. */
+const together = (all: readonly HistoryEvent[]): HistoryEvent[] =>
+  all.flatMap((end, i) =>
+    end.type === 'invoke' ? [] : [all.slice(0, i).findLast(({ process }) => process === end.process)!, end],
+  );
+
+test.each(Object.entries(formats))(
+  '%s: times order a log in which each call was written with its return, also if its lines are numbered',
+  (_, print) => {
+    fc.assert(
+      fc.property(events, fc.boolean(), (all, isNumbered) => {
+        const logged = together(all).map((event, index) => ({
+          ...event,
+          index: isNumbered ? index : undefined,
+        }));
+        const ended = all.filter((event) => together(all).includes(event));
+        expect(precedencesIn(print(logged))).toEqual(precedencesIn(print(ended)));
+      }),
+      { numRuns: runs(50) },
+    );
+  },
+);
+
+test('in such a log, operations of different clients overlap if a coarse clock cannot order them', () => {
+  const lines = [
+    [0, 2, 3],
+    [1, 1, 3],
+    [2, 3, 3],
+    [2, 3, 4],
+  ].flatMap(([process, call, end]) => [event(process, 'invoke', call), event(process, 'ok', end)]);
+  const { history } = readHistory(formats['jsonl'](lines));
+  const [, , third, fourth] = [...history];
+  expect([...history].filter((each) => each.return < third.call)).toEqual([]);
+  expect([third.process, fourth.process, third.return < fourth.call]).toEqual([2, 2, true]);
+});
+
 const event = (process: number, type: string, time: number, more: object = {}): object => ({
   process,
   type,
@@ -85,6 +130,7 @@ test.each(Object.entries(formats))('%s: lines remain in order if times go back a
     event(0, 'invoke', 1000),
     event(0, 'ok', 2000),
     event(1, 'invoke', 1990),
+    event(0, 'invoke', 3000),
     event(1, 'ok', 4000),
   ]);
   const { history } = readHistory(text);

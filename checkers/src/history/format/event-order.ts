@@ -1,3 +1,4 @@
+import { isNemesis } from './clients.ts';
 import type { MalformedHistory } from './malformed.ts';
 import { NEVER } from '../table.ts';
 
@@ -23,8 +24,8 @@ export interface Ordered<T> {
  *
  * Indexes decide if each event has its own. Otherwise the lines do, unless times contradict them ({@link LineOrder}). Then
  * the times decide if they differ, and the file is a sequence of logs, or one whose newest line is the first. Throws the
- * error that `malformed` creates for anything else, such as two runs in one file. O(n log n), and linear if events are in
- * order.
+ * error that `malformed` creates for anything else, such as two runs in one file. Times also decide if each call was
+ * written together with its return ({@link LateCalls}). O(n log n), and linear if events are in order.
  */
 export function inOrder<T>(
   events: readonly T[],
@@ -40,8 +41,10 @@ export function inOrder<T>(
     const isLater = ({ index }: Moment, i: number): boolean =>
       i === 0 || (index as number) >= (moments[i - 1]?.index as number);
     const isSorted = moments.every(isLater);
-    if (new Set(moments.map(({ index }) => index)).size === events.length)
-      return { events: isSorted ? events : sorted(({ index }) => index as number), by: 'index' };
+    if (new Set(moments.map(({ index }) => index)).size === events.length) {
+      const numbered = isSorted ? events : sorted(({ index }) => index as number);
+      return byTimesOfOperations(numbered, momentOf) ?? { events: numbered, by: 'index' };
+    }
     const calls = new Set<unknown>();
     const repeated = moments.findIndex(
       ({ index, isCall }) => isCall && calls.size === calls.add(index).size && !isSorted,
@@ -57,12 +60,95 @@ export function inOrder<T>(
   const contradicting = moments.findIndex((moment) => !lines.add(moment));
   if ((contradicting >= 0 || lines.isDoubtful) && isSequenceOfLogs(moments))
     return { events: sorted(({ time }) => time), by: 'time' };
+  const byTimes = byTimesOfOperations(events, momentOf);
+  if (byTimes) return byTimes;
   if (contradicting < 0) return { events, by: 'line' };
   throw malformed(
     events[contradicting],
     'events in the order of their times; sort the lines by time, or number the events with an index, and check each run alone',
     'an earlier event',
   );
+}
+
+/**
+ * The events in the order of their times, if calls were written together with their returns. Operations of different clients
+ * that share a time overlap, because the clock may be coarse. `undefined` for other files, and if the times of a client go back.
+ */
+function byTimesOfOperations<T>(
+  events: readonly T[],
+  momentOf: (event: T) => Moment,
+): Ordered<T> | undefined {
+  const moments = events.map(momentOf);
+  const late = new LateCalls();
+  for (const moment of moments) if (isOfClient(moment)) late.add(moment);
+  if (!late.wereWrittenWithReturns) return undefined;
+  const latest = new Map<unknown, Place>();
+  const places: Place[] = [];
+  for (const moment of moments) {
+    const { process, isCall } = moment;
+    if (!isOfClient(moment)) {
+      places.push({ time: Number.isNaN(moment.time) ? (places.at(-1)?.time ?? 0) : moment.time, turn: 0 });
+      continue;
+    }
+    const previous = latest.get(process);
+    if (!(moment.time >= (previous?.time ?? -Infinity))) return undefined;
+    const place = {
+      time: moment.time,
+      turn: moment.time === previous?.time ? previous.turn + 1 : isCall ? 0 : 1,
+    };
+    latest.set(process, place);
+    places.push(place);
+  }
+  const order = Array.from(places.keys()).toSorted(
+    (a, b) => places[a].time - places[b].time || places[a].turn - places[b].turn,
+  );
+  return { events: order.map((i) => events[i]), by: 'time' };
+}
+
+/** Among events with the same time, calls have even turns and returns odd ones. Those of one client keep their order. */
+interface Place {
+  readonly time: number;
+  readonly turn: number;
+}
+
+function isOfClient({ process }: Moment): boolean {
+  return process !== undefined && !isNemesis(process);
+}
+
+/**
+ * Recognises a logger that writes a call only when its result is known. Its lines, and their numbers, say that one operation
+ * followed the other, although they overlapped:
+ *
+ * ```
+ * client 1, time 3    read
+ * client 1, time 6    read → 2
+ * client 0, time 1    write 2       late: earlier than a return in a previous line
+ * client 0, time 9    write 2, ok
+ * ```
+ *
+ * Other loggers have late calls as well, but then the events of other clients mostly come before the return.
+ */
+export class LateCalls {
+  #lastCall = -Infinity;
+  #lastReturn = -Infinity;
+  #late = 0;
+  #followedByReturn = 0;
+  /** The process of the previous event, if that is a late call. */
+  #waiting: unknown;
+
+  add({ time, process, isCall }: Moment): void {
+    // An operation that ended before the previous one began shows another clock, not an overlap.
+    if (!isCall && process === this.#waiting && time >= this.#lastCall) this.#followedByReturn++;
+    const isLate = isCall && time < this.#lastReturn;
+    if (isLate) this.#late++;
+    this.#waiting = isLate ? process : undefined;
+    if (isCall && time > this.#lastCall) this.#lastCall = time;
+    if (!isCall && time > this.#lastReturn) this.#lastReturn = time;
+  }
+
+  get wereWrittenWithReturns(): boolean {
+    return this.#late > 0 && 2 * this.#followedByReturn >= this.#late;
+  }
 }
 
 export function isIndex(index: unknown): index is number {

@@ -1,7 +1,7 @@
 import { add } from '../tabulate.ts';
 import type { ValueEncoder } from '../values.ts';
 import { isNemesis, type Clients } from './clients.ts';
-import { inOrder, isIndex, LineOrder } from './event-order.ts';
+import { inOrder, isIndex, LateCalls, LineOrder } from './event-order.ts';
 import type { FormatOptions, ReadHistory } from './file-format.ts';
 import { FileTable } from './file-table.ts';
 import type { Torn } from './lines.ts';
@@ -52,7 +52,8 @@ function inOrderOfFile(events: EventFile, options: FormatOptions): ReadHistory |
     if (builder.hasSample) builder.expectMore(progress.scale);
     return true;
   }, builder.encoder);
-  if (!isInOrder || order.isDoubtful || (problem && !hasCall)) return undefined;
+  if (!isInOrder || order.isDoubtful || order.late.wereWrittenWithReturns || (problem && !hasCall))
+    return undefined;
   if (problem) throw problem;
   return table.finish(torn, order.countedIn);
 }
@@ -123,6 +124,7 @@ class EventTable extends FileTable {
 
 /** Gives events their positions in the history, as long as {@link inOrder} would leave them in the order of the file. */
 class FileOrder extends LineOrder {
+  readonly late = new LateCalls();
   readonly #hasLines: boolean;
   /** Whether events have an index of their own, as the first one has. */
   #isNumbered: boolean | undefined;
@@ -149,7 +151,8 @@ class FileOrder extends LineOrder {
     }
     if (!isLater) return undefined;
     this.#last = index;
-    const isCall = type === 'invoke';
-    return this.#isNumbered || this.add({ index, time: logged ?? time, process, isCall }) ? index : undefined;
+    const moment = { index, time: logged ?? time, process, isCall: type === 'invoke' };
+    this.late.add(moment);
+    return this.#isNumbered || this.add(moment) ? index : undefined;
   }
 }

@@ -16,7 +16,7 @@ export interface JepsenOptions extends Semantics {
 
 /**
  * Translates Jepsen's events. Client events become {@link HistoryEvent}s, nemesis events become
- * {@link Mark}s. A successful compare-and-set returns `true`. The value of a completed write is dropped,
+ * {@link Mark}s. A compare-and-set that repeats its input returns `true`. The value of a completed write is dropped,
  * because Jepsen repeats the input there.
  */
 export class JepsenTranslator implements Translator {
@@ -25,6 +25,8 @@ export class JepsenTranslator implements Translator {
   readonly #clients: Clients;
   /** Whether the pending operation of a process is a transaction, regardless of its `:f`. */
   readonly #inTransaction = new Map<unknown, boolean>();
+  /** The keys to which {@link DELETED} was written. */
+  readonly #deleted = new Set<Key | undefined>();
 
   constructor(options: JepsenOptions, clients: Clients) {
     this.#options = options;
@@ -49,12 +51,15 @@ export class JepsenTranslator implements Translator {
       // Writing nil deletes the value. Other operations are invoked with nil if they take no input.
       if (f === 'write') value ??= null;
       else if (value === null || (f === 'read' && typeof value !== 'object')) value = undefined;
+      else if (f === 'assign' && event.fromBeginning === true) value = { logs: value, fromBeginning: true };
+      if (value === DELETED) this.#deleted.add(key);
     } else if (type === 'ok') {
-      if (f === 'cas') value = value !== false;
+      if (f === 'cas') value = Array.isArray(plain) || (plain ?? true);
       else if (WITHOUT_OUTPUT.has(f)) value = undefined;
       else if (f === 'read' && (plain ?? null) === null) {
-        if (this.#options.nilRead === 'initial value') value = null;
-        else [outcome, value, reason] = ['fail', undefined, 'nil: nothing is known of the value'];
+        if (this.#options.nilRead === 'nothing known')
+          [outcome, value, reason] = ['fail', undefined, 'nil: nothing is known of the value'];
+        else value = this.#deleted.has(key) ? DELETED : null;
       }
     } else if (type !== 'fail' && type !== 'info')
       throw this.#error(event, 'a type of :invoke, :ok, :fail or :info', 'type');

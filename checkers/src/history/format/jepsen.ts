@@ -15,13 +15,13 @@ import { MalformedHistory, type Position } from './malformed.ts';
 import type { Semantics } from './semantics.ts';
 import { blocksOf, type Source } from './source.ts';
 
-const AS_KNOSSOS: Semantics = { failedCas: 'did not happen', nilRead: 'nothing known' };
+const AS_JEPSEN: Semantics = { failedCas: 'did not happen' };
 
 /** The maps of Jepsen and Knossos, one after another or in a vector. Any file may be such. */
 export const edn: FileFormat = {
   matches: () => true,
   takesInitial: true,
-  read: (source, options) => readJepsen(source, 'edn', AS_KNOSSOS, options),
+  read: (source, options) => readJepsen(source, 'edn', AS_JEPSEN, options),
 };
 
 /** The same maps in a JSON array, or printed on several lines each. */
@@ -30,7 +30,7 @@ export const jepsenJson: FileFormat = {
     /^\s*\[\s*(\{\s*"|\]?\s*$)/.test(beginning) ||
     (/^\s*\{\s*"[^"]*"\s*:/.test(beginning) && /^\s*\{[^}]*\n/.test(beginning)),
   takesInitial: true,
-  read: (source, options) => readJepsen(source, 'json', AS_KNOSSOS, options),
+  read: (source, options) => readJepsen(source, 'json', AS_JEPSEN, options),
 };
 
 /** Lines of Jepsen's `history.txt` or of its current logs, among any other lines. */
@@ -43,7 +43,7 @@ export const jepsenText: FileFormat = {
     return false;
   },
   takesInitial: true,
-  read: (source, options) => readJepsen(source, 'log', AS_KNOSSOS, options),
+  read: (source, options) => readJepsen(source, 'log', AS_JEPSEN, options),
 };
 
 /** Lines of the old `jepsen.util` logger, among any other lines. They mean what they do in Porcupine's tests. */
@@ -58,8 +58,7 @@ export const jepsenLog: FileFormat = {
 export const porcupineKv: FileFormat = {
   matches: (beginning) => /:f :(get|put|append)\b/.test(beginning) && /:key /.test(beginning),
   takesInitial: false,
-  read: (source, options) =>
-    readJepsen(source, 'edn', { failedCas: 'did not happen', nilRead: 'initial value' }, options),
+  read: (source, options) => readJepsen(source, 'edn', AS_JEPSEN, options),
 };
 
 type Notation = 'edn' | 'json' | 'log' | 'old log';
@@ -105,7 +104,18 @@ function readJepsen(
   return read(!guess);
 }
 
-const FIELDS = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'error', 'refused'];
+const FIELDS = [
+  'index',
+  'time',
+  'process',
+  'type',
+  'f',
+  'key',
+  'value',
+  'error',
+  'refused',
+  'seek-to-beginning?',
+];
 
 function eachMap(
   source: Source,
@@ -148,6 +158,7 @@ function eventOf(values: readonly unknown[], { line, column }: Position): Record
     value: values[6],
     error: values[7],
     refused: values[8],
+    fromBeginning: values[9],
   };
 }
 

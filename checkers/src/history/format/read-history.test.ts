@@ -22,7 +22,7 @@ const EDN = `; a comment
 test('Jepsen’s EDN is read, one map after another or in a vector', () => {
   const expected = [
     { process: 0, f: 'write', input: 1, outcome: 'ok' },
-    { process: 1, f: 'read', outcome: 'fail', error: 'nil: nothing is known of the value' },
+    { process: 1, f: 'read', output: null, outcome: 'ok' },
     { process: 0, f: 'cas', input: [1, 2], outcome: 'fail' },
     { process: 2, f: 'cas', input: [1, 3], outcome: 'info', error: 'timeout' },
   ];
@@ -32,8 +32,8 @@ test('Jepsen’s EDN is read, one map after another or in a vector', () => {
 });
 
 test('options determine the meaning of a failed compare-and-set and of a read of nil', () => {
-  const operations = operationsOf(EDN, { failedCas: 'refused', nilRead: 'initial value' }) as unknown[];
-  expect(operations[1]).toMatchObject({ f: 'read', output: null, outcome: 'ok' });
+  const operations = operationsOf(EDN, { failedCas: 'refused', nilRead: 'nothing known' }) as unknown[];
+  expect(operations[1]).toMatchObject({ f: 'read', outcome: 'fail' });
   expect(operations[2]).toMatchObject({ f: 'cas', output: false, outcome: 'ok' });
 });
 
@@ -144,7 +144,7 @@ test('the initial value of registers is read as null', () => {
         ['w', 'x', null],
       ],
     },
-    { f: 'read', outcome: 'fail' },
+    { f: 'read', output: null, outcome: 'ok' },
   ]);
 });
 

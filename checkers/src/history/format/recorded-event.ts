@@ -15,6 +15,8 @@ export interface RecordedEvent extends Position {
   readonly error?: unknown;
   /** Whether a failed compare-and-set found another value. */
   readonly refused?: unknown;
+  /** Whether a consumer that is assigned logs begins with their first entries. */
+  readonly fromBeginning?: unknown;
   /** When a logger wrote it, in ms. */
   readonly logged?: number;
 }

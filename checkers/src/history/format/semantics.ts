@@ -14,5 +14,6 @@
  */
 export interface Semantics {
   readonly failedCas: 'refused' | 'did not happen';
-  readonly nilRead: 'initial value' | 'nothing known';
+  /** Default: the read found no value. That is the initial value, unless it is another one and nil was written. */
+  readonly nilRead?: 'initial value' | 'nothing known' | undefined;
 }

@@ -192,3 +192,13 @@ test('a register that begins with 0 does not hold 0 after a write of nil', async
   // Here nil and the initial value are the same.
   expect(await valid(text('ok'), { ...options, nilRead: 'initial value' })).toBe(true);
 });
+
+test('a read of nil is an observation: of the initial value, or of a write of nil', async () => {
+  const write = (value: string): string => `[0 :invoke :write ${value}] [0 :ok :write ${value}]`;
+  const read = '[0 :invoke :read nil] [0 :ok :read nil]';
+  for (const initial of [null, 0]) {
+    expect(await valid(read + write('1') + write('nil') + read, { initial })).toBe(true);
+    expect(await valid(read + write('1') + read, { initial })).toBe(false);
+    expect(await valid(write('nil') + write('1') + read, { initial })).toBe(false);
+  }
+});

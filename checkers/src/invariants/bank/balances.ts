@@ -28,12 +28,17 @@ export function balancesOf(output: unknown): Balances | undefined {
 }
 
 /** Results that are no balances, such as those of writes in a transaction, are ignored. */
-export const BALANCES: Form = {
+export const BALANCES_IF_ANY: Form = {
   matches: (value) => {
     const balances = balancesOf(value)?.values() ?? [];
     return [...balances].every((balance) => isMissing(balance) || isNumber(balance));
   },
   description: 'the balances of accounts, such as {:a 10 :b 90}',
+};
+
+export const BALANCES: Form = {
+  ...BALANCES_IF_ANY,
+  matches: (value) => balancesOf(value) !== undefined && BALANCES_IF_ANY.matches(value),
 };
 
 /** The first successful read, if none returned an account. Such a history cannot show a wrong total. Linear. */

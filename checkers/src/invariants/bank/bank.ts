@@ -7,7 +7,7 @@ import { rowsByKey } from '../../history/table.ts';
 import { atTime, count, joinNames, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
 import { impossibleReads } from './impossible-reads.ts';
-import { balancesOf, BALANCES, withoutBalances } from './balances.ts';
+import { balancesOf, BALANCES, BALANCES_IF_ANY, withoutBalances } from './balances.ts';
 import { findAccounts, findIncomplete, requestedAccounts, type Snapshot } from './missing-accounts.ts';
 import { accounts, transferOf } from './order-of-transfers.ts';
 import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
@@ -54,7 +54,7 @@ export interface BankOptions {
 export function bank(options: BankOptions = {}): Checker {
   return defineChecker({
     name: 'bank',
-    operations: { transfer: UPDATE, read: { output: BALANCES }, txn: { output: BALANCES } },
+    operations: { transfer: UPDATE, read: { output: BALANCES }, txn: { output: BALANCES_IF_ANY } },
     findMalformed: malformedTransactions,
     suggestedBy: having(['transfer', 'read']),
     findUnsuitable: withoutBalances,

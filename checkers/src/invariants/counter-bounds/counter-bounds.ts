@@ -170,7 +170,7 @@ function boundReads(
       raisedBefore[row] = raised[k];
       loweredBefore[row] = lowered[k];
     } else {
-      const value = decode(history.output[row], history.values);
+      const value = decode(history.output[row], history.values) ?? 0;
       if (typeof value !== 'number') continue;
       const low = raisedBefore[row] + mayLower[k];
       const high = loweredBefore[row] + mayRaise[k];

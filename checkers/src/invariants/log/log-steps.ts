@@ -74,6 +74,19 @@ export function logOf({ key = 'log' }: Operation): string {
   return String(key);
 }
 
+/** The logs that a client polls from now on. */
+export interface Assignment {
+  readonly logs: readonly string[];
+  readonly isFromBeginning: boolean;
+}
+
+/** What a successful `assign` did. Its input is the list of logs, or `{ logs, fromBeginning: true }`. */
+export function assignmentOf({ f, input, outcome }: Operation): Assignment | undefined {
+  const { logs = input, fromBeginning } = (input ?? {}) as { logs?: unknown; fromBeginning?: unknown };
+  if (f !== 'assign' || outcome !== 'ok' || !Array.isArray(logs)) return undefined;
+  return { logs: logs.map(String), isFromBeginning: fromBeginning === true };
+}
+
 function isKey(value: unknown): boolean {
   return ['string', 'number', 'bigint'].includes(typeof value);
 }

@@ -196,12 +196,16 @@ test('logs are judged as by trying all orders', async () => {
     fc.asyncProperty(loads, async (load) => {
       const { valid, anomalies } = await log().check(tabulate(eventsOf(load)).history, unlimited());
       answers.add(valid);
-      expect(valid).toBe(isLog(load));
-      expect(anomalies.length > 0).toBe(!valid);
+      const polled = chainsOf(load).flatMap((chain) => chain.map(([, value]) => value));
+      const isAllPolled = load.calls.every(
+        (call, id) => call.polled || call.outcome !== 'ok' || polled.includes(id),
+      );
+      expect(valid).toBe(isLog(load) && (isAllPolled || 'unknown'));
+      expect(anomalies.length > 0).toBe(valid === false);
     }),
     { numRuns: runs(200) },
   );
-  expect([...answers].toSorted()).toEqual([false, true]);
+  expect([...answers].toSorted()).toEqual([false, true, 'unknown']);
 });
 
 /** Client 0 sends 5, 6 and 7. Offset 2 is empty. Then client 1 polls. */
@@ -296,4 +300,60 @@ test('a result for another log, or of another form, is malformed', () => {
     expect([...malformedOperations(readHistory(text).history, descriptionNamed('log'))]).toMatchObject([
       { at: 'return' },
     ]);
+});
+
+test.each([
+  ['', '', 'lost entry'],
+  ['[2 :invoke :poll [[:poll]]] [2 :info :poll [[:poll]]]', '', undefined],
+  ['[2 :invoke :poll [[:poll]]] [2 :info :poll [[:poll]]]', ':seek-to-beginning? true', 'lost entry'],
+  [
+    '[2 :invoke :assign [9]] [2 :ok :assign [9]] [2 :invoke :poll [[:poll]]] [2 :info :poll [[:poll]]]',
+    '',
+    'lost entry',
+  ],
+])(
+  'a poll of unknown outcome never makes a log with a missing entry pass: %s %s',
+  async (other, seek, kind) => {
+    const { history } = readHistory(`
+    [0 :invoke :send [[:send 1 5]]] [0 :ok :send [[:send 1 [0 5]]]]
+    [0 :invoke :send [[:send 1 6]]] [0 :ok :send [[:send 1 [1 6]]]]
+    ${other}
+    {:process 1 :type :invoke :f :assign :value [1] ${seek}} [1 :ok :assign [1]]
+    [1 :invoke :poll [[:poll]]] [1 :ok :poll [[:poll {1 [[1 6]]}]]]`);
+    const { valid, anomalies, reason } = await log().check(history, unlimited());
+    expect([valid, anomalies[0]?.kind]).toEqual([kind ? false : 'unknown', kind]);
+    if (!kind) expect(reason).toContain('no poll returned 1 acknowledged send, such as 5 to log 1');
+  },
+);
+
+test('concurrent transactions are valid if they can commit in some order, each after those that it polled', async () => {
+  const canCommit = (rest: readonly number[], polled: readonly (readonly number[])[]): boolean =>
+    rest.length === 0 ||
+    rest.some(
+      (id) =>
+        polled[id].every((source) => !rest.includes(source)) &&
+        canCommit(
+          rest.filter((other) => other !== id),
+          polled,
+        ),
+    );
+  const ids = [0, 1, 2, 3];
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.subarray(ids, { maxLength: 2 }), { minLength: 4, maxLength: 4 }),
+      async (polled) => {
+        const entries = (logs: readonly number[]): string =>
+          `{${logs.map((id) => `${id} [[0 7]]`).join(' ')}}`;
+        const lines = [
+          ...ids.map((id) => `[${id} :invoke :txn [[:send ${id} 7] [:poll]]]`),
+          ...ids.map((id) => `[${id} :ok :txn [[:send ${id} [0 7]] [:poll ${entries(polled[id])}]]]`),
+          `[9 :invoke :poll [[:poll]]] [9 :ok :poll [[:poll ${entries(ids)}]]]`,
+        ];
+        const { valid, anomalies } = await log().check(readHistory(lines.join('\n')).history, unlimited());
+        expect(valid).toBe(canCommit(ids, polled));
+        for (const { operations } of anomalies) expect(canCommit(operations, polled)).toBe(false);
+      },
+    ),
+    { numRuns: runs(200) },
+  );
 });

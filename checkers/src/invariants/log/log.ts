@@ -1,18 +1,21 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
-import { atLeast, extent } from '../../extent.ts';
+import { atLeast, extent, extentOfExamples } from '../../extent.ts';
 import { groupBy } from '../../tools/groups.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { clientName, subject } from '../../phrases.ts';
+import { clientName, count, subject } from '../../phrases.ts';
 import { canonical, decode } from '../../history/values.ts';
 import {
+  assignmentOf,
   logOf,
   stepsOfLog,
+  type Assignment,
   type Entry,
   type Offset,
   findLogMismatch,
   isLogTransaction,
 } from './log-steps.ts';
+import { uncommittedPolls } from './uncommitted-polls.ts';
 import { verdictFrom, anomaly } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { LIST, orNone } from '../../forms.ts';
@@ -32,8 +35,10 @@ import { mismatches } from '../../supported-operations.ts';
  * A poll may return old entries, so it proves only that they were in the log when it returned. The entries of a poll are
  * adjacent, and so are those of two polls of one client, unless another operation may have moved its position: `assign`,
  * `subscribe` (after which other clients take over logs at any time), or a poll without a result. An acknowledged entry
- * that no poll returned is lost if one returned a later entry of that log. Each step of a transaction is checked by
- * itself. Linear, apart from sorting the offsets.
+ * that no poll returned is lost if one returned a later entry of that log. A poll of unknown outcome may have returned it, unless
+ * the client that got the later entry had read the log from its beginning. Any other entry that no poll returned makes
+ * the verdict `unknown`; Jepsen calls it unseen. The sends of transactions may interleave, but see {@link uncommittedPolls}.
+ * Linear, apart from sorting the offsets.
  */
 export function log(): Checker {
   return defineChecker({
@@ -63,24 +68,50 @@ function check(history: History): Verdict {
   const polls: Batch[] = [];
   const sends: Send[] = [];
   const consumers = new Consumers(affected);
-  let isPollMissing = false;
   for (const op of history) {
     polls.push(...consumers.batchesOf(op));
     sends.push(...sendsOf(op));
-    isPollMissing ||= op.outcome === 'info' && hasPoll(op);
   }
   const sendsByKey = groupBy(sends, ({ key }) => key);
   const pollsByKey = groupBy(polls, ({ key }) => key);
   const keys = new Set([...sendsByKey.keys(), ...pollsByKey.keys()]);
+  const uncommitted = uncommittedPolls(history, sends, polls);
   const anomalies = [...keys].flatMap((key) =>
-    judgeLog(key, sendsByKey.get(key) ?? [], pollsByKey.get(key) ?? [], isPollMissing, affected),
+    judgeLog(
+      key,
+      sendsByKey.get(key) ?? [],
+      pollsByKey.get(key) ?? [],
+      consumers.mayHavePolled(key),
+      affected,
+    ),
+  );
+  const unseen = [...keys].flatMap((key) =>
+    unseenSends(sendsByKey.get(key) ?? [], pollsByKey.get(key) ?? []),
   );
   return verdictFrom('log', {
-    anomalies: anomalies.slice(0, EXPLAINED_MAX),
+    anomalies: [...anomalies, ...uncommitted].slice(0, EXPLAINED_MAX),
+    reason: unseen.length > 0 ? whyUnseen(unseen) : undefined,
     disproves: ['linearizable'],
-    extents: affected.extents(),
-    facts: { operations: history.length, logs: keys.size, sent: sends.length, polled: polls.length },
+    extents: [...affected.extents(), ...extentOfExamples(uncommitted, history.length, 'transactions')],
+    facts: {
+      operations: history.length,
+      logs: keys.size,
+      sent: sends.length,
+      polled: polls.length,
+      'never polled': unseen.length,
+    },
   });
+}
+
+/** The acknowledged sends of one log whose value no poll returned. */
+function unseenSends(sends: readonly Send[], polls: readonly Batch[]): Send[] {
+  const polled = new Set(polls.flatMap(({ entries }) => entries.map(({ value }) => canonical(value))));
+  return sends.filter(({ op, entry }) => op.outcome === 'ok' && !polled.has(canonical(entry.value)));
+}
+
+function whyUnseen(unseen: readonly Send[]): string {
+  const [{ key, entry }] = unseen;
+  return `no poll returned ${count(unseen.length, 'acknowledged send')}, such as ${print(entry.value)} to log ${key}, so a loss cannot be excluded; poll each log from its beginning to its end after the last send`;
 }
 
 /** The number of anomalies that a verdict contains. */
@@ -144,6 +175,8 @@ interface Batch {
   readonly entries: readonly Entry[];
   /** The last entry that the same client had polled, if this poll should continue after it. */
   readonly previous?: Position | undefined;
+  /** Whether the client has been polling this log since its beginning. */
+  readonly isFromBeginning?: boolean;
 }
 
 interface Position {
@@ -168,6 +201,10 @@ class Consumers {
   /** Clients whose logs may be assigned to other clients at any time. */
   readonly #subscribed = new Set<number>();
   readonly #whole = new Map<string, WholeLog>();
+  /** The logs of each client, if they are known. */
+  readonly #assigned = new Map<number, Assignment | undefined>();
+  /** The logs that polls of unknown outcome may have read. `undefined` stands for all. */
+  readonly #mayHavePolled = new Set<string | undefined>();
 
   constructor(affected: Affected) {
     this.#affected = affected;
@@ -178,7 +215,16 @@ class Consumers {
     const { f, process, outcome } = op;
     if (f === 'subscribe') this.#subscribed.add(process);
     if (f === 'assign') this.#subscribed.delete(process);
-    if (MOVES.has(f) || (outcome !== 'ok' && hasPoll(op))) this.#positions.delete(process);
+    if (MOVES.has(f)) {
+      this.#positions.delete(process);
+      this.#assigned.set(process, assignmentOf(op));
+    }
+    const assigned = this.#assigned.get(process);
+    if (outcome !== 'ok' && hasPoll(op)) {
+      this.#positions.delete(process);
+      this.#assigned.set(process, assigned && { ...assigned, isFromBeginning: false });
+      if (outcome === 'info') for (const key of assigned?.logs ?? [undefined]) this.#mayHavePolled.add(key);
+    }
     if (outcome !== 'ok') return [];
     if (f === 'read') return this.#readWhole(op);
     const batches: Batch[] = [];
@@ -189,12 +235,18 @@ class Consumers {
         if (!last) continue;
         this.#affected.totals.polls++;
         const positions = this.#positions.get(process) ?? new Map<string, Position>();
-        batches.push({ op, key, entries, previous: positions.get(key) });
+        const isFromBeginning = assigned?.isFromBeginning === true && assigned.logs.includes(key);
+        batches.push({ op, key, entries, previous: positions.get(key), isFromBeginning });
         if (this.#subscribed.has(process)) continue;
         this.#positions.set(process, positions.set(key, { op, offset: last.offset as Offset }));
       }
     }
     return batches;
+  }
+
+  /** Whether a poll of unknown outcome may have returned entries of a log. */
+  mayHavePolled(key: string): boolean {
+    return this.#mayHavePolled.has(key) || this.#mayHavePolled.has(undefined);
   }
 
   /**
@@ -247,6 +299,8 @@ interface Place {
   send?: Operation | undefined;
   /** The first poll to return that contains it. */
   seenBy?: Operation;
+  /** A poll that contains it, and so shows that some poll should contain each earlier entry. */
+  reachedBy?: Operation;
 }
 
 /** The first contradiction of each kind in one log. Linear, apart from sorting the offsets. */
@@ -286,10 +340,12 @@ function judgeLog(
     places.set(entry.offset, entry);
     return entry;
   };
-  for (const { op, entries } of polls) {
+  for (const { op, entries, isFromBeginning } of polls) {
     for (const entry of entries) {
       const at = place(op, entry);
       if (!at.seenBy || op.return < at.seenBy.return) at.seenBy = op;
+      if (!isPollMissing) at.reachedBy = at.seenBy;
+      else if (isFromBeginning) at.reachedBy ??= op;
     }
   }
   for (const { op, entry } of sends)
@@ -389,28 +445,28 @@ function judgeLog(
         latest.offset,
       );
   };
-  const lastSeen = order.findLastIndex(({ seenBy }) => seenBy !== undefined);
+  const lastSeen = order.findLastIndex(({ reachedBy }) => reachedBy !== undefined);
   for (const [rank, entry] of order.entries()) {
     checkOrder(entry);
     if (entry.send && entry.send.call > (latest?.send?.call ?? -1)) latest = entry;
     const next = order[lastSeen];
-    if (next?.seenBy && rank < lastSeen && !entry.seenBy && !isPollMissing)
+    if (next?.reachedBy && rank < lastSeen && !entry.seenBy)
       report(
         'lost entry',
         ['acknowledged entries', entry],
-        [entry.shownBy, next.seenBy],
-        `${subject(next.seenBy)} polled offset ${next.offset} of log ${key}, but no client polled ${print(entry.value)} at offset ${entry.offset}, which ${clientName(entry.shownBy)} had sent.`,
+        [entry.shownBy, next.reachedBy],
+        `${subject(next.reachedBy)} polled offset ${next.offset} of log ${key}, but no client polled ${print(entry.value)} at offset ${entry.offset}, which ${clientName(entry.shownBy)} had sent.`,
         next.offset,
       );
   }
   const lastSent = order
-    .flatMap(({ send, seenBy }) => (send && seenBy ? { send, seenBy } : []))
+    .flatMap(({ send, reachedBy }) => (send && reachedBy ? { send, seenBy: reachedBy } : []))
     .reduce<{ send: Operation; seenBy: Operation } | undefined>(
       (a, b) => (a && a.send.call > b.send.call ? a : b),
       undefined,
     );
   const values = new Set(order.map(({ value }) => canonical(value)));
-  for (const send of isPollMissing ? [] : sends) {
+  for (const send of sends) {
     const { op, entry } = send;
     if (op.outcome === 'ok' && entry.offset === undefined && !values.has(canonical(entry.value)))
       if (lastSent && op.return < lastSent.send.call)

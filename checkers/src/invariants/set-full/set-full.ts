@@ -8,8 +8,8 @@ import { NONE, trackElements, type ElementRecords } from './element-records.ts';
 import { verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
-import { UPDATE, LIST, orNone } from '../../forms.ts';
-import { unlikeWrittenElements } from '../../unlike-written.ts';
+import { PUT, LIST, orNone } from '../../forms.ts';
+import { readWithInput } from '../../unlike-written.ts';
 
 export interface SetFullOptions {
   /**
@@ -40,10 +40,10 @@ const EXPLAINED_PER_KIND = 16;
 export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
   return defineChecker({
     name: 'set-full',
-    operations: { add: UPDATE, remove: UPDATE, append: UPDATE, read: { output: orNone(LIST) } },
+    operations: { add: PUT, remove: PUT, append: PUT, read: { output: orNone(LIST) } },
     excusable: 'same key',
     suggestedBy: having(['add']),
-    findUnsuitable: unlikeWrittenElements,
+    findUnsuitable: readWithInput,
     bytesPerOperation: 100,
     check: (history, { healedAt = -Infinity }) => check(history, mayBeStale, healedAt),
   });

@@ -8,8 +8,7 @@ import { defineChecker } from '../../define-checker.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { having } from '../../checker-description.ts';
-import { UPDATE } from '../../forms.ts';
-import { unlikeWrittenValues } from '../../unlike-written.ts';
+import { PUT } from '../../forms.ts';
 
 export interface RedeliveryOptions {
   /**
@@ -36,10 +35,9 @@ export interface RedeliveryOptions {
 export function redelivery({ withinMs = Infinity }: RedeliveryOptions = {}): Checker {
   return defineChecker({
     name: 'redelivery',
-    operations: { enqueue: UPDATE, receive: {}, ack: {}, nack: {} },
+    operations: { enqueue: PUT, receive: {}, ack: {}, nack: {} },
     excusable: 'same key',
     suggestedBy: having(['enqueue', 'receive']),
-    findUnsuitable: unlikeWrittenValues,
     bytesPerOperation: 400,
     check: (history) => check(history, withinMs),
   });

@@ -8,9 +8,8 @@ import { queueContents, type Element } from './queue-contents.ts';
 import { losses, type Losses, type Missing } from './losses.ts';
 import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { having } from '../../checker-description.ts';
-import { UPDATE } from '../../forms.ts';
-import { unlikeWrittenElements } from '../../unlike-written.ts';
+import { having, type Form } from '../../checker-description.ts';
+import { isMissing, LIST, meansNothing, PUT } from '../../forms.ts';
 
 export interface TotalQueueOptions {
   /**
@@ -38,14 +37,19 @@ export interface TotalQueueOptions {
 export function totalQueue({ mayDuplicate = false }: TotalQueueOptions = {}): Checker {
   return defineChecker({
     name: 'total queue',
-    operations: { enqueue: UPDATE, dequeue: {}, drain: {} },
+    operations: { enqueue: PUT, dequeue: {}, drain: { output: DRAINED } },
     excusable: 'same key',
     suggestedBy: having(['enqueue', 'drain']),
-    findUnsuitable: unlikeWrittenElements,
     bytesPerOperation: 200,
     check: (history) => check(history, mayDuplicate),
   });
 }
+
+/** Some clients record each element as a dequeue, and end the drain with `exhausted`. */
+const DRAINED: Form = {
+  ...LIST,
+  matches: (value) => LIST.matches(value) || isMissing(value) || meansNothing(value),
+};
 
 function check(history: History, mayDuplicate: boolean): Verdict {
   const counts = {

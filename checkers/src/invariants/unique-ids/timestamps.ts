@@ -10,7 +10,7 @@ import type { Form } from '../../checker-description.ts';
 import { isNumber } from '../../forms.ts';
 
 const TIMESTAMP: Form = {
-  matches: (value) => [value].flat().every(isNumber),
+  matches: (value) => [value].flat().length > 0 && [value].flat().every(isNumber),
   description: 'a number or a list of numbers',
 };
 

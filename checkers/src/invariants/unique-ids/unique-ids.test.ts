@@ -48,9 +48,12 @@ test('different keys may have equal ids', () => {
   ).toBe(true);
 });
 
-test('any JSON value can be an id; equal JSON is a violation', () => {
+const part = fc.oneof(fc.nat(3), fc.constantFrom('a', 'b', '1'));
+const anyId = fc.oneof(part, fc.array(part, { maxLength: 2 }), fc.record({ node: part, number: part }));
+
+test('a number, a text, a list or an object can be an id; equal JSON is a violation', () => {
   fc.assert(
-    fc.property(fc.array(fc.jsonValue({ maxDepth: 1 }), { minLength: 2, maxLength: 8 }), (raw) => {
+    fc.property(fc.array(anyId, { minLength: 2, maxLength: 8 }), (raw) => {
       const ids = (JSON.parse(JSON.stringify(raw)) as unknown[]).map((id, i) => [id, i % 2]);
       const picture = ids
         .map(([id]) => `A |─ generate → ${JSON.stringify(id).replaceAll(/[|─→?✗]/gu, '_')} ─|`)

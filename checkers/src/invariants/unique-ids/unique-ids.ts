@@ -2,13 +2,14 @@ import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { NOTHING, sameCodes } from '../../history/values.ts';
+import { NOTHING, NULL, sameCodes } from '../../history/values.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { inBatches } from './batches.ts';
 import { anomaly, verdictFrom } from '../../verdict-from.ts';
 import { withOriginalIds } from '../../restrict-to.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { having } from '../../checker-description.ts';
+import { isStatus, SUCCESS } from '../../forms.ts';
+import { having, type Form } from '../../checker-description.ts';
 
 /**
  * No two operations return the same id.
@@ -18,19 +19,27 @@ import { having } from '../../checker-description.ts';
  * generate → 7            |────|      duplicate id
  * ```
  *
- * After Jepsen's unique-ids checker. Ids can be any values and are compared as JSON. Lists of different lengths are batches
+ * After Jepsen's unique-ids checker. Ids can be any values and are compared as JSON; `null` is none. Lists of different lengths are batches
  * of ids. Linear.
  */
 export function uniqueIds(): Checker {
   return defineChecker({
     name: 'unique ids',
-    operations: ['generate'],
+    operations: { generate: { output: ID } },
     suggestedBy: having(['generate']),
     bytesPerOperation: 40,
     isSafety: true,
     check: checkWithBatches,
   });
 }
+
+const ID: Form = {
+  matches: (value) =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.keys(value).length > 0 && SUCCESS.matches(value)
+      : typeof value !== 'boolean' && !isStatus(value),
+  description: 'an id',
+};
 
 const EXPLAINED = 16;
 
@@ -61,7 +70,8 @@ function check(history: History): Verdict {
   for (let row = 0; row < history.length; row++) {
     if (history.f[row] !== f) continue;
     attempted++;
-    if (history.outcome[row] !== 0 || history.output[row] === NOTHING) continue;
+    if (history.outcome[row] !== 0 || history.output[row] === NOTHING || history.output[row] === NULL)
+      continue;
     given++;
     const key = history.key[row];
     const id = canonicalCode(history.output[row]);

@@ -3,8 +3,8 @@ import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import { hashTexts, sameTexts } from './set.ts';
 import { having } from '../../checker-description.ts';
-import { UPDATE, LIST, orNone } from '../../forms.ts';
-import { unlikeWrittenElements } from '../../unlike-written.ts';
+import { PUT, LIST, orNone } from '../../forms.ts';
+import { readWithInput } from '../../unlike-written.ts';
 
 export type AppendListOps = {
   readonly append: { in: unknown; out: unknown };
@@ -15,9 +15,9 @@ export type AppendListOps = {
 export const appendList: KnownModel<AppendListOps, readonly string[]> = {
   name: 'append-list',
   description: {
-    operations: { append: UPDATE, read: { output: orNone(LIST) } },
+    operations: { append: PUT, read: { output: orNone(LIST) } },
     suggestedBy: having(['append']),
-    findUnsuitable: unlikeWrittenElements,
+    findUnsuitable: readWithInput,
   },
   initial: [],
   growth: { append: 'append', read: 'read', contents: 'list' },

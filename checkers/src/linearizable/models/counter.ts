@@ -28,7 +28,7 @@ export const counter: KnownModel<CounterOps, number> = {
       add: { ...UPDATE, input: SUMMAND },
       increment: STEP,
       decrement: STEP,
-      read: { output: SUMMAND },
+      read: { output: { ...SUMMAND, matches: (value) => value === null || SUMMAND.matches(value) } },
     },
     suggestedBy: (history) =>
       having(['increment'], ['decrement'])(history) ||
@@ -56,13 +56,14 @@ export function amountOf(f: string, input: unknown): number {
 
 /**
  * The value of the counter after an operation, if the operation returned it. A result that equals the amount says nothing, because
- * Jepsen's clients return their input.
+ * Jepsen's clients return their input. A counter that was not found is 0.
  */
 export function valueReturned({
   f,
   input,
   output,
 }: Pick<Operation, 'f' | 'input' | 'output'>): number | undefined {
+  if (f === 'read' && output === null) return 0;
   return typeof output === 'number' && f !== 'add' && (f === 'read' || output !== input) ? output : undefined;
 }
 

@@ -2,7 +2,6 @@ import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { print } from './print.ts';
 import { having, type Form } from '../../checker-description.ts';
 import { UPDATE, orNone, isMissing } from '../../forms.ts';
-import { unlikeWrittenValues } from '../../unlike-written.ts';
 
 const NO_INPUT: Form = { matches: isMissing, description: 'no input, and the key as "key" or [key nil]' };
 const TEXT: Form = { matches: (value) => typeof value === 'string', description: 'a text' };
@@ -26,7 +25,6 @@ export const kv: KnownModel<KvOps, string> = {
       append: { ...UPDATE, input: TEXT },
     },
     suggestedBy: having(['get', 'append'], ['get', 'put']),
-    findUnsuitable: unlikeWrittenValues,
     // Without appends, values need not be texts.
     prefersRegisters: true,
   },

@@ -1,4 +1,5 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
+import { SUCCESS } from '../../forms.ts';
 import { groupBy } from '../../tools/groups.ts';
 import type { Operation } from '../../history.ts';
 
@@ -38,7 +39,7 @@ export function fencingToken(output: unknown): number | bigint | undefined {
  */
 export const lock: KnownModel<LockOps, LockState> = {
   name: 'lock',
-  description: { operations: { acquire: {}, release: {} } },
+  description: { operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } } },
   initial: { holder: undefined, token: -Infinity },
   step({ holder, token }, op) {
     const isAnswered = op.outcome === 'ok';

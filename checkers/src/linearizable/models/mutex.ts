@@ -1,5 +1,6 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
+import { SUCCESS } from '../../forms.ts';
 import { having } from '../../checker-description.ts';
 
 export type MutexOps = {
@@ -15,7 +16,7 @@ export type MutexOps = {
 export const mutex: KnownModel<MutexOps, boolean> = {
   name: 'mutex',
   description: {
-    operations: { acquire: {}, release: {} },
+    operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
     suggestedBy: having(['acquire'], ['release']),
   },
   initial: false,

@@ -3,8 +3,7 @@ import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import { hashTexts, sameTexts } from './set.ts';
 import { having } from '../../checker-description.ts';
-import { UPDATE, NUMBER, orNone } from '../../forms.ts';
-import { unlikeWrittenValues } from '../../unlike-written.ts';
+import { PUT, UPDATE, NUMBER, orNone } from '../../forms.ts';
 
 export type QueueOps = {
   readonly enqueue: { in: unknown; out: unknown };
@@ -30,9 +29,8 @@ type Texts = readonly string[];
 export const queue: KnownModel<QueueOps, Texts> = container('queue', 'enqueue', 'dequeue', {
   name: 'first in, first out',
   description: {
-    operations: { enqueue: UPDATE, dequeue: {} },
+    operations: { enqueue: PUT, dequeue: {} },
     suggestedBy: having(['enqueue'], ['dequeue']),
-    findUnsuitable: unlikeWrittenValues,
   },
   put: (elements, element) => [...elements, element],
   next: () => 0,
@@ -42,9 +40,8 @@ export const queue: KnownModel<QueueOps, Texts> = container('queue', 'enqueue', 
 export const stack: KnownModel<StackOps, Texts> = container('stack', 'push', 'pop', {
   name: 'last in, first out',
   description: {
-    operations: { push: UPDATE, pop: {} },
+    operations: { push: PUT, pop: {} },
     suggestedBy: having(['push', 'pop']),
-    findUnsuitable: unlikeWrittenValues,
   },
   put: (elements, element) => [...elements, element],
   next: (elements) => elements.length - 1,

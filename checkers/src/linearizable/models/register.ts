@@ -2,21 +2,16 @@ import { ILLEGAL, type KnownModel, type Model } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
 import { print } from './print.ts';
 import { having, type Form, type Signatures } from '../../checker-description.ts';
-import { UPDATE } from '../../forms.ts';
-import { unlikeWrittenValues } from '../../unlike-written.ts';
+import { SUCCESS_OR_COUNT, UPDATE } from '../../forms.ts';
+import { readWithInput } from '../../unlike-written.ts';
 
 const PAIR: Form = {
   matches: (value) => Array.isArray(value) && value.length === 2,
   description: 'a compare-and-set of the form [expected new]',
 };
-/** Anything else says that it succeeded, such as `OK` or a revision. */
-const SWAPPED: Form = {
-  matches: (value) => value !== 0 && value !== '' && value !== 'false',
-  description: 'true or false',
-};
 
 export const REGISTER: Signatures = { read: {}, write: UPDATE };
-export const CAS_REGISTER: Signatures = { ...REGISTER, cas: { input: PAIR, output: SWAPPED } };
+export const CAS_REGISTER: Signatures = { ...REGISTER, cas: { input: PAIR, output: SUCCESS_OR_COUNT } };
 
 export type RegisterOps = {
   readonly read: { in: void; out: unknown };
@@ -44,7 +39,7 @@ export const casRegister: KnownModel<CasRegisterOps, unknown> = {
   description: {
     operations: CAS_REGISTER,
     suggestedBy: having(['cas']),
-    findUnsuitable: unlikeWrittenValues,
+    findUnsuitable: readWithInput,
     hasInitialValue: true,
   },
   initial: null,

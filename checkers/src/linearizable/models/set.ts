@@ -3,7 +3,7 @@ import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import type { Form } from '../../checker-description.ts';
-import { UPDATE, LIST } from '../../forms.ts';
+import { PUT, LIST } from '../../forms.ts';
 
 const BOOLEAN: Form = { matches: (value) => typeof value === 'boolean', description: 'true or false' };
 
@@ -28,7 +28,7 @@ interface Elements {
 export const set: KnownModel<SetOps, Elements> = {
   name: 'set',
   description: {
-    operations: { add: UPDATE, remove: UPDATE, contains: { output: BOOLEAN }, read: { output: LIST } },
+    operations: { add: PUT, remove: PUT, contains: { output: BOOLEAN }, read: { output: LIST } },
   },
   initial: { texts: [], hash: 0 },
   set: { add: 'add', remove: 'remove', contains: 'contains', read: 'read' },

@@ -29,7 +29,7 @@ import { NO_READS, verdictOf, type TransactionVerdict } from '../verdict.ts';
 import { writersOf, type Writers } from '../writers.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { Budget, withinBudget } from '../../tools/budget.ts';
-import { unlikeWrittenElements } from '../../unlike-written.ts';
+import { readWithInput } from '../../unlike-written.ts';
 import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
 
 export interface TransactionOptions {
@@ -55,7 +55,7 @@ export function listAppend(options: TransactionOptions = {}): Checker {
     id: 'list-append',
     ...OF_TRANSACTIONS,
     suggestedBy: (history) => history.names.includes('txn') && contentsOf(history) === 'lists',
-    findUnsuitable: unlikeWrittenElements,
+    findUnsuitable: readWithInput,
     defaultLevel: strongestLevel,
     isSafety: true,
     check: (history, context) =>

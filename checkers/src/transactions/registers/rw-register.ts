@@ -39,7 +39,7 @@ import { withinBudget, Budget, whyUnknown } from '../../tools/budget.ts';
 import { defineChecker } from '../../define-checker.ts';
 import type { OrderRequirement } from './minimal-core.ts';
 import { having } from '../../checker-description.ts';
-import { unlikeWrittenValues } from '../../unlike-written.ts';
+import { readWithInput } from '../../unlike-written.ts';
 import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
 
 /**
@@ -59,7 +59,7 @@ export function rwRegister(options: TransactionOptions = {}): Checker {
     id: 'rw-register',
     ...OF_TRANSACTIONS,
     suggestedBy: having(['txn']),
-    findUnsuitable: unlikeWrittenValues,
+    findUnsuitable: readWithInput,
     defaultLevel: strongestLevel,
     hasInitialValue: true,
     isSafety: true,

@@ -1,0 +1,91 @@
+import type { Anomaly, Precedence } from '../../checker.ts';
+import type { History, Operation } from '../../history.ts';
+import { canonical } from '../../history/values.ts';
+import { print } from '../../linearizable/models/print.ts';
+import { subject } from '../../phrases.ts';
+import { groupBy } from '../../tools/groups.ts';
+import { components } from '../../transactions/graph/components.ts';
+import { addEdge, emptyEdges, graphOf, WR } from '../../transactions/graph/graph.ts';
+import { shortestCycle, createSearch } from '../../transactions/graph/shortest-cycle.ts';
+import type { Entry } from './log-steps.ts';
+
+interface OnLog {
+  readonly op: Operation;
+  readonly key: string;
+}
+
+/** An entry that one operation sent, and the same or another one polled. */
+interface Delivery {
+  readonly from: number;
+  readonly to: number;
+  readonly key: string;
+  readonly value: unknown;
+}
+
+/** The edges that the search for a short cycle may visit, for each edge of the graph. */
+const VISITS_PER_EDGE = 4;
+
+/**
+ * Finds transactions that polled an entry before its transaction had committed: their own one, which Jepsen calls a precommitted
+ * read, or those of each other (G1c in Adya 1999, with write-read dependencies only). Kafka lets the sends of transactions
+ * interleave, so cycles through the order of sends are allowed, as in Jepsen. Values that were sent twice to a log are ignored. Linear.
+ */
+export function uncommittedPolls(
+  history: History,
+  sends: readonly (OnLog & { readonly entry: Entry })[],
+  polls: readonly (OnLog & { readonly entries: readonly Entry[] })[],
+): Anomaly[] {
+  const senders = new Set(sends.map(({ op }) => op.id));
+  const pollsOfSenders = polls.filter(({ op }) => senders.has(op.id));
+  if (pollsOfSenders.length === 0) return [];
+  const sendsOf = groupBy(
+    sends.filter(({ op }) => op.outcome !== 'fail'),
+    ({ key, entry }) => canonical([key, entry.value]),
+  );
+  const deliveries = pollsOfSenders.flatMap(({ op, key, entries }) =>
+    entries.flatMap(({ value }): Delivery | [] => {
+      const candidates = sendsOf.get(canonical([key, value]));
+      return candidates?.length === 1 ? { from: candidates[0].op.id, to: op.id, key, value } : [];
+    }),
+  );
+  const own = deliveries.filter(({ from, to }) => from === to);
+  return [
+    ...own.map(({ to, key, value }) => ({
+      kind: 'dirty read',
+      key,
+      operations: [to],
+      explanation: `${subject(history.operation(to))} polled ${print(value)} from log ${key} in the transaction that sent it, before that had committed.`,
+    })),
+    ...cyclesOf(history.length, deliveries).map((cycle) => ({
+      kind: 'G1c',
+      operations: cycle.map(({ from }) => from).toSorted((a, b) => a - b),
+      explanation: `Each of these transactions must have committed before itself: ${cycle.map(({ reason }) => reason).join('; ')}.`,
+      cycle,
+    })),
+  ];
+}
+
+/** One cycle of each strongly connected component. */
+function cyclesOf(operations: number, deliveries: readonly Delivery[]): Precedence[][] {
+  const edges = emptyEdges(deliveries.length + 1);
+  for (const { from, to } of deliveries) addEdge(edges, from, to, WR);
+  const graph = graphOf(operations, edges);
+  const { of, count, nodes, start } = components(graph);
+  const search = createSearch(operations);
+  const deliveriesTo = groupBy(deliveries, ({ to }) => to);
+  return Array.from({ length: count }, (_, component) => {
+    const members = nodes.subarray(start[component], start[component + 1]);
+    const budget = { edges: VISITS_PER_EDGE * edges.length };
+    const cycle = shortestCycle(graph, of, members, WR, budget, search).cycle?.nodes ?? [];
+    return cycle.map((from, i) => {
+      const to = cycle[(i + 1) % cycle.length];
+      const { key, value } = deliveriesTo.get(to)?.find((each) => each.from === from) as Delivery;
+      return {
+        from,
+        to,
+        kind: 'wr',
+        reason: `T${to} polled ${print(value)} from log ${key}, which T${from} sent`,
+      };
+    });
+  });
+}

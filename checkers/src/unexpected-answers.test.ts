@@ -1,0 +1,123 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, test } from 'vitest';
+import { checkFile } from './cli/check-file.ts';
+import { parseOptions } from './cli/options.ts';
+import { descriptionOf } from './define-checker.ts';
+import type { History, HistoryEvent } from './history.ts';
+import { printEvent } from './history/format/jsonl.ts';
+import { MalformedHistory } from './history/format/malformed.ts';
+import { runs } from './linearizable/testing/reference-comparison.ts';
+import { checkerCases } from './testing/checker-cases.ts';
+import { eventsOf } from './testing/events.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'knossos-js-answers-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function judge(text: string, model?: string): Promise<string> {
+  const file = join(folder, 'history');
+  writeFileSync(file, text);
+  try {
+    return (await checkFile(file, parseOptions({ model }))).report.verdict;
+  } catch (error) {
+    if (error instanceof MalformedHistory) return 'refused';
+    throw error;
+  }
+}
+
+/** No history of `checkerCases` writes or reads such values. */
+const SHAPES: readonly unknown[] = [
+  'timeout',
+  'error',
+  { error: 'timeout' },
+  { row: { value: false }, found: false },
+  [{ value: 1 }],
+  [['row', 1, 2, 3]],
+];
+
+/** The operations that only report their success. */
+const WITHOUT_RESULT =
+  /^(write|put|append|add|remove|enqueue|push|insert|transfer|ack|nack|cas|acquire|release)$/;
+
+const textOf = (events: readonly HistoryEvent[]): string =>
+  events.map((event) => `${printEvent(event)}\n`).join('');
+
+/** The answer, or the result of each read in a transaction, replaced. */
+function replaced({ f, value }: HistoryEvent, shape: unknown, isInside: boolean): unknown {
+  if (f !== 'txn' || !isInside) return shape;
+  return (value as readonly unknown[][]).map((step) => {
+    if (step[0] === 'poll') return ['poll', shape];
+    return step[0] === 'r' || step[0] === 'rp' ? step.with(2, shape) : step;
+  });
+}
+
+const cases = checkerCases.filter(({ checker }) => checker.description?.operations);
+
+test.each(cases)(
+  '$name: an answer of an unexpected shape is no violation, and a history of such answers does not pass',
+  async ({ checker, history: generate }) => {
+    const model = descriptionOf(checker).id;
+    await fc.assert(
+      fc.asyncProperty(
+        fc.nat(),
+        fc.constantFrom(...SHAPES),
+        fc.boolean(),
+        fc.nat(),
+        async (seed, shape, isInside, which) => {
+          const events = eventsOf(generate(72, seed) as History);
+          const answers = events.filter(({ type, f }) => type === 'ok' && !WITHOUT_RESULT.test(String(f)));
+          const withShape = (chosen: readonly HistoryEvent[]): string =>
+            textOf(
+              events.map((event) =>
+                chosen.includes(event) ? { ...event, value: replaced(event, shape, isInside) } : event,
+              ),
+            );
+          // Any list can be an id.
+          if (answers.length === 0 || (model === 'unique-ids' && Array.isArray(shape))) return;
+          expect(await judge(withShape([answers[which % answers.length]]), model)).not.toBe('violation');
+          expect(await judge(withShape(answers), model)).toMatch(/refused|undecided/);
+        },
+      ),
+      { numRuns: runs(6) },
+    );
+  },
+);
+
+/** Operations of one client after the other, each as `f input output` in EDN. */
+const edn = (...operations: readonly string[]): string =>
+  operations
+    .map((operation, process) => {
+      const [f, input, ...output] = operation.split(/ (?![^[]*\])/);
+      return `[${process} :invoke :${f} ${input}] [${process} :ok :${f} ${output.join(' ')}]\n`;
+    })
+    .join('');
+
+test.each([
+  [edn('enqueue 3 3', 'dequeue nil 3', 'dequeue nil :empty'), 'pass'],
+  [edn('enqueue "a" "a"', 'dequeue nil :exhausted'), 'violation'],
+  [edn('enqueue :empty :empty', 'dequeue nil :empty', 'dequeue nil :empty'), 'violation'],
+  [edn('enqueue "a" "a"', 'dequeue nil :timeout'), 'refused'],
+  [edn('push 3 3', 'pop nil 3', 'pop nil :empty'), 'pass'],
+  [edn('read nil :not-found', 'write 1 1', 'read nil 1'), 'pass'],
+  [edn('write 1 1', 'read nil :not-found'), 'violation'],
+  [edn('write 1 1', 'read nil 1', 'read nil "1"'), 'refused'],
+  [edn('write nil 5', 'read nil 5'), 'refused'],
+  [edn('write 1 1', 'cas [2 3] :mismatch', 'read nil 1'), 'refused'],
+  [edn('write 1 1', 'cas [2 3] {:succeeded false}', 'read nil 1'), 'refused'],
+  [edn('write 1 1', 'cas [1 3] :OK', 'read nil 3'), 'pass'],
+  [edn('acquire nil nil', 'acquire nil :busy'), 'refused'],
+  [edn('enqueue 7 7', 'enqueue 8 8', 'dequeue nil 7', 'drain nil 1'), 'refused'],
+  [edn('enqueue 7 7', 'dequeue nil 7', 'drain nil :exhausted'), 'pass'],
+  [edn('add nil 1', 'read nil #{1}'), 'refused'],
+  [edn('enqueue nil 1', 'dequeue nil 1'), 'refused'],
+  [edn('read nil nil', 'add 2 2', 'read nil 2'), 'pass'],
+  [edn('add 2 2', 'read nil 2', 'read nil nil'), 'violation'],
+  [edn('generate nil 4', 'generate nil nil', 'generate nil 5', 'generate nil nil'), 'pass'],
+  [edn('generate nil nil', 'generate nil nil'), 'undecided'],
+  [edn('generate nil false', 'generate nil false'), 'refused'],
+  [edn('read nil {:a 5 :b 5}', 'transfer [:a :b 1] nil', 'read nil 10'), 'refused'],
+])('an answer is understood or refused: %s', async (text, verdict) => {
+  expect(await judge(text)).toBe(verdict);
+});
