@@ -6,7 +6,7 @@ const MAX_STEPS_PER_READING = 4096;
 /** The number of steps of {@link Budget.step} between two readings. Each takes well under a microsecond. */
 const FAST_STEPS_PER_READING = 8192;
 /** The time for results beyond the requested one. An order that is not found within it is seldom found later. */
-const EXTRA_MS = 5000;
+export const EXTRA_MS = 5000;
 
 /** The time that the consistency map may take after a check that took less. It is enough for all models of a short history. */
 const LEAST_MAP_MS = 1000;

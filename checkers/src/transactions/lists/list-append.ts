@@ -178,7 +178,7 @@ function provenByOrders(
   if (isDone()) return found;
   return withinBudget(
     () => {
-      for (const complete of ordersOfUnreadAppends(txns, writers, order, dependencies, budget)) {
+      for (const complete of ordersOfUnreadAppends(txns, writers, order, dependencies, level, budget)) {
         const report = findCycles(dependenciesOf(complete.txns, writers, complete.order));
         found.push(...levelsWithoutCycles(report, txns.timed));
         if (isDone()) break;

@@ -2,11 +2,11 @@ import { components } from '../graph/components.ts';
 import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE, type Transactions } from '../columns.ts';
 import { Findings } from '../findings.ts';
 import { graphOf, JUNCTION, WR, WW, type Edges } from '../graph/graph.ts';
-import { FAMILIES } from '../levels.ts';
+import { FAMILIES, implies, type Level } from '../levels.ts';
 import { sizeWithoutOwn } from './list-edges.ts';
 import type { ListOrder } from './list-order.ts';
 import { analyseRegisters } from '../registers/register-versions.ts';
-import { schedule } from '../registers/schedule/schedule.ts';
+import { OrderSearch } from '../registers/order-search.ts';
 import type { Writers } from '../writers.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { FAMILY_LABELS } from '../graph/cycles.ts';
@@ -35,41 +35,43 @@ export interface CompleteLists {
   readonly order: ListOrder;
 }
 
-/** The orders to try, for the strongest family first. */
+/** The orders to try. The one that can prove `level` comes first. */
 export function* ordersOfUnreadAppends(
   txns: Transactions,
   writers: Writers,
   order: ListOrder,
   dependencies: { readonly nodes: number; readonly edges: Edges },
+  level: Level,
   budget: Budget,
 ): Generator<CompleteLists> {
   const families = FAMILIES.slice(0, txns.timed ? 3 : 2).toReversed();
-  const registers = asRegisters(txns, writers, order);
-  const findings = new Findings();
-  const analysis = analyseRegisters(registers, findings);
-  for (const family of findings.classes.size === 0 ? families : []) {
-    const { explains, order: moves } = schedule(
-      { ...analysis, family, snapshot: true },
-      budget,
-      MAX_CONFLICTS,
-    );
-    if (explains !== true) continue;
-    const commits = moves.filter((move) => move % 2 === 1).map((move) => move >> 1);
-    yield withUnreadAppends(txns, order, commits);
-    break;
-  }
-  for (const family of families) {
+  const byCommits = (): Int32Array | undefined => {
+    const findings = new Findings();
+    const analysis = analyseRegisters(asRegisters(txns, writers, order), findings);
+    for (const family of findings.classes.size === 0 ? families : []) {
+      const found = new OrderSearch(analysis, { family, snapshot: true }).attempt(MAX_UNDOS, budget);
+      if (found.explains) return found.order.filter((move) => move % 2 === 1).map((move) => move >> 1);
+    }
+    return undefined;
+  };
+  const byDependencies = (): Int32Array | undefined => {
     const { nodes, edges } = dependencies;
-    const sorted = components(graphOf(nodes, edges, WW | WR | FAMILY_LABELS[family] | JUNCTION));
-    if (sorted.count > 0 && family !== 'data') continue;
-    const sequence = sorted.order.filter((v) => v < txns.length).toReversed();
-    yield withUnreadAppends(txns, order, sequence);
-    break;
+    for (const family of families) {
+      const sorted = components(graphOf(nodes, edges, WW | WR | FAMILY_LABELS[family] | JUNCTION));
+      if (sorted.count === 0 || family === 'data')
+        return sorted.order.filter((v) => v < txns.length).toReversed();
+    }
+    return undefined;
+  };
+  const needsSnapshots = implies(level, 'parallel snapshot isolation');
+  for (const find of needsSnapshots ? [byCommits, byDependencies] : [byDependencies, byCommits]) {
+    const sequence = find();
+    if (sequence) yield withUnreadAppends(txns, order, sequence);
   }
 }
 
 /** An order that is not found soon is seldom found later. */
-const MAX_CONFLICTS = 20_000;
+const MAX_UNDOS = 16;
 
 /**
  * Adds the unread appends to the longest list of each key, in the given order of their transactions. Linear.

@@ -3,7 +3,7 @@ import { UNKNOWN_CALL_TIME } from '../../history/format/missing-calls.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { tooLarge, whyUnknown } from '../../tools/budget.ts';
+import { EXTRA_MS, extraBudget, tooLarge, whyUnknown } from '../../tools/budget.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { extentOfExamples } from '../../extent.ts';
@@ -92,8 +92,16 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
       reason: whyUnknown({ limit, after: `0 of ${all.length} transactions`, advice }),
     });
   }
-  const returned = checkRwRegister(asRegisters(all, tables, false), { level }, context);
-  const complete = checkRwRegister(asRegisters(all, tables, true), { level }, context);
+  const judge = (withMissing: boolean, limits: CheckContext): TransactionVerdict =>
+    checkRwRegister(asRegisters(all, tables, withMissing), { level }, limits);
+  // The reads that decide the requested level come first. The others only name an anomaly and complete the map.
+  const began = context.now();
+  const first = judge(forbidsPhantoms(level), context);
+  const second = judge(
+    !forbidsPhantoms(level),
+    first.valid === 'unknown' ? context : extraBudget(context, began, EXTRA_MS),
+  );
+  const [returned, complete] = forbidsPhantoms(level) ? [second, first] : [first, second];
   const levels = Object.fromEntries(
     LEVELS.map((each) => {
       const decides = forbidsPhantoms(each)

@@ -21,7 +21,15 @@ export interface ChainTimes {
   readonly lastToCall: Int32Array;
 }
 
-export function chainTimesOf(txns: Transactions, writers: Writers, versions: RegisterVersions): ChainTimes {
+/** The operations whose times count. */
+export type Timed = 'accesses' | 'writes';
+
+export function chainTimesOf(
+  txns: Transactions,
+  writers: Writers,
+  versions: RegisterVersions,
+  by: Timed = 'accesses',
+): ChainTimes {
   const { chainOf, readers, readersStart } = versions;
   const firstReturn = new Int32Array(versions.chains).fill(OPEN);
   const lastCall = new Int32Array(versions.chains).fill(-1);
@@ -41,6 +49,7 @@ export function chainTimesOf(txns: Transactions, writers: Writers, versions: Reg
     const c = chainOf[v];
     if (c < 0) continue;
     addAccess(c, writers.of[v]);
+    if (by === 'writes') continue;
     for (let r = readersStart[v]; r < readersStart[v + 1]; r++) addAccess(c, readers[r]);
   }
   return { firstReturn, lastCall, firstToReturn, lastToCall };

@@ -34,12 +34,19 @@ export function minimalCore(
 ): readonly number[] {
   const findCore = (candidates: readonly number[]): readonly number[] =>
     findUnorderable(analysis, requirement, candidates);
-  const members = findCore(core);
-  return smallestCore(
-    members.length > 0 ? members : findCore(withChainWriters(analysis, core)),
-    findCore,
-    budget,
-  );
+  return smallestCore(confirmedCore(analysis, requirement, core), findCore, budget);
+}
+
+/** {@link minimalCore} before it is minimised. */
+export function confirmedCore(
+  analysis: RegisterAnalysis,
+  requirement: OrderRequirement,
+  core: readonly number[],
+): readonly number[] {
+  const members = findUnorderable(analysis, requirement, core);
+  return members.length > 0
+    ? members
+    : findUnorderable(analysis, requirement, withChainWriters(analysis, core));
 }
 
 /** Minimises a core. `findCore` returns a part of its argument without any order, or nothing. The result is minimal unless time ran out. */

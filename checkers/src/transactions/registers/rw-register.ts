@@ -16,6 +16,7 @@ import {
   type Family,
   type Requirement,
   type Level,
+  type Proof,
   weakestForbidding,
 } from '../levels.ts';
 import { judgeRegisters } from './initial-writes.ts';
@@ -26,7 +27,8 @@ import { certainDependencies, circularReads, cycleAsAnomaly } from './register-c
 import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts';
 import { replay, replaySnapshots } from '../replay.ts';
 import { minimalCoreOfSources, searchSources } from './search-sources.ts';
-import { schedule, type Schedule } from './schedule/schedule.ts';
+import type { Schedule } from './schedule/schedule.ts';
+import { OrderSearch } from './order-search.ts';
 import {
   describeKnown,
   HAS_LISTS,
@@ -46,8 +48,10 @@ import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
  * Checks transactions that read and write registers.
  *
  * If every written value is unique, the writer of every value that was read is known. The order of versions is
- * not, and is searched for by executing the transactions (see {@link schedule}). A level is proven by an order of
+ * not, and is searched for by executing the transactions (see {@link OrderSearch}). A level is proven by an order of
  * transactions that was replayed, and refuted by a small set of transactions without any order.
+ *
+ * The requested level is decided first. The others then get a time that is linear in the history.
  *
  * If values repeat, the source of a read is searched for as well (see {@link searchSources}), for the requested
  * level only. That takes longest without real time or sessions, which exclude most sources.
@@ -93,15 +97,13 @@ function checkLevel(
   const name = `rw-register ${level}`;
   const findings = new Findings();
   const results: Results = { refuted: [], proven: [], anomalies: [], facts: {}, cycles: {} };
-  const levels = (): Consistency =>
-    consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
+  const levels = (): Consistency => levelsOf(findings, results);
   const reason = withinBudget(
     () => judge(txns, level, findings, results, new Budget(context)),
     (reached) => whyUnknown({ ...reached, proven: describeKnown(levels()) }),
   );
   const requirement = requirementOf(level);
-  const cycles =
-    results.cycles[['single', 'fork', 'any'].includes(requirement.class) ? 'snapshots' : 'reads'];
+  const cycles = results.cycles[needsOrder(requirement) ? 'snapshots' : 'reads'];
   return verdictOf(name, txns, level, {
     levels: levels(),
     anomalies: [...findingsAsAnomalies(txns, findings), ...results.anomalies],
@@ -123,6 +125,15 @@ interface Results {
   order?: Int32Array;
 }
 
+function levelsOf(findings: Findings, { refuted, proven }: Results): Consistency {
+  return consistencyMap([...requirementsOf(findings), ...refuted], proven);
+}
+
+/** Whether only an order of the transactions proves a level. The others are decided in linear time. */
+function needsOrder(requirement: Requirement): boolean {
+  return ['single', 'fork', 'any'].includes(requirement.class);
+}
+
 /** Fills in the results. Returns why the remaining levels are undecided, if there is a reason. */
 function judge(
   txns: Transactions,
@@ -141,24 +152,91 @@ function judge(
     findCertainCycles(analysis, results);
     return judgeRepeatedValues(analysis, level, findings, results, budget);
   }
-  const strongest = familiesOf(txns).at(-1) as Family;
-  const first = schedule({ ...analysis, family: strongest, snapshot: false }, budget);
-  if (first.explains === true && findings.classes.size === 0) {
-    // An order that respects everything proves all levels. No graph is needed.
-    prove(txns, { family: strongest, snapshot: false }, first.order, results);
-    return undefined;
+  return judgeUniqueValues(analysis, level, findings, results, budget);
+}
+
+/** The number of transactions above which a level that holds is not followed by all others. */
+const MAX_FOR_WHOLE_MAP = 50_000;
+/** The effort of the first search for an order, and of those for levels that were not requested: see {@link OrderSearch.attempt}. */
+const FIRST_UNDOS = 4;
+
+/** Decides the requested level, then the others. Returns the reason if the requested one is undecided. */
+function judgeUniqueValues(
+  analysis: RegisterAnalysis,
+  level: Level,
+  findings: Findings,
+  results: Results,
+  budget: Budget,
+): string | undefined {
+  const { txns } = analysis;
+  const proofOf = (each: Level): Proof => levelsOf(findings, results)[each];
+  const isOpen = (each: Level): boolean => proofOf(each) === 'unknown';
+  const readCommitted = once(() => judgeReadCommitted(analysis, findings, results));
+  const atomicReads = once(() => judgeAtomicReads(txns, level, findings, results, budget));
+  const certainCycles = once(() => findCertainCycles(analysis, results));
+  const families = familiesOf(txns).toReversed();
+  const searches = [false, true].flatMap((snapshot) =>
+    families.map((family) => new OrderSearch(analysis, { family, snapshot })),
+  );
+  const attempt = (search: OrderSearch, undos: number): void => {
+    const found = isOpen(search.level) ? search.attempt(undos, budget) : undefined;
+    if (found?.explains) prove(txns, search.requirement, found.order, results);
+  };
+  const recordRefutation = ({ level: name, requirement, result }: OrderSearch): void => {
+    if (result?.explains !== false || !isOpen(name)) return;
+    results.refuted.push(requirementOf(name));
+    results.anomalies.push(refute(analysis, requirement, result.core, name, budget));
+  };
+
+  const requested = requirementOf(level);
+  // Sessions and real time leave fewer orders to try, so the stronger families are often the faster proof.
+  const proving = searches.filter(
+    (search) => search.requirement.snapshot === (requested.class !== 'any') && implies(search.level, level),
+  );
+  const exact = proving.at(-1);
+  if (needsOrder(requested)) {
+    // One order that respects everything proves all levels.
+    for (const search of new Set([searches[0], ...proving])) if (isOpen(level)) attempt(search, FIRST_UNDOS);
+    if (proofOf(level) !== 'proven') {
+      readCommitted();
+      certainCycles();
+    }
+    const mayGoOn = (): boolean => isOpen(level) && exact?.isOver === false;
+    if (mayGoOn()) atomicReads();
+    for (let undos = 4 * FIRST_UNDOS; mayGoOn(); undos *= 4)
+      for (const search of proving) if (mayGoOn()) attempt(search, undos);
+    if (isOpen(level)) proving.forEach(recordRefutation);
+  } else {
+    readCommitted();
+    if (isOpen(level)) atomicReads();
   }
-  // There is always an order of versions without dirty writes, so only the findings can refute read
-  // uncommitted.
-  if (!findings.classes.has('dirty write'))
-    results.proven.push(weakestForbidding({ family: strongest, class: 'dirty write' }));
-  judgeReadCommitted(analysis, findings, results);
-  const isBetween = ['non-monotonic', 'fractured'].includes(requirementOf(level).class);
-  if (isBetween) judgeAtomicReads(txns, level, findings, results, budget);
-  findCertainCycles(analysis, results);
-  const reason = judgeStrongerLevels(analysis, level, findings, results, first, budget);
-  if (!isBetween) judgeAtomicReads(txns, level, findings, results, budget);
-  return reason;
+
+  if (!isOpen(level)) budget.startExtraBudget();
+  if (!searches[0].result) attempt(searches[0], FIRST_UNDOS);
+  const isLong = txns.length > MAX_FOR_WHOLE_MAP;
+  if (proofOf(searches[0].level) === 'proven' || (isLong && proofOf(level) === 'proven')) return undefined;
+  readCommitted();
+  certainCycles();
+  for (const search of searches) {
+    if (!isLong && !search.result) attempt(search, FIRST_UNDOS);
+    recordRefutation(search);
+  }
+  atomicReads();
+  return exact?.result && whyNoOrder(exact.result);
+}
+
+function whyNoOrder({ explains, conflicts }: Schedule): string {
+  return explains === false
+    ? 'there is no order for snapshot isolation, and no cycle that this weaker level forbids is certain; read each key before writing it, which reveals the order of versions'
+    : `neither an order nor a proof that there is none was found in ${conflicts} attempts; read each key before writing it, which reveals the order of versions`;
+}
+
+function once(act: () => void): () => void {
+  let isDone = false;
+  return () => {
+    if (!isDone) act();
+    isDone = true;
+  };
 }
 
 /**
@@ -173,8 +251,7 @@ function judgeRepeatedValues(
 ): string {
   const { txns, writers, reads } = analysis;
   const reason = `${writers.ambiguities} values were written to the same key by more than one transaction, and neither an order of the transactions nor a proof that there is none was found; make values unique`;
-  const map = consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
-  if (map[level] !== 'unknown' || !reads.isInternallyConsistent) return reason;
+  if (levelsOf(findings, results)[level] !== 'unknown' || !reads.isInternallyConsistent) return reason;
   const { family, class: forbidden } = requirementOf(level);
   const snapshot = forbidden !== 'any';
   const strongest = familiesOf(txns).at(-1) as Family;
@@ -207,9 +284,13 @@ function familiesOf(txns: Transactions): readonly Family[] {
 
 /** Read committed forbids only cycles of reads, because versions can be ordered like their writers. */
 function judgeReadCommitted(analysis: RegisterAnalysis, findings: Findings, results: Results): void {
+  const families = familiesOf(analysis.txns).toReversed();
+  // There is always an order of versions without dirty writes, so only the findings can refute read uncommitted.
+  if (!findings.classes.has('dirty write'))
+    results.proven.push(weakestForbidding({ family: families[0], class: 'dirty write' }));
   const dirty = findings.classes.has('dirty write') || findings.classes.has('dirty read');
   let weakest: { family: Family; report: CycleReport } | undefined;
-  for (const family of familiesOf(analysis.txns).toReversed()) {
+  for (const family of families) {
     const report = circularReads(certainDependencies(analysis, family));
     if (report) weakest = { family, report };
     else {
@@ -217,6 +298,7 @@ function judgeReadCommitted(analysis: RegisterAnalysis, findings: Findings, resu
       break;
     }
   }
+  if (levelsOf(findings, results)['read committed'] === 'proven') results.proven.push('cursor stability');
   if (!weakest) return;
   results.refuted.push({ family: weakest.family, class: 'dirty read' });
   results.cycles.reads = weakest.report;
@@ -235,9 +317,6 @@ function judgeAtomicReads(
   results: Results,
   budget: Budget,
 ): void {
-  const mapped = (): Consistency =>
-    consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
-  if (mapped()['read committed'] === 'proven') results.proven.push('cursor stability');
   const ownSessions = {
     ...txns,
     process: Int32Array.from(txns.process.keys()),
@@ -247,10 +326,11 @@ function judgeAtomicReads(
     ['monotonic atomic view', 'read committed'],
     ['read atomic', 'read atomic'],
   ] as const) {
+    if (levelsOf(findings, results)[name] === 'proven') continue;
     const { valid, anomalies } = checkWithin(ownSessions, { level: axioms }, budget);
     if (valid === true) results.proven.push(name);
     if (valid !== false) continue;
-    const before = mapped()[level];
+    const before = levelsOf(findings, results)[level];
     results.refuted.push(requirementOf(name));
     if (before !== 'refuted' && implies(level, name))
       results.anomalies.push(...anomalies.map((anomaly) => ({ ...anomaly, forbiddenBy: name })));
@@ -264,9 +344,7 @@ function judgeAtomicReads(
 function findCertainCycles(analysis: RegisterAnalysis, results: Results): void {
   const strongest = familiesOf(analysis.txns).at(-1) as Family;
   const report = findCycles(certainDependencies(analysis, strongest));
-  results.refuted.push(
-    ...cycleRequirements(report).filter((each) => ['single', 'fork', 'any'].includes(each.class)),
-  );
+  results.refuted.push(...cycleRequirements(report).filter(needsOrder));
   results.cycles.snapshots = report;
   const read = new Set(results.anomalies.map((anomaly) => anomaly.explanation));
   results.anomalies.push(
@@ -284,48 +362,6 @@ function asAntiDependencies(anomaly: CycleAnomaly): CycleAnomaly {
   if (anomaly.class !== 'dirty read' && anomaly.class !== 'dirty write') return anomaly;
   const first = anomaly.steps.findIndex(({ label }) => label === WW);
   return nameCycle(anomaly.steps.map((step, i) => (i === first ? { ...step, label: RW } : step)));
-}
-
-/** The number of transactions above which only the requested level is searched for. */
-const MAX_FOR_WHOLE_MAP = 100_000;
-/** The conflict limit of a search for a level that was not requested. */
-const EXTRA_CONFLICTS = 20_000;
-
-/**
- * Searches for orders from the strongest level to the weakest. Levels that an earlier result implies are
- * skipped.
- */
-function judgeStrongerLevels(
-  analysis: RegisterAnalysis,
-  level: Level,
-  findings: Findings,
-  results: Results,
-  first: Schedule,
-  budget: Budget,
-): string | undefined {
-  const { txns } = analysis;
-  const families = familiesOf(txns).toReversed();
-  let undecided: string | undefined;
-  for (const snapshot of [false, true])
-    for (const family of families) {
-      const name = weakestForbidding({ family, class: snapshot ? 'fork' : 'any' });
-      const map = consistencyMap([...requirementsOf(findings), ...results.refuted], results.proven);
-      if (map[name] !== 'unknown') continue;
-      const isRequested = map[level] === 'unknown' && (implies(name, level) || implies(level, name));
-      if (txns.length > MAX_FOR_WHOLE_MAP && !isRequested) continue;
-      if (map[level] !== 'unknown') budget.startExtraBudget();
-      const result =
-        !snapshot && family === families[0]
-          ? first
-          : schedule({ ...analysis, family, snapshot }, budget, isRequested ? undefined : EXTRA_CONFLICTS);
-      if (result.explains === true) prove(txns, { family, snapshot }, result.order, results);
-      else if (result.explains === false) {
-        results.refuted.push({ family, class: snapshot ? 'fork' : 'any' });
-        results.anomalies.push(refute(analysis, { family, snapshot }, result.core, name, budget));
-      } else
-        undecided ??= `neither an order nor a proof that there is none was found in ${result.conflicts} attempts; allow more time, or read each key before writing it, which reveals the order of versions`;
-    }
-  return undecided;
 }
 
 /**

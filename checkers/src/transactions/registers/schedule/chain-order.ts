@@ -2,7 +2,10 @@ import { OPEN, WRITE, type Transactions } from '../../columns.ts';
 import { sortByPosition } from '../../estimated-order.ts';
 import type { RegisterVersions } from '../register-versions.ts';
 import type { Writers } from '../../writers.ts';
-import { chainTimesOf, type ChainTimes } from '../chain-times.ts';
+import { chainTimesOf, type ChainTimes, type Timed } from '../chain-times.ts';
+
+/** How many of the next chains of a key are compared for a guess. */
+const GUESSED_CHAINS = 16;
 
 /**
  * Finds chains of versions that real time orders before others (see {@link chainTimesOf}). The chains of each key
@@ -14,16 +17,25 @@ export class RealTimeChainOrder {
   readonly #writers: Writers;
   readonly #hasBegun: Uint8Array;
   readonly #times: ChainTimes;
+  /** For each chain, the last call of a transaction that wrote or read it. */
+  readonly #lastAccess: Int32Array;
   readonly #byEnd: Int32Array;
   readonly #rank: Int32Array;
   readonly #cursor: Int32Array;
 
-  constructor(txns: Transactions, writers: Writers, versions: RegisterVersions, hasBegun: Uint8Array) {
+  constructor(
+    txns: Transactions,
+    writers: Writers,
+    versions: RegisterVersions,
+    hasBegun: Uint8Array,
+    by: Timed,
+  ) {
     this.#txns = txns;
     this.#versions = versions;
     this.#writers = writers;
     this.#hasBegun = hasBegun;
-    this.#times = chainTimesOf(txns, writers, versions);
+    this.#times = chainTimesOf(txns, writers, versions, by);
+    this.#lastAccess = (by === 'accesses' ? this.#times : chainTimesOf(txns, writers, versions)).lastCall;
     this.#cursor = versions.keyStart.slice(0, txns.keys.length);
     this.#byEnd = byEnd(this.#times.firstReturn, txns, versions);
     this.#rank = new Int32Array(versions.chains);
@@ -52,6 +64,27 @@ export class RealTimeChainOrder {
       };
     }
     return undefined;
+  }
+
+  /**
+   * A concurrent transaction that probably wrote a key before `t` did, or −1. Of two concurrent writes, the one that is read
+   * for longer is usually the later one. Call it after {@link before} has found nothing.
+   */
+  likelyBefore(t: number): number {
+    const { start, kind, key, value, call, return: returned } = this.#txns;
+    const { chainOf, head, keyStart } = this.#versions;
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      const own = kind[m] === WRITE ? chainOf[value[m]] : -1;
+      if (own < 0 || head[own] !== value[m] || this.#lastAccess[own] === call[t]) continue;
+      const first = this.#cursor[key[m]];
+      for (let i = first; i < Math.min(first + GUESSED_CHAINS, keyStart[key[m] + 1]); i++) {
+        const chain = this.#byEnd[i];
+        const writer = this.#writerOf(chain);
+        const isConcurrent = !this.#hasBegun[writer] && call[writer] < returned[t];
+        if (isConcurrent && this.#lastAccess[chain] < this.#lastAccess[own]) return writer;
+      }
+    }
+    return -1;
   }
 
   #writerOf(chain: number): number {

@@ -1,8 +1,8 @@
 /**
  * # Constraints learned during the search for an order
  *
- * Transactions are executed one by one. If none can be executed, some of them wait for each other in a cycle,
- * and earlier moves are responsible: they block a transaction that could have been executed before them. The
+ * Transactions are executed one by one. If some of them wait for each other in a cycle,
+ * earlier moves are responsible: they block a transaction that could have been executed before them. The
  * latest responsible move is undone, and a constraint is learned: it has to wait for the move that it
  * blocked, as long as the other responsible moves stay. If it blocked several, waiting for any of them is
  * enough. One is chosen, and the choice can later be responsible for a conflict itself.
@@ -48,12 +48,9 @@ export class LearnedConstraints {
   readonly #isDropped: boolean[] = [];
   /** The constraints that are dropped when the move at a position is undone. */
   readonly #droppedWith = new Map<number, number[]>();
-  readonly #onDropped: (waitsFor: number) => void;
 
-  /** `onDropped` is called with the move that a dropped constraint waited for. */
-  constructor(first: Int32Array, onDropped: (waitsFor: number) => void) {
-    this.#first = first.fill(-1);
-    this.#onDropped = onDropped;
+  constructor(moves: number) {
+    this.#first = new Int32Array(moves).fill(-1);
   }
 
   /** A constraint that makes move `t` wait, or −1. */
@@ -163,7 +160,6 @@ export class LearnedConstraints {
       while (this.#next[before] !== constraint) before = this.#next[before];
       this.#next[before] = this.#next[constraint];
     }
-    this.#onDropped(this.#waitsFor[constraint]);
   }
 }
 

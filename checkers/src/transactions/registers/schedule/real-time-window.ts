@@ -41,14 +41,13 @@ export class RealTimeWindow {
     return this.#byReturn[this.#executed];
   }
 
-  /** Opens the window for further transactions, and calls `enter` for each. */
-  advance(enter: (t: number) => void): void {
+  /** Opens the window for further transactions. */
+  advance(): void {
     const { call, return: returned } = this.#txns;
     while (this.#executed < this.#byReturn.length && this.#isExecuted[this.#byReturn[this.#executed]] === 1)
       this.#executed++;
     const limit = this.#executed < this.#byReturn.length ? returned[this.blocking] : OPEN;
-    while (this.#open < this.#byCall.length && call[this.#byCall[this.#open]] < limit)
-      enter(this.#byCall[this.#open++]);
+    while (this.#open < this.#byCall.length && call[this.#byCall[this.#open]] < limit) this.#open++;
   }
 
   /** Called when transaction `t` is undone. Call {@link close} once after all of them. */

@@ -4,14 +4,6 @@ import { NOT_EXTERNAL } from '../register-reads.ts';
 import type { RegisterReads } from '../register-reads.ts';
 import type { RegisterVersions } from '../register-versions.ts';
 
-/** Receives changes of {@link Registers}. */
-export interface RegisterListener {
-  /** All versions that transaction `t` reads have been written. */
-  onSourcesWritten(t: number): void;
-  /** A key may have become free to be written. */
-  onKeyChanged(key: number): void;
-}
-
 /**
  * The state of the registers while transactions are executed one by one, and the reads that are still to
  * come. A version that will still be read must not be overwritten.
@@ -26,46 +18,29 @@ export class Registers {
   readonly #txns: Transactions;
   readonly #reads: RegisterReads;
   readonly #versions: RegisterVersions;
-  readonly #listener: RegisterListener;
   readonly #current: Int32Array;
   /** The version that each write replaced, to undo it. */
   readonly #replaced: Int32Array;
   /** The number of readers that each version, and each key's initial value, still has to wait for. */
   readonly #pendingReaders: Int32Array;
   readonly #pendingInitialReaders: Int32Array;
-  /** The number of versions that each transaction reads and that have not been written yet. */
-  readonly #missingSources: Int32Array;
+  /** For each key, a position among the readers of its current version before which all have read. */
+  readonly #readUpTo: Int32Array;
   /** The transaction that locked each key, or −1. */
   readonly #lockedBy: Int32Array;
 
-  constructor(
-    txns: Transactions,
-    reads: RegisterReads,
-    versions: RegisterVersions,
-    listener: RegisterListener,
-  ) {
+  constructor(txns: Transactions, reads: RegisterReads, versions: RegisterVersions) {
     this.#txns = txns;
     this.#reads = reads;
     this.#versions = versions;
-    this.#listener = listener;
     this.hasRead = new Uint8Array(txns.length);
     this.hasWritten = new Uint8Array(txns.length);
     this.#current = new Int32Array(txns.keys.length).fill(INITIAL);
     this.#replaced = new Int32Array(txns.kind.length);
     this.#pendingReaders = differences(versions.readersStart);
     this.#pendingInitialReaders = differences(versions.initialStart);
-    this.#missingSources = new Int32Array(txns.length);
+    this.#readUpTo = new Int32Array(txns.keys.length);
     this.#lockedBy = new Int32Array(txns.keys.length).fill(-1);
-    for (let t = 0; t < txns.length; t++) {
-      if (!reads.committed[t]) continue;
-      for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
-        if (reads.source[m] >= 0) this.#missingSources[t]++;
-    }
-  }
-
-  /** Whether all versions that a transaction reads have been written. */
-  hasAllSources(t: number): boolean {
-    return this.#missingSources[t] === 0;
   }
 
   read(t: number): void {
@@ -73,11 +48,8 @@ export class Registers {
     this.hasRead[t] = 1;
     for (let m = start[t]; m < start[t + 1]; m++) {
       if (this.#reads.source[m] === NOT_EXTERNAL) continue;
-      const k = key[m];
-      const v = value[m];
-      const remaining = v === INITIAL ? --this.#pendingInitialReaders[k] : --this.#pendingReaders[v];
-      // The last reader may be the next writer itself.
-      if (remaining <= 1 && this.#current[k] === v) this.#listener.onKeyChanged(k);
+      if (value[m] === INITIAL) this.#pendingInitialReaders[key[m]]--;
+      else this.#pendingReaders[value[m]]--;
     }
   }
 
@@ -86,6 +58,7 @@ export class Registers {
     this.hasRead[t] = 0;
     for (let m = start[t]; m < start[t + 1]; m++) {
       if (this.#reads.source[m] === NOT_EXTERNAL) continue;
+      this.#readUpTo[key[m]] = 0;
       if (value[m] === INITIAL) this.#pendingInitialReaders[key[m]]++;
       else this.#pendingReaders[value[m]]++;
     }
@@ -93,42 +66,31 @@ export class Registers {
 
   write(t: number): void {
     const { start, kind, key, value } = this.#txns;
-    const { readers, readersStart } = this.#versions;
     this.hasWritten[t] = 1;
     for (let m = start[t]; m < start[t + 1]; m++) {
       if (kind[m] !== WRITE) continue;
       const k = key[m];
-      const v = value[m];
       this.#replaced[m] = this.#current[k];
-      this.#current[k] = v;
-      this.#listener.onKeyChanged(k);
-      for (let r = readersStart[v]; r < readersStart[v + 1]; r++)
-        if (--this.#missingSources[readers[r]] === 0) this.#listener.onSourcesWritten(readers[r]);
+      this.#current[k] = value[m];
+      this.#readUpTo[k] = 0;
     }
   }
 
   /** Undoes the latest write. */
   undoWrite(t: number): void {
-    const { start, kind, key, value } = this.#txns;
-    const { readers, readersStart } = this.#versions;
+    const { start, kind, key } = this.#txns;
     this.hasWritten[t] = 0;
     for (let m = start[t + 1] - 1; m >= start[t]; m--) {
       if (kind[m] !== WRITE) continue;
-      const v = value[m];
       this.#current[key[m]] = this.#replaced[m];
-      this.#listener.onKeyChanged(key[m]);
-      for (let r = readersStart[v]; r < readersStart[v + 1]; r++) this.#missingSources[readers[r]]++;
+      this.#readUpTo[key[m]] = 0;
     }
   }
 
   /** Locks the keys that a transaction writes. Unlocks them if `by` is −1. */
   lock(t: number, by: number): void {
     const { start, kind, key } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      if (kind[m] !== WRITE) continue;
-      this.#lockedBy[key[m]] = by;
-      if (by < 0) this.#listener.onKeyChanged(key[m]);
-    }
+    for (let m = start[t]; m < start[t + 1]; m++) if (kind[m] === WRITE) this.#lockedBy[key[m]] = by;
   }
 
   /** A key that the transaction writes and that another one has locked, or −1. */
@@ -163,11 +125,11 @@ export class Registers {
   readerOf(k: number, t: number): number {
     const { readers, readersStart, initial, initialStart } = this.#versions;
     const version = this.#current[k];
-    const [list, from, to] =
-      version === INITIAL
-        ? [initial, initialStart[k], initialStart[k + 1]]
-        : [readers, readersStart[version], readersStart[version + 1]];
-    for (let r = from; r < to; r++) {
+    const list = version === INITIAL ? initial : readers;
+    const from = version === INITIAL ? initialStart[k] : readersStart[version];
+    const to = version === INITIAL ? initialStart[k + 1] : readersStart[version + 1];
+    while (this.hasRead[list[from + this.#readUpTo[k]]]) this.#readUpTo[k]++;
+    for (let r = from + this.#readUpTo[k]; r < to; r++) {
       const reader = list[r];
       if (reader !== t && !this.hasRead[reader]) return reader;
     }
@@ -179,14 +141,14 @@ export class Registers {
     return this.#current[k];
   }
 
-  /** A transaction whose write `t` reads and that has not written yet. */
+  /** A transaction whose write `t` reads and that has not written yet, or −1. */
   missingSource(t: number): number {
     const { start } = this.#txns;
     for (let m = start[t]; m < start[t + 1]; m++) {
       const from = this.#reads.source[m];
       if (from >= 0 && !this.hasWritten[from]) return from;
     }
-    throw new Error(`transaction ${t} has no missing source: this is a bug`);
+    return -1;
   }
 
   /** 1 if the transaction itself still has to read this version. */
