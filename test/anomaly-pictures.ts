@@ -24,6 +24,7 @@ import {
   mutualExclusion,
   orders,
   placement,
+  watches,
 } from '../workloads/rules/index.ts';
 
 /**
@@ -105,6 +106,7 @@ function checkerFor(checker: string, options: Picture['options']): Checker {
     return leases(options['within-ms'] ? { withinMs: Number(options['within-ms']) } : {});
   if (checker === 'orders') return orders();
   if (checker === 'mutual-exclusion') return mutualExclusion();
+  if (checker === 'watches') return watches();
   if (checker === 'placement') return placement();
   if (checker === 'membership') return membership({ withinMs: Number(options['within-ms']) });
   if (checker === 'bank' && options['accounts']) return bank({ accounts: options['accounts'].split(',') });

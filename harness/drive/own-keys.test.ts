@@ -13,6 +13,7 @@ test('two runs on the same system do not read each other’s data', async () => 
       write: async ({ key, value }: Call) => void store.set(key, value),
       read: async ({ key }: Call) => store.get(key) ?? null,
       list: async () => ['n1', ...store.keys()],
+      watch: async () => [...store],
       txn: async ({ value }: Call<readonly (readonly [string, string, unknown])[]>) =>
         value.map(([f, key, written]) => {
           if (f === 'w') store.set(key, written);
@@ -33,6 +34,7 @@ test('two runs on the same system do not read each other’s data', async () => 
   await second['write']!({ key: 'x5', value: 1 });
   expect(await first['list']!({})).toEqual(['n1', 'x3']);
   expect(await second['list']!({})).toEqual(['n1', 'x5']);
+  expect(await second['watch']!({})).toEqual([['x5', 1]]);
   const steps = [
     ['r', 'x3', null],
     ['w', 'x4', 2],

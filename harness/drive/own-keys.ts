@@ -9,16 +9,21 @@ const ANY_SUFFIX = /r\d{14,}$/;
 /**
  * Clients for a system that existed before the run, and may contain the data of earlier runs. Each run has keys of its own
  * there: `x3` in the history is `x3r20261222` in the system. Keys are those of operations and of the steps of transactions.
- * An operation without a key may return a list of keys: of those, it returns this run's.
+ * An operation without a key may return a list of keys, or of events that begin with their keys: of those, it returns this run's.
  */
 export function withOwnKeys(binding: ClientBinding, run: string): ClientBinding {
   const suffix = `r${run.replaceAll(/\D/g, '')}`;
   const lengthen = (key: unknown): unknown => (typeof key === 'string' ? key + suffix : key);
   const shorten = (key: unknown): unknown =>
     typeof key === 'string' && key.endsWith(suffix) ? key.slice(0, -suffix.length) : key;
+  const keyOf = (item: unknown): unknown => (Array.isArray(item) ? item[0] : item);
   const ownKeys = (output: unknown): unknown =>
     Array.isArray(output)
-      ? output.map(shorten).filter((key) => typeof key !== 'string' || !ANY_SUFFIX.test(key))
+      ? output
+          .map((item: unknown) =>
+            Array.isArray(item) ? item.map((part, i) => (i === 0 ? shorten(part) : part)) : shorten(item),
+          )
+          .filter((item) => typeof keyOf(item) !== 'string' || !ANY_SUFFIX.test(keyOf(item) as string))
       : output;
   return {
     ...binding,

@@ -8,22 +8,24 @@ import type { AnyWorkload } from '../workload.ts';
 
 /** The probability of a move after each kind of result. After a write, other nodes are most likely to be behind. */
 const MOVES = { read: 0.2, write: 0.5, failure: 0.5 } as const;
+/** The same for sessions that move seldom. */
+const SELDOM = { read: 0.04, write: 0.04, failure: 0.5 } as const;
 /** The share of moves that lead to a suspect node, if there is one. */
 const TO_SUSPECT = 0.5;
 
 /** How a run treats sessions. */
 export interface SessionRules {
   /** Whether they move between the nodes. */
-  readonly moves: boolean;
+  readonly moves: boolean | 'seldom';
   /** Whether a session needs its token on a new connection. A linearizable system keeps all guarantees without one. */
   readonly needToken: boolean;
 }
 
-/** `undefined` if sessions do not move and no model is about them. */
+/** `undefined` if neither the workload nor a model is about sessions. */
 export function sessionRulesOf(plan: Plan, workload: AnyWorkload): SessionRules | undefined {
   const models = modelsOf(plan, workload);
   const moves = workload.movesSessions?.(plan.workload.options, models) ?? false;
-  return moves || models.some(isAboutSessions)
+  return moves || workload.hasSessions || models.some(isAboutSessions)
     ? { moves, needToken: !plan.promisesLinearizability }
     : undefined;
 }
@@ -121,7 +123,8 @@ export class Sessions {
   /** Draws whether the session moves after this result, and sets the worker's `targetNode` if it does. */
   mayMove(worker: Worker, after: keyof typeof MOVES): void {
     const { random, nodes, isSuspect } = this.#surroundings;
-    if (!this.#rules.moves || random.fraction() >= MOVES[after]) return;
+    const { moves } = this.#rules;
+    if (!moves || random.fraction() >= (moves === 'seldom' ? SELDOM : MOVES)[after]) return;
     const others = nodes().filter((node) => node !== worker.node);
     if (others.length === 0) return;
     if (!this.survivesConnection(worker)) return void (this.#hadToStay = true);

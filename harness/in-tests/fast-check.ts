@@ -9,7 +9,7 @@ import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { selectRuntime } from '../plan/select-runtime.ts';
 import { runTest, type Run } from '../run/run-test.ts';
 import { tryTest } from '../run/search.ts';
-import type { Invocation } from '../workload.ts';
+import type { Invocation, OperationGenerator } from '../workload.ts';
 import { completedRun, testOf, type RunOptions, type TestRun } from './run.ts';
 
 /** What happens in a simulated run. Plain data: the same scenario always gives the same history. */
@@ -105,6 +105,11 @@ export async function simulation(
   };
 }
 
+/** `replaying` is the workload's own generator, if it is told of the scenario. Its final phase may need it. */
+type ScenarioSource = OperationGenerator<Operations> & {
+  readonly replaying?: OperationGenerator<Operations>;
+};
+
 class SimulatedSystem {
   readonly #prepared: PreparedTest;
   readonly #results: string;
@@ -145,10 +150,11 @@ class SimulatedSystem {
 
   async run({ operations, ...scenario }: Scenario): Promise<TestRun> {
     const { clients } = this.#prepared.plan;
-    const main: PreparedTest['workload']['main'] = (options, random) => {
+    const main: PreparedTest['workload']['main'] = (options, random): ScenarioSource => {
       const generator = generatorOf(this.#prepared.workload.main(options, random));
       const remaining = Map.groupBy(operations, ({ client }) => client);
       return {
+        replaying: generator.replay && generator,
         next(turn) {
           const { process, time } = turn;
           const own = remaining.get(process % clients) ?? [];
@@ -194,7 +200,11 @@ class SimulatedSystem {
       reproduce: 'npx vitest',
     };
     const environment = await selectRuntime(system, plan.system, seed, settings);
-    return { ...this.#prepared, plan, environment, workload: { ...workload, main } };
+    const final: typeof workload.final =
+      workload.final &&
+      ((options, random, source?: ScenarioSource) =>
+        workload.final?.(options, random, source?.replaying) ?? []);
+    return { ...this.#prepared, plan, environment, workload: { ...workload, main, final } };
   }
 
   /** Run a violation again with a folder, which replaces that of the previous one: fast-check ends with the smallest. */

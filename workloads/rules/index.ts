@@ -7,3 +7,5 @@ export { membership, type MembershipOptions } from './membership.ts';
 export { mutualExclusion, type MutualExclusionOptions } from './mutual-exclusion/mutual-exclusion.ts';
 export { orders } from './orders.ts';
 export { placement, type PlacementOptions } from './placement/placement.ts';
+export { watches, type WatchesOptions } from './watches/watches.ts';
+export type { PromisedEvents, WatchEvent } from './watches/watchers.ts';

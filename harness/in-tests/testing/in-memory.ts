@@ -10,6 +10,8 @@ import predicates from '../../../workloads/predicates.ts';
 import redelivery from '../../../workloads/redelivery.ts';
 import rwRegister from '../../../workloads/rw-register.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
+import { watchedLog } from '../../../workloads/testing/watched-log.ts';
+import watch from '../../../workloads/watch.ts';
 import { clientFor, type Call, type Client, type ClientBinding } from '../../client.ts';
 import type { System } from '../../system.ts';
 import type { Time } from '../../time.ts';
@@ -122,6 +124,7 @@ const inMemory: System = {
           }),
       };
     }),
+    objectFor(watch, () => watchedLog()),
     objectFor(uniqueIds, () => {
       let last = 0;
       return { generate: async () => ++last };

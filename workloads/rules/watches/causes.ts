@@ -1,0 +1,83 @@
+import { anomaly, atTime, clientName, firstWhere } from 'knossos-js/authoring';
+import type { Anomaly, Key, Operation } from 'knossos-js';
+import type { Updates } from './updates.ts';
+import { callsOf, nameOf, receipt, type PromisedEvents, type Received, type Watcher } from './watchers.ts';
+
+/** The first event for which no write or delete had been invoked, or only one that failed. */
+export function eventWithoutCause({ initial, events }: Watcher, updates: Updates): Anomaly | undefined {
+  for (const event of [...initial, ...events]) {
+    const { key, value, write, watch } = event;
+    const cause = value === null ? updates.deletesOf(key)[0] : write;
+    if (cause === undefined)
+      return withoutCause(event, [], `no client had ${value === null ? `deleted ${key}` : 'written that'}`);
+    const operation = `${clientName(cause)}’s ${cause.f}`;
+    if (cause.outcome === 'fail') return withoutCause(event, [cause], `${operation} of that value failed`);
+    if (cause.call > watch.return)
+      return withoutCause(event, [cause], `${operation} began only${atTime(cause.callTime)}`);
+  }
+  return undefined;
+}
+
+/**
+ * The first deletion of a value that has no delete of its own, between the writes that the watcher received before and after it. Each
+ * deletion takes the possible delete that returned first, which leaves the most for the later ones.
+ */
+export function deletionWithoutCause(
+  { initial, events }: Watcher,
+  updates: Updates,
+  promised: PromisedEvents,
+): Anomaly | undefined {
+  const deadlines = deadlinesOf(events, promised);
+  const unused = new Map<Key, { readonly invoked: number; readonly deletes: readonly Operation[] }>();
+  let latest = initial.map(({ write }) => write).reduce(later, undefined);
+  for (const [i, event] of events.entries()) {
+    const { key, write, replaces } = event;
+    latest = later(latest, write);
+    if (write !== undefined || replaces === undefined) continue;
+    const after = (promised === 'all' ? latest : replaces.write) as Operation;
+    const all = updates.deletesOf(key);
+    const invoked = firstWhere(0, all.length, (index) => all[index].call > deadlines[i]);
+    const known = unused.get(key) ?? { invoked: 0, deletes: [] };
+    const possible = [...known.deletes, ...all.slice(known.invoked, invoked)].filter(
+      (one) => one.return > after.call,
+    );
+    const taken = possible.reduce((first, one) => (one.return < first.return ? one : first), possible[0]);
+    unused.set(key, { invoked, deletes: possible.filter((one) => one !== taken) });
+    latest = later(latest, possible[0]);
+    if (possible.length > 0) continue;
+    const reason = `no further delete of ${key} can have taken effect between ${causeOf(after)} and the next events`;
+    return withoutCause(event, [after], reason);
+  }
+  return undefined;
+}
+
+/** For each event, the index in the history before which its change has taken effect. */
+function deadlinesOf(events: readonly Received[], promised: PromisedEvents): Float64Array {
+  const deadlines = new Float64Array(events.length);
+  const next = new Map<Key, number>();
+  for (let i = events.length - 1; i >= 0; i--) {
+    const { key, watch, write, replaces } = events[i];
+    const scope = promised === 'all' ? '' : key;
+    const returned = write && write !== replaces?.write ? write.return : Infinity;
+    deadlines[i] = Math.min(next.get(scope) ?? Infinity, returned, watch.return);
+    next.set(scope, deadlines[i]);
+  }
+  return deadlines;
+}
+
+function causeOf({ f, key, input }: Operation): string {
+  return `the ${f} of ${f === 'write' ? nameOf({ key: key as Key, value: input }) : key}`;
+}
+
+function later(one: Operation | undefined, other: Operation | undefined): Operation | undefined {
+  return (one?.call ?? -1) > (other?.call ?? -1) ? one : other;
+}
+
+function withoutCause(event: Received, updates: readonly Operation[], reason: string): Anomaly {
+  const found = anomaly(
+    'event without cause',
+    [event.watch, ...updates, ...callsOf(event)],
+    `${receipt(event)}, although ${reason}.`,
+  );
+  return { ...found, impossible: event.watch.id };
+}

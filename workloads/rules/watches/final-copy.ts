@@ -1,0 +1,34 @@
+import { anomaly, atTime, print, subject } from 'knossos-js/authoring';
+import type { Anomaly, Key, Operation } from 'knossos-js';
+import { nameOf, type Watcher } from './watchers.ts';
+
+/** The watcher's reads from this time on (in ns), if it has afterwards asked for events until there were none. */
+export function finalReadsOf({ watches, reads }: Watcher, from: number): readonly Operation[] {
+  const last = watches[watches.length - 1];
+  if ((last.output as readonly unknown[]).length > 0) return [];
+  return reads.filter((read) => read.callTime >= from && read.return < last.call);
+}
+
+/** The first of these reads whose result the copy never had from then on. An update of unknown outcome may still take effect. */
+export function wrongCopy(
+  { watches, events, copy }: Watcher,
+  reads: readonly Operation[],
+): Anomaly | undefined {
+  const last = watches[watches.length - 1];
+  const late = events.filter(({ watch }) => watch.return > (reads[0]?.call ?? Infinity));
+  for (const read of reads) {
+    const { key, output = null } = read;
+    const entry = copy.get(key as Key);
+    const replaced = late.filter((event) => event.key === key && event.watch.return > read.call);
+    if ([entry, ...replaced.map(({ replaces }) => replaces)].some((one) => (one?.value ?? null) === output))
+      continue;
+    const kept = entry ? `has ${nameOf(entry)}` : `lacks ${key}`;
+    const found = anomaly(
+      'wrong copy',
+      [last, read, ...(entry ? [entry.watch] : [])],
+      `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, but the copy that it keeps from its events ${kept}, and its watch had no more events${atTime(last.callTime)}.`,
+    );
+    return { ...found, impossible: last.id };
+  }
+  return undefined;
+}

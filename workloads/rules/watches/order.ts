@@ -1,0 +1,53 @@
+import { anomaly, atTime, timeApart } from 'knossos-js/authoring';
+import type { Anomaly, Operation } from 'knossos-js';
+import { callsOf, nameOf, receipt, type PromisedEvents, type Received, type Watcher } from './watchers.ts';
+
+/** The first value that the watcher receives again. If events may be coalesced, one that leaves the copy as it is does no harm. */
+export function repeatedEvent({ initial, events }: Watcher, promised: PromisedEvents): Anomaly | undefined {
+  const first = new Map(initial.map((event) => [event.write, event]));
+  for (const event of events) {
+    const { write, replaces, watch } = event;
+    if (write === undefined || (promised !== 'all' && write === replaces?.write)) continue;
+    const earlier = first.get(write)?.watch;
+    first.set(write, event);
+    if (earlier === undefined) continue;
+    const found = anomaly(
+      'repeated event',
+      [watch, write, earlier, ...callsOf(event)],
+      earlier === watch
+        ? `${receipt(event)} twice, although it was written once.`
+        : `${receipt(event)} again, which it had received${atTime(earlier.returnTime)}. It was written once.`,
+    );
+    return { ...found, impossible: watch.id };
+  }
+  return undefined;
+}
+
+/** Writes with the same result have an order. */
+const SCOPES: Readonly<Record<PromisedEvents, (write: Operation) => unknown>> = {
+  all: () => '',
+  coalesced: ({ key }) => key,
+  concurrent: ({ key, node, process }) => `${key} ${node ?? process}`,
+};
+
+/** The first value that arrives after one whose write began when its own had completed. */
+export function reorderedEvent({ initial, events }: Watcher, promised: PromisedEvents): Anomaly | undefined {
+  const newest = new Map<unknown, Received & { readonly write: Operation }>();
+  for (const [i, event] of [...initial, ...events].entries()) {
+    const { write, watch } = event;
+    if (write === undefined) continue;
+    const scope = SCOPES[promised](write);
+    const before = newest.get(scope);
+    if (before === undefined || before.write.call < write.call) newest.set(scope, { ...event, write });
+    else if (i >= initial.length && write.return < before.write.call) {
+      const gap = timeApart(before.write.callTime - write.returnTime, 'later');
+      const found = anomaly(
+        'reordered event',
+        [watch, write, before.write, before.watch, ...callsOf(event)],
+        `${receipt(event)} after ${nameOf(before)}, although the write of ${nameOf(event)} had completed, and the other began ${gap}.`,
+      );
+      return { ...found, impossible: watch.id };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,83 @@
+import type { History, Operation } from 'knossos-js';
+import type { WatchEvent } from '../watchers.ts';
+
+/**
+ * Whether some order of the updates that respects real time explains all watchers, by trying every one. Each process is a watcher. Its
+ * first answer is the state after some of the updates, and its events are the changes from there: all of them, or some.
+ */
+export function isExplained(history: History, promised: 'all' | 'coalesced'): boolean {
+  const operations = [...history];
+  const updates = operations.filter(({ f, outcome }) => f !== 'watch' && outcome !== 'fail');
+  const watches = operations.filter(({ f, outcome }) => f === 'watch' && outcome === 'ok');
+  const watchers = [...new Set(watches.map(({ process }) => process))].map((id) =>
+    watches.filter(({ process }) => process === id),
+  );
+  const explains = promised === 'all' ? isPartOf : isExtractOf;
+  for (const order of ordersOf(updates)) if (watchers.every((calls) => explains(order, calls))) return true;
+  return false;
+}
+
+/** Updates of unknown outcome may be missing. */
+function* ordersOf(updates: readonly Operation[]): Iterable<readonly Operation[]> {
+  if (updates.every(({ outcome }) => outcome === 'info')) yield [];
+  for (const first of updates)
+    if (updates.every((other) => other.return > first.call))
+      for (const rest of ordersOf(updates.filter((other) => other !== first))) yield [first, ...rest];
+}
+
+const eventOf = ({ f, key, input }: Operation): WatchEvent => [
+  key as string,
+  f === 'write' ? (input as number) : null,
+];
+
+const eventsOf = (watch: Operation): readonly WatchEvent[] => watch.output as readonly WatchEvent[];
+
+const stateAfter = (events: readonly WatchEvent[]): string =>
+  JSON.stringify(
+    [...new Map(events)].filter(([, value]) => value !== null).toSorted(([a], [b]) => a.localeCompare(b)),
+  );
+
+function isPartOf(order: readonly Operation[], [first, ...others]: readonly Operation[]): boolean {
+  const states = Array.from({ length: order.length + 1 }, (_, n) =>
+    stateAfter(order.slice(0, n).map(eventOf)),
+  );
+  const hasBegun = (length: number, watch: Operation): boolean =>
+    order.slice(0, length).every(({ call }) => call < watch.return);
+  return states.some((state, start) => {
+    if (state !== stateAfter(eventsOf(first)) || !hasBegun(start, first)) return false;
+    const copy = new Map(eventsOf(first));
+    let at = start;
+    return others.every((watch) =>
+      eventsOf(watch).every(([key, value]) => {
+        if (value === null && (copy.get(key) ?? null) === null) return hadDelete(order, key, watch);
+        copy.set(key, value);
+        while (states[at + 1] === states[at] && at < order.length) at++;
+        return (
+          states[++at] === stateAfter([...copy]) &&
+          String(eventOf(order[at - 1])) === String([key, value]) &&
+          hasBegun(at, watch)
+        );
+      }),
+    );
+  });
+}
+
+function isExtractOf(order: readonly Operation[], watches: readonly Operation[]): boolean {
+  const copy = new Map<string, number | null>();
+  const positions = new Map<string, number>();
+  return watches.every((watch, call) =>
+    (call === 0 ? [...new Map(eventsOf(watch))] : eventsOf(watch)).every(([key, value]) => {
+      if ((copy.get(key) ?? null) === value)
+        return value !== null || call === 0 || hadDelete(order, key, watch);
+      const from = positions.get(key) ?? -1;
+      const at = order.findIndex((one, i) => i > from && String(eventOf(one)) === String([key, value]));
+      copy.set(key, value);
+      positions.set(key, at);
+      return at >= 0 && order[at].call < watch.return;
+    }),
+  );
+}
+
+function hadDelete(order: readonly Operation[], key: string, watch: Operation): boolean {
+  return order.some((one) => one.f === 'delete' && one.key === key && one.call < watch.return);
+}

@@ -1,0 +1,40 @@
+import { groupBy } from 'knossos-js/authoring';
+import type { History, Key, Operation } from 'knossos-js';
+
+/** The writes and deletes of a history, in the order of their calls. */
+export class Updates {
+  readonly all: readonly Operation[];
+  /** The successful writes. */
+  readonly acknowledged: readonly Operation[];
+  /** The first write that repeats the key and value of another. */
+  readonly ambiguous: Operation | undefined;
+  readonly #writes = new Map<Key | undefined, Map<unknown, Operation>>();
+  readonly #deletes: ReadonlyMap<Key | undefined, readonly Operation[]>;
+
+  constructor(history: History) {
+    this.all = [...history].filter(({ f }) => f === 'write' || f === 'delete');
+    const writes = this.all.filter(({ f }) => f === 'write');
+    this.acknowledged = writes.filter(({ outcome }) => outcome === 'ok');
+    this.#deletes = groupBy(
+      this.all.filter(({ f, outcome }) => f === 'delete' && outcome !== 'fail'),
+      ({ key }) => key,
+    );
+    for (const write of writes) {
+      const values = this.#writes.get(write.key) ?? new Map<unknown, Operation>();
+      this.#writes.set(write.key, values);
+      const other = values.get(write.input);
+      if (other === undefined || other.outcome === 'fail') values.set(write.input, write);
+      else if (write.outcome !== 'fail') this.ambiguous ??= write;
+    }
+  }
+
+  /** The write of this value, even if it failed. */
+  writeOf(key: Key, value: unknown): Operation | undefined {
+    return this.#writes.get(key)?.get(value);
+  }
+
+  /** The deletes that may have taken effect. */
+  deletesOf(key: Key): readonly Operation[] {
+    return this.#deletes.get(key) ?? [];
+  }
+}

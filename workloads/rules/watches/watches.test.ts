@@ -1,0 +1,220 @@
+import * as fc from 'fast-check';
+import { check, tabulate, type History, type HistoryEvent, type Verdict } from 'knossos-js';
+import { describe, expect, test } from 'vitest';
+import { runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
+import { isExplained } from './testing/brute-force.ts';
+import type { WatchEvent } from './watchers.ts';
+import { watches, type WatchesOptions } from './watches.ts';
+
+const judge = (history: History, options: WatchesOptions = {}): Promise<Verdict> =>
+  check(history, watches(options));
+
+type Mistake = 'none' | 'skip' | 'repeat' | 'swap' | 'invent';
+
+/** Update i takes effect at the time 10 i, and lasts for up to `overlap` longer on each side. All watchers receive a last write to z. */
+const histories = (overlap: number, outcomes: readonly ('ok' | 'info' | 'fail')[]) =>
+  fc
+    .record({
+      updates: fc.array(
+        fc.record({
+          key: fc.constantFrom('x', 'y'),
+          f: fc.constantFrom('write', 'write', 'delete'),
+          before: fc.nat(overlap),
+          after: fc.nat(overlap),
+          outcome: fc.constantFrom(...outcomes),
+          isApplied: fc.boolean(),
+        }),
+        { minLength: 2, maxLength: 6 },
+      ),
+      watchers: fc.array(
+        fc.record({
+          start: fc.nat(3),
+          delay: fc.nat(3),
+          cut: fc.nat(4),
+          mistake: fc.constantFrom<Mistake>('none', 'none', 'skip', 'repeat', 'swap', 'invent'),
+          at: fc.nat(3),
+        }),
+        { minLength: 1, maxLength: 2 },
+      ),
+    })
+    .map(({ updates, watchers }) => {
+      const events: Omit<HistoryEvent, 'index'>[] = [];
+      const add = (
+        call: number,
+        end: number,
+        common: object,
+        type: string,
+        input?: unknown,
+        output?: unknown,
+      ) =>
+        events.push(
+          { ...common, time: call, type: 'invoke', value: input } as HistoryEvent,
+          { ...common, time: end, type, value: output } as HistoryEvent,
+        );
+      const changes = updates.map(({ key, f, before, after, outcome, isApplied }, i): WatchEvent[] => {
+        add(
+          10 * i - 1 - before,
+          10 * i + 1 + after,
+          { process: 10 + i, f, key },
+          outcome,
+          f === 'write' ? i : undefined,
+        );
+        return outcome === 'ok' || (outcome === 'info' && isApplied) ? [[key, f === 'write' ? i : null]] : [];
+      });
+      add(90, 91, { process: 9, f: 'write', key: 'z' }, 'ok', 9);
+      for (const [process, { start, delay, cut, mistake, at }] of watchers.entries()) {
+        const later = withMistake(changes.slice(start).flat(), mistake, at);
+        const began = 10 * (start + delay) - 5;
+        const answers: (readonly WatchEvent[])[] = [
+          changes.slice(0, start).flat(),
+          later.slice(0, cut),
+          [...later.slice(cut), ['z', 9]],
+        ];
+        for (const [i, answer] of answers.entries()) {
+          const time = i === 0 ? began : 100 * i;
+          add(
+            time,
+            time + 0.5,
+            { process, f: 'watch' },
+            'ok',
+            undefined,
+            i === 0 ? [...new Map(answer)] : answer,
+          );
+        }
+      }
+      const inOrder = events.toSorted((a, b) => a.time - b.time);
+      return inOrder.map((event, index) => ({ ...event, index, time: Math.round((event.time + 100) * 1e6) }));
+    });
+
+function withMistake(events: readonly WatchEvent[], mistake: Mistake, at: number): readonly WatchEvent[] {
+  if (mistake === 'skip') return events.toSpliced(at, 1);
+  if (mistake === 'repeat') return events.toSpliced(at + 2, 0, ...events.slice(at, at + 2));
+  if (mistake === 'swap') return events.toSpliced(at, 2, ...events.slice(at, at + 2).toReversed());
+  return mistake === 'invent' ? events.toSpliced(at, 0, ['x', at % 2 === 0 ? null : at]) : events;
+}
+
+describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
+  test('a history that some order explains is never accused', async () => {
+    await fc.assert(
+      fc.asyncProperty(histories(25, ['ok', 'ok', 'ok', 'info', 'fail']), async (recorded) => {
+        const { history } = tabulate(recorded);
+        const { valid } = await judge(history, { events });
+        expect(valid === false && isExplained(history, events)).toBe(false);
+      }),
+      { numRuns: runs(200) },
+    );
+  });
+
+  test('if updates do not overlap, every history that no order explains is accused', async () => {
+    await fc.assert(
+      fc.asyncProperty(histories(0, ['ok', 'ok', 'ok', 'fail']), async (recorded) => {
+        const { history } = tabulate(recorded);
+        const { valid } = await judge(history, { events });
+        expect(valid !== false).toBe(isExplained(history, events));
+      }),
+      { numRuns: runs(200) },
+    );
+  });
+});
+
+test('what breaks the promise of concurrent replicas also breaks that of coalesced events', async () => {
+  await fc.assert(
+    fc.asyncProperty(histories(25, ['ok', 'info', 'fail']), async (recorded) => {
+      const { history } = tabulate(recorded);
+      const { valid } = await judge(history, { events: 'concurrent' });
+      expect(valid === false && isExplained(history, 'coalesced')).toBe(false);
+    }),
+    { numRuns: runs(200) },
+  );
+});
+
+/** The kind of anomaly under each promise. */
+async function kindsOf(picture: string): Promise<readonly (string | undefined)[]> {
+  const history = historyFromPicture(picture);
+  const promises = ['all', 'coalesced', 'concurrent'] as const;
+  const verdicts = await Promise.all(promises.map((events) => judge(history, { events })));
+  return verdicts.map(({ anomalies }) => anomalies[0]?.kind);
+}
+
+test.each([
+  [
+    'watchers receive concurrent writes in opposite orders',
+    `n1 |─ x: write 1 ─|
+     n2 |─ x: write 2 ─|
+     n1 |─ watch → [] ─|       |─ watch → [["x",1],["x",2]] ─|
+     n2 |─ watch → [] ─|       |─ watch → [["x",2],["x",1]] ─|`,
+    ['watchers disagree', 'watchers disagree', undefined],
+  ],
+  [
+    'only one watcher receives a write of unknown outcome',
+    `n1 |─ x: write 1 ─| |─ x: write 2 ─?
+     n2                  |─ x: write 3 ─|
+     n1 |─ watch → [] ─|                  |─ watch → [["x",1],["x",2],["x",3]] ─|
+     n2 |─ watch → [] ─|                  |─ watch → [["x",1],["x",3]] ─|`,
+    ['watchers disagree', undefined, undefined],
+  ],
+  [
+    'a value returns',
+    `n1 |─ x: write 1 ─|
+     n2 |─ x: write 2 ─| |─ x: delete ─|
+     n1 |─ watch → [] ─|                  |─ watch → [["x",1],["x",2],["x",1]] ─|`,
+    ['repeated event', 'repeated event', undefined],
+  ],
+  [
+    'writes at one node arrive in the opposite order',
+    `n1 |─ x: write 1 ─| |─ x: write 2 ─|
+     n2 |─ watch → [] ─|                  |─ watch → [["x",2],["x",1]] ─|`,
+    ['reordered event', 'reordered event', 'reordered event'],
+  ],
+  [
+    'a key that is only overwritten is absent for a while',
+    `n1 |─ x: write 1 ─| |─ x: write 2 ─|
+     n2 |─ watch → [] ─|                  |─ watch → [["x",1],["x",null],["x",2]] ─|`,
+    ['event without cause', 'event without cause', 'event without cause'],
+  ],
+  [
+    'the last event never arrives',
+    `n1 |─ x: write 1 ─| |─ x: delete ─|
+     n2 |─ watch → [["x",1]] ─|           |─ x: read → ∅ ─| |─ watch → [] ─|`,
+    ['wrong copy', 'wrong copy', 'wrong copy'],
+  ],
+  [
+    'a write of unknown outcome takes effect after the last read',
+    `n1 |─ x: write 1 ─?
+     n2 |─ watch → [] ─|     |─ x: read → ∅ ─| |─ watch → [["x",1]] ─| |─ watch → [] ─|`,
+    [undefined, undefined, undefined],
+  ],
+  [
+    'the watcher is still catching up',
+    `n1 |─ x: write 1 ─| |─ x: write 2 ─|
+     n2 |─ watch → [] ─|                  |─ x: read → 2 ─| |─ watch → [["x",1]] ─|`,
+    [undefined, undefined, undefined],
+  ],
+])('%s', async (_, picture, kinds) => {
+  expect(await kindsOf(picture)).toEqual(kinds);
+});
+
+test.each([
+  [
+    'no watcher received an event',
+    'A |─ x: write 1 ─| |─ watch → [["x",1]] ─| |─ x: read → 1 ─| |─ watch → [] ─|',
+  ],
+  ['no watcher read keys in the end', 'A |─ watch → [] ─| |─ x: write 1 ─| |─ watch → [["x",1]] ─|'],
+  [
+    '1 was written to x twice',
+    'A |─ watch → [] ─| |─ x: write 1 ─| |─ x: write 1 ─| |─ watch → [["x",1],["x",1]] ─|',
+  ],
+  ['a list of events', 'A |─ watch → [] ─| |─ x: write 1 ─| |─ watch → [1] ─|'],
+])('there is no verdict, and the reason has “%s”', async (reason, picture) => {
+  expect(await judge(historyFromPicture(picture))).toMatchObject({
+    valid: 'unknown',
+    reason: expect.stringContaining(reason),
+  });
+});
+
+test('events have the allowed time to arrive', async () => {
+  const late = historyFromPicture('A |─ watch → [] ─| |─ x: write 1 ─| |─ x: read → 1 ─| |─ watch → [] ─|');
+  expect((await judge(late)).valid).toBe(false);
+  expect((await judge(late, { withinMs: 100 })).valid).toBe('unknown');
+});

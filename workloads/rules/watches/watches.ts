@@ -1,0 +1,124 @@
+import { defineChecker, examplesOf, extentsByKind, print, verdictFrom } from 'knossos-js/authoring';
+import type { Anomaly, CheckContext, Checker, History, Operations, Verdict } from 'knossos-js';
+import { Agreement } from './agreement.ts';
+import { deletionWithoutCause, eventWithoutCause } from './causes.ts';
+import { finalReadsOf, wrongCopy } from './final-copy.ts';
+import { reorderedEvent, repeatedEvent } from './order.ts';
+import { skippedDelete, skippedWrite } from './skipped.ts';
+import { Updates } from './updates.ts';
+import { watchersOf, type PromisedEvents, type Watcher } from './watchers.ts';
+
+export interface WatchesOptions {
+  /** What the system promises. Default: `all`. */
+  readonly events?: PromisedEvents;
+  /** Time after the last update and the last fault within which all events must arrive, in ms. Default: 0. */
+  readonly withinMs?: number;
+}
+
+/**
+ * Watches deliver the changes that clients made, also when they are resumed. Clients `write` unique numbers to keys, `delete` keys and
+ * `read` them. A watcher is a session. Its first `watch` returns the current entries, which may be outdated, and each further one the next
+ * events: `[key, value]`, with null for a deletion.
+ *
+ * ```
+ * write x   |─ 1 ─|  |─ 2 ─|  |─ 3 ─|
+ * watch              |─ x = 1 ─|      |─ x = 3 ─|       skipped event: x = 2, unless events may be coalesced
+ * ```
+ *
+ * | rule | all | coalesced | concurrent |
+ * |---|---|---|---|
+ * | a client caused each event | yes | yes | yes |
+ * | events respect real time | all | of each key | of each key and writing node |
+ * | none is repeated, and watchers agree on the order | all | of each key | no |
+ * | none is skipped | yes | no | no |
+ * | in the end, a watcher's copy equals its reads | yes | yes | yes |
+ *
+ * The deletion of an absent key may have any number of events. Only a watcher's first anomaly is reported, because others follow
+ * from it. The rules follow the watch guarantees of etcd's robustness tests, but need no revisions. O(e log u + w u) for e received events,
+ * u updates and w watchers.
+ */
+export function watches<Ops extends Operations = Operations>({
+  events = 'all',
+  withinMs = 0,
+}: WatchesOptions = {}): Checker<Ops> {
+  return defineChecker({
+    name: 'watches',
+    operations: {
+      write: { input: { matches: isNumber, description: 'a number' }, isUpdate: true },
+      delete: { isUpdate: true },
+      read: { output: { matches: (value) => isNumber(value ?? 0), description: 'a number, or null' } },
+      watch: { output: { matches: isEventList, description: 'a list of events [key, number or null]' } },
+    },
+    excusable: 'all',
+    bytesPerOperation: 1000,
+    check: (history, context) => check(history, events, withinMs, context),
+  });
+}
+
+const isNumber = (value: unknown): boolean => typeof value === 'number';
+
+const isEventList = (value: unknown): boolean =>
+  Array.isArray(value) &&
+  value.every(
+    (event: unknown) =>
+      Array.isArray(event) &&
+      (typeof event[0] === 'string' || isNumber(event[0])) &&
+      (event[1] === null || isNumber(event[1])),
+  );
+
+const EFFECTS = {
+  'event without cause': 'received events that nobody had caused',
+  'repeated event': 'received events twice',
+  'reordered event': 'received events out of order',
+  'skipped event': 'missed events',
+  'watchers disagree': 'received other events than the rest',
+  'wrong copy': 'ended with a wrong copy',
+};
+
+function check(history: History, promised: PromisedEvents, withinMs: number, context: CheckContext): Verdict {
+  const updates = new Updates(history);
+  if (updates.ambiguous)
+    return verdictFrom('watches', {
+      reason: `${print(updates.ambiguous.input)} was written to ${updates.ambiguous.key} twice, so its events cannot be told apart`,
+    });
+  const quietFrom = updates.all.reduce(
+    (latest, { outcome, callTime, returnTime }) => Math.max(latest, outcome === 'ok' ? returnTime : callTime),
+    context.healedAt ?? -Infinity,
+  );
+  const agreement = promised === 'concurrent' ? undefined : new Agreement(promised);
+  const anomalies: Anomaly[] = [];
+  const facts = { watchers: 0, events: 0, 'copies compared in the end': 0 };
+  for (const watcher of watchersOf(history, updates)) {
+    const reads = finalReadsOf(watcher, quietFrom + withinMs * 1e6);
+    facts.watchers++;
+    facts.events += watcher.events.length;
+    if (reads.length > 0) facts['copies compared in the end']++;
+    const found =
+      inOwnEvents(watcher, updates, promised) ?? agreement?.add(watcher) ?? wrongCopy(watcher, reads);
+    if (found) anomalies.push(found);
+  }
+  return verdictFrom('watches', {
+    anomalies: examplesOf(anomalies),
+    reason:
+      facts.events === 0
+        ? 'no watcher received an event after its first answer, so no violation could be observed'
+        : facts['copies compared in the end'] === 0
+          ? 'no watcher read keys in the end and then caught up, so missing events would not be seen'
+          : undefined,
+    extents: extentsByKind(anomalies, facts.watchers, 'watchers', EFFECTS),
+    facts,
+  });
+}
+
+/** Each rule relies on those before it. */
+function inOwnEvents(watcher: Watcher, updates: Updates, promised: PromisedEvents): Anomaly | undefined {
+  if (promised === 'concurrent')
+    return eventWithoutCause(watcher, updates) ?? reorderedEvent(watcher, promised);
+  return (
+    eventWithoutCause(watcher, updates) ??
+    repeatedEvent(watcher, promised) ??
+    reorderedEvent(watcher, promised) ??
+    (promised === 'all' ? (skippedWrite(watcher, updates) ?? skippedDelete(watcher, updates)) : undefined) ??
+    deletionWithoutCause(watcher, updates, promised)
+  );
+}

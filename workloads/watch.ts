@@ -1,0 +1,181 @@
+import { convergence, restrictTo, type History } from 'knossos-js';
+import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import { watches } from './rules/watches/watches.ts';
+import type { PromisedEvents, WatchEvent } from './rules/watches/watchers.ts';
+import { finalReads } from './shared/final-reads.ts';
+import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
+import { keyName } from './shared/rotating-keys.ts';
+
+export type { WatchEvent };
+
+/** Each session is a watcher of all keys. `session.token` is its position, such as a revision or a resume token. */
+export type WatchOps = {
+  write: { in: number; out: void };
+  delete: { in: void; out: void };
+  read: { in: void; out: number | null };
+  /**
+   * Returns the events after the token, oldest first, and advances the token. If there are none, it waits for about 200 ms. Without a
+   * token, it returns the current entries and their position. If the system no longer has the position, set the token to `undefined` and
+   * throw `NotApplied`: a new watcher begins.
+   */
+  watch: { in: void; out: readonly WatchEvent[] };
+};
+
+export interface WatchOptions {
+  /** What the system promises: an event for `all` changes, `coalesced` ones, or those of `concurrent` replicas without a common order. */
+  readonly events: PromisedEvents;
+  /** Number of keys in use at a time. */
+  readonly keys: number;
+  /** The share of operations that ask for events. */
+  readonly watch: number;
+  /** Time after healing within which all watchers must have all events, in ms. */
+  readonly within: number;
+}
+
+const watch: Workload<WatchOps, WatchOptions> = {
+  name: 'watch',
+  about: 'writes and deletes keys, and watches them; no event may be skipped, repeated or out of order',
+  defaults: { events: 'all', keys: 4, watch: 0.5, within: 5000 },
+  reads: ['read', 'watch'],
+  // A session that waits for a late answer is replaced, but watchers must go on across faults.
+  ignoreLateAnswers: ['write', 'delete', 'watch'],
+  hasSessions: true,
+  // Watches must also stay open while their node falls behind and catches up.
+  movesSessions: ({ events }) => events !== 'concurrent' && 'seldom',
+  allowedValues: {
+    events: oneOf('all', 'coalesced', 'concurrent'),
+    keys: wholeNumber(2, 100),
+    watch: numberFrom({ above: 0, below: 1 }),
+    within: milliseconds(),
+  },
+  main: (options) => new Changes(options),
+  final: ({ within }, _, main) => new CatchUp(main instanceof Changes ? [...main.keys] : [], within),
+  finalWaitMs: ({ within }) => within,
+  checkers: ({ events, within }) => [
+    watches({ events, withinMs: within }),
+    restrictTo(['write', 'delete', 'read'], convergence({ withinMs: within })),
+  ],
+  sometimes: ({ events }, { nodes }) => ({
+    ...(nodes > 1 && { 'a watcher received a write that was made at another node': receivedFromOtherNode }),
+    ...(nodes > 1 &&
+      events !== 'concurrent' && {
+        'a watcher resumed at another node and received events': resumedElsewhere,
+      }),
+  }),
+};
+
+export default watch;
+
+/** Of the updates of every other key. The rest is never deleted, so that an absent one is always wrong. */
+const DELETES = 0.3;
+
+/**
+ * The keys in use are a window that moves on, more and more slowly. So the last change of some key falls into each fault, and no later
+ * write repairs a copy that missed it. After n updates, there are about √n / 2 keys.
+ */
+class Changes implements OperationGenerator<WatchOps> {
+  /** All keys so far. */
+  readonly keys = new Set<string>();
+  readonly #options: WatchOptions;
+  #updates = 0;
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+  }
+
+  next({ random, readOnly = false }: Turn): Invocation<WatchOps> {
+    if (readOnly || random.fraction() < this.#options.watch) return { f: 'watch' };
+    const value = ++this.#updates;
+    const number = Math.floor(Math.sqrt(value) / 2) + random.below(this.#options.keys);
+    const key = keyName(number);
+    this.keys.add(key);
+    return number % 2 === 1 && random.fraction() < DELETES
+      ? { f: 'delete', key }
+      : { f: 'write', key, value };
+  }
+
+  replay(recorded: Invocation<WatchOps>): Invocation<WatchOps> {
+    if (recorded.key !== undefined) this.keys.add(`${recorded.key}`);
+    return recorded;
+  }
+}
+
+/** The pause after a watch without events, in ns. */
+const PAUSE = 100e6;
+/** After its reads, a watcher stops at the second answer in a row without events, or after this many calls. */
+const MAX_LAST_WATCHES = 10;
+
+interface Progress {
+  /** When its last watch was invoked, in ns. */
+  askedAt: number;
+  /** Whether that one returned events. */
+  isBehind: boolean;
+  /** Its watches after the reads, and how many of the last ones were empty. */
+  readonly last: { calls: number; empty: number };
+}
+
+/** Each process watches for `withinMs`, reads all keys, and watches until there are no more events. */
+class CatchUp implements OperationGenerator<WatchOps> {
+  readonly #withinMs: number;
+  readonly #reads: ReturnType<typeof finalReads>;
+  readonly #progress = new Map<number, Progress>();
+  #began: number | undefined;
+
+  constructor(keys: readonly string[], withinMs: number) {
+    this.#withinMs = withinMs;
+    this.#reads = finalReads(keys);
+  }
+
+  next(turn: Turn): Invocation<WatchOps> | 'wait' | 'done' {
+    const { process, time } = turn;
+    this.#began ??= time;
+    const own = this.#progress.get(process) ?? {
+      askedAt: time,
+      isBehind: true,
+      last: { calls: 0, empty: 0 },
+    };
+    this.#progress.set(process, own);
+    const isOver = time - this.#began >= this.#withinMs * 1e6;
+    const read = isOver ? this.#reads.next(turn) : 'done';
+    if (read !== 'done') return read;
+    if (own.last.empty === 2 || own.last.calls === MAX_LAST_WATCHES) return 'done';
+    if (!own.isBehind && time - own.askedAt < PAUSE) return 'wait';
+    own.askedAt = time;
+    if (isOver) own.last.calls++;
+    return { f: 'watch' };
+  }
+
+  observe(event: Observation<WatchOps>): void {
+    if (event.f === 'read') return this.#reads.observe(event);
+    const own = this.#progress.get(event.process);
+    if (own === undefined || event.type === 'invoke') return;
+    own.isBehind = Array.isArray(event.value) && event.value.length > 0;
+    if (own.last.calls > 0) own.last.empty = event.type === 'ok' && !own.isBehind ? own.last.empty + 1 : 0;
+  }
+}
+
+function receivedFromOtherNode(history: History<WatchOps>): boolean {
+  const writtenAt = new Map<unknown, string | undefined>();
+  for (const { f, input, node } of history) if (f === 'write') writtenAt.set(input, node);
+  return hasAnswer(history, (events, node) =>
+    events.some(([, value]) => writtenAt.has(value) && writtenAt.get(value) !== node),
+  );
+}
+
+function resumedElsewhere(history: History<WatchOps>): boolean {
+  return hasAnswer(history, (events, node, nodeBefore) => events.length > 0 && node !== nodeBefore);
+}
+
+/** Whether a watch other than the first of its session had such an answer. */
+function hasAnswer(
+  history: History<WatchOps>,
+  matches: (events: readonly WatchEvent[], node: unknown, nodeBefore: unknown) => boolean,
+): boolean {
+  const lastNodes = new Map<unknown, unknown>();
+  for (const { session, f, outcome, output, node } of history) {
+    if (f !== 'watch' || outcome !== 'ok' || !Array.isArray(output)) continue;
+    if (lastNodes.has(session) && matches(output, node, lastNodes.get(session))) return true;
+    lastNodes.set(session, node);
+  }
+  return false;
+}
