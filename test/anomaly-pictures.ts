@@ -2,6 +2,7 @@ import {
   causal,
   checkers,
   levelNamed,
+  sessions,
   type Anomaly,
   type CausalLevel,
   type CheckContext,
@@ -110,6 +111,7 @@ function checkerFor(checker: string, options: Picture['options']): Checker {
   if (checker === 'placement') return placement();
   if (checker === 'membership') return membership({ withinMs: Number(options['within-ms']) });
   if (checker === 'bank' && options['accounts']) return bank({ accounts: options['accounts'].split(',') });
+  if (checker === 'pram') return sessions({ guarantees: ['PRAM'] });
   if (checker === 'causal' && options['level'])
     return causal({ level: options['level'].replaceAll('-', ' ') as CausalLevel });
   const level = levelNamed(options['level'] ?? '');

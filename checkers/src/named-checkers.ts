@@ -12,7 +12,7 @@ import { longFork } from './transactions/long-fork/long-fork.ts';
 import * as models from './linearizable/models/index.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
 import { sequential } from './sequential/sequential.ts';
-import { GUARANTEES, sessions } from './sessions/sessions.ts';
+import { sessions } from './sessions/sessions.ts';
 import { setFull } from './invariants/set-full/set-full.ts';
 import { staleness, type StalenessOptions } from './registers/staleness/staleness.ts';
 import { totalQueue } from './invariants/total-queue/total-queue.ts';
@@ -65,7 +65,7 @@ const CHECKERS: readonly MakeChecker[] = [
   () => convergence(),
   linearizableKeys,
   () => causal(),
-  () => sessions({ guarantees: GUARANTEES }),
+  () => sessions(),
   () => sequential(),
 ];
 

@@ -165,10 +165,9 @@ test.each([
   // The client does not see its own element.
   [edn('txn', '[[:append 1 3]]', '[[:append 1 3]]') + edn('txn', '[[:r 1 nil]]', '[[:r 1 []]]'), 'violation'],
 ])('transactions on lists are no evidence for models of registers: %#', async (text, sequential) => {
-  for (const model of ['causal', 'sessions', 'rw-register'])
-    expect(await judge(text, model)).toContain('undecided: some transactions append to lists');
+  expect(await judge(text, 'rw-register')).toContain('undecided: some transactions append to lists');
   expect(await judge(text, 'multi-register')).toContain('1:1: expected each step to be [:r key] or [:w key');
-  expect(await judge(text, 'sequential')).toBe(sequential);
+  for (const model of ['sequential', 'causal', 'sessions']) expect(await judge(text, model)).toBe(sequential);
 });
 
 const failed = (f: string, input: string): string => edn(f, input, input).replace(/:ok/, ':fail');

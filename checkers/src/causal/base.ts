@@ -1,6 +1,6 @@
 import type { Transactions } from '../transactions/columns.ts';
 import { addEdge, emptyEdges, SO, WR, type Edges, graphOf } from '../transactions/graph/graph.ts';
-import { sessionOrder } from '../transactions/graph/order-edges.ts';
+import { precedesLaterOnes, sessionOrder } from '../transactions/graph/order-edges.ts';
 import type { RegisterReads } from '../transactions/registers/register-reads.ts';
 import { grouped } from '../tools/groups.ts';
 
@@ -9,8 +9,7 @@ import { grouped } from '../tools/groups.ts';
  * included. A plain read or write is a transaction with one micro-operation.
  *
  * Each session is a chain. If a client continued after an operation of unknown outcome, that operation may
- * take effect after later ones. The later ones then form a new session, which branches off before the unknown
- * operation.
+ * take effect after later ones. It then forms a session of its own, which branches off from that of the client.
  */
 export interface CausalBase {
   /** The history, with processes renumbered as sessions. */
@@ -65,19 +64,25 @@ function splitIntoChains(
   const process = new Int32Array(txns.length);
   const names: number[] = [];
   const branchedFrom: number[] = [];
-  const last: number[] = [];
+  const last = new Int32Array(txns.processes.length);
+  for (let t = 0; t < txns.length; t++) if (committed[t]) last[txns.process[t]] = t;
   for (let t = 0; t < txns.length; t++) {
     if (!committed[t]) continue;
     const before = previous(t);
     let chain = before < 0 ? -1 : process[before];
-    if (chain < 0 || last[chain] !== before) {
+    if (chain < 0 || (!precedesLaterOnes(txns, t) && t !== last[txns.process[t]])) {
       chain = names.push(txns.processes[txns.process[t]]) - 1;
       branchedFrom.push(before);
     }
     process[t] = chain;
-    last[chain] = t;
   }
   return { txns: { ...txns, process, processes: names }, branchedFrom: Int32Array.from(branchedFrom) };
+}
+
+/** The session of a transaction, or the one from which that branches off. */
+export function rootOf({ txns, branchedFrom }: CausalBase, t: number): number {
+  const from = branchedFrom[txns.process[t]];
+  return txns.process[from < 0 ? t : from];
 }
 
 /** The next transaction of the same session, or −1. */

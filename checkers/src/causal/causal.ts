@@ -7,8 +7,8 @@ import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
 import { transactionsOf } from '../transactions/from-history.ts';
 import { SO, WR, WW } from '../transactions/graph/graph.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
-import { judgeRegisters } from '../transactions/registers/initial-writes.ts';
-import { HAS_LISTS, hasLists, NO_READS } from '../transactions/verdict.ts';
+import { judgeSources } from '../sources/judge-sources.ts';
+import { NO_READS } from '../transactions/verdict.ts';
 import { registerReads, sourceOf, type RegisterReads } from '../transactions/registers/register-reads.ts';
 import { writersOf, type Writers } from '../transactions/writers.ts';
 import { readAtomicAxioms, readCommittedAxioms, type Axioms } from './axiomatic.ts';
@@ -25,7 +25,7 @@ import { writesBySession } from './writes-by-session.ts';
 import { Budget, withinBudget, whyUnknown } from '../tools/budget.ts';
 import { verdictFrom } from '../verdict-from.ts';
 import { defineChecker } from '../define-checker.ts';
-import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
+import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 
 /**
  * Causal consistency models, and two weaker levels with the same kind of decision procedure:
@@ -59,14 +59,14 @@ export interface CausalOptions {
 }
 
 /**
- * Checks reads and writes with unique values, single or in transactions, against a causal level. Needs no
- * times.
+ * Checks registers and lists, single or in transactions, against a causal level. Needs no times. Deletes, repeated values and
+ * refused compare-and-sets add a search for the write that each read returned.
  */
 export function causal(options: CausalOptions = {}): Checker {
   return defineChecker({
     name: CAUSAL_NAMES[options.level ?? 'CCv'],
     id: 'causal',
-    ...OF_TRANSACTIONS,
+    ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkCausal(transactionsOf(history), options, context),
@@ -78,11 +78,11 @@ export function checkCausal(
   options: CausalOptions = {},
   context?: CheckContext,
 ): Verdict {
-  const verdict = judgeRegisters(txns, (registers) => checkRegisters(registers, options, context), context);
-  const impliesSessions = options.level !== 'read committed' && options.level !== 'read atomic';
-  return verdict.valid === false && impliesSessions
-    ? { ...verdict, ...extentsOfSessions(txns, context) }
-    : verdict;
+  const { level = 'CCv' } = options;
+  const isCausal = level !== 'read committed' && level !== 'read atomic';
+  const check = (unique: Transactions): Verdict => checkRegisters(unique, options, context);
+  const verdict = judgeSources(txns, { name: CAUSAL_NAMES[level], check, isCausal }, context);
+  return verdict.valid === false && isCausal ? { ...verdict, ...extentsOfSessions(txns, context) } : verdict;
 }
 
 function checkRegisters(
@@ -122,7 +122,6 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
       extents,
       facts: { ...facts, ...findings.counts },
     });
-  if (hasLists(txns)) return verdict([], HAS_LISTS);
   if (reads.reads === 0) return verdict([], NO_READS);
   const forbidden = findings.found.filter(
     ({ class: kind }) => level !== 'read committed' || kind !== 'fractured',

@@ -23,6 +23,8 @@ const RULES = {
     '“Monotonic writes” requires that a session which sees a write also sees the earlier writes of that writer, or newer ones.',
   'writes follow reads':
     '“Writes follow reads” requires that a session which sees a write also sees what that writer had read before, or something newer.',
+  'session guarantees':
+    'Together, the session guarantees require that a session sees the writes that led to what it has read or written.',
   'read atomic': 'Read atomic requires that a transaction sees all writes of another one, or none.',
   'read committed':
     'Once a transaction has seen a write of another one, its later reads must see all writes of that one, or newer ones.',

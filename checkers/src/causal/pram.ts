@@ -1,7 +1,7 @@
 import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
 import { READ } from '../transactions/columns.ts';
 import { selectTransactions } from '../transactions/select.ts';
-import { type CausalBase, causalBase, topologicalOrder } from './base.ts';
+import { type CausalBase, causalBase, predecessor, rootOf, topologicalOrder } from './base.ts';
 import type { Anomaly } from '../checker.ts';
 import { WR } from '../transactions/graph/graph.ts';
 import { orderCycle, type CausalStep } from './commit-order.ts';
@@ -73,14 +73,11 @@ interface SessionPast {
  * `index` is a scratch array with −1 for every transaction, before and after.
  */
 function sessionPast(session: number, whole: CausalBase, index: Int32Array): SessionPast {
-  const { txns, source, members, sessionStart, position } = whole;
+  const { txns, source, members, sessionStart } = whole;
   const own = members.subarray(sessionStart[session], sessionStart[session + 1]);
   const past: number[] = [];
   const add = (last: number): void => {
-    const begin = sessionStart[txns.process[last]];
-    for (let i = begin + position[last]; i >= begin; i--) {
-      const t = members[i];
-      if (index[t] >= 0) return;
+    for (let t = last; t >= 0 && index[t] < 0; t = predecessor(whole, t)) {
       index[t] = 0;
       past.push(t);
     }
@@ -101,7 +98,8 @@ function sessionPast(session: number, whole: CausalBase, index: Int32Array): Ses
     if (transactions.process[t] !== session)
       sources.fill(NOT_EXTERNAL, transactions.start[t], transactions.start[t + 1]);
   const happened = new Uint8Array(selected.length).fill(1);
-  const base = causalBase(transactions, { source: sources, committed: happened });
+  const process = selected.map((t) => rootOf(whole, t));
+  const base = causalBase({ ...transactions, process }, { source: sources, committed: happened });
   const sessionInPast = base.txns.process[index[own[0]]];
   for (const t of selected) index[t] = -1;
   return { base, session: sessionInPast };

@@ -3,7 +3,7 @@ import { numberIn } from '../tools/groups.ts';
 import { minimise } from '../tools/minimise.ts';
 import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
 import { selectTransactions } from '../transactions/select.ts';
-import { causalBase, type CausalBase } from './base.ts';
+import { causalBase, rootOf, type CausalBase } from './base.ts';
 
 /** Longer chains are left as they are, because the search takes at least quadratic time. */
 const MOST_MINIMISED = 200;
@@ -25,12 +25,11 @@ export function smallest(
     return found.sort((a, b) => a - b);
   };
   const whole = among(base.members, anomaly);
-  const roots = new Map(whole.map((t) => [t, firstChainOf(base, t)]));
   let best = anomaly;
   minimise(
     whole,
     (remaining) => {
-      const found = remaining.length > 1 ? find(partOf(base, remaining, roots)) : undefined;
+      const found = remaining.length > 1 ? find(partOf(base, remaining)) : undefined;
       if (found === undefined) return undefined;
       best = found;
       return among(remaining, found);
@@ -40,26 +39,15 @@ export function smallest(
   return best;
 }
 
-/** The session of the base from which that of a transaction has branched off, directly or not. */
-function firstChainOf({ txns, branchedFrom }: CausalBase, t: number): number {
-  let chain = txns.process[t];
-  while (branchedFrom[chain] >= 0) chain = txns.process[branchedFrom[chain]];
-  return chain;
-}
-
 /** Some transactions, in ascending order, as a history of their own. Reads of what the others wrote give no information. */
-function partOf(
-  base: CausalBase,
-  members: readonly number[],
-  roots: ReadonlyMap<number, number>,
-): CausalBase {
+function partOf(base: CausalBase, members: readonly number[]): CausalBase {
   const { transactions, micros } = selectTransactions(base.txns, Int32Array.from(members));
   const source = micros.map((m) => {
     const from = base.source[m];
     return from < 0 ? from : members.includes(from) ? members.indexOf(from) : NOT_EXTERNAL;
   });
   const sessions = new Map<number, number>();
-  const process = Int32Array.from(members, (t) => numberIn(sessions, roots.get(t) as number));
+  const process = Int32Array.from(members, (t) => numberIn(sessions, rootOf(base, t)));
   const processes = [...sessions.keys()].map((chain) => base.txns.processes[chain]);
   return causalBase(
     { ...transactions, process, processes },

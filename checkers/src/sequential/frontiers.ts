@@ -1,5 +1,14 @@
 import type { Budget } from '../tools/budget.ts';
-import { INFO, INITIAL, isRequirement, OK, READ, WRITE, type Transactions } from '../transactions/columns.ts';
+import {
+  FAIL,
+  INITIAL,
+  isRefusal,
+  isRequirement,
+  READ,
+  WRITE,
+  type Transactions,
+} from '../transactions/columns.ts';
+import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
 
 /**
  * The number of operations that each session has executed, and the resulting values of the registers:
@@ -35,8 +44,8 @@ export function searchFrontiers(txns: Transactions, budget: Budget): number[] | 
   const sessions = Array.from(txns.processes, (): Session => ({ members: [] }));
   for (let t = 0; t < txns.length; t++) {
     const { members } = sessions[process[t]];
-    if (outcome[t] === OK) members.push(t);
-    if (outcome[t] === INFO)
+    if (precedesLaterOnes(txns, t)) members.push(t);
+    else if (outcome[t] !== FAIL)
       sessions.push({ members: [t], after: { session: process[t], count: members.length } });
   }
   /** The next operation of a session, if all its reads would be right now. */
@@ -47,6 +56,7 @@ export function searchFrontiers(txns: Transactions, budget: Budget): number[] | 
     const written = new Map<number, number>();
     for (let m = start[t]; m < start[t + 1]; m++)
       if (kind[m] === WRITE) written.set(key[m], value[m]);
+      else if (isRefusal(txns, m) && values[key[m]] === value[m]) return undefined;
       else if (
         (kind[m] === READ || isRequirement(txns, m)) &&
         (written.get(key[m]) ?? values[key[m]]) !== value[m]

@@ -13,9 +13,11 @@ import { Budget, whyUnknown } from '../tools/budget.ts';
 import { closedParts } from '../transactions/registers/sub-history.ts';
 import { describeAll } from '../transactions/anomaly-phrases.ts';
 import { extentOfExamples } from '../extent.ts';
+import { mayHaveOpenReads } from '../sources/judge-sources.ts';
+import { bySources } from './by-sources.ts';
 import { searchFrontiers } from './frontiers.ts';
 import { minimise } from '../tools/minimise.ts';
-import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
+import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 
 /**
  * Checks reads, writes and compare-and-sets of registers for sequential consistency (Lamport, 1979): some
@@ -23,12 +25,13 @@ import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
  * it ignores real time, and it is not local: all keys must be checked together.
  *
  * It is the same as strong session serializability of one-step transactions, which {@link checkRwRegister} decides, with an order or a
- * counterexample. Where that gives up, as it may if registers are deleted, {@link searchFrontiers} goes on. NP-complete.
+ * counterexample. Deletes, repeated values and refusals go to {@link bySources}. Where these give up,
+ * {@link searchFrontiers} goes on. NP-complete.
  */
 export function sequential(): Checker {
   return defineChecker({
     name: 'sequential',
-    ...OF_TRANSACTIONS,
+    ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkSequential(transactionsOf(history), context),
@@ -43,11 +46,14 @@ export function checkSequential(
   // Half of the time is left for the interleavings.
   const first =
     context && !areLists ? { ...context, deadline: (context.now() + context.deadline) / 2 } : context;
-  const verdict = (areLists ? checkListAppend : checkRwRegister)(
-    recorded,
-    { level: 'strong session serializable' },
-    first,
-  );
+  const verdict =
+    !areLists && mayHaveOpenReads(recorded)
+      ? bySources(recorded, first)
+      : (areLists ? checkListAppend : checkRwRegister)(
+          recorded,
+          { level: 'strong session serializable' },
+          first,
+        );
   const isDecided = verdict.valid !== 'unknown' || areLists;
   const {
     valid,

@@ -1,258 +1,190 @@
-import { combine, type Anomaly, type CheckContext, type Checker, type Verdict } from '../checker.ts';
-import { extent, extentOfExamples } from '../extent.ts';
 import { causalBase, type CausalBase } from '../causal/base.ts';
-import { orderCycle } from '../causal/commit-order.ts';
-import { describeCycle } from '../causal/explain.ts';
 import { pramViolation } from '../causal/pram.ts';
+import { smallest } from '../causal/smallest.ts';
+import { combine, type Anomaly, type CheckContext, type Checker, type Verdict } from '../checker.ts';
+import { defineChecker } from '../define-checker.ts';
+import { atLeast, extent, extentOfExamples } from '../extent.ts';
+import { joinNames } from '../phrases.ts';
+import { judgeSources, withCertainSources } from '../sources/judge-sources.ts';
+import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
-import { WR } from '../transactions/graph/graph.ts';
 import { transactionsOf } from '../transactions/from-history.ts';
-import { judgeRegisters } from '../transactions/registers/initial-writes.ts';
-import { HAS_LISTS, hasLists, NO_READS } from '../transactions/verdict.ts';
-import { registerReads, type RegisterReads } from '../transactions/registers/register-reads.ts';
+import { internalAnomalies } from '../transactions/internal.ts';
+import { registerReads } from '../transactions/registers/register-reads.ts';
+import { OF_SESSIONS } from '../transactions/supported-steps.ts';
+import { hasLists, NO_READS } from '../transactions/verdict.ts';
 import { writersOf } from '../transactions/writers.ts';
-import { Clients } from './clients.ts';
-import { flipFlops, directStaleReads } from './direct-stale-reads.ts';
-import { newerWrites } from './newer-writes.ts';
-import { StaleReads, type SessionGuarantee, type StaleRead } from './stale-read.ts';
-import { indirectStaleReads } from './indirect-stale-reads.ts';
-import { whyUnknown, withinBudget, Budget } from '../tools/budget.ts';
 import { verdictFrom } from '../verdict-from.ts';
-import { defineChecker } from '../define-checker.ts';
-import { OF_TRANSACTIONS } from '../transactions/supported-steps.ts';
+import { SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
+import { findViolation } from './violation.ts';
 
-/**
- * # Session guarantees
- *
- * ```
- *   read your writes       after a client writes x, its reads of x return that version or a newer one
- *   monotonic reads        after a client reads x, its later reads of x return that version or a newer one
- *   monotonic writes       a client that observes a write also observes all earlier writes by the same writer
- *   writes follow reads    a client that observes a write also observes the versions that its writer had read before
- *   PRAM                   the first three together: each process observes all writes in the order of their processes
- * ```
- *
- * A version is certainly older than another if it is the initial one, or if one process wrote both. Otherwise
- * the order is inferred from causality or real time. Inferred violations make the verdict `unknown` and are
- * reported as inferred. Each guarantee is checked by itself; one read can violate several. A read of a value
- * that was never written violates all.
- */
-export const GUARANTEES = [
-  'read your writes',
-  'monotonic reads',
-  'monotonic writes',
-  'writes follow reads',
-  'PRAM',
-] as const;
+export type Guarantee = SessionGuarantee | 'PRAM';
 
-export type Guarantee = (typeof GUARANTEES)[number];
+/** The four session guarantees, and PRAM, which implies the first three. */
+export const GUARANTEES: readonly Guarantee[] = [...SESSION_GUARANTEES, 'PRAM'];
 
 export interface SessionOptions {
-  /** The guarantees to check. Default: all except PRAM, which takes a search per process. */
+  /** The guarantees to check. Default: all except PRAM, which a store in which the last writer wins does not keep. */
   readonly guarantees?: readonly Guarantee[];
 }
 
-const SESSION_GUARANTEES: readonly Guarantee[] = GUARANTEES.slice(0, 4);
-
-/** Checks the session guarantees of reads and writes with unique values, single or in transactions. */
+/**
+ * Checks the session guarantees (Terry et al., 1994; see docs/consistency.md) of registers and lists, single or in transactions. The
+ * verdict has a part for each guarantee. If they hold one by one but not together, it has one more, `session guarantees`.
+ *
+ * Takes as long as causal convergence if that holds. Otherwise each session takes time linear in the part of the history that it
+ * spans. Deletes, repeated values and refused compare-and-sets add a search.
+ */
 export function sessions(options: SessionOptions = {}): Checker {
-  const name = (options.guarantees ?? ['session guarantees']).join(', ');
   return defineChecker({
-    name,
+    name: nameOf(options),
     id: 'sessions',
-    ...OF_TRANSACTIONS,
+    ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) => checkSessions(transactionsOf(history), options, context),
   });
 }
 
+const TOGETHER = 'session guarantees';
+/** The name of the verdict on reads that violate every guarantee, such as those of a value that was never written. */
+const WRITTEN = 'reads of what was written';
+
+const nameOf = ({ guarantees = [TOGETHER] }: { readonly guarantees?: readonly string[] }): string =>
+  guarantees.join(', ');
+
 export function checkSessions(
   txns: Transactions,
   options: SessionOptions = {},
   context?: CheckContext,
 ): Verdict {
-  return judgeRegisters(txns, (registers) => checkRegisters(registers, options, context), context);
+  const { guarantees = SESSION_GUARANTEES } = options;
+  const asked = SESSION_GUARANTEES.filter((each) => guarantees.includes(each));
+  const judge = (name: Guarantee | typeof TOGETHER): Verdict => {
+    const required = name === TOGETHER ? asked : name === 'PRAM' ? SESSION_GUARANTEES.slice(0, 3) : [name];
+    const check = (unique: Transactions): Verdict => checkUnique(unique, name, required, context);
+    return judgeSources(
+      txns,
+      { name, check, isCausal: required.length === SESSION_GUARANTEES.length },
+      context,
+    );
+  };
+  const together = asked.length > 1 ? judge(TOGETHER) : undefined;
+  const parts = guarantees.map((name) =>
+    together?.valid === true && name !== 'PRAM' ? verdictFrom(name, {}) : judge(name),
+  );
+  const isExplained = parts.some(({ valid, checker }) => valid === false && checker !== 'PRAM');
+  if (together && together.valid !== true && !isExplained) parts.push(together);
+  const unwritten = parts.find(({ checker }) => checker === WRITTEN);
+  return {
+    ...combine(nameOf(options), unwritten ? [unwritten] : parts),
+    facts: { operations: txns.length, sessions: txns.processes.length },
+  };
 }
 
 /**
- * How many reads violate a session guarantee. Sequential and causal consistency imply all four, and their
- * checkers find only some examples.
+ * How many reads violate a session guarantee, whatever the sources of the others are. Sequential and causal consistency imply the
+ * guarantees, and their checkers find only some examples.
  */
 export function extentsOfSessions(
   txns: Transactions,
   context: CheckContext | undefined,
 ): Pick<Verdict, 'extents'> {
-  const { extents } = checkSessions(txns, {}, context);
+  if (hasLists(txns)) return {};
+  const { extents } = checkSessions(withCertainSources(txns), {}, context);
   return extents ? { extents } : {};
 }
 
-function checkRegisters(
+/** Checks a history in which each version has one writer. */
+function checkUnique(
   txns: Transactions,
-  options: SessionOptions,
+  name: Guarantee | typeof TOGETHER,
+  required: readonly SessionGuarantee[],
   context: CheckContext | undefined,
 ): Verdict {
-  const name = (options.guarantees ?? ['session guarantees']).join(', ');
-  const unknown = (reason: string): Verdict => verdictFrom(name, { reason });
+  const findings = new Findings();
+  const reads = registerReads(txns, writersOf(txns), findings);
+  if (reads.reads === 0) return verdictFrom(name, { reason: NO_READS });
+  if (!reads.isInternallyConsistent) internalAnomalies(txns, findings);
+  const unwritten = readsOfNothingWritten(txns, findings, reads.reads);
+  if (unwritten) return unwritten;
+  const base = causalBase(txns, reads);
   const budget = new Budget(context);
   return withinBudget(
     () => {
-      const findings = new Findings();
-      const reads = registerReads(txns, writersOf(txns), findings);
-      if (hasLists(txns)) return unknown(HAS_LISTS);
-      if (reads.reads === 0) return unknown(NO_READS);
-      const base = causalBase(txns, reads);
-      const parts = judge(base, reads, options.guarantees ?? SESSION_GUARANTEES, budget);
-      const unwritten = readsOfNothingWritten(txns, findings, reads.reads);
-      return {
-        ...combine(name, unwritten ? [unwritten, ...parts] : parts),
-        facts: { operations: txns.length, processes: txns.processes.length, reads: reads.reads },
-      };
+      if (name === 'PRAM') return checkPram(base, required, budget);
+      if (name === TOGETHER) return checkTogether(base, required, budget);
+      const found = findViolation(base, required, name, budget);
+      if (!found) return verdictFrom(name, {});
+      const anomaly = smallest(
+        base,
+        found.anomaly,
+        (part) => findViolation(part, required, name, new Budget())?.anomaly,
+      );
+      const { readers, isComplete } = found.count();
+      const extents = extent(readers, reads.reads, 'reads', EFFECTS[name], name);
+      return verdictFrom(name, { anomalies: [anomaly], extents: isComplete ? extents : atLeast(extents) });
     },
-    (reached) => unknown(whyUnknown(reached)),
+    (reached) => verdictFrom(name, { reason: whyUnknown(reached) }),
   );
 }
 
-function judge(
-  base: CausalBase,
-  reads: RegisterReads,
-  guarantees: readonly Guarantee[],
-  budget: Budget,
-): readonly Verdict[] {
-  const clients = new Clients(base);
-  const newerWritesOf = newerWrites(base, clients);
-  const direct = new StaleReads();
-  directStaleReads(base, clients, newerWritesOf, direct);
-  flipFlops(base, clients, direct);
-  const indirect = indirectStaleReads(base, clients, newerWritesOf, budget);
-  return guarantees.map((guarantee): Verdict => {
-    if (guarantee === 'PRAM') return pram(base, direct, reads, budget);
-    const isWritesFollowReads = guarantee === 'writes follow reads';
-    const cycle = isWritesFollowReads && indirect.hasCycle ? readCycle(base) : undefined;
-    return guaranteeVerdict(guarantee, base, {
-      reads: reads.reads,
-      cycle,
-      certain: (isWritesFollowReads ? indirect.found : direct).count(guarantee, true) + (cycle ? 1 : 0),
-      inferred: indirect.found.count(guarantee, false),
-      shown: [
-        ...(isWritesFollowReads ? indirect.found : direct).of(guarantee, true),
-        ...indirect.found.of(guarantee, false),
-      ],
-      unknownReason:
-        indirect.reason ??
-        (isWritesFollowReads ? indirect.incompletePathsReason : undefined) ??
-        (reads.ambiguous > 0 ? ambiguityReason(reads.ambiguous) : undefined),
-    });
-  });
-}
-
-interface GuaranteeFindings {
-  /** The number of reads in the history. */
-  readonly reads: number;
-  readonly cycle?: Anomaly | undefined;
-  readonly certain: number;
-  readonly inferred: number;
-  readonly shown: readonly StaleRead[];
-  /** Why the guarantee may be violated even if no violation was found. */
-  readonly unknownReason: string | undefined;
-}
-
-function guaranteeVerdict(guarantee: Guarantee, base: CausalBase, found: GuaranteeFindings): Verdict {
-  const { reads, cycle, certain, inferred, shown, unknownReason } = found;
-  const reason =
-    inferred > 0
-      ? `${inferred} reads are stale only if versions follow the order of causality or time, which is not certain`
-      : unknownReason;
-  const valid = certain > 0 ? false : reason === undefined || 'unknown';
-  const effect = EFFECTS[guarantee];
-  return {
-    checker: guarantee,
-    valid,
-    ...(valid === 'unknown' && reason !== undefined && { reason }),
-    ...(valid === false && { disproves: [guarantee] }),
-    anomalies: [...(cycle ? [cycle] : []), ...shown.map((each) => anomalyOf(base, guarantee, each))],
-    ...(valid === false &&
-      effect !== undefined && { extents: extent(certain, reads, 'reads', effect, guarantee) }),
-    facts: { certain, inferred },
-  };
-}
-
 /** How a read violates each guarantee. */
-const EFFECTS = {
+const EFFECTS: Readonly<Record<SessionGuarantee, string>> = {
   'read your writes': 'missed a write of the same client',
   'monotonic reads': 'returned older values than the client had already read',
   'monotonic writes': 'showed the writes of a client in the wrong order',
   'writes follow reads': 'missed a write that an earlier read depended on',
-  // Not counted, because a read may violate several of the guarantees that PRAM includes.
-  PRAM: undefined,
-} as const satisfies Readonly<Record<Guarantee, string | undefined>>;
+};
 
-function ambiguityReason(ambiguous: number): string {
-  return `${ambiguous} reads returned values that more than one operation wrote; make written values unique`;
-}
-
-/** Session order and reads-from form a cycle, so no order of the writes follows all reads. */
-function readCycle(base: CausalBase): Anomaly | undefined {
-  const cycle = orderCycle(base, undefined, WR);
-  return cycle && describeCycle(base, 'writes follow reads', cycle);
-}
-
-/** Reads of values that no operation wrote, or only failed ones. These violate every guarantee. */
-function readsOfNothingWritten(txns: Transactions, findings: Findings, reads: number): Verdict | undefined {
-  const anomalies = findingsAsAnomalies(txns, findings).filter(({ kind }) => kind !== 'G1b');
-  if (anomalies.length === 0) return undefined;
-  const { G1b: _, ...facts } = findings.counts;
-  return verdictFrom('reads of what was written', {
-    extents: extent(
-      Object.values(facts).reduce((sum, n) => sum + n, 0),
-      reads,
-      'reads',
-      'returned values that had not been written',
-    ),
-    anomalies: anomalies.map(({ forbiddenBy: __, ...anomaly }) => anomaly),
-    facts,
+/** The anomaly names the fewest guarantees that its operations violate together. */
+function checkTogether(base: CausalBase, guarantees: readonly SessionGuarantee[], budget: Budget): Verdict {
+  const find = (part: CausalBase, some: readonly SessionGuarantee[]): Anomaly | undefined =>
+    findViolation(part, some, TOGETHER, budget)?.anomaly;
+  const first = find(base, guarantees);
+  if (!first) return verdictFrom(TOGETHER, {});
+  let shown = base;
+  const anomaly = smallest(base, first, (part) => {
+    const found = find(part, guarantees);
+    if (found) shown = part;
+    return found;
+  });
+  let needed = guarantees;
+  for (const guarantee of guarantees.toReversed()) {
+    const others = needed.filter((each) => each !== guarantee);
+    if (others.length > 0 && find(shown, others)) needed = others;
+  }
+  const broken = `The store cannot have kept ${needed.length === 2 ? 'both' : 'all of'} ${joinNames(needed.map((each) => `“${each}”`))}.`;
+  const anomalies = [{ ...anomaly, explanation: `${anomaly.explanation} ${broken}` }];
+  return verdictFrom(TOGETHER, {
+    anomalies,
+    disproves: ['causal', 'causal memory'],
+    extents: extentOfExamples(anomalies, base.txns.length, 'operations'),
   });
 }
 
-function anomalyOf({ txns }: CausalBase, guarantee: string, each: StaleRead): Anomaly {
-  return {
-    kind: each.certain ? guarantee : `${guarantee} (inferred)`,
-    key: txns.keys[each.key],
-    operations: [...new Set(each.transactions)].map((t) => txns.operation[t]),
-    explanation: each.explanation,
-  };
+/** The guarantees that PRAM implies show most violations, and take less time. */
+function checkPram(base: CausalBase, implied: readonly SessionGuarantee[], budget: Budget): Verdict {
+  const find = (part: CausalBase): Anomaly | undefined =>
+    findViolation(part, implied, 'PRAM', budget)?.anomaly ?? pramViolation(part, budget);
+  const found = find(base);
+  const anomalies = found ? [smallest(base, found, find)] : [];
+  return verdictFrom('PRAM', {
+    anomalies,
+    extents: extentOfExamples(anomalies, base.txns.length, 'operations'),
+  });
 }
 
-/**
- * The first three guarantees are necessary for PRAM. If they hold, each process is searched for further
- * violations.
- */
-function pram(
-  base: CausalBase,
-  direct: StaleReads,
-  { ambiguous, reads }: RegisterReads,
-  budget: Budget,
-): Verdict {
-  const necessary = SESSION_GUARANTEES.slice(0, 3) as readonly SessionGuarantee[];
-  const certain = necessary.reduce((sum, each) => sum + direct.count(each, true), 0);
-  const unknownReason = ambiguous > 0 ? ambiguityReason(ambiguous) : undefined;
-  const shown = necessary.flatMap((each) => direct.of(each, true));
-  if (certain > 0)
-    return guaranteeVerdict('PRAM', base, { reads, certain, inferred: 0, shown, unknownReason });
-  return withinBudget(
-    (): Verdict => {
-      const found = pramViolation(base, budget);
-      const anomalies = found ? [found] : [];
-      return verdictFrom('PRAM', {
-        anomalies,
-        reason: unknownReason,
-        extents: extentOfExamples(anomalies, base.txns.length, 'operations'),
-      });
-    },
-    (reached) =>
-      verdictFrom('PRAM', {
-        reason: whyUnknown({ ...reached, proven: 'no violation of the first three guarantees' }),
-      }),
-  );
+/** Reads of values that no operation wrote, or only failed ones, and transactions that miss their own writes. */
+function readsOfNothingWritten(txns: Transactions, findings: Findings, reads: number): Verdict | undefined {
+  const found = findings.found.filter((each) => each.kind !== 'G1b' && each.class !== 'fractured');
+  if (found.length === 0) return undefined;
+  const facts = Object.fromEntries(found.map(({ kind }) => [kind, findings.counts[kind]]));
+  const count = Object.values(facts).reduce((sum, n) => sum + n, 0);
+  return verdictFrom(WRITTEN, {
+    extents: extent(count, reads, 'reads', 'returned values that had not been written'),
+    anomalies: findingsAsAnomalies(txns, { found }).map(({ forbiddenBy: _, ...anomaly }) => anomaly),
+    facts,
+  });
 }

@@ -94,6 +94,12 @@ export class TransactionsBuilder {
     this.#push(UNREAD, k, this.#isInitial(value) ? INITIAL : this.#version(k, value), 1);
   }
 
+  /** Adds a read of unknown result that found another value than this one. */
+  refuse(key: Key, value: unknown): void {
+    const k = this.#keyIndex(key);
+    this.#push(UNREAD, k, this.#isInitial(value) ? INITIAL : this.#version(k, value), 2);
+  }
+
   finish(): Transactions {
     const n = this.#length;
     this.#start[n] = this.#steps;
@@ -210,7 +216,10 @@ export class TransactionsBuilder {
 }
 
 /** Renumbers sparse positions without gaps, so that arrays indexed by position stay small. */
-function densePositions(call: Int32Array, returned: Int32Array): { call: Int32Array; returned: Int32Array } {
+export function densePositions(
+  call: Int32Array,
+  returned: Int32Array,
+): { call: Int32Array; returned: Int32Array } {
   let last = 0;
   let first = 0;
   for (let t = 0; t < call.length; t++) {

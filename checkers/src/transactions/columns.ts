@@ -36,6 +36,8 @@ export interface Transactions {
    * run.
    */
   readonly callTime?: Float64Array;
+  /** The node that answered each operation of the original history, by id. See {@link nodeOf}. */
+  readonly node?: Int32Array;
   readonly start: Int32Array;
   readonly kind: Uint8Array;
   readonly key: Int32Array;
@@ -47,7 +49,8 @@ export interface Transactions {
   readonly value: Int32Array;
   /**
    * The number of elements that a list read returned. 1 for an {@link UNREAD} that requires `value`: the transaction can
-   * have taken effect only if it found this version, as a compare-and-set of unknown outcome.
+   * have taken effect only if it found this version, as a compare-and-set of unknown outcome. 2 for one that found any other version, as a
+   * refused compare-and-set.
    */
   readonly size: Int32Array;
   /**
@@ -83,6 +86,13 @@ export const INFO = 2;
 /** Whether a step is a read of unknown result that must have found a certain value. */
 export const isRequirement = ({ kind, size }: Transactions, m: number): boolean =>
   kind[m] === UNREAD && size[m] === 1;
+
+/** Whether a step is a read of unknown result that did not find a certain value. */
+export const isRefusal = ({ kind, size }: Transactions, m: number): boolean =>
+  kind[m] === UNREAD && size[m] === 2;
+
+/** The number of the node that answered a transaction, or −1 if that was not recorded. */
+export const nodeOf = ({ node, operation }: Transactions, t: number): number => node?.[operation[t]] ?? -1;
 
 /** The transaction that contains a micro-operation. Binary search. */
 export function transactionOf({ start, length }: Transactions, m: number): number {

@@ -33,7 +33,11 @@ export function confirmedCas(history: History): ReadonlySet<number> {
     if (result === 'fail') continue;
     const pair =
       name === 'cas' && Array.isArray(input) && output !== false ? (input as unknown[]) : undefined;
-    const written = pair ? valueId(key, pair[1]) : name === 'write' ? valueId(key, input) : undefined;
+    const written = pair
+      ? valueId(key, pair[1])
+      : name === 'write' || name === 'put'
+        ? valueId(key, input)
+        : undefined;
     if (written !== undefined) writers.set(written, (writers.get(written) ?? 0) + 1);
     if (pair && unknown.has(id))
       operations.push({ id, expected: valueId(key, pair[0]), written: written as string });

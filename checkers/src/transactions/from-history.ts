@@ -19,8 +19,8 @@ export type TransactionOperations = {
  * Converts a history into transactions:
  *
  * - Operations with lists of micro-operations are transactions.
- * - `read`, `write` and `append` are transactions of one step.
- * - A successful `cas` is a read and a write. A refused one gives no usable information. One of unknown
+ * - `read` or `get`, `write` or `put`, `delete` and `append` are transactions of one step. A delete writes `null`.
+ * - A successful `cas` is a read and a write. A refused one is a read of any other value than it expected. One of unknown
  *   outcome counts as successful if its value was read (see {@link confirmedCas}), and otherwise requires its expected
  *   value if it took effect.
  *
@@ -40,12 +40,14 @@ export function transactionsOf(history: History, contents: Contents = contentsOf
     else
       builder.begin(row.id, row.session, outcome, row.call, row.return < Infinity ? row.return : undefined);
     const [first, ...others] = steps;
-    if (first && outcome === INFO && row.f === 'cas') {
+    if (!first && row.f === 'cas' && row.output === false)
+      builder.refuse(row.key ?? UNNAMED_KEY, (row.input as readonly unknown[])[0]);
+    else if (first && outcome === INFO && row.f === 'cas') {
       builder.require(first[1], (row.input as readonly unknown[])[0]);
       for (const step of others) addStep(builder, step, false, contents);
     } else for (const step of steps) addStep(builder, step, outcome === OK, contents);
   }
-  return { ...builder.finish(), callTime: history.callTime };
+  return { ...builder.finish(), callTime: history.callTime, node: history.node };
 }
 
 const STEPS: readonly string[] = ['r', 'read', 'w', 'write', 'a', 'append'];
@@ -67,7 +69,7 @@ const knownContents = new WeakMap<History, Contents>();
 
 function deriveContents({ names, input, output, values }: History): Contents {
   if (names.includes('append')) return 'lists';
-  let writes = names.includes('write') || names.includes('cas');
+  let writes = names.some((name) => ['write', 'put', 'cas'].includes(name));
   let readsArrays = false;
   for (const column of [input, output])
     for (const code of column) {
@@ -130,6 +132,10 @@ export function stepsOf(
   const object = key ?? UNNAMED_KEY;
   if (f === 'read') return [['r', object, ok ? (output ?? null) : undefined]];
   if (f === 'write') return [['w', object, input]];
+  // Some stores answer a get of a missing key with an empty text.
+  if (f === 'get') return [['r', object, ok ? (output === '' ? null : (output ?? null)) : undefined]];
+  if (f === 'put') return [['w', object, input === '' ? null : input]];
+  if (f === 'delete') return [['w', object, null]];
   if (f === 'append') return [['append', object, input]];
   if (f === 'cas' && Array.isArray(input))
     return ok && output === false

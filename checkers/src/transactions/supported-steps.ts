@@ -25,6 +25,23 @@ export const OF_TRANSACTIONS: Omit<CheckerDescription, 'id'> = {
   },
 };
 
+/** The same for the models of sessions, which also know the operations of key-value stores. */
+export const OF_SESSIONS: Omit<CheckerDescription, 'id'> = {
+  ...OF_TRANSACTIONS,
+  operations: {
+    ...OF_TRANSACTIONS.operations,
+    get: {},
+    put: UPDATE,
+    delete: { ...UPDATE, input: { matches: isMissing, description: 'a delete without a value' } },
+  },
+};
+
+const AS_REGISTER: ReadonlyMap<string, string> = new Map([
+  ['get', 'read'],
+  ['put', 'write'],
+  ['delete', 'write'],
+]);
+
 /** The operations `txn` with other steps than reads, writes and appends, or whose result does not answer their steps. */
 export function malformedTransactions(history: History): Iterable<MalformedOperation> {
   return mismatches(history, (operation) => findStepMismatch(operation, WRITES), 'txn');
@@ -46,7 +63,8 @@ class KeyContents {
   /** For each key, the first read that returned a single value. */
   readonly #values = new Map<unknown, MalformedOperation>();
 
-  add({ id, f, key, input, output, outcome }: Operation): Mismatch | undefined {
+  add({ id, f: called, key, input, output, outcome }: Operation): Mismatch | undefined {
+    const f = AS_REGISTER.get(called) ?? called;
     const answered = outcome === 'ok' ? stepsIn(output) : undefined;
     const steps =
       stepsIn(input) || answered

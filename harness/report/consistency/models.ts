@@ -19,7 +19,7 @@ const registers: Readonly<Record<string, ConsistencyModel>> = {
   regular: at(2, 0, 'no read misses a completed write', 'safe'),
   safe: at(3, 0, 'correct unless a write is concurrent'),
   sequential: at(1, 2, 'one total order, not in real time', 'causal', 'causal memory'),
-  causal: at(2, 1.4, 'causes first, and one order of writes for all', 'weak causal'),
+  causal: at(2, 1.4, 'causes first, and one order of writes for all', 'weak causal', ...sessions(3)),
   'causal memory': at(2, 2.6, 'causes first, and one order for each session', 'weak causal', 'PRAM'),
   'weak causal': at(3, 1.4, 'no effect is visible without its cause', ...sessions(0, 1, 2)),
   PRAM: at(3, 2.6, 'each session’s writes are seen in order', ...sessions(1, 2, 3)),

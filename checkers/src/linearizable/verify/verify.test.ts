@@ -138,7 +138,7 @@ test.each(names)(
           expect(claim({ kind: 'G2-item', operations, explanation: '' })).toBeDefined();
         }
         if (verdict.valid !== false) return;
-        const [anomaly] = verdict.anomalies.filter(({ kind: named }) => !named.endsWith('(inferred)'));
+        const [anomaly] = verdict.anomalies;
         if (!anomaly) return;
         const { cycle: _, ...bare } = anomaly;
         expect(claim({ ...anomaly, operations: [...anomaly.operations, rows.length + 1] })).toMatch(

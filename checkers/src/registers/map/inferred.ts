@@ -24,7 +24,8 @@ export interface MapLine {
  * ```
  *  linearizable ─┬─ strongly regular ── regular ── safe
  *                ├─ staleness (k-atomic, Δ-atomic), convergence
- *                └─ sequential ─┬─ causal ── weak causal ── read your writes, monotonic writes, writes follow reads
+ *                └─ sequential ─┬─ causal ─┬─ weak causal ── read your writes, monotonic writes, writes follow reads
+ *                               │          └─ monotonic reads
  *                               └─ causal memory ─┬─ weak causal
  *                                                 └─ PRAM ── read your writes, monotonic reads, monotonic writes
  * ```
@@ -36,7 +37,7 @@ const WEAKER_MODELS = {
   safe: [],
   staleness: [],
   sequential: ['causal', 'causal memory'],
-  causal: ['weak causal'],
+  causal: ['weak causal', 'monotonic reads'],
   'causal memory': ['weak causal', 'PRAM'],
   'weak causal': ['read your writes', 'monotonic writes', 'writes follow reads'],
   PRAM: ['read your writes', 'monotonic reads', 'monotonic writes'],

@@ -111,7 +111,7 @@ test('after a violation it lists the models that hold, and how stale reads were'
     'proven weak causal, by causal',
     'proven PRAM, by sequential',
     'proven read your writes, by causal',
-    'proven monotonic reads, by sequential',
+    'proven monotonic reads, by causal',
     'proven monotonic writes, by causal',
     'proven writes follow reads, by causal',
     'unknown convergence, by convergence',

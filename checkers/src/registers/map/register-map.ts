@@ -9,7 +9,8 @@ import { linearizable } from '../../linearizable/linearizable.ts';
 import { casRegister } from '../../linearizable/models/register.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from '../regular/regular.ts';
 import { sequential } from '../../sequential/sequential.ts';
-import { GUARANTEES, sessions } from '../../sessions/sessions.ts';
+import { SESSION_GUARANTEES } from '../../sessions/guarantees.ts';
+import { sessions } from '../../sessions/sessions.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { unsupportedOperations } from '../../supported-operations.ts';
 import { Conclusions, type MapLine, type RegisterPromise } from './inferred.ts';
@@ -32,7 +33,8 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
   [['causal'], causal({ level: 'CCv' })],
   [['sequential'], sequential()],
   [['weak causal'], causal({ level: 'CC' })],
-  [GUARANTEES, sessions({ guarantees: GUARANTEES })],
+  [SESSION_GUARANTEES, sessions()],
+  [['PRAM'], sessions({ guarantees: ['PRAM'] })],
   [['causal memory'], causal({ level: 'CM' })],
 ];
 

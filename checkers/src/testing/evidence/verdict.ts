@@ -24,21 +24,20 @@ export function findVerdictError(verdict: Verdict, txns: Transactions): string |
       verify(verdict, txns) ?? (requirement && order && findOrderError(plain, order, requirement.family))
     );
   }
-  const disproving = anomalies.filter(({ kind }) => !kind.endsWith(' (inferred)'));
   const level = (Object.keys(CAUSAL_NAMES) as CausalLevel[]).find((each) => CAUSAL_NAMES[each] === checker);
-  for (const anomaly of disproving) {
+  for (const anomaly of anomalies) {
     const wrong = requirement
       ? findEvidenceError(plain, anomaly, requirement)
       : level
         ? findCausalityError(plain, anomaly, level)
-        : GUARANTEES.some((name) => name === anomaly.kind)
+        : [...GUARANTEES, 'session guarantees'].includes(anomaly.kind)
           ? findSessionError(plain, anomaly, anomaly.kind as Guarantee)
           : READ_ANOMALIES.includes(anomaly.kind)
             ? findReadError(plain, anomaly)
             : `there is no definition of a ${anomaly.kind} of ${checker}`;
     if (wrong !== undefined) return wrong;
   }
-  return disproving.length > 0 ? undefined : 'it names no anomaly that the checked model forbids';
+  return undefined;
 }
 
 /** Anomalies that violate every session guarantee. */

@@ -1,4 +1,4 @@
-import { OK, type Transactions } from '../columns.ts';
+import { OK, OPEN, type Transactions } from '../columns.ts';
 import { addEdge, RT, SO, JUNCTION, type Edges } from './graph.ts';
 import { sortByPosition } from '../estimated-order.ts';
 
@@ -13,11 +13,16 @@ export function sessionOrder(txns: Transactions): (t: number) => number {
   return (t) => {
     const session = txns.process[t];
     const before = last[session];
-    if (txns.outcome[t] === OK) last[session] = t;
+    if (precedesLaterOnes(txns, t)) last[session] = t;
     // In a session with overlapping transactions, real time decides.
     const isAfter = before >= 0 && (!txns.timed || txns.return[before] < txns.call[t]);
     return isAfter ? before : -1;
   };
+}
+
+/** Whether a transaction precedes the later ones of its session. One that got no answer does not, even if it is known to have succeeded. */
+export function precedesLaterOnes({ outcome, timed, return: returned }: Transactions, t: number): boolean {
+  return outcome[t] === OK && !(timed && returned[t] === OPEN);
 }
 
 /** The result of {@link sessionOrder} for all transactions. −1 for those that did not take effect as well. */

@@ -1,4 +1,14 @@
-import { FAIL, INFO, isRequirement, OK, OPEN, READ, WRITE, type Transactions } from '../columns.ts';
+import {
+  FAIL,
+  INFO,
+  isRefusal,
+  isRequirement,
+  OK,
+  OPEN,
+  READ,
+  WRITE,
+  type Transactions,
+} from '../columns.ts';
 import { estimatedPositions, sortByPosition } from '../estimated-order.ts';
 import type { Budget } from '../../tools/budget.ts';
 
@@ -233,8 +243,9 @@ class Execution {
   #canRead(t: number): boolean {
     const { start, kind, key, value, outcome } = this.#txns;
     for (let m = start[t]; m < start[t + 1]; m++) {
-      if (outcome[t] === OK ? kind[m] !== READ : !isRequirement(this.#txns, m)) continue;
       const k = key[m];
+      if (isRefusal(this.#txns, m) && this.#store[k] === value[m]) return false;
+      if (outcome[t] === OK ? kind[m] !== READ : !isRequirement(this.#txns, m)) continue;
       if (this.#lastOwn(t, k, m) !== value[m]) return false;
     }
     return true;

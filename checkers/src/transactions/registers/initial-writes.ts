@@ -191,9 +191,7 @@ function withSources(
 /** The anomalies that make a verdict `false`. */
 function evidenceOf({ parts = [], anomalies }: Verdict): readonly Anomaly[] {
   const violated = parts.filter(({ valid }) => valid === false);
-  return (violated.length > 0 ? violated.flatMap((part) => part.anomalies) : anomalies).filter(
-    ({ kind }) => !kind.endsWith('(inferred)'),
-  );
+  return violated.length > 0 ? violated.flatMap((part) => part.anomalies) : anomalies;
 }
 
 /** Removes from a verdict what depends on the assumed sources of reads. */
@@ -271,7 +269,7 @@ function withLevels<V extends Verdict>(
  * it, a list that was read is the value of a register. An empty one is the initial value of a key that was not
  * written either.
  */
-function listsAsValues(txns: Transactions): Transactions {
+export function listsAsValues(txns: Transactions): Transactions {
   if (!txns.kind.includes(LIST)) return txns;
   const keysWith = (kind: number): ReadonlySet<number> =>
     new Set(txns.key.filter((_, m) => txns.kind[m] === kind));

@@ -1,4 +1,4 @@
-import { INITIAL, OPEN, READ, WRITE, type Transactions, FAIL, isRequirement } from '../columns.ts';
+import { INITIAL, OPEN, READ, WRITE, type Transactions, FAIL, isRefusal, isRequirement } from '../columns.ts';
 import { TransactionsBuilder } from '../builder.ts';
 import type { Writers } from '../writers.ts';
 
@@ -10,6 +10,7 @@ function subHistoryOf(
   txns: Transactions,
   members: readonly number[],
   isExplained: (version: number, key: number) => boolean,
+  hasAllWriters: (key: number) => boolean = () => false,
 ): Transactions {
   const builder = new TransactionsBuilder();
   for (const t of members.toSorted((a, b) => a - b)) {
@@ -28,6 +29,8 @@ function subHistoryOf(
         builder.read(key, txns.versionValue[v] ?? null);
       else if (isRequirement(txns, m) && isExplained(v, txns.key[m]))
         builder.require(key, txns.versionValue[v] ?? null);
+      else if (isRefusal(txns, m) && hasAllWriters(txns.key[m]))
+        builder.refuse(key, txns.versionValue[v] ?? null);
       else builder.unread(key);
     }
   }
@@ -56,7 +59,12 @@ export function closedParts(txns: Transactions): (members: readonly number[]) =>
         .filter((v) => txns.versionValue[v] === null && !hasWriters(v))
         .map((v) => txns.versionKey[v]),
     );
-    return subHistoryOf(txns, members, (v, k) => (v === INITIAL ? !deleted.has(k) : hasWriters(v)));
+    return subHistoryOf(
+      txns,
+      members,
+      (v, k) => (v === INITIAL ? !deleted.has(k) : hasWriters(v)),
+      (k) => [...writers.keys()].every((v) => txns.versionKey[v] !== k || hasWriters(v)),
+    );
   };
 }
 

@@ -1,0 +1,124 @@
+import { rootOf } from '../causal/base.ts';
+import { describeCycle, describeStale, type ChainModel } from '../causal/explain.ts';
+import type { Anomaly } from '../checker.ts';
+import { transactionOf } from '../transactions/columns.ts';
+import type { Contradiction } from './contradictions.ts';
+import { hasDependencies } from './guarantees.ts';
+import type { Problem } from './known-writes.ts';
+import { externalReads, type View } from './views.ts';
+import { isWrite, readsOf, transactionAt, writeOf, writes, type WriteOrder } from './write-order.ts';
+
+/** Finds the paths that prove a contradiction: how each read knew of the write that it skipped, and why that one is newer. */
+export function anomalyOf(
+  problem: Problem,
+  order: WriteOrder,
+  { view, demands }: Contradiction,
+  model: ChainModel,
+): Anomaly {
+  const { base } = problem;
+  const reasons: number[] = [];
+  const skips = demands.map(({ micro, skipped }, i) => {
+    const [reader, source] = [transactionOf(base.txns, micro), base.source[micro]];
+    let path = knowledgePath(problem, view, skipped, reader, true);
+    if (!path) {
+      // The session has only read the write, and then returned to one that it had to know.
+      const read = view.transactions.find((t) => view.has(t) && sourcesOf(problem, t).includes(skipped));
+      path = [skipped, read as number, reader];
+      reasons.push(...(knowledgePath(problem, view, source, reader, false) ?? []));
+    }
+    const next = demands[(i + 1) % demands.length].skipped;
+    const onward = source < 0 ? [] : shortestPath(problem, order, source, [[writeOf(next)]]);
+    return { micro, skipped, path, onward: onward ?? [] };
+  });
+  const anomaly =
+    skips.length === 1
+      ? describeStale(base, model, { ...skips[0], earlier: skips[0].onward })
+      : describeCycle(
+          base,
+          model,
+          skips.flatMap(({ micro, skipped, path, onward }) => [
+            { from: skipped, to: onward[0], micro, path },
+            ...onward.slice(1).map((to, i) => ({ from: onward[i], to, micro: undefined })),
+          ]),
+        );
+  const all = [...reasons, ...skips.flatMap(({ path, onward }) => [...path, ...onward])];
+  const ids = all.map((t) => base.txns.operation[t]);
+  return { ...anomaly, operations: [...new Set([...anomaly.operations, ...ids])] };
+}
+
+function sourcesOf({ base }: Problem, t: number): number[] {
+  return externalReads(base, t).flatMap((m) => (base.source[m] < 0 ? [] : base.source[m]));
+}
+
+/** The transactions from a write to a reader that must know it. `withOwn`: the writes that the reader returned count as known. */
+function knowledgePath(
+  problem: Problem,
+  view: View,
+  writer: number,
+  reader: number,
+  withOwn: boolean,
+): number[] | undefined {
+  const { base, guarantees, dependencies } = problem;
+  const isAtomic = hasDependencies(guarantees);
+  const ends: number[][] = [];
+  for (const t of view.transactions.slice(0, view.transactions.indexOf(reader) + 1).reverse()) {
+    const isEarlier = t !== reader;
+    const rest = isEarlier ? [readsOf(t), readsOf(reader)] : [readsOf(reader)];
+    if (isEarlier && guarantees.includes('read your writes') && writes(base.txns, t))
+      ends.push([writeOf(t), readsOf(reader)]);
+    if (!view.has(t) || !(isEarlier || isAtomic)) continue;
+    const isKnown = guarantees.includes('monotonic reads') || (withOwn && !isEarlier);
+    for (const source of sourcesOf(problem, t))
+      if (isKnown || source !== writer) ends.push([writeOf(source), ...rest]);
+  }
+  return shortestPath(problem, dependencies, writer, ends);
+}
+
+/** A vertex, and the way from it to an end. */
+interface Way {
+  readonly vertex: number;
+  readonly next: Way | undefined;
+}
+
+/**
+ * The transactions from a write through one of the `ends`, which are paths of vertices that begin with a write. It changes the session
+ * least often, and leaves out what it only passes.
+ */
+function shortestPath(
+  { base, rank }: Problem,
+  order: WriteOrder,
+  writer: number,
+  ends: readonly (readonly number[])[],
+): number[] | undefined {
+  const reached = new Set<number>();
+  let layer = ends.map(
+    (end) => end.reduceRight<Way | undefined>((next, vertex) => ({ vertex, next }), undefined) as Way,
+  );
+  while (layer.length > 0) {
+    const further: Way[] = [];
+    for (const way of layer) {
+      const t = transactionAt(way.vertex);
+      if (way.vertex === writeOf(writer)) return transactionsOn(way);
+      if (rank[t] < rank[writer] || reached.has(way.vertex)) continue;
+      reached.add(way.vertex);
+      order.forEachBefore(way.vertex, (vertex) => {
+        const isSameSession = rootOf(base, transactionAt(vertex)) === rootOf(base, t);
+        (isSameSession ? layer : further).push({ vertex, next: way });
+      });
+    }
+    layer = further;
+  }
+  return undefined;
+}
+
+/** Of the writes that follow each other, the first and the last. Of reads, the one that returned a write, and the end. */
+function transactionsOn(first: Way): number[] {
+  const vertices: number[] = [];
+  for (let way: Way | undefined = first; way; way = way.next) vertices.push(way.vertex);
+  const isPassed = (vertex: number, i: number): boolean =>
+    i > 0 &&
+    i < vertices.length - 1 &&
+    isWrite(vertices[i - 1]) === isWrite(vertex) &&
+    (!isWrite(vertex) || isWrite(vertices[i + 1]));
+  return [...new Set(vertices.filter((vertex, i) => !isPassed(vertex, i)).map(transactionAt))];
+}

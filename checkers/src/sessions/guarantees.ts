@@ -1,0 +1,31 @@
+/**
+ * # The session guarantees (Terry et al., 1994)
+ *
+ * A node answers a read from the writes that it has, and returns the last of them in the order of writes. Each guarantee names
+ * writes that the node must have, and two of them also order writes:
+ *
+ * ```
+ *   read your writes      a read must know the earlier writes of its session
+ *   monotonic reads       a read must know the writes that the earlier reads of its session returned
+ *   monotonic writes      a write depends on the earlier writes of its session
+ *   writes follow reads   a write depends on the writes that the earlier reads of its session returned
+ * ```
+ *
+ * A write follows those that it depends on, and a node that has it has them too. A node keeps its writes, so a read must also know
+ * what the writes depend on that its session has read at the same node. A node orders a write after what the session wrote or read
+ * there. The guarantees hold if each read has an order in which it returned the last write that it must know. With monotonic
+ * reads, all reads of a session must have the same order.
+ */
+export const SESSION_GUARANTEES = [
+  'read your writes',
+  'monotonic reads',
+  'monotonic writes',
+  'writes follow reads',
+] as const;
+
+export type SessionGuarantee = (typeof SESSION_GUARANTEES)[number];
+
+/** Whether writes depend on other writes under these guarantees. */
+export function hasDependencies(guarantees: readonly SessionGuarantee[]): boolean {
+  return guarantees.includes('monotonic writes') || guarantees.includes('writes follow reads');
+}

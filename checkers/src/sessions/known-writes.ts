@@ -1,0 +1,166 @@
+import type { CausalBase } from '../causal/base.ts';
+import { firstWhere } from '../tools/binary-search.ts';
+import type { Budget } from '../tools/budget.ts';
+import { grouped, type Groups } from '../tools/groups.ts';
+import { WRITE } from '../transactions/columns.ts';
+import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
+import { hasDependencies, type SessionGuarantee } from './guarantees.ts';
+import { externalReads, type View } from './views.ts';
+import { isWrite, transactionAt, writeOf, writes, type WriteOrder } from './write-order.ts';
+
+/** A history with the guarantees to check. */
+export interface Problem {
+  readonly base: CausalBase;
+  readonly guarantees: readonly SessionGuarantee[];
+  readonly dependencies: WriteOrder;
+  /** Never decreases along session order and reads-from. */
+  readonly rank: Int32Array;
+  readonly budget: Budget;
+}
+
+/**
+ * The writes that the reads of a view must know, from one read to the next. A write of lower rank than all that the view returned can
+ * precede them all, so it is ignored. A view therefore costs as much as the part of the history that it spans.
+ */
+export class KnownWrites {
+  readonly #problem: Problem;
+  /** The writers of each key, by rank. */
+  readonly #writers: Groups;
+  /** Entries of the arrays below count only if they equal this. */
+  #stamp = 0;
+  #lowestRank = 0;
+  readonly #isKnown: Int32Array;
+  readonly #isExpanded: Int32Array;
+  /** Whether a read of the view returned the write, and the last transaction with such a read. */
+  readonly #wasRead: Int32Array;
+  readonly #lastReader: Int32Array;
+  /** For each key, the highest rank of a write that is known or was read. */
+  readonly #hasNewest: Int32Array;
+  readonly #newest: Int32Array;
+  #onKnown: ((writer: number, key: number) => void) | undefined;
+
+  constructor(problem: Problem) {
+    const { txns, members } = problem.base;
+    const { rank } = problem;
+    const byRank = grouped(txns.length + 1, (add) => members.forEach((t) => add(rank[t], t))).members;
+    this.#problem = problem;
+    this.#writers = grouped(txns.keys.length, (add) => {
+      for (const t of byRank)
+        for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+          if (txns.kind[m] === WRITE) add(txns.key[m], t);
+    });
+    this.#isKnown = new Int32Array(txns.length);
+    this.#isExpanded = new Int32Array(2 * txns.length);
+    this.#wasRead = new Int32Array(txns.length);
+    this.#lastReader = new Int32Array(txns.length);
+    this.#hasNewest = new Int32Array(txns.keys.length);
+    this.#newest = new Int32Array(txns.keys.length);
+  }
+
+  /** Yields each reader of a view while the writes that it must know are known. `onKnown` receives them, key by key. */
+  *readersOf(view: View, onKnown?: (writer: number, key: number) => void): Generator<number> {
+    const { base, guarantees } = this.#problem;
+    const knowsOwn = guarantees.includes('read your writes');
+    const remembers = guarantees.includes('monotonic reads');
+    const isAtomic = hasDependencies(guarantees);
+    this.#stamp++;
+    this.#onKnown = onKnown;
+    this.#lowestRank = this.#lowestRankOf(view);
+    let next = 0;
+    for (const t of view.transactions) {
+      const reads = view.has(t) ? externalReads(base, t).filter((m) => base.source[m] >= 0) : [];
+      if (isAtomic) for (const m of reads) this.#read(base.source[m], t, remembers);
+      if (t === view.readers[next]) {
+        yield t;
+        if (++next === view.readers.length) return;
+      }
+      if (remembers) for (const m of reads) this.#know(base.source[m]);
+      if (knowsOwn && writes(base.txns, t)) {
+        this.#know(t);
+        this.#expand(t);
+      }
+    }
+  }
+
+  /** The writes of at least this rank that must precede the one which a read of the current reader returned. */
+  skippedBy(reader: number, micro: number, lowestRank: number): number[] {
+    const { base, rank, budget } = this.#problem;
+    const [stamp, k, source] = [this.#stamp, base.txns.key[micro], base.source[micro]];
+    const skipped: number[] = [];
+    if (this.#hasNewest[k] !== stamp || this.#newest[k] < lowestRank) return skipped;
+    const { start, members } = this.#writers;
+    // A session that returns to a write which a later one depends on has seen the two in the wrong order.
+    const isDependency = source >= 0 && this.#isKnown[source] === stamp;
+    const first = firstWhere(start[k], start[k + 1], (i) => rank[members[i]] >= lowestRank);
+    for (let i = first; i < start[k + 1] && rank[members[i]] <= this.#newest[k]; i++) {
+      const w = members[i];
+      const counts = this.#wasRead[w] === stamp && (isDependency || this.#lastReader[w] === reader);
+      if ((counts || this.#isKnown[w] === stamp) && w !== source && w !== reader) skipped.push(w);
+      budget.step(1);
+    }
+    return skipped;
+  }
+
+  #lowestRankOf(view: View): number {
+    const { base, rank } = this.#problem;
+    const { start, members } = this.#writers;
+    let lowest = Infinity;
+    for (const t of view.readers)
+      for (const m of externalReads(base, t)) {
+        const [source, k] = [base.source[m], base.txns.key[m]];
+        if (source !== INITIAL_WRITER) lowest = Math.min(lowest, rank[source]);
+        else if (start[k] < start[k + 1]) lowest = Math.min(lowest, rank[members[start[k]]]);
+      }
+    return lowest;
+  }
+
+  #read(source: number, reader: number, staysKnown: boolean): void {
+    this.#wasRead[source] = this.#stamp;
+    this.#lastReader[source] = reader;
+    if (staysKnown) this.#know(source);
+    else this.#record(source, undefined);
+    this.#expand(source);
+  }
+
+  #know(writer: number): void {
+    if (this.#isKnown[writer] === this.#stamp) return;
+    this.#isKnown[writer] = this.#stamp;
+    this.#record(writer, this.#onKnown);
+  }
+
+  #record(writer: number, onKey: ((writer: number, key: number) => void) | undefined): void {
+    const { start, kind, key } = this.#problem.base.txns;
+    const rank = this.#problem.rank[writer];
+    for (let m = start[writer]; m < start[writer + 1]; m++) {
+      if (kind[m] !== WRITE) continue;
+      const k = key[m];
+      if (this.#hasNewest[k] !== this.#stamp || rank > this.#newest[k]) this.#newest[k] = rank;
+      this.#hasNewest[k] = this.#stamp;
+      onKey?.(writer, k);
+    }
+  }
+
+  readonly #pending: number[] = [];
+
+  /** Makes all writes known that this one depends on. */
+  #expand(writer: number): void {
+    const { dependencies, budget } = this.#problem;
+    for (
+      let vertex: number | undefined = writeOf(writer);
+      vertex !== undefined;
+      vertex = this.#pending.pop()
+    ) {
+      if (this.#isExpanded[vertex] === this.#stamp) continue;
+      this.#isExpanded[vertex] = this.#stamp;
+      dependencies.forEachBefore(vertex, this.#reach);
+      budget.step(1);
+    }
+  }
+
+  readonly #reach = (vertex: number): void => {
+    const t = transactionAt(vertex);
+    if (this.#problem.rank[t] < this.#lowestRank) return;
+    if (isWrite(vertex)) this.#know(t);
+    this.#pending.push(vertex);
+  };
+}

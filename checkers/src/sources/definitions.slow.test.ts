@@ -1,0 +1,117 @@
+import * as fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { causal } from '../causal/causal.ts';
+import type { Checker, Verdict } from '../checker.ts';
+import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
+import { withWeaker, type RegisterPromise } from '../registers/map/inferred.ts';
+import { sequential } from '../sequential/sequential.ts';
+import { SESSION_GUARANTEES, type SessionGuarantee } from '../sessions/guarantees.ts';
+import { sessions } from '../sessions/sessions.ts';
+import {
+  causalByForce,
+  guaranteesByForce,
+  holds,
+  pramByForce,
+  sequentialByForce,
+  type Definition,
+} from './testing/definitions.ts';
+import {
+  FEATURES,
+  historyOfSmall,
+  printSmall,
+  smallHistories,
+  type SmallOperation,
+} from './testing/small-histories.ts';
+
+/** A checker, and the definitions that must all hold for a pass. */
+type Model = readonly [Checker, ...Definition[]];
+
+const ofGuarantees = (...guarantees: SessionGuarantee[]): Model => [
+  sessions({ guarantees }),
+  guaranteesByForce(guarantees),
+  ...guarantees.map((each) => guaranteesByForce([each])),
+];
+
+const MODELS = {
+  sequential: [sequential(), sequentialByForce],
+  causal: [causal({ level: 'CCv' }), causalByForce('CCv')],
+  'causal memory': [causal({ level: 'CM' }), causalByForce('CM')],
+  'weak causal': [causal({ level: 'CC' }), causalByForce('CC')],
+  PRAM: [
+    sessions({ guarantees: ['PRAM'] }),
+    (events) => pramByForce(events) && guaranteesByForce(SESSION_GUARANTEES.slice(0, 3))(events),
+  ],
+  'read your writes': ofGuarantees('read your writes'),
+  'monotonic reads': ofGuarantees('monotonic reads'),
+  'monotonic writes': ofGuarantees('monotonic writes'),
+  'writes follow reads': ofGuarantees('writes follow reads'),
+} as const satisfies Partial<Record<RegisterPromise, Model>>;
+
+const registers = smallHistories(fc.subarray([...FEATURES]));
+const lists = smallHistories(
+  fc
+    .subarray(['unknown outcomes', 'transactions', 'nodes'] as const)
+    .map((features) => ['lists', ...features]),
+);
+
+const verdictOf = (checker: Checker, operations: readonly SmallOperation[]): Verdict =>
+  checker.check(historyOfSmall(operations), unlimited()) as Verdict;
+
+const observes = (operations: readonly SmallOperation[]): boolean =>
+  operations.some(({ outcome, reads }) => outcome === 'ok' && reads.length > 0);
+
+function agrees(histories: typeof registers, models: fc.Arbitrary<Model>, cases: number): void {
+  const answers = new Set<boolean>();
+  fc.assert(
+    fc.property(histories.filter(observes), models, (operations, [checker, ...definitions]) => {
+      const isValid = definitions.every((definition) => holds(definition, operations));
+      answers.add(isValid);
+      expect(verdictOf(checker, operations).valid, `${checker.name}\n${printSmall(operations)}`).toBe(
+        isValid,
+      );
+    }),
+    { numRuns: Math.max(runs(cases), 300) },
+  );
+  expect(answers.size).toBe(2);
+}
+
+describe('with deletes, repeated values, compare-and-sets, unknown outcomes and transactions, the verdict is that of the definition:', () => {
+  test.for(Object.entries(MODELS))('%s', ([, model]) => agrees(registers, fc.constant(model), 600));
+  test('any guarantees together', () => {
+    const several = fc.subarray([...SESSION_GUARANTEES], { minLength: 2 });
+    agrees(
+      registers,
+      several.map((guarantees) => ofGuarantees(...guarantees)),
+      1500,
+    );
+  });
+});
+
+describe('with lists, the verdict is that of the definition:', () => {
+  test.for(['causal', 'causal memory', 'weak causal'] as const)('%s', (name) =>
+    agrees(
+      lists.filter((operations) => operations.some(({ writes }) => writes.length > 0)),
+      fc.constant(MODELS[name]),
+      400,
+    ),
+  );
+});
+
+test('a model that holds implies the weaker ones of the consistency map, and causal models imply the guarantees together', () => {
+  fc.assert(
+    fc.property(fc.oneof(registers, lists).filter(observes), (operations) => {
+      const names = Object.keys(MODELS) as (keyof typeof MODELS)[];
+      const valid = new Map(names.map((name) => [name, verdictOf(MODELS[name][0], operations).valid]));
+      const implied = names.flatMap((strong) =>
+        valid.get(strong) === true ? names.filter((weak) => withWeaker(strong).has(weak)) : [],
+      );
+      expect(
+        implied.filter((name) => valid.get(name) === false),
+        printSmall(operations),
+      ).toEqual([]);
+      if (valid.get('causal') === true || valid.get('causal memory') === true)
+        expect(verdictOf(sessions(), operations).valid).toBe(true);
+    }),
+    { numRuns: runs(600) },
+  );
+});

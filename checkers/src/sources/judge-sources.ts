@@ -1,0 +1,214 @@
+import type { Anomaly, CheckContext, Verdict } from '../checker.ts';
+import { extentOfExamples } from '../extent.ts';
+import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
+import { firstWhere } from '../tools/binary-search.ts';
+import { isRefusal, isRequirement, type Transactions } from '../transactions/columns.ts';
+import { listsAsValues } from '../transactions/registers/initial-writes.ts';
+import { hasLists } from '../transactions/verdict.ts';
+import { writersOf } from '../transactions/writers.ts';
+import { verdictFrom } from '../verdict-from.ts';
+import { causalSources } from './causal-sources.ts';
+import { Choices } from './choices.ts';
+import { likelySources } from './likely-sources.ts';
+import { listsAsRegisters } from './lists.ts';
+import { OpenReads, UNDECIDED } from './open-reads.ts';
+import { partOf } from './part.ts';
+
+/** A model that ignores real time, and that a part of a history satisfies if the whole does. */
+export interface ModelOfUniqueValues {
+  readonly name: string;
+  /** Checks a history in which each version has one writer. An anomaly's operations violate the model on their own. */
+  readonly check: (txns: Transactions) => Verdict;
+  /** Whether it implies causal consistency (CC). */
+  readonly isCausal: boolean;
+}
+
+/**
+ * # Reads with several possible sources
+ *
+ * ```
+ *   write 1 ── delete ── write 2 ── delete          read → nothing: the initial value, or which delete?
+ * ```
+ *
+ * A history of registers satisfies a model if it does so with some source for each {@link OpenReads open read}. That is NP-complete
+ * (Bouajjani et al., 2017). The search begins with likely sources, and changes those that an anomaly names. It checks short windows of the
+ * history first, then longer ones, so that a wrong choice costs little. Without open reads, it is one check. Lists are checked
+ * {@link listsAsRegisters as registers}.
+ */
+export function judgeSources(
+  recorded: Transactions,
+  model: ModelOfUniqueValues,
+  context: CheckContext | undefined,
+): Verdict {
+  const txns = listsAsValues(recorded);
+  if (hasLists(txns)) return judgeLists(txns, model, context);
+  if (!mayHaveOpenReads(txns)) return model.check(txns);
+  const open = new OpenReads(txns);
+  return withinBudget(
+    () => new Search(open, model, new Budget(context)).run(),
+    (reached) =>
+      verdictFrom(model.name, {
+        reason: whyUnknown({
+          ...reached,
+          after: `a search for the sources of ${open.reads.length} reads that several writes explain`,
+          advice: 'more time, or a workload that writes every value once and deletes less',
+        }),
+      }),
+  );
+}
+
+function judgeLists(
+  lists: Transactions,
+  model: ModelOfUniqueValues,
+  context: CheckContext | undefined,
+): Verdict {
+  return withinBudget(
+    () => {
+      const { txns, listOf, hasRepetitions } = listsAsRegisters(lists, new Budget(context));
+      const verdict = judgeSources(txns, model, context);
+      const anomalies = verdict.anomalies.map(({ key, ...anomaly }) => ({
+        ...anomaly,
+        ...(key !== undefined && { key: listOf.get(key) ?? key }),
+      }));
+      const repeated =
+        'an element was appended twice to one list, so its place is unknown; make elements unique';
+      return verdictFrom(verdict.checker, {
+        anomalies,
+        reason: verdict.reason ?? (hasRepetitions ? repeated : undefined),
+        extents: extentOfExamples(anomalies, lists.length, 'operations'),
+        facts: { transactions: lists.length, sessions: lists.processes.length },
+      });
+    },
+    (reached) => verdictFrom(model.name, { reason: whyUnknown(reached) }),
+  );
+}
+
+/** A history of registers with only those reads whose source is certain. What it violates, the whole history violates. */
+export function withCertainSources(recorded: Transactions): Transactions {
+  const txns = listsAsValues(recorded);
+  if (!mayHaveOpenReads(txns)) return txns;
+  const open = new OpenReads(txns);
+  return partOf(open, open.order.toSorted(), open.certain);
+}
+
+export function mayHaveOpenReads(txns: Transactions): boolean {
+  for (let m = 0; m < txns.kind.length; m++) if (isRefusal(txns, m) || isRequirement(txns, m)) return true;
+  return txns.versionValue.includes(null) || writersOf(txns).ambiguities > 0;
+}
+
+/** The number of transactions in the shortest window, and the factor to the next length. */
+const SHORTEST_WINDOW = 256;
+const GROWTH = 8;
+/** Up to this number of operations, an anomaly has those that exclude the other sources as well. */
+const MOST_SHOWN = 12;
+
+class Search {
+  readonly #open: OpenReads;
+  readonly #model: ModelOfUniqueValues;
+  readonly #budget: Budget;
+  readonly #sources: Int32Array;
+  readonly #choices: Choices<Verdict>;
+  #conflicts = 0;
+
+  constructor(open: OpenReads, model: ModelOfUniqueValues, budget: Budget) {
+    this.#open = open;
+    this.#model = model;
+    this.#budget = budget;
+    this.#sources = likelySources(open);
+    let causal: ReturnType<typeof causalSources> | undefined;
+    this.#choices = new Choices(this.#sources, {
+      likely: (read) => open.sourcesOf(read),
+      possible: (read) =>
+        model.isCausal ? (causal ??= causalSources(open))(read) : [...open.sourcesOf(read)],
+    });
+  }
+
+  run(): Verdict {
+    const { order, certain, reads } = this.#open;
+    const all = order.toSorted();
+    const likely = this.#check(all);
+    if (likely.valid !== false || reads.length === 0) return likely;
+    const regardless = this.#model.check(partOf(this.#open, all, certain));
+    if (regardless.valid === false) return regardless;
+    for (let length = SHORTEST_WINDOW; length < order.length; length *= GROWTH)
+      for (let from = 0; from + length / 2 < order.length; from += length / 2) {
+        const verdict = this.#repair(order.subarray(from, from + length));
+        if (verdict.valid === false) return { ...verdict, facts: likely.facts };
+      }
+    const verdict = this.#repair(all);
+    return { ...verdict, facts: { ...likely.facts, 'conflicts of sources': this.#conflicts } };
+  }
+
+  /** Changes sources until these transactions and their sources satisfy the model, or until no choice is left. */
+  #repair(transactions: Iterable<number>): Verdict {
+    // The operations of the last conflict often exclude the next source too, and they are few.
+    for (let suspects: Int32Array | undefined; ;) {
+      const members = this.#withSources(suspects ?? transactions);
+      const verdict = this.#check(members);
+      if (verdict.valid !== false && !suspects) return verdict;
+      suspects = undefined;
+      if (verdict.valid !== false) continue;
+      this.#conflicts++;
+      suspects = this.#coreOf(verdict, members);
+      const proofs = this.#choices.exclude(this.#openReadsIn(suspects), verdict, () => this.#step());
+      if (proofs) return this.#refutation(proofs);
+    }
+  }
+
+  /** The transactions of an anomaly. All of the part, if those do not violate the model on their own. */
+  #coreOf({ anomalies }: Verdict, members: Int32Array): Int32Array {
+    const ids = new Set(anomalies[0].operations);
+    const core = members.filter((t) => ids.has(this.#open.txns.operation[t]));
+    return this.#check(core).valid === false ? core : members;
+  }
+
+  /** The open reads that have an effect in the part with these transactions. */
+  #openReadsIn(members: Int32Array): number[] {
+    const { txns, certain, transactionOf } = this.#open;
+    const isMember = (t: number): boolean =>
+      members[firstWhere(0, members.length, (i) => members[i] >= t)] === t;
+    const reads: number[] = [];
+    for (const t of members)
+      for (let m = txns.start[t]; m < txns.start[t + 1]; m++) {
+        const source = this.#sources[m];
+        const isOpen = certain[m] === UNDECIDED && source !== UNDECIDED;
+        if (isOpen && (source < 0 || isMember(transactionOf[source]))) reads.push(m);
+      }
+    return reads;
+  }
+
+  #withSources(transactions: Iterable<number>): Int32Array {
+    const { txns, transactionOf } = this.#open;
+    const members = new Set(transactions);
+    for (const t of transactions)
+      for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+        if (this.#sources[m] >= 0) members.add(transactionOf[this.#sources[m]]);
+    return Int32Array.from(members).sort();
+  }
+
+  #check(members: Int32Array): Verdict {
+    if (this.#conflicts > 0) this.#step();
+    return this.#model.check(partOf(this.#open, members, this.#sources));
+  }
+
+  /** Reads the clock, because a step may take long. */
+  #step(): void {
+    this.#budget.step(1e6);
+  }
+
+  /** The violation after all sources were excluded. It explains one choice. */
+  #refutation(proofs: readonly Verdict[]): Verdict {
+    // That a compare-and-set without effect was read says nothing about the system.
+    const verdict = proofs.find(({ anomalies }) => anomalies[0].kind !== 'G1a') ?? proofs[0];
+    const [first] = verdict.anomalies;
+    const all = new Set([...first.operations, ...proofs.flatMap(({ anomalies }) => anomalies[0].operations)]);
+    const anomaly: Anomaly = {
+      ...first,
+      operations: all.size <= MOST_SHOWN ? [...all] : first.operations,
+      explanation: `${first.explanation} Some of these results fit several writes, but every other choice leads to a contradiction too.`,
+      summary: first.summary ?? first.explanation,
+    };
+    const extents = extentOfExamples([anomaly], this.#open.txns.length, 'operations');
+    return { ...verdict, anomalies: [anomaly], extents };
+  }
+}

@@ -1,0 +1,170 @@
+import type { Key } from '../history.ts';
+import { grouped, membersOf } from '../tools/groups.ts';
+import type { Budget } from '../tools/budget.ts';
+import { PairMap } from '../tools/pair-map.ts';
+import { keyName, valueName } from '../transactions/anomaly-phrases.ts';
+import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE, type Transactions } from '../transactions/columns.ts';
+import { writersOf } from '../transactions/writers.ts';
+
+/**
+ * A history of lists as one of registers that satisfies the same causal models and session guarantees:
+ *
+ * ```
+ *   a register for each element                     its append writes it. Every read of the list reads it, or finds nothing
+ *   one for each pair of neighbours in a read       both appends write it. That read returns the second, so the first precedes it
+ * ```
+ */
+export interface ListRegisters {
+  readonly txns: Transactions;
+  /** The list to which each of the new keys belongs. */
+  readonly listOf: ReadonlyMap<Key, Key>;
+  /** Whether an element was appended twice to one list. Its number and position are then ignored, so nothing can be proved. */
+  readonly hasRepetitions: boolean;
+}
+
+/** The memory that a check needs for each step. */
+const BYTES_PER_STEP = 60;
+
+/** Takes time and memory in the product of the reads and the appends of each list. */
+export function listsAsRegisters(txns: Transactions, budget: Budget): ListRegisters {
+  const { start, kind, key, value, size, elements } = txns;
+  const registers = new Registers(txns);
+  const appended = grouped(txns.keys.length, (add) =>
+    kind.forEach((each, m) => each === APPEND && add(key[m], value[m])),
+  );
+  const isList = (m: number): boolean =>
+    kind[m] === LIST || (kind[m] === READ && membersOf(appended, key[m]).length > 0);
+  const listAt = (m: number): Int32Array =>
+    elements.subarray(value[m], value[m] + (kind[m] === LIST ? size[m] : 0));
+  let most = kind.length;
+  for (let m = 0; m < kind.length; m++) {
+    if (!isList(m)) continue;
+    listAt(m).forEach((v, i, list) => i > 0 && registers.pair(list[i - 1], v));
+    most += 2 * size[m] + membersOf(appended, key[m]).length;
+  }
+  for (const v of appended.members) most += registers.writtenBy(v).length;
+  budget.reserve(BYTES_PER_STEP * most);
+
+  const to = {
+    kind: new Uint8Array(most),
+    key: new Int32Array(most),
+    value: new Int32Array(most),
+    size: new Int32Array(most),
+  };
+  const starts = new Int32Array(txns.length + 1);
+  let steps = 0;
+  const add = (action: number, k: number, version: number): void => {
+    to.kind[steps] = action;
+    to.key[steps] = k;
+    to.value[steps++] = version;
+  };
+  const addVersion = (action: number, version: number): void =>
+    add(action, registers.versionKey[version], version);
+  const containedBy = new Int32Array(txns.versions).fill(-1);
+  const addRead = (m: number): void => {
+    listAt(m).forEach((v, i, list) => {
+      const isDuplicate = containedBy[v] === m && !registers.isRepeated[v];
+      containedBy[v] = m;
+      addVersion(READ, isDuplicate ? registers.secondCopy(v) : registers.element(v));
+      const later = i > 0 ? registers.pair(list[i - 1], v) : undefined;
+      if (later !== undefined) addVersion(READ, later);
+    });
+    for (const v of membersOf(appended, key[m]))
+      if (containedBy[v] !== m) add(READ, registers.versionKey[registers.element(v)], INITIAL);
+  };
+  for (let t = 0; t < txns.length; t++) {
+    for (let m = start[t]; m < start[t + 1]; m++)
+      if (isList(m)) addRead(m);
+      else if (kind[m] === APPEND)
+        for (const version of registers.writtenBy(value[m])) addVersion(WRITE, version);
+      else {
+        if (kind[m] === UNREAD) to.size[steps] = size[m];
+        add(kind[m], key[m], value[m]);
+      }
+    starts[t + 1] = steps;
+  }
+  return {
+    txns: {
+      ...txns,
+      start: starts,
+      kind: to.kind.subarray(0, steps),
+      key: to.key.subarray(0, steps),
+      value: to.value.subarray(0, steps),
+      size: to.size.subarray(0, steps),
+      keys: registers.keys,
+      versions: registers.versionKey.length,
+      versionKey: Int32Array.from(registers.versionKey),
+      versionValue: registers.versionValue,
+    },
+    listOf: registers.listOf,
+    hasRepetitions: appended.members.some((v) => registers.isRepeated[v]),
+  };
+}
+
+/** The keys and versions of the history, followed by new ones. Methods take elements, and return versions of the new registers. */
+class Registers {
+  readonly keys: Key[];
+  readonly versionKey: number[];
+  readonly versionValue: unknown[];
+  readonly listOf = new Map<Key, Key>();
+  readonly isRepeated: Uint8Array;
+  readonly #txns: Transactions;
+  readonly #isAppended: (v: number) => boolean;
+  readonly #written: number[][] = [];
+  readonly #pairs = new PairMap();
+
+  constructor(txns: Transactions) {
+    const writers = writersOf(txns);
+    this.#txns = txns;
+    this.keys = [...txns.keys];
+    this.versionKey = [...txns.versionKey];
+    this.versionValue = [...txns.versionValue];
+    this.isRepeated = writers.ambiguous;
+    this.#isAppended = (v) => writers.of[v] >= 0;
+  }
+
+  /** What the append of an element writes: its own register first, then those of its pairs. */
+  writtenBy(v: number): number[] {
+    return (this.#written[v] ??= [this.#version(this.#key(v, `element ${this.#name(v)}`), v)]);
+  }
+
+  element(v: number): number {
+    return this.writtenBy(v)[0];
+  }
+
+  /** A version that nothing wrote. */
+  secondCopy(v: number): number {
+    return this.#version(this.#key(v, `second element ${this.#name(v)}`), v);
+  }
+
+  /** The version that `second` writes to the register of a pair. None if the pair says nothing about two appends. */
+  pair(first: number, second: number): number | undefined {
+    const isUnique = (v: number): boolean => this.#isAppended(v) && !this.isRepeated[v];
+    if (first === second || !isUnique(first) || !isUnique(second)) return undefined;
+    const next = this.versionKey.length;
+    const version = this.#pairs.add(first, second, next);
+    if (version !== next) return version;
+    const k = this.#key(first, `the later of ${this.#name(first)} and ${this.#name(second)}`);
+    const [later, earlier] = [this.#version(k, second), this.#version(k, first)];
+    this.writtenBy(first).push(earlier);
+    this.writtenBy(second).push(later);
+    return later;
+  }
+
+  #name(v: number): string {
+    return valueName(this.#txns, v);
+  }
+
+  #key(v: number, part: string): number {
+    const list = this.#txns.versionKey[v];
+    const name = `${keyName(this.#txns, list)} (${part})`;
+    this.listOf.set(name, this.#txns.keys[list]);
+    return this.keys.push(name) - 1;
+  }
+
+  #version(k: number, v: number): number {
+    this.versionKey.push(k);
+    // An element may be null, which is no delete.
+    return this.versionValue.push(this.#txns.versionValue[v] ?? 'null') - 1;
+  }
+}

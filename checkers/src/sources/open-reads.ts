@@ -1,0 +1,154 @@
+import { firstWhere } from '../tools/binary-search.ts';
+import { grouped, type Groups } from '../tools/groups.ts';
+import {
+  FAIL,
+  INITIAL,
+  isRefusal,
+  isRequirement,
+  OK,
+  OPEN,
+  READ,
+  WRITE,
+  type Transactions,
+} from '../transactions/columns.ts';
+import { estimatedOrder, estimatedPositions } from '../transactions/estimated-order.ts';
+import { asRegisters } from '../transactions/registers/initial-writes.ts';
+
+/** The source of a read is a write, as a micro-operation, `INITIAL`, or one of these. */
+export const UNDECIDED = -2;
+/** A compare-and-set of unknown outcome did not take effect, and so read nothing. */
+export const NO_EFFECT = -3;
+/** Nothing explains the read. */
+export const UNWRITTEN = -4;
+
+/**
+ * The reads of a history of registers with their possible sources. A read is open if it has several: its value was written more than
+ * once, or is nothing and the key was deleted, or it is a compare-and-set that was refused or has an unknown outcome.
+ */
+export class OpenReads {
+  /** The history. A delete writes `INITIAL`. It always has times, which are estimated if none were recorded. */
+  readonly txns: Transactions;
+  /** The transactions in order of invocation. */
+  readonly order: Int32Array;
+  /** The transaction of each micro-operation. */
+  readonly transactionOf: Int32Array;
+  /** For a read of what its transaction last read or wrote, that step. Otherwise −1. */
+  readonly repeats: Int32Array;
+  /** The source of each read that has only one, and `UNDECIDED` for all other micro-operations. */
+  readonly certain: Int32Array;
+  /** The open reads, in order of invocation. */
+  readonly reads: readonly number[];
+  /** The writes that did not fail, in order of invocation. */
+  readonly #byValue: Groups;
+  readonly #byKey: Groups;
+
+  constructor(recorded: Transactions) {
+    const txns = (this.txns = withTimes(asRegisters(recorded)));
+    const { start, kind, key, outcome } = txns;
+    this.order = estimatedOrder(txns, new Uint8Array(txns.length).fill(1));
+    this.transactionOf = new Int32Array(kind.length);
+    for (let t = 0; t < txns.length; t++) this.transactionOf.fill(t, start[t], start[t + 1]);
+    const writesBy = (groups: number, groupOf: (m: number) => number, haveFailed = false): Groups =>
+      grouped(groups, (add) => {
+        for (const t of this.order)
+          for (let m = start[t]; m < start[t + 1]; m++)
+            if (kind[m] === WRITE && (outcome[t] === FAIL) === haveFailed) add(groupOf(m), m);
+      });
+    const values = txns.versions + txns.keys.length;
+    this.#byValue = writesBy(values, (m) => this.#valueOf(m));
+    this.#byKey = writesBy(txns.keys.length, (m) => key[m]);
+    const failed = writesBy(values, (m) => this.#valueOf(m), true);
+    this.repeats = repeatedSteps(txns);
+    this.certain = new Int32Array(kind.length).fill(UNDECIDED);
+    const reads: number[] = [];
+    for (const t of this.order)
+      for (let m = start[t]; m < start[t + 1]; m++) {
+        if (!observes(txns, t, m) || this.repeats[m] >= 0) continue;
+        const [first, second] = this.sourcesOf(m);
+        const v = this.#valueOf(m);
+        const isAborted = first === UNWRITTEN && kind[m] === READ && failed.start[v] < failed.start[v + 1];
+        if (second !== undefined) reads.push(m);
+        else this.certain[m] = isAborted ? failed.members[failed.start[v]] : first;
+      }
+    this.reads = reads;
+  }
+
+  /**
+   * The possible sources of a read, at least one. Writes that began before it ended come first, from the latest back to the initial
+   * value. The others follow, because these models ignore real time.
+   */
+  *sourcesOf(read: number): Generator<number> {
+    const { txns } = this;
+    const { writes, from, later, to } = this.#range(read);
+    let count = 0;
+    if (isRequirement(txns, read)) yield NO_EFFECT;
+    for (let i = 0; i <= to - from; i++) {
+      const source = i === later - from ? INITIAL : writes[i < later - from ? later - 1 - i : from + i - 1];
+      if (!this.explains(source, read)) continue;
+      count++;
+      yield source;
+    }
+    if (count === 0) yield UNWRITTEN;
+  }
+
+  /** Whether a read can have returned the initial value, or a write of its key. */
+  explains(source: number, read: number): boolean {
+    const { value } = this.txns;
+    if (source !== INITIAL && this.transactionOf[source] === this.transactionOf[read]) return false;
+    return ((source === INITIAL ? INITIAL : value[source]) === value[read]) !== isRefusal(this.txns, read);
+  }
+
+  /** The writes of a read's key that began before it ended, the latest first. */
+  *writesBefore(read: number): Generator<number> {
+    const { writes, from, later } = this.#range(read, true);
+    for (let i = later - 1; i >= from; i--) yield writes[i];
+  }
+
+  #range(
+    read: number,
+    ofKey = isRefusal(this.txns, read),
+  ): { writes: Int32Array; from: number; later: number; to: number } {
+    const { txns, transactionOf } = this;
+    const { start, members: writes } = ofKey ? this.#byKey : this.#byValue;
+    const group = ofKey ? txns.key[read] : this.#valueOf(read);
+    const [from, to] = [start[group], start[group + 1]];
+    const t = transactionOf[read];
+    const end = txns.return[t] === OPEN ? txns.call[t] : txns.return[t];
+    return {
+      writes,
+      from,
+      to,
+      later: firstWhere(from, to, (i) => txns.call[transactionOf[writes[i]]] > end),
+    };
+  }
+
+  /** A number for the key and value of a step. */
+  #valueOf(m: number): number {
+    const { value, key, versions } = this.txns;
+    return value[m] === INITIAL ? versions + key[m] : value[m];
+  }
+}
+
+function observes(txns: Transactions, t: number, m: number): boolean {
+  return txns.outcome[t] === OK ? txns.kind[m] === READ || isRefusal(txns, m) : isRequirement(txns, m);
+}
+
+function repeatedSteps({ length, start, kind, key, value }: Transactions): Int32Array {
+  const repeats = new Int32Array(kind.length).fill(-1);
+  const last: number[] = [];
+  for (let t = 0; t < length; t++)
+    for (let m = start[t]; m < start[t + 1] && start[t + 1] - start[t] > 1; m++) {
+      if (kind[m] !== READ && kind[m] !== WRITE) continue;
+      const before = last[key[m]] ?? -1;
+      if (kind[m] === READ && before >= start[t] && value[before] === value[m]) repeats[m] = before;
+      else last[key[m]] = m;
+    }
+  return repeats;
+}
+
+function withTimes(txns: Transactions): Transactions {
+  if (txns.timed) return txns;
+  const call = estimatedPositions(txns).map((position) => 2 * position);
+  const returned = call.map((position, t) => (txns.outcome[t] === OK ? position + 1 : OPEN));
+  return { ...txns, timed: true, call, return: returned };
+}

@@ -1,0 +1,168 @@
+/** The models that ignore real time, decided by trying every outcome, every source of each read, and every order. */
+import type { SessionGuarantee } from '../../sessions/guarantees.ts';
+import type { SmallOperation } from './small-histories.ts';
+
+/** An operation that took effect, with the writes that each of its reads returned. */
+interface Event extends SmallOperation {
+  readonly index: number;
+  sources: (readonly Event[])[];
+}
+
+type Relation = (a: Event, b: Event) => boolean;
+export type Definition = (events: readonly Event[]) => boolean;
+
+/** Whether the definition holds for some operations of unknown outcome and some sources. */
+export function holds(definition: Definition, operations: readonly SmallOperation[]): boolean {
+  const all = operations.map((operation, index): Event => ({ ...operation, index, sources: [] }));
+  const effects = all.map((event) => ({ ok: [[event]], fail: [[]], info: [[], [event]] })[event.outcome]);
+  return combinations<Event[]>(effects).some((chosen) => {
+    const events = chosen.flat();
+    const choices = events.map((event) =>
+      combinations(event.reads.map((read) => sourcesOf(read, event, events))),
+    );
+    return combinations(choices).some((sources) => {
+      for (const [i, event] of events.entries()) event.sources = sources[i];
+      return definition(events);
+    });
+  });
+}
+
+function sourcesOf(
+  { key, elements, accepts }: Event['reads'][number],
+  reader: Event,
+  events: readonly Event[],
+): Event[][] {
+  const writers = (isValue: (value: number | null) => boolean): Event[] =>
+    events.filter(
+      (event) => event !== reader && event.writes.some((write) => write.key === key && isValue(write.value)),
+    );
+  if (accepts) return [...(accepts(null) ? [[]] : []), ...writers(accepts).map((writer) => [writer])];
+  return combinations((elements ?? []).map((element) => writers((value) => value === element)));
+}
+
+function combinations<T>(choices: readonly (readonly T[])[]): T[][] {
+  return choices.reduce<T[][]>((all, next) => all.flatMap((some) => next.map((one) => [...some, one])), [[]]);
+}
+
+const inSession: Relation = (a, b) => a.session === b.session && a.index < b.index && a.outcome === 'ok';
+const isReadBy: Relation = (a, b) => b.sources.some((each) => each.includes(a));
+const isWrite = ({ writes }: Event): boolean => writes.length > 0;
+
+function closure(events: readonly Event[], relation: Relation): Relation {
+  const before = new Map(events.map((b) => [b, new Set(events.filter((a) => relation(a, b)))]));
+  for (const all of before.values())
+    for (const a of all) for (const earlier of before.get(a) ?? []) all.add(earlier);
+  return (a, b) => before.get(b)?.has(a) === true;
+}
+
+const causality = (events: readonly Event[]): Relation =>
+  closure(events, (a, b) => inSession(a, b) || isReadBy(a, b));
+
+function hasOrder(
+  events: readonly Event[],
+  before: Relation,
+  isGood: Definition,
+  order: readonly Event[] = [],
+): boolean {
+  if (events.length === 0) return isGood(order);
+  return events.some(
+    (next) =>
+      !events.some((other) => before(other, next)) &&
+      hasOrder(
+        events.filter((other) => other !== next),
+        before,
+        isGood,
+        [...order, next],
+      ),
+  );
+}
+
+/** Whether each read returned the last of the visible writes of its key in this order, or all of them if it is a list. */
+function explains(
+  order: readonly Event[],
+  reader: Event,
+  isVisible: (write: Event, sources: readonly Event[]) => boolean,
+): boolean {
+  return reader.reads.every(({ key, elements }, i) => {
+    const sources = reader.sources[i];
+    const writes = order.filter(
+      (w) => w !== reader && w.writes.some((write) => write.key === key) && isVisible(w, sources),
+    );
+    const result = elements ? writes : writes.slice(-1);
+    return result.length === sources.length && result.every((write, j) => write === sources[j]);
+  });
+}
+
+const executes = (order: readonly Event[], readers: readonly Event[]): boolean =>
+  readers.every((reader) => explains(order, reader, (write) => order.indexOf(write) < order.indexOf(reader)));
+
+/** The operations of each session. One of unknown outcome stands apart if its session went on. */
+function sessionsOf(events: readonly Event[]): Event[][] {
+  const isApart = (a: Event): boolean =>
+    a.outcome !== 'ok' && events.some((b) => a.session === b.session && a.index < b.index);
+  return [...Map.groupBy(events, (event) => (isApart(event) ? event : event.session)).values()];
+}
+
+export const sequentialByForce: Definition = (events) =>
+  hasOrder(events, inSession, (order) => executes(order, events));
+
+export const pramByForce: Definition = (events) =>
+  sessionsOf(events).every((own) => hasOrder(events, inSession, (order) => executes(order, own)));
+
+/** Bouajjani, Enea, Guerraoui and Hamza (2017). */
+export const causalByForce =
+  (level: 'CC' | 'CCv' | 'CM'): Definition =>
+  (events) => {
+    const before = causality(events);
+    if (events.some((event) => before(event, event))) return false;
+    if (level === 'CM')
+      return sessionsOf(events).every((own) => hasOrder(events, before, (order) => executes(order, own)));
+    return (level === 'CCv' ? [events] : events.map((event) => [event])).every((readers) =>
+      hasOrder(events.filter(isWrite), before, (order) =>
+        readers.every((reader) => explains(order, reader, (write) => before(write, reader))),
+      ),
+    );
+  };
+
+/** The guarantees together, as sessions/guarantees.ts defines them. For registers. */
+export const guaranteesByForce =
+  (guarantees: readonly SessionGuarantee[]): Definition =>
+  (events) => {
+    const [ownWrites, monotonicReads, monotonicWrites, followsReads] = (
+      ['read your writes', 'monotonic reads', 'monotonic writes', 'writes follow reads'] as const
+    ).map((each) => guarantees.includes(each));
+    const writes = events.filter(isWrite);
+    const hadRead = (write: Event, by: Event, counts: (read: Event) => boolean): boolean =>
+      events.some((read) => (read === by || inSession(read, by)) && counts(read) && isReadBy(write, read));
+    const dependsOn: Relation = (a, b) =>
+      (monotonicWrites && inSession(a, b)) || (followsReads && hadRead(a, b, () => true));
+    const isDependency = closure(writes, dependsOn);
+    const isVisibleTo = (reader: Event): Parameters<typeof explains>[2] => {
+      const hasDependencies = monotonicWrites || followsReads;
+      const own = writes.filter((write) => ownWrites && inSession(write, reader));
+      const seen = writes.filter(
+        (write) =>
+          hasDependencies && hadRead(write, reader, (read) => monotonicReads || read.node === reader.node),
+      );
+      const mustKnow = (write: Event): boolean =>
+        own.includes(write) ||
+        (monotonicReads && hadRead(write, reader, (read) => read !== reader)) ||
+        [...own, ...seen].some((later) => isDependency(write, later));
+      return (write, sources) =>
+        sources.includes(write) ||
+        mustKnow(write) ||
+        (seen.includes(write) && (isReadBy(write, reader) || sources.some(mustKnow)));
+    };
+    if (events.some((a) => events.some((b) => inSession(a, b) && isReadBy(b, a)))) return false;
+    return (monotonicReads ? sessionsOf(events) : events.map((event) => [event])).every((readers) => {
+      const atOneNode: Relation = (a, b) =>
+        (inSession(a, b) && a.node === b.node) ||
+        (b.session === readers[0].session && hadRead(a, b, (read) => read.node === b.node));
+      const visible = readers.map(isVisibleTo);
+      return hasOrder(
+        writes,
+        (a, b) => dependsOn(a, b) || atOneNode(a, b),
+        (order) => readers.every((reader, i) => explains(order, reader, visible[i])),
+      );
+    });
+  };
