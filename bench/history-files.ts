@@ -2,31 +2,13 @@
  * Writes large histories as files, for benchmarks that begin with reading one. The histories come from
  * `checkers/src/testing` with a fixed seed. Memory does not depend on their length, except for transactions.
  */
-import { createWriteStream } from 'node:fs';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import type { Operation } from 'knossos-js';
 import { registerHistory, type RegisterLoad } from '../checkers/src/testing/register-history.ts';
 import { simulatedTransactions, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { endLine, invokeLine, jsonOf } from '../harness/record/lines.ts';
 import { openRecorder } from '../harness/record/recorder.ts';
 import { realTime } from '../harness/support/time-real.ts';
-
-/** Writes lines to a file, many at once. */
-async function writeLines(file: string, lines: Iterable<string>): Promise<void> {
-  await pipeline(Readable.from(chunks(lines)), createWriteStream(file));
-}
-
-function* chunks(lines: Iterable<string>): Generator<string> {
-  let chunk = '';
-  for (const line of lines) {
-    chunk += `${line}\n`;
-    if (chunk.length < 2 ** 20) continue;
-    yield chunk;
-    chunk = '';
-  }
-  yield chunk;
-}
+import { writeLines } from './write-lines.ts';
 
 /** `history.jsonl` as the harness records it, with the nodes that clients are connected to. */
 export async function writeJsonl(file: string, load: RegisterLoad): Promise<void> {

@@ -7,7 +7,14 @@ import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 /** Files that are not benchmarks. */
-const modules = new Set(['run.ts', 'commands.ts', 'measure.ts', 'random.ts', 'history-files.ts']);
+const modules = new Set([
+  'run.ts',
+  'commands.ts',
+  'measure.ts',
+  'random.ts',
+  'history-files.ts',
+  'write-lines.ts',
+]);
 const [selection = '', ...rest] = process.argv.slice(2);
 const programs = globSync('*.ts', { cwd: import.meta.dirname })
   .filter((file) => !modules.has(file) && file.includes(selection.replace(/\.ts$/, '')))

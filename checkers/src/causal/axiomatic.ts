@@ -1,4 +1,4 @@
-import { WRITE } from '../transactions/columns.ts';
+import { WRITE, type Transactions } from '../transactions/columns.ts';
 import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
 import type { CausalBase } from './base.ts';
 import { noConstraints, addConstraint } from './commit-order.ts';
@@ -22,82 +22,62 @@ export interface Axioms {
   readonly stale: readonly { readonly micro: number; readonly reader: number; readonly skipped: number }[];
 }
 
-export function readCommittedAxioms(base: CausalBase): Axioms {
+/** The number of steps above which the keys that a transaction wrote are looked up, instead of scanned for each of its readers. */
+const MAX_SCANNED = 32;
+
+/** For each transaction and each one that it read from, linear in the shorter of the two. */
+export function axiomsOf(base: CausalBase, level: 'read committed' | 'read atomic'): Axioms {
   const { txns, source, members } = base;
-  const { start, kind, key } = txns;
+  const { start, kind, key, process } = txns;
+  const isAtomic = level === 'read atomic';
   const constraints = noConstraints();
   const stale: Axioms['stale'][number][] = [];
-  const readBy = new Int32Array(txns.length).fill(-1);
-  const keyOf = new Int32Array(txns.keys.length).fill(-1);
-  const knownWriters: number[][] = [];
-  for (const t of members) {
-    // For each key, the transactions read from so far that wrote it.
-    let knownKeys = 0;
-    const touchedKeys: number[] = [];
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      const from = source[m];
-      if (from === NOT_EXTERNAL) continue;
-      const k = key[m];
-      const slot = keyOf[k];
-      if (slot >= 0)
-        for (const skipped of knownWriters[slot])
-          if (skipped !== from)
-            if (from >= 0) addConstraint(constraints, skipped, from, m);
-            else stale.push({ micro: m, reader: t, skipped });
-      if (from < 0 || readBy[from] === t) continue;
-      readBy[from] = t;
-      for (let w = start[from]; w < start[from + 1]; w++) {
-        if (kind[w] !== WRITE) continue;
-        const written = key[w];
-        if (keyOf[written] < 0) {
-          keyOf[written] = knownKeys;
-          touchedKeys.push(written);
-          knownWriters[knownKeys++] = [];
-        }
-        const writers = knownWriters[keyOf[written]];
-        if (writers.at(-1) !== from) writers.push(from);
-      }
+  /** For each key its last read, and for each read the one of its key before. Only those of the current transaction count. */
+  const lastRead = new Int32Array(txns.keys.length).fill(-1);
+  const readBefore = new Int32Array(kind.length);
+  const lastWriter = new Int32Array(txns.keys.length).fill(-1);
+  const observedBy = new Int32Array(txns.length).fill(-1);
+  const writtenKeys = new Map<number, Set<number>>();
+
+  const demand = (micro: number, reader: number, skipped: number): void => {
+    if (source[micro] >= 0) addConstraint(constraints, skipped, source[micro], micro);
+    else stale.push({ micro, reader, skipped });
+  };
+  /** The reads of `reader` from `first` on may not return anything older than the writes of `writer`. */
+  const observe = (reader: number, first: number, writer: number): void => {
+    if (start[writer + 1] - start[writer] <= Math.max(MAX_SCANNED, start[reader + 1] - first)) {
+      for (let w = start[writer]; w < start[writer + 1]; w++)
+        for (let m = kind[w] === WRITE ? lastRead[key[w]] : -1; m >= first; m = readBefore[m])
+          if (source[m] !== writer) demand(m, reader, writer);
+      return;
     }
-    for (const k of touchedKeys) keyOf[k] = -1;
-  }
+    const keys = writtenKeys.get(writer) ?? keysWrittenBy(txns, writer);
+    writtenKeys.set(writer, keys);
+    for (let m = first; m < start[reader + 1]; m++)
+      if (source[m] !== NOT_EXTERNAL && source[m] !== writer && keys.has(key[m])) demand(m, reader, writer);
+  };
+  const judge = (t: number): void => {
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (source[m] === NOT_EXTERNAL) continue;
+      readBefore[m] = lastRead[key[m]];
+      lastRead[key[m]] = m;
+      const own = lastWriter[key[m]];
+      if (own >= 0 && own !== source[m] && process[own] === process[t]) demand(m, t, own);
+    }
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      if (source[m] < 0 || observedBy[source[m]] === t) continue;
+      observedBy[source[m]] = t;
+      observe(t, isAtomic ? start[t] : m, source[m]);
+    }
+    for (let m = start[t]; m < start[t + 1]; m++) {
+      lastRead[key[m]] = -1;
+      if (isAtomic && kind[m] === WRITE) lastWriter[key[m]] = t;
+    }
+  };
+  for (let i = 0; i < members.length; i++) judge(members[i]);
   return { constraints, stale };
 }
 
-export function readAtomicAxioms(base: CausalBase): Axioms {
-  const { txns, source, members } = base;
-  const { start, key } = txns;
-  const constraints = noConstraints();
-  const stale: Axioms['stale'][number][] = [];
-  /** For each key, the last transaction of the current session that wrote it. */
-  const lastOwn = new Int32Array(txns.keys.length).fill(-1);
-  let session = -1;
-  const checkRead = (m: number, t: number, from: number, skipped: number): void => {
-    if (skipped < 0 || skipped === from) return;
-    if (from >= 0) addConstraint(constraints, skipped, from, m);
-    else stale.push({ micro: m, reader: t, skipped });
-  };
-  const readsOfKey = new Map<number, number[]>();
-  for (const t of members) {
-    const process = txns.process[t];
-    if (process !== session) lastOwn.fill(-1);
-    session = process;
-    readsOfKey.clear();
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      if (source[m] === NOT_EXTERNAL) continue;
-      const k = key[m];
-      checkRead(m, t, source[m], lastOwn[k]);
-      const reads = readsOfKey.get(k);
-      if (reads) reads.push(m);
-      else readsOfKey.set(k, [m]);
-    }
-    const sources = new Set<number>();
-    for (let m = start[t]; m < start[t + 1]; m++) if (source[m] >= 0) sources.add(source[m]);
-    if (readsOfKey.size > 1 || sources.size > 1)
-      for (const skipped of sources)
-        for (let w = start[skipped]; w < start[skipped + 1]; w++)
-          if (txns.kind[w] === WRITE)
-            for (const m of readsOfKey.get(key[w]) ?? []) checkRead(m, t, source[m], skipped);
-    for (let m = start[t]; m < start[t + 1]; m++) if (txns.kind[m] === WRITE) lastOwn[key[m]] = t;
-  }
-  return { constraints, stale };
+function keysWrittenBy({ start, kind, key }: Transactions, t: number): Set<number> {
+  return new Set(key.subarray(start[t], start[t + 1]).filter((_, i) => kind[start[t] + i] === WRITE));
 }

@@ -11,17 +11,16 @@ import { judgeSources } from '../sources/judge-sources.ts';
 import { NO_READS } from '../transactions/verdict.ts';
 import { registerReads, sourceOf, type RegisterReads } from '../transactions/registers/register-reads.ts';
 import { writersOf, type Writers } from '../transactions/writers.ts';
-import { readAtomicAxioms, readCommittedAxioms, type Axioms } from './axiomatic.ts';
+import { axiomsOf, type Axioms } from './axiomatic.ts';
 import { arbitrate, arbitrateByClocks } from './arbitration/arbitration.ts';
 import { IncrementalOrder } from './arbitration/incremental-order.ts';
 import { causalBase, topologicalOrder, type CausalBase } from './base.ts';
-import { clocksOf } from './clocks.ts';
 import { orderCycle, type CausalStep } from './commit-order.ts';
 import { describeCycle, describeStale, describeWeak } from './explain.ts';
-import { causalMemory } from './memory.ts';
+import { memoryViolations } from './memory.ts';
+import { RankedHistory } from './ranked-history.ts';
 import { smallest } from './smallest.ts';
 import { weakViolations } from './weak.ts';
-import { writesBySession } from './writes-by-session.ts';
 import { Budget, withinBudget, whyUnknown } from '../tools/budget.ts';
 import { verdictFrom } from '../verdict-from.ts';
 import { defineChecker } from '../define-checker.ts';
@@ -177,48 +176,34 @@ function judge(
   clockBytes: number,
   budget: Budget,
 ): Violation | undefined {
+  const isCausal = level !== 'read committed' && level !== 'read atomic';
+  const axioms = isCausal ? undefined : axiomsOf(base, level);
+  if (axioms?.stale.length === 0 && isAcyclic(base, axioms)) return undefined;
   const ordering = new IncrementalOrder(base);
   if (ordering.order.length < base.members.length)
     return {
       anomaly: describeCycle(base, level, orderCycle(base, undefined, WR) as CausalStep[]),
     };
-  if (level === 'read committed') return byAxioms(base, readCommittedAxioms(base), level, reads);
-  if (level === 'read atomic') return byAxioms(base, readAtomicAxioms(base), level, reads);
-  const order = ordering.order.slice();
-  // CCv implies CC, and most histories satisfy CCv, so check it first.
-  if (level !== 'CM') {
-    const converging = convergence(base, ordering, order, clockBytes, budget);
-    if (converging === undefined || level === 'CCv' || converging.anomaly.kind === 'missed write')
-      return converging;
-    return weak(base, order, budget);
-  }
-  const stale = convergence(base, ordering, order, clockBytes, budget);
-  if (stale?.anomaly.kind === 'missed write') return stale;
-  const memory = causalMemory(base, writesBySession(base), budget);
-  if (memory.holds) return undefined;
-  const { first, clients, isComplete } = memory;
-  const violated = extent(
-    clients,
-    new Set(base.txns.processes).size,
+  if (axioms) return byAxioms(base, axioms, level, reads);
+  if (level === 'CCv') return convergence(base, ordering, ordering.order.slice(), clockBytes, budget);
+  return (level === 'CC' ? weak : memory)(new RankedHistory(base, ordering), budget);
+}
+
+function memory(history: RankedHistory, budget: Budget): Violation | undefined {
+  const found = memoryViolations(history, budget);
+  if (!found) return undefined;
+  const affected = extent(
+    found.clients,
+    new Set(history.base.txns.processes).size,
     'clients',
     'read values that no single order explains',
   );
-  return {
-    anomaly: first.steps
-      ? describeCycle(base, level, first.steps, first.constraints)
-      : describeStale(
-          base,
-          level,
-          { micro: first.micro as number, skipped: first.skipped as number },
-          first.constraints,
-        ),
-    extents: isComplete ? violated : atLeast(violated),
-  };
+  return { anomaly: found.first, extents: found.isComplete ? affected : atLeast(affected) };
 }
 
-function weak(base: CausalBase, order: Int32Array, budget: Budget): Violation | undefined {
-  const clocks = clocksOf(base, order, { first: 0, width: base.sessions }, budget);
-  const found = weakViolations(base, writesBySession(base), clocks, budget);
+function weak(history: RankedHistory, budget: Budget): Violation | undefined {
+  const { base } = history;
+  const found = weakViolations(history, budget);
   if (!found) return undefined;
   const affected = extent(
     found.readers,
@@ -232,6 +217,10 @@ function weak(base: CausalBase, order: Int32Array, budget: Budget): Violation | 
   };
 }
 
+function isAcyclic(base: CausalBase, { constraints }: Axioms): boolean {
+  return topologicalOrder(base, constraints.edges).length === base.members.length;
+}
+
 function byAxioms(
   base: CausalBase,
   axioms: Axioms,
@@ -242,7 +231,7 @@ function byAxioms(
   if (stale) {
     const outdated = new Set(axioms.stale.map(({ micro }) => micro)).size;
     const affected = extent(outdated, reads, 'reads', 'missed a write that the transaction depended on');
-    const isAll = topologicalOrder(base, axioms.constraints.edges).length === base.members.length;
+    const isAll = isAcyclic(base, axioms);
     return { anomaly: describeStale(base, level, stale), extents: isAll ? affected : atLeast(affected) };
   }
   const cycle = orderCycle(base, axioms.constraints, WW | WR | SO);

@@ -1,119 +1,82 @@
-import { WW } from '../transactions/graph/graph.ts';
-import { topologicalOrder, type CausalBase } from './base.ts';
-import { clocksOf } from './clocks.ts';
-import {
-  noConstraints,
-  orderCycle,
-  addConstraint,
-  type CausalStep,
-  type OrderConstraints,
-} from './commit-order.ts';
-import { forEachVisibleWrite, type WritesBySession } from './writes-by-session.ts';
+import type { Anomaly } from '../checker.ts';
 import { type Budget, withinBudget } from '../tools/budget.ts';
+import { minimise } from '../tools/minimise.ts';
+import { WW } from '../transactions/graph/graph.ts';
+import { addConstraint, noConstraints, orderCycle } from './commit-order.ts';
+import { describeCycle, describeStale } from './explain.ts';
+import type { RankedHistory } from './ranked-history.ts';
+import { SessionOrder } from './session-order.ts';
 
-/**
- * Causal memory (CM): for each session, one order of its causal past explains all of its reads (Ahamad et al.
- * 1995). The polynomial algorithm is that of Bouajjani et al. (POPL 2017).
- *
- * For each session: if it reads x from T1 and T2's write to x is in its causal past, T2 must precede T1. That
- * constraint may extend the causal past. Repeat until there are no new constraints. A cycle is a violation,
- * and so is a read of the initial value with a write in the causal past.
- */
-export interface MemoryViolation {
-  readonly session: number;
-  readonly kind: 'WriteHBInitRead' | 'CyclicHB';
-  readonly steps?: readonly CausalStep[];
-  /** The read of the initial value, and the write that it skipped. */
-  readonly micro?: number;
-  readonly skipped?: number;
-  readonly constraints: OrderConstraints;
+/** The first violation of causal memory, and the number of clients that have one. If time is up earlier, not all are judged. */
+export interface MemoryViolations {
+  readonly first: Anomaly;
+  readonly clients: number;
+  readonly isComplete: boolean;
 }
 
-export type MemoryResult =
-  | { readonly holds: true }
-  | {
-      readonly holds: false;
-      readonly first: MemoryViolation;
-      /** The number of clients with a violation. If time is up earlier, not all are judged. */
-      readonly clients: number;
-      readonly isComplete: boolean;
-    };
-
-export function causalMemory(base: CausalBase, writes: WritesBySession, budget: Budget): MemoryResult {
-  let first: MemoryViolation | undefined;
-  const clients = new Set<number>();
-  const judge = (session: number): void => {
-    const found = sessionViolation(base, writes, session, budget);
-    if (found) clients.add(base.txns.processes[session]);
-    first ??= found;
-  };
+/**
+ * Causal memory (CM): for each session, one order of its causal past explains all of its reads (Ahamad et al. 1995).
+ *
+ * The memory is linear. Each session takes a time that is linear in the part of the history during which it ran, or from which it
+ * read: see {@link SessionOrder}. So the time grows with the number of concurrent sessions, not with that of all.
+ */
+export function memoryViolations(history: RankedHistory, budget: Budget): MemoryViolations | undefined {
+  const { sessions, txns } = history.base;
+  const order = new SessionOrder(history, 'CM');
+  const isExplained = (session: number): boolean => order.explains(order.readersOf(session), budget);
   let session = 0;
-  while (session < base.sessions && !first) judge(session++);
-  if (!first) return { holds: true };
+  while (session < sessions && isExplained(session)) session++;
+  if (session === sessions) return undefined;
+  const first = describeSession(history, order, session, 'CM');
+  const clients = new Set([txns.processes[session]]);
   budget.startExtraBudget();
   const isComplete = withinBudget(
     () => {
-      while (session < base.sessions) judge(session++);
+      while (++session < sessions) if (!isExplained(session)) clients.add(txns.processes[session]);
       return true;
     },
     () => false,
   );
-  return { holds: false, first, clients: clients.size, isComplete };
+  return { first, clients: clients.size, isComplete };
 }
 
-/** The violation of causal memory by one session, if there is one. */
-export function sessionViolation(
-  base: CausalBase,
-  writes: WritesBySession,
+/**
+ * Describes a session that no order explains, by as few of its reads as possible.
+ *
+ * It follows Bouajjani et al. (POPL 2017): if the session reads x from T1 and T2's write to x is in its past, T2 must precede T1.
+ * That constraint extends the past of earlier reads. The result is a cycle, or a read of the initial value with a write in its past.
+ */
+export function describeSession(
+  history: RankedHistory,
+  order: SessionOrder,
   session: number,
-  budget: Budget,
-): MemoryViolation | undefined {
-  const constraints = noConstraints();
-  const knownPairs = new Set<number>();
-  for (;;) {
-    const { found, stale } = addKnownConstraints(base, writes, session, constraints, knownPairs, budget);
-    if (stale) return { session, kind: 'WriteHBInitRead', ...stale, constraints };
-    if (!found) return undefined;
-    const steps = orderCycle(base, constraints, WW);
-    if (steps) return { session, kind: 'CyclicHB', steps, constraints };
-  }
-}
-
-/** One iteration: adds a constraint for every skipped write, and returns whether there were new ones. */
-function addKnownConstraints(
-  base: CausalBase,
-  writes: WritesBySession,
-  session: number,
-  constraints: OrderConstraints,
-  knownPairs: Set<number>,
-  budget: Budget,
-): { found: boolean; stale?: { micro: number; skipped: number } } {
-  const known = constraints.edges.length;
-  const order = topologicalOrder(base, constraints.edges);
-  const clocks = clocksOf(
-    base,
-    order,
-    { first: 0, width: base.sessions },
-    budget,
-    undefined,
-    constraints.edges,
+  model: 'CM' | 'PRAM',
+): Anomaly {
+  const { base, order: transactions } = history;
+  const { members: readers } = minimise(
+    order.readersOf(session),
+    (remaining) => (order.explains(remaining) ? undefined : remaining),
+    () => false,
   );
-  const own = {
-    ...base,
-    members: base.members.subarray(base.sessionStart[session], base.sessionStart[session + 1]),
-  };
-
-  let stale: { micro: number; skipped: number } | undefined;
-  forEachVisibleWrite(own, writes, clocks, budget, (_, micro, from, skipped) => {
-    if (from < 0) {
-      stale ??= { micro, skipped };
-      return;
+  const low = order.lowestInvolved(readers);
+  const constraints = noConstraints();
+  const skippedBy = new Map<number, readonly number[]>();
+  for (const reader of readers.toReversed()) {
+    const past = [...history.pastOf(reader, low, skippedBy)];
+    for (const micro of history.readsOf(reader)) {
+      const source = history.sourceOf(micro);
+      const older = source < 0 ? undefined : history.pastOf(source, low, skippedBy);
+      const skipped = past.filter(
+        (p) => p !== source && !older?.has(p) && history.writes(p, base.txns.key[micro]),
+      );
+      if (skipped.length === 0) continue;
+      if (source < 0)
+        return describeStale(base, model, { micro, skipped: transactions[skipped[0]] }, constraints);
+      for (const p of skipped) addConstraint(constraints, transactions[p], transactions[source], micro);
+      skippedBy.set(source, [...(skippedBy.get(source) ?? []), ...skipped]);
     }
-    const name = skipped * base.txns.length + from;
-    if (knownPairs.has(name)) return;
-    knownPairs.add(name);
-    addConstraint(constraints, skipped, from, micro);
-  });
-
-  return { found: constraints.edges.length > known, ...(stale && { stale }) };
+  }
+  const cycle = orderCycle(base, constraints, WW);
+  if (!cycle) throw new Error('no order explains a session, yet its reads demand no cycle: this is a bug');
+  return describeCycle(base, model, cycle, constraints);
 }

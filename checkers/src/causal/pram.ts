@@ -1,13 +1,14 @@
 import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
-import { READ } from '../transactions/columns.ts';
 import { selectTransactions } from '../transactions/select.ts';
-import { type CausalBase, causalBase, predecessor, rootOf, topologicalOrder } from './base.ts';
+import { type CausalBase, causalBase, predecessor, rootOf } from './base.ts';
 import type { Anomaly } from '../checker.ts';
 import { WR } from '../transactions/graph/graph.ts';
 import { orderCycle, type CausalStep } from './commit-order.ts';
-import { describeCycle, describeStale } from './explain.ts';
-import { sessionViolation } from './memory.ts';
-import { writesBySession } from './writes-by-session.ts';
+import { IncrementalOrder } from './arbitration/incremental-order.ts';
+import { describeCycle } from './explain.ts';
+import { describeSession } from './memory.ts';
+import { RankedHistory } from './ranked-history.ts';
+import { SessionOrder } from './session-order.ts';
 import type { Budget } from '../tools/budget.ts';
 
 /**
@@ -17,22 +18,20 @@ import type { Budget } from '../tools/budget.ts';
  */
 export function pramViolation(base: CausalBase, budget: Budget): Anomaly | undefined {
   const scratch = new Int32Array(base.txns.length).fill(-1);
+  // PRAM allows causal cycles. With one, there are no ranks for the whole history, and each session needs its own.
+  const whole = rankedHistoryOf(base);
+  const order = whole && new SessionOrder(whole, 'PRAM');
   for (let session = 0; session < base.sessions; session++) {
-    // A session without reads of other sessions satisfies PRAM.
-    if (!readsOfOthers(base, session)) continue;
+    if (order?.explains(order.readersOf(session), budget)) continue;
     const found = violationOf(session, base, scratch, budget);
     if (found) return found;
   }
   return undefined;
 }
 
-function readsOfOthers({ txns, source, members, sessionStart }: CausalBase, session: number): boolean {
-  for (let i = sessionStart[session]; i < sessionStart[session + 1]; i++) {
-    const t = members[i];
-    for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
-      if (txns.kind[m] === READ && source[m] !== NOT_EXTERNAL) return true;
-  }
-  return false;
+function rankedHistoryOf(base: CausalBase): RankedHistory | undefined {
+  const ordering = new IncrementalOrder(base);
+  return ordering.order.length < base.members.length ? undefined : new RankedHistory(base, ordering);
 }
 
 function violationOf(
@@ -42,19 +41,14 @@ function violationOf(
   budget: Budget,
 ): Anomaly | undefined {
   const { base, session: self } = sessionPast(session, whole, scratch);
+  budget.step(base.members.length);
+  const history = rankedHistoryOf(base);
   // The session reads a value that it writes only later.
-  if (topologicalOrder(base).length < base.members.length)
-    return describeCycle(base, 'PRAM', orderCycle(base, undefined, WR) as CausalStep[]);
-  const found = sessionViolation(base, writesBySession(base), self, budget);
-  if (!found) return undefined;
-  return found.steps
-    ? describeCycle(base, 'PRAM', found.steps, found.constraints)
-    : describeStale(
-        base,
-        'PRAM',
-        { micro: found.micro as number, skipped: found.skipped as number },
-        found.constraints,
-      );
+  if (!history) return describeCycle(base, 'PRAM', orderCycle(base, undefined, WR) as CausalStep[]);
+  const order = new SessionOrder(history, 'PRAM');
+  return order.explains(order.readersOf(self), budget)
+    ? undefined
+    : describeSession(history, order, self, 'PRAM');
 }
 
 /** One session, with those parts of the other sessions that it observed. */

@@ -1,13 +1,11 @@
-import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
-import type { CausalBase } from './base.ts';
-import type { Clocks } from './clocks.ts';
-import type { WritesBySession } from './writes-by-session.ts';
 import { type Budget, withinBudget } from '../tools/budget.ts';
-import { firstWhere } from '../tools/binary-search.ts';
+import { grouped } from '../tools/groups.ts';
+import type { RankedHistory } from './ranked-history.ts';
+import { READS_PER_SWEEP, SkippedPasts, type RankedRead } from './skipped-pasts.ts';
 
 /**
  * Causal consistency (CC): for each transaction, some order of its causal past explains its reads. Different
- * transactions may use different orders.
+ * transactions may use different orders (Bouajjani et al., POPL 2017).
  *
  * A read of x from T1 demands that every other writer of x in the causal past precedes T1. For a single read,
  * this is impossible if T1 happens before such a writer (WriteCORead). A transaction with several reads may
@@ -17,6 +15,9 @@ import { firstWhere } from '../tools/binary-search.ts';
  * ```
  *   read i ──► read j    if the source of i is, or happens before, a write that read j skipped
  * ```
+ *
+ * The memory is linear. A read that returned the latest write in the order costs nothing, and any other one a 32nd of the distance
+ * to its source: see {@link SkippedPasts}. Neither depends on the number of sessions.
  */
 export interface WeakViolation {
   readonly reader: number;
@@ -31,120 +32,119 @@ export interface WeakViolations {
   readonly isComplete: boolean;
 }
 
-export function weakViolations(
-  base: CausalBase,
-  writes: WritesBySession,
-  clocks: Clocks,
-  budget: Budget,
-): WeakViolations | undefined {
-  const { txns, source, members } = base;
-  let first: WeakViolation | undefined;
-  let readers = 0;
-  const judge = (t: number): void => {
-    budget.step(clocks.width);
-    const reads: number[] = [];
-    for (let m = txns.start[t]; m < txns.start[t + 1]; m++) if (source[m] !== NOT_EXTERNAL) reads.push(m);
-    if (reads.length === 0) return;
-    const skippedByRead = reads.map((m) => skippedWrites(base, writes, clocks, t, m));
-    const cycle = findCycle(base, clocks, reads, skippedByRead);
-    if (!cycle) return;
-    first ??= { reader: t, reads: cycle };
-    readers++;
-  };
-  let next = 0;
-  while (next < members.length && !first) judge(members[next++]);
-  if (!first) return undefined;
+export function weakViolations(history: RankedHistory, budget: Budget): WeakViolations | undefined {
+  const cycles = cyclesOfReads(history, budget);
+  const first = cycles.next();
+  if (first.done) return undefined;
   budget.startExtraBudget();
+  let readers = 1;
   const isComplete = withinBudget(
     () => {
-      while (next < members.length) judge(members[next++]);
+      while (!cycles.next().done) readers++;
       return true;
     },
     () => false,
   );
-  return { first, readers, isComplete };
+  return { first: violationOf(history, first.value), readers, isComplete };
+}
+
+/** A read that may be part of a cycle. */
+interface Candidate extends RankedRead {
+  /** All such reads of its transaction. */
+  readonly siblings: readonly Candidate[];
+  /** Those of them that have an edge to this one. */
+  before?: Candidate[];
+}
+
+/** One cycle for each transaction that has any. */
+function* cyclesOfReads(history: RankedHistory, budget: Budget): Generator<readonly Candidate[]> {
+  const pasts = new SkippedPasts(history);
+  const readers = readersByDistance(history);
+  const queue: Candidate[] = [];
+  for (let next = 0; next < readers.length || queue.length > 0;) {
+    // Readers at another distance begin at the first rank again, and get another sweep.
+    const isFull = (): boolean =>
+      queue.length >= READS_PER_SWEEP || (queue.length > 0 && readers[next] < readers[next - 1]);
+    while (next < readers.length && !isFull()) addCandidates(history, readers[next++], queue);
+    const reads = queue.splice(0, READS_PER_SWEEP);
+    pasts.sweep(reads, budget);
+    for (let bit = 0; bit < reads.length; bit++) {
+      const read = reads[bit];
+      if (pasts.skipping & (1 << bit)) read.before = edgesTo(read, 1 << bit, history, pasts);
+      const cycle = read === read.siblings.at(-1) ? findCycle(read.siblings) : undefined;
+      if (cycle) yield cycle;
+    }
+  }
 }
 
 /**
- * For each session, the last write to the key of read `m` in the reader's causal past, unless the read
- * returned it.
+ * The ranks whose reads may be wrong. Those with similar distances to their sources are together, so that a few very stale reads
+ * do not lengthen every sweep. The shortest come first, and give the shortest explanation.
  */
-function skippedWrites(
-  base: CausalBase,
-  writes: WritesBySession,
-  clocks: Clocks,
-  t: number,
-  m: number,
-): number[] {
-  const k = base.txns.key[m];
-  const found: number[] = [];
-  for (let g = writes.keyStart[k]; g < writes.keyStart[k + 1]; g++) {
-    const limit = clocks.row[t * clocks.width + writes.session[g]];
-    const low = firstWhere(
-      writes.groupStart[g],
-      writes.groupStart[g + 1],
-      (w) => base.position[writes.writer[w]] >= limit,
-    );
-    if (low === writes.groupStart[g]) continue;
-    const skipped = writes.writer[low - 1];
-    if (skipped !== base.source[m]) found.push(skipped);
-  }
-  return found;
+function readersByDistance(history: RankedHistory): Int32Array {
+  const magnitudes = Uint8Array.from(
+    history.order,
+    (_, p) => 32 - Math.clz32(p - history.lowestInvolved(p, p)),
+  );
+  return grouped(17, (add) => {
+    for (let p = 0; p < magnitudes.length; p++) if (magnitudes[p] > 0) add(magnitudes[p] >> 1, p);
+  }).members;
 }
 
-function findCycle(
-  base: CausalBase,
-  clocks: Clocks,
-  reads: readonly number[],
-  skippedByRead: readonly (readonly number[])[],
-): WeakViolation['reads'] | undefined {
-  const before = (a: number, b: number): boolean =>
-    a === b || clocks.row[b * clocks.width + base.txns.process[a]] > base.position[a];
-  /** A write that read j skipped and that is, or happens after, the source of read i. */
-  const link = (i: number, j: number): number | undefined => {
-    const from = base.source[reads[i]];
-    return skippedByRead[j].find((skipped) => from < 0 || before(from, skipped));
-  };
-  for (const [i, m] of reads.entries()) {
-    // The initial value precedes every write, so any skipped write contradicts a read of it.
-    const skipped = link(i, i);
-    if (skipped !== undefined) return [{ micro: m, source: base.source[m], skipped }];
+function addCandidates(history: RankedHistory, reader: number, queue: Candidate[]): void {
+  const low = history.lowestInvolved(reader, reader);
+  const siblings: Candidate[] = [];
+  for (const micro of history.readsOf(reader)) {
+    const source = history.sourceOf(micro);
+    if (source >= 0 && source < low) continue;
+    const read = { micro, reader, low, siblings, before: undefined };
+    siblings.push(read);
+    queue.push(read);
   }
-  const n = reads.length;
-  if (n < 2) return undefined;
-  const edges = reads.map((_, i) =>
-    reads.map((__, j) => (i === j || base.source[reads[i]] < 0 ? undefined : link(i, j))),
-  );
-  const state = new Uint8Array(n); // 0 not visited, 1 on the path, 2 done
-  for (let root = 0; root < n; root++) {
-    if (state[root] !== 0) continue;
-    const path = [root];
-    const next = [0];
-    state[root] = 1;
-    while (path.length > 0) {
-      const i = path.at(-1) as number;
-      const j = next.at(-1) as number;
-      next[next.length - 1] = j + 1;
-      if (j >= n) {
-        state[i] = 2;
-        path.pop();
-        next.pop();
-        continue;
-      }
-      if (edges[i]?.[j] === undefined || state[j] === 2) continue;
-      if (state[j] === 0) {
-        state[j] = 1;
-        path.push(j);
-        next.push(0);
-        continue;
-      }
-      const cycle = path.slice(path.indexOf(j));
-      return cycle.map((at, step) => ({
-        micro: reads[at],
-        source: base.source[reads[at]],
-        skipped: edges[at]?.[cycle[(step + 1) % cycle.length]] as number,
-      }));
-    }
+}
+
+function edgesTo(read: Candidate, bit: number, history: RankedHistory, pasts: SkippedPasts): Candidate[] {
+  // The initial value precedes every write, so any skipped write contradicts a read of it.
+  if (history.sourceOf(read.micro) < 0) return [read];
+  return read.siblings.filter(({ micro }) => {
+    const source = history.sourceOf(micro);
+    return source >= 0 && (pasts.skippedAfter(source) & bit) !== 0;
+  });
+}
+
+/** A cycle of one read if there is one, otherwise any. */
+function findCycle(reads: readonly Candidate[]): readonly Candidate[] | undefined {
+  if (!reads.some(({ before }) => before?.length)) return undefined;
+  const alone = reads.find((read) => read.before?.includes(read));
+  if (alone) return [alone];
+  const remaining = new Set(reads);
+  const before = (read: Candidate): Candidate | undefined => read.before?.find((each) => remaining.has(each));
+  for (let size = Infinity; remaining.size < size;) {
+    size = remaining.size;
+    for (const read of remaining) if (!before(read)) remaining.delete(read);
+  }
+  const path = [...remaining].slice(0, 1);
+  while (path.length > 0) {
+    const read = before(path[0]) as Candidate;
+    if (path.includes(read)) return path.slice(0, path.indexOf(read) + 1);
+    path.unshift(read);
   }
   return undefined;
+}
+
+function violationOf(history: RankedHistory, cycle: readonly Candidate[]): WeakViolation {
+  const { base, order } = history;
+  const [{ reader, low }] = cycle;
+  const past = Int32Array.from(history.pastOf(reader, low)).sort();
+  const reads = cycle.map(({ micro }, i) => {
+    const next = cycle[(i + 1) % cycle.length].micro;
+    const isSkipped = (p: number): boolean =>
+      p !== history.sourceOf(next) && history.writes(p, base.txns.key[next]);
+    const source = history.sourceOf(micro);
+    const later = new Set([source]);
+    for (const p of past) if (source < 0 || history.predecessorsOf(p).some((q) => later.has(q))) later.add(p);
+    const skipped = [...later].findLast((p) => p >= 0 && isSkipped(p)) as number;
+    return { micro, source: base.source[micro], skipped: order[skipped] };
+  });
+  return { reader: order[reader], reads };
 }

@@ -45,14 +45,3 @@ describe.each(Object.entries(searches))('%s', (_, check) => {
     }
   });
 });
-
-test('vector clocks of too many sessions are not allocated', () => {
-  const context = { deadline: Infinity, now: () => 0 };
-  expect(checkCausal(registers, { level: 'CM' }, { ...context, memoryBytes: 1e6 })).toMatchObject({
-    valid: 'unknown',
-    reason: expect.stringMatching(
-      /^out of memory: the check needs 2 MB, but the limit is 1 MB, after \d+ steps of work\. .+ Try more memory/,
-    ),
-  });
-  expect(checkCausal(registers, { level: 'CM' }, { ...context, memoryBytes: 1e8 }).valid).toBe(true);
-});
