@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { checkers, sessions, type Verdict } from './index.ts';
-import { checkerCases } from './testing/checker-cases.ts';
+import { checkers, checkersOf, MODEL_NAMES, sessions, type Verdict } from './index.ts';
+import { checkerCases, type CheckerCase } from './testing/checker-cases.ts';
 
 /**
  * A deadline is met within 100 ms if the clock is read often enough. So the clock in these tests stands still
@@ -58,5 +58,22 @@ test.each(checkerCases.filter(({ ignoresMemory }) => !ignoresMemory))(
     const { valid, reason } = await checker.check(make(OPERATIONS / 10), context);
     expect(valid).toBe('unknown');
     expect(reason).toMatch(REASON);
+  },
+);
+
+test.each(MODEL_NAMES)(
+  '--model %s: if it gives up, it says which limit it met and what to try',
+  async (model) => {
+    const history = (
+      checkerCases.find(({ checker }) => checker.name === 'sequential') as CheckerCase
+    ).history(2000);
+    const [checker] = checkersOf([model]);
+    const unlimited = { deadline: Infinity, now: () => 1, memoryBytes: 2 ** 31 };
+    const { valid } = await checker.check(history, unlimited);
+    for (const limit of [{ deadline: 0 }, { memoryBytes: 100 }]) {
+      const limited = await checker.check(history, { ...unlimited, ...limit });
+      if (limited.valid !== valid)
+        expect([limited.valid, limited.reason]).toEqual(['unknown', expect.stringMatching(REASON)]);
+    }
   },
 );

@@ -6,8 +6,8 @@ import { parseOptions, type GivenOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 
 /**
- * The options of `labrys test`, which its `--help` explains: `{ nemesis: 'partition,kill:leader', time: '10s', nodes: 5 }`. `options` has
- * the settings of the system, as `--option`, and `with` those of the workload.
+ * The options of `labrys test`, which its `--help` explains: `{ model: 'causal', nemesis: 'partition,kill:leader', time: '10s' }`.
+ * `options` has the settings of the system, as `--option`, and `with` those of the workload.
  */
 export interface RunOptions extends GivenOptions {
   /** Ends the run, as Ctrl-C does. */

@@ -1,6 +1,7 @@
 /**
  * Matchers for the runs of {@link runTest}, {@link startCluster} and {@link simulation}: `import 'labrys/vitest'`.
  */
+import { titleOf, type ModelName } from 'knossos-js';
 import { expect, onTestFinished } from 'vitest';
 import { leaves } from '../record/leaves.ts';
 import { displayPath } from '../support/source-location.ts';
@@ -35,22 +36,22 @@ const models = {
   toBeSequentiallyConsistent: 'sequential',
   toBeRegular: 'regular',
   toBeSafe: 'safe',
-  toBeCausallyConvergent: 'CCv',
-  toBeCausallyConsistent: 'CC',
-  toBeCausalMemory: 'CM',
-  toBePram: 'PRAM',
-  toHaveReadYourWrites: 'read your writes',
-  toHaveMonotonicReads: 'monotonic reads',
-  toHaveMonotonicWrites: 'monotonic writes',
-  toHaveWritesFollowReads: 'writes follow reads',
+  toBeCausallyConsistent: 'causal',
+  toBeCausalMemory: 'causal-memory',
+  toBeWeaklyCausal: 'weak-causal',
+  toBePram: 'pram',
+  toHaveReadYourWrites: 'read-your-writes',
+  toHaveMonotonicReads: 'monotonic-reads',
+  toHaveMonotonicWrites: 'monotonic-writes',
+  toHaveWritesFollowReads: 'writes-follow-reads',
   toConverge: 'convergence',
-  toBeStrictSerializable: 'strict serializable',
+  toBeStrictSerializable: 'strict-serializable',
   toBeSerializable: 'serializable',
-  toBeRepeatableRead: 'repeatable read',
-  toBeSnapshotIsolated: 'snapshot isolation',
-  toBeReadCommitted: 'read committed',
-  toBeReadUncommitted: 'read uncommitted',
-} as const;
+  toBeRepeatableRead: 'repeatable-read',
+  toBeSnapshotIsolated: 'snapshot-isolation',
+  toBeReadCommitted: 'read-committed',
+  toBeReadUncommitted: 'read-uncommitted',
+} as const satisfies Readonly<Record<string, ModelName>>;
 
 /** One matcher for each consistency model. All of them throw if the run is undecided, also after `not`. */
 type ModelMatchers<R> = { readonly [Matcher in keyof typeof models]: () => R };
@@ -81,7 +82,12 @@ function satisfies({ verdict, sentence, checks, map }: TestRun, model: string): 
   // A pass has all evidence. A violation of a stronger model has shown that the run was able to find one.
   if (proof === 'proven' && verdict !== 'undecided') return 'yes';
   if (proof === 'proven') return { unknown: sentence };
-  return { unknown: line?.reason ?? check?.reason ?? `no check of this workload is about ${model}` };
+  return {
+    unknown:
+      line?.reason ??
+      check?.reason ??
+      `no check of this run is about ${model}; choose it with the option \`model\``,
+  };
 }
 
 function match(run: TestRun, what: string, answer: Answer): { pass: boolean; message: () => string } {
@@ -111,7 +117,7 @@ expect.extend({
       matcher,
       (received: unknown) => {
         const run = runOf(received);
-        return match(run, `satisfies the model ${model}`, satisfies(run, model));
+        return match(run, `satisfies the model ${model}`, satisfies(run, titleOf(model)));
       },
     ]),
   ),

@@ -5,15 +5,12 @@ const READING_INTERVAL_MS = 2;
 const MAX_STEPS_PER_READING = 4096;
 /** The number of steps of {@link Budget.step} between two readings. Each takes well under a microsecond. */
 const FAST_STEPS_PER_READING = 8192;
-/** The time for results beyond the requested one. An order that is not found within it is seldom found later. */
-export const EXTRA_MS = 5000;
-
-/** The time that the consistency map may take after a check that took less. It is enough for all models of a short history. */
-const LEAST_MAP_MS = 1000;
+/** The least time for results beyond the requested one. It is enough for all models of a short history. */
+export const EXTRA_MS = 1000;
 
 /** The time limit of the consistency map after a check of this duration, in ms. */
 export function mapMsAfter(checkMs: number): number {
-  return Math.max(LEAST_MAP_MS, checkMs);
+  return Math.max(EXTRA_MS, checkMs);
 }
 
 export type Limits = Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;

@@ -38,6 +38,9 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
   [['causal memory'], causal({ level: 'CM' })],
 ];
 
+/** About what the linear checkers take for each operation, in ms. */
+const LINEAR_PASS_MS = 0.002;
+
 /**
  * Determines which consistency models of registers a history satisfies. After a violation of linearizability,
  * for example, it shows that the history was still causally consistent, and that no read was more than 3
@@ -45,9 +48,9 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
  *
  * `known` are verdicts on this history that already exist; results that follow from them are not computed
  * again. Every other checker gets half of the remaining time, and the whole memory limit. Linear passes cannot be
- * interrupted, so none is started with less time left than the slowest one has taken. A result
- * that it does not decide is `unknown`, with the reason. A linearizable history needs no further check. Any
- * other costs as much as the checkers that run: nearly linear if every value is written once.
+ * interrupted, so none is started that would not end in time. A result that is not decided is `unknown`, with the reason. A
+ * linearizable history needs no further check. Any other costs as much as the checkers that run: nearly linear if every value is
+ * written once.
  *
  * If the history has other operations, such as transactions, only what follows from `known` is decided.
  */
@@ -60,22 +63,19 @@ export async function registerMap(
   const results = new Conclusions(known);
   const others = unsupportedOperations(history, descriptionOf(linearizable(casRegister)));
   if (others.length > 0) return results.lines(`the history has other operations: ${others.join(', ')}`);
-  let slowestMs = 0;
   for (const [i, [decides, checker]] of CHECKERS.entries()) {
     if (decides.every((promise) => results.isSettled(promise))) continue;
     const now = context.now();
-    if (now + slowestMs >= context.deadline)
+    if (now + LINEAR_PASS_MS * history.length >= context.deadline)
       return results.lines(
         whyUnknown({
           limit: 'out of time',
           after: `${i} of ${CHECKERS.length} checkers`,
-          proven: 'the models that have a result',
-          advice: 'a check of this model by itself, with --model',
+          advice: 'this model by itself, with --model',
         }),
       );
     const deadline = now + (context.deadline - now) / (i < CHECKERS.length - 1 ? 2 : 1);
     results.add(await checker.check(history, { ...context, deadline }));
-    slowestMs = Math.max(slowestMs, context.now() - now);
   }
   return results.lines();
 }

@@ -28,7 +28,7 @@ import { replay } from '../replay.ts';
 import { NO_READS, verdictOf, type TransactionVerdict } from '../verdict.ts';
 import { writersOf, type Writers } from '../writers.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { Budget, withinBudget } from '../../tools/budget.ts';
+import { Budget, whyUnknown, withinBudget } from '../../tools/budget.ts';
 import { readWithInput } from '../../unlike-written.ts';
 import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
 
@@ -131,7 +131,13 @@ function judge(txns: Transactions, level: Level, budget: Budget): TransactionVer
       ...(report.count > 0 && { 'cyclic components': report.count, 'largest component': report.largest }),
     },
     extents: extentsOfTransactions(txns, findings, level, report.countDisjoint(requirementOf(level))),
-    reason: reasonForUnknown(txns, writers, findings, level, levels),
+    reason:
+      budget.reason === undefined
+        ? reasonForUnknown(txns, writers, findings, level, levels)
+        : whyUnknown({
+            ...budget.reached(),
+            advice: 'more time, or read every key at the end, so that no order of appends must be guessed',
+          }),
     order: replayError === undefined ? witness : undefined,
   });
 }
