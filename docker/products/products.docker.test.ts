@@ -5,8 +5,10 @@ import { etcdConformance } from './etcd/testing/conformance.ts';
 import { PROVIDER } from './galera/start.ts';
 import { galeraConformance } from './galera/testing/conformance.ts';
 import { locksConformance } from './locks/testing/conformance.ts';
+import mariadbReplicas from './mariadb-replicas/system.ts';
 import { memcachedConformance } from './memcached/testing/conformance.ts';
 import { mongodbConformance } from './mongodb/testing/conformance.ts';
+import { replicasConformance } from './mysql-replicas/testing/conformance.ts';
 import { natsConformance } from './nats/testing/conformance.ts';
 import { ovsdbConformance } from './ovsdb/testing/conformance.ts';
 import { patroniConformance } from './patroni/testing/conformance.ts';
@@ -39,8 +41,9 @@ describeProducts(dockerRuntime, (await findTestEnvironment()).unless, [
   ['ovsdb', (on) => ovsdbConformance(on, { thorough })],
   ['serf', serfConformance],
   ['memcached', memcachedConformance],
-  // These come late, so that the images of PostgreSQL and Redis, which they share, are built only once.
+  // These come late, so that the images of PostgreSQL, MariaDB and Redis, which they share, are built only once.
   ['patroni', (on) => patroniConformance(on, { thorough })],
+  ['mariadb-replicas', (on) => replicasConformance(mariadbReplicas, on)],
   ['redis-cluster', (on) => redisClusterConformance(on, { thorough })],
   // The other services use images that the tests of their products cover.
   ['locks by unique-index', (on) => locksConformance(on, 'unique-index', { size: 2 })],

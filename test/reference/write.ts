@@ -5,10 +5,12 @@ import { allFaults } from '../../harness/plan/fault-support.ts';
 import { allRuntimes } from '../../harness/plan/select-runtime.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
+import { recordedRuns, sessionsPage } from './sessions-page.ts';
 
 const pages = {
   'faults.md': page(await allFaults(), await allRuntimes(), measured),
   'errors.md': errorsPage(errorRuns),
+  'session-guarantees.md': sessionsPage(recordedRuns()),
 };
 for (const [name, text] of Object.entries(pages)) {
   const file = join(import.meta.dirname, '../../docs/reference', name);

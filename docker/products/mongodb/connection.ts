@@ -2,6 +2,8 @@ import type { ClientSession, Db, Document, MongoClient, MongoClientOptions } fro
 import { type Connection, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
 import { untilAborted } from '../sql-session.ts';
 
+export type { ClientSession };
+
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 1_000;
 /** A paused or partitioned node must not delay the queries to the other nodes. */
@@ -82,6 +84,23 @@ export class ReplicaSet {
     const { node, settings } = this.#connection;
     if (settings.options['reads'] !== 'own') return await this.write(act, signal);
     return await this.#run(node, signal, (client) => act(client.db(DATABASE)));
+  }
+
+  /**
+   * Run one command in a causally consistent session of its own, on the client's node or on the primary. Resolves with the node too.
+   */
+  async inSession<T>(
+    where: 'own' | 'primary',
+    act: (db: Db, session: ClientSession) => Promise<T>,
+    signal: AbortSignal,
+  ): Promise<{ readonly result: T; readonly node: Node }> {
+    const { node: own } = this.#connection;
+    const run = async (client: MongoClient) => {
+      const node = where === 'own' ? own : (this.#primary as Node);
+      const options = { causalConsistency: true };
+      return { node, result: await client.withSession(options, (one) => act(client.db(DATABASE), one)) };
+    };
+    return await (where === 'own' ? this.#run(own, signal, run) : this.#onPrimary(signal, run));
   }
 
   /** Retries conflicts, as `withTransaction` of the library does. */

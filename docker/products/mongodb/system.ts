@@ -1,9 +1,11 @@
 import { defineSystem, type Leader, type Node, type SystemContext, usesImages } from 'labrys';
+import { tokensOption } from '../session-tokens.ts';
 import { clients } from './clients.ts';
 import { CONFIG, filesOf, FIRST_FOLDER } from './config.ts';
 import { commandOnce } from './connection.ts';
 import { imageOfInstalled } from './image.ts';
 import { membership } from './membership.ts';
+import { causalSessionsClient, promisesToSessions } from './sessions.ts';
 
 /** The name of the replica set. */
 const SET = 'labrys';
@@ -30,6 +32,13 @@ export default defineSystem({
       default: 'linearizable',
       choices: ['linearizable', 'majority', 'local', 'own'],
     },
+    'read-concern': {
+      about:
+        'in the workload sessions, which reads on the client’s node. majority: only data that a majority has; local: the latest data',
+      default: 'majority',
+      choices: ['majority', 'local'],
+    },
+    tokens: tokensOption,
   },
   packages: () => ['mongodb@7'],
   recipe(self, _, { runtime }) {
@@ -114,9 +123,10 @@ export default defineSystem({
       },
     },
   },
-  clients,
+  clients: [...clients, causalSessionsClient],
   // Transactions read from a snapshot. They are not serializable.
-  promises: ['linearizable', 'snapshot-isolation'],
+  promises: (options, workload) =>
+    workload === 'sessions' ? promisesToSessions(options) : ['linearizable', 'snapshot-isolation'],
 });
 
 /** Whether the node was added to an existing replica set, which may not have told it yet. */

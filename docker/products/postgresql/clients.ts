@@ -1,6 +1,7 @@
 import type { ClientBinding } from 'labrys';
 import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
 import { Database } from './database.ts';
+import { sessionsOn } from './sessions.ts';
 
 /** Created once, before the clients start. */
 export const SCHEMA = [
@@ -30,12 +31,14 @@ const statements: Statements = {
  * The queue is a job table read with `SKIP LOCKED`, so that consumers do not wait for each other. This technique is meant
  * for `read committed`, which is used regardless of the option `isolation`. It does not guarantee FIFO order.
  */
-export const clientsOf = (options: { readonly hasFailover?: boolean }): readonly ClientBinding[] =>
-  sqlClients(
+export const clientsOf = (options: { readonly hasFailover?: boolean }): readonly ClientBinding[] => [
+  ...sqlClients(
     statements,
     (connection) => new Database(connection, options),
     (connection) => new Database(connection, { ...options, isolation: 'read committed' }),
-  );
+  ),
+  sessionsOn(statements.writeRegister),
+];
 
 /** Read committed allows lost updates, and only serializable prevents write skew and phantoms. The queue is never FIFO. */
 export const swarmWorkloads = ({ isolation }: Readonly<Record<string, string>>): readonly string[] => [

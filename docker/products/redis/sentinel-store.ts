@@ -1,5 +1,5 @@
 import { setImmediate as endOfTurn } from 'node:timers/promises';
-import { type Connection, NotApplied } from 'labrys';
+import { type Connection, type Node, NotApplied } from 'labrys';
 import type { RedisConnection } from './connection.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { RedisStore } from './store.ts';
@@ -16,17 +16,11 @@ export const GET_PRIMARY = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', SERVICE];
  * would. Client libraries subscribe to Sentinel's events; this asks before each operation, which has the same
  * effect.
  */
-export function sentinelStore({ node, nodes, settings }: Connection): RedisStore {
+export function sentinelStore(connection: Connection): RedisStore {
+  const { node, settings } = connection;
   const connections = new ConnectionPool();
-  const addresses = new Set(nodes.map((one) => one.address('redis')));
-  const primary = async (signal: AbortSignal): Promise<RedisConnection> => {
-    const address = await primaryAddress(node.address('sentinel'), connections, signal);
-    if (!addresses.has(address))
-      throw new NotApplied(
-        `the Sentinel of ${node.name} reports ${address} as the primary, which is not a node`,
-      );
-    return await connections.get(address, signal);
-  };
+  const primary = async (signal: AbortSignal): Promise<RedisConnection> =>
+    await connections.get((await primaryOf(connection, connections, signal)).address('redis'), signal);
   return {
     async read(_, command, signal) {
       const own = settings.options['reads'] === 'own';
@@ -47,6 +41,18 @@ export function sentinelStore({ node, nodes, settings }: Connection): RedisStore
     },
     close: () => connections.close(),
   };
+}
+
+/** The node that the Sentinel on the client's own node reports as the primary. */
+export async function primaryOf(
+  { node, nodes }: Connection,
+  connections: ConnectionPool,
+  signal: AbortSignal,
+): Promise<Node> {
+  const address = await primaryAddress(node.address('sentinel'), connections, signal);
+  const primary = nodes.find((one) => one.address('redis') === address);
+  if (primary !== undefined) return primary;
+  throw new NotApplied(`the Sentinel of ${node.name} reports ${address} as the primary, which is not a node`);
 }
 
 /** The questions for the primary that have not been sent yet, by the Sentinel's address. */

@@ -1,10 +1,12 @@
 import { type Leader, type SystemContext, defineSystem, type Node, type System } from 'labrys';
 import type { DebianVersions } from '../debian-image.ts';
+import { tokensOption } from '../session-tokens.ts';
 import { redisClients } from './clients.ts';
 import { replicationOptions, sentinelConfig, serverConfig } from './config.ts';
 import { sendOnce, serverVersion, type Reply } from './connection.ts';
 import { findPrimaries } from './find-primaries.ts';
 import { GET_PRIMARY, SERVICE, sentinelStore } from './sentinel-store.ts';
+import { offsetsClient } from './sessions.ts';
 
 /**
  * A primary and its replicas, with automatic failover by Sentinel.
@@ -26,6 +28,7 @@ export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions
         default: 'primary',
         choices: ['primary', 'own'],
       },
+      tokens: tokensOption,
       version: versions.option,
     },
     packages: () => ['@redis/client@6'],
@@ -104,7 +107,14 @@ export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions
       );
       return leaders.flat();
     },
-    clients: redisClients(sentinelStore),
+    roles: {
+      names: ['replica'],
+      async of(node, context) {
+        const [role] = (await sendOnce(node, 'redis', ['ROLE'], context)) as readonly Reply[];
+        return role === 'master' ? 'leader' : 'replica';
+      },
+    },
+    clients: [...redisClients(sentinelStore), offsetsClient],
   });
 
 /**

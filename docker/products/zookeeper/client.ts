@@ -33,11 +33,11 @@ export class ZooKeeperClient {
   /** Set the data of a node, and create the node if necessary. */
   async write(path: string, data: string, signal: AbortSignal): Promise<void> {
     const session = await this.session();
-    // If both fail, another client has created the node in between. Nodes are never deleted, so the last
-    // attempt succeeds.
-    if (await succeedsUnless('no node', setData(session, path, data, -1, signal))) return;
-    if (await succeedsUnless('node exists', create(session, path, data, 'persistent', signal))) return;
-    await setData(session, path, data, -1, signal);
+    // If both fail, another client has created the node in between.
+    for (;;) {
+      if (await succeedsUnless('no node', setData(session, path, data, -1, signal))) return;
+      if (await succeedsUnless('node exists', create(session, path, data, 'persistent', signal))) return;
+    }
   }
 
   /** Create a node without data, and its parent if necessary. */

@@ -35,6 +35,7 @@ export class Session {
   #pingTimer: NodeJS.Timeout | undefined;
   #timeoutMs = 0;
   #lastXid = 0;
+  #lastZxid = 0n;
   #ended: Error | undefined;
 
   /**
@@ -91,6 +92,11 @@ export class Session {
   /** The timeout that the server has chosen. */
   get timeoutMs(): number {
     return this.#timeoutMs;
+  }
+
+  /** The last transaction that the server had applied when it answered the last request. */
+  get lastZxid(): bigint {
+    return this.#lastZxid;
   }
 
   get closed(): boolean {
@@ -162,7 +168,8 @@ export class Session {
   #receive(message: Buffer): void {
     const reader = new Reader(message);
     const xid = reader.int();
-    reader.long(); // zxid
+    const zxid = reader.long();
+    if (xid > 0) this.#lastZxid = zxid;
     if (xid === WATCH_EVENT_XID) {
       reader.int(); // error code, always 0
       reader.int(); // event type

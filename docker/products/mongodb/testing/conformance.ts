@@ -5,6 +5,7 @@ import { realTime } from '../../../../harness/support/time-real.ts';
 import register from '../../../../workloads/register.ts';
 import { testFailover } from '../../testing/failover.ts';
 import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
+import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 
@@ -17,6 +18,7 @@ export function mongodbConformance(runtime: Runtime, { thorough }: { readonly th
   const mongodb = testCluster(system, runtime);
   testWorkloads(mongodb, { hasQueue: false });
   if (!thorough) return;
+  testSessionTokens(mongodb);
   testFailover(mongodb, 'own');
 
   test('without a majority, a write was not applied, or its outcome is unknown', async () => {

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
+import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, type Isolation } from '../connection.ts';
@@ -21,6 +22,7 @@ export function postgresqlConformance(
 
   testWorkloads(postgresql);
   if (!thorough) return;
+  testSessionTokens(postgresql);
 
   test('a select returns the matching rows of its table', async () => {
     const client = await postgresql.openClient(predicates, 'n1');

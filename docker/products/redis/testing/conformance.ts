@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Node, Runtime, System } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
+import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 
@@ -19,6 +20,7 @@ export function sentinelConformance(
 
   testWorkloads(redis);
   if (!thorough) return;
+  testSessionTokens(redis);
 
   test('a server with a truncated append-only file repairs it and starts', async () => {
     const { node: primary } = await redis.leader();

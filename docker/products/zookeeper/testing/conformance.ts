@@ -6,6 +6,7 @@ import register from '../../../../workloads/register.ts';
 import set from '../../../../workloads/set.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
+import { testSessionTokens } from '../../testing/sessions.ts';
 import system from '../system.ts';
 
 /**
@@ -15,6 +16,7 @@ import system from '../system.ts';
  */
 export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
   const zookeeper = testCluster(system, runtime);
+  if (thorough) testSessionTokens(zookeeper, { reads: 'local' });
 
   test('each data type works through several nodes', async () => {
     const [one, other] = await Promise.all([

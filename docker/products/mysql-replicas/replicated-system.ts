@@ -1,0 +1,142 @@
+import { defineSystem, type Member, type Node, parseAddress, type System, type SystemOption } from 'labrys';
+import { eventually, leadersAmong } from '../http-api.ts';
+import { connectTo, type MysqlProduct, queryOnce } from '../mysql-session.ts';
+import { sessionsClient, tokensOption } from '../session-tokens.ts';
+import { type SqlTokens, sqlTokenStore } from '../sql-tokens.ts';
+import { ADMIN, isWritable, Operator, type Replication } from './operator.ts';
+
+const CLIENT: MysqlProduct = {
+  account: { user: 'client', database: 'test' },
+  conflicts: ['ER_LOCK_DEADLOCK'],
+  // 1290: the server is read-only.
+  rejections: ['ER_LOCK_WAIT_TIMEOUT', 'ER_OPTION_PREVENTS_STATEMENT'],
+};
+
+/** What differs between MySQL and MariaDB. */
+interface ReplicatedProduct<Token> extends Pick<System, 'name' | 'about' | 'recipe' | 'promises'> {
+  readonly version: SystemOption;
+  readonly replication: Replication;
+  readonly tokens: Omit<SqlTokens<Token>, 'connect' | 'isPrimary' | 'writeRegister'>;
+}
+
+/** The operator of each node's cluster, from its setup on. */
+const operators = new WeakMap<Node, Operator>();
+
+/** A primary and its replicas, with asynchronous replication by global transaction ids (GTIDs). */
+export const replicatedSystem = <Token>({
+  version,
+  replication,
+  tokens,
+  ...product
+}: ReplicatedProduct<Token>): System =>
+  defineSystem({
+    ...product,
+    rate: 100,
+    readySeconds: 180,
+    ports: { sql: 3306 },
+    options: { tokens: tokensOption, version },
+    packages: () => ['mysql2@3'],
+    /** Before `setup`, a server is ready when it answers. Later it must be the primary, or be connected to it. */
+    async ready(node, context) {
+      const ask = (sql: string) => queryOnce(ADMIN, node, sql, context);
+      if ((await isWritable(ask)) || !operators.has(node)) return;
+      const [status = {}] = await ask('SHOW REPLICA STATUS');
+      for (const thread of ['IO', 'SQL'])
+        if ((status[`Replica_${thread}_Running`] ?? status[`Slave_${thread}_Running`]) !== 'Yes')
+          throw new Error(
+            `its ${thread} thread does not replicate: ${String(status[`Last_${thread}_Error`])}`,
+          );
+      await ask('SELECT 1 FROM test.registers LIMIT 1');
+    },
+    async version(node, context) {
+      const [row] = await queryOnce(ADMIN, node, 'SELECT version() AS version', context);
+      return /[\d.]+/.exec(String(row?.['version']))?.[0];
+    },
+    async setup(nodes, context) {
+      const operator = new Operator(replication, tokens, nodes);
+      for (const node of nodes) operators.set(node, operator);
+      for (const node of nodes) await operator.repair(node, context);
+      const table = 'CREATE TABLE test.registers (name varchar(64) PRIMARY KEY, value int)';
+      await queryOnce(ADMIN, nodes[0] as Node, table, context, 30_000);
+      for (const node of nodes)
+        await eventually(context, `${node.name} has the table`, () =>
+          queryOnce(ADMIN, node, 'SELECT 1 FROM test.registers', context),
+        );
+    },
+    repair: async (node, context) => await operators.get(node)?.repair(node, context),
+    leaders: (nodes, context) =>
+      leadersAmong(nodes, (node) => isWritable((sql) => queryOnce(ADMIN, node, sql, context))),
+    fixedLeader: true,
+    admin: {
+      failover: {
+        about: 'promote a replica that lacks the writes of the last half second',
+        run: (at, context) => (operators.get(at) as Operator).failOver(context),
+      },
+    },
+    clients: [
+      sessionsClient<Token>((connection) =>
+        sqlTokenStore(
+          {
+            ...tokens,
+            connect: (node, signal) => connectTo(CLIENT, node, connection.settings, signal),
+            isPrimary: isWritable,
+            writeRegister: 'REPLACE INTO registers VALUES ($1, $2)',
+          },
+          connection,
+        ),
+      ),
+    ],
+  });
+
+/** `my.cnf` with these further settings, and the statements that a server executes when it starts. */
+export function filesOf(
+  self: Member,
+  further: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  const settings = {
+    datadir: `${self.data}/database`,
+    tmpdir: `${self.data}/tmp`,
+    // Relative to the database: a longer path may exceed the limit for sockets.
+    socket: 'socket',
+    'init-file': `${self.data}/init.sql`,
+    'bind-address': self.host,
+    port: parseAddress(self.address('sql')).port,
+    'server-id': self.number,
+    'skip-name-resolve': 'ON',
+    innodb_buffer_pool_size: '32M',
+    read_only: 'ON',
+    'log-bin': 'binlog',
+    'relay-log': 'relay',
+    sync_binlog: 1,
+    ...further,
+  };
+  const lines = Object.entries(settings).map(([name, value]) => `${name} = ${value}\n`);
+  return {
+    'my.cnf': `[mysqld]\n${lines.join('')}`,
+    'init.sql': `SET sql_log_bin = 0;
+CREATE DATABASE IF NOT EXISTS test;
+CREATE USER IF NOT EXISTS labrys@'%', client@'%';
+GRANT ALL ON *.* TO labrys@'%';
+GRANT ALL ON test.* TO client@'%';
+`,
+  };
+}
+
+/**
+ * For Bash, with the data folder as `$1`. At the first start, the command `initialize` creates a database in the folder `new`, which is
+ * renamed when it is complete and synced.
+ */
+export const startScript = (initialize: string, server: string): string => `
+set -e
+cd "$1"
+PATH=$PATH:/usr/sbin
+mkdir -p tmp
+chmod 644 my.cnf
+if [ ! -e database ]; then
+  rm -rf new
+  ${initialize} > initialize.log 2>&1
+  find new -exec sync {} +
+  mv new database
+  sync .
+fi
+exec ${server}`;

@@ -1,0 +1,56 @@
+import { parseAddress } from 'labrys';
+import { condaVersions } from '../conda-image.ts';
+import { WAIT_MS, withTokens } from '../session-tokens.ts';
+import { formatGtids, type Gtids, mergeGtids, parseGtids } from './gtids.ts';
+import { filesOf, replicatedSystem, startScript } from './replicated-system.ts';
+
+const versions = condaVersions('mysql-server', '9.6.0', { program: 'mysqld' });
+
+const START_SCRIPT = startScript(
+  'mysqld --no-defaults --user=root --initialize-insecure --datadir="$1/new" --innodb-redo-log-capacity=16M',
+  'mysqld --defaults-file=my.cnf --user=root',
+);
+
+export default replicatedSystem<Gtids>({
+  name: 'mysql-replicas',
+  about: 'MySQL with asynchronous replication: a primary and replicas, with failover by an operator',
+  version: versions.option,
+  promises: withTokens('causal'),
+  recipe: (self, _, settings) => ({
+    command: ['bash', '-c', START_SCRIPT, 'bash', self.data],
+    files: filesOf(self, {
+      mysqlx: 'OFF',
+      // Data folders are kept after a violation, so they should be small.
+      innodb_redo_log_capacity: '16M',
+      gtid_mode: 'ON',
+      enforce_gtid_consistency: 'ON',
+      // A replica connects again when the primary was silent for this long, in s. The default is 60.
+      replica_net_timeout: '2',
+    }),
+    ...versions.imageOf(settings),
+  }),
+  replication: {
+    forget: ['RESET BINARY LOGS AND GTIDS'],
+    follow(address) {
+      const { host, port } = parseAddress(address);
+      return `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '${host}', SOURCE_PORT = ${port}, SOURCE_USER = 'labrys',
+        SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1, SOURCE_RETRY_COUNT = 86400`;
+    },
+  },
+  tokens: {
+    /** A transaction is visible before it is in `gtid_executed`. Until then it is in `gtid_owned`, so that is read first. */
+    async position(query) {
+      const [owned] = await query('SELECT @@global.gtid_owned AS gtids');
+      const [executed] = await query('SELECT @@global.gtid_executed AS gtids');
+      return parseGtids(`${String(owned?.['gtids'])},${String(executed?.['gtids'])}`);
+    },
+    /** A timeout is no error, but the result 1. */
+    async hasReached(query, token) {
+      const wait = 'SELECT WAIT_FOR_EXECUTED_GTID_SET($1, $2) AS result';
+      const [row] = await query(wait, [formatGtids(token), WAIT_MS / 1000]);
+      return row?.['result'] === 0;
+    },
+    writesWait: true,
+    merge: mergeGtids,
+  },
+});

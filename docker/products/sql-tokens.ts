@@ -1,0 +1,75 @@
+import type { Key } from 'knossos-js';
+import { type Connection, type Node, NotApplied } from 'labrys';
+import type { TokenStore } from './session-tokens.ts';
+import type { Query, Session } from './sql-session.ts';
+
+/** How the servers of a SQL database with one primary tell how far they are. Each query is a transaction of its own. */
+export interface SqlTokens<Token> {
+  connect(node: Node, signal: AbortSignal): Promise<Session>;
+  readonly isPrimary: (query: Query) => Promise<boolean>;
+  /** Writes a row of `registers`. Parameters: name, value. */
+  readonly writeRegister: string;
+  /** A token that covers all that earlier statements on this server have written or read. */
+  position(query: Query): Promise<Token>;
+  /** Whether the next statement sees each write to this key that the token covers. */
+  hasReached(query: Query, token: Token, key: Key): Promise<boolean>;
+  /** Writes wait for the token too. That is of use only if the token of a lost write is never reached. */
+  readonly writesWait?: true;
+  readonly merge: TokenStore<Token>['merge'];
+}
+
+/** Reads at the client's own node, and writes at the first server that calls itself the primary, beginning with that node. */
+export function sqlTokenStore<Token>(
+  product: SqlTokens<Token>,
+  { node, nodes }: Connection,
+): TokenStore<Token> {
+  const open = new Map<Node, Session>();
+  let primary: Node | undefined;
+  /** All statements of one operation use one connection. On another, the server may have restarted with less data. */
+  const connectionTo = async (at: Node, signal: AbortSignal): Promise<Query> => {
+    if (open.get(at)?.closed !== false) open.set(at, await product.connect(at, signal));
+    const session = open.get(at) as Session;
+    return (sql, values = []) => session.query(sql, values, signal);
+  };
+  const findPrimary = async (signal: AbortSignal): Promise<Node> => {
+    for (const one of [node, ...nodes.filter((other) => other !== node)])
+      if (
+        await connectionTo(one, signal)
+          .then(product.isPrimary)
+          .catch(() => false)
+      )
+        return one;
+    throw new NotApplied('there is no primary');
+  };
+  return {
+    async read(key, token, signal) {
+      const query = await connectionTo(node, signal);
+      if (token !== undefined && !(await product.hasReached(query, token, key))) return 'behind';
+      const [row] = await query('SELECT value FROM registers WHERE name = $1', [`${key}`]);
+      return { value: (row?.['value'] ?? null) as number | null, token: await product.position(query) };
+    },
+    async write(key, value, token, signal) {
+      const at = primary ?? (await findPrimary(signal));
+      // After anything but a success, the next write looks for the primary again.
+      primary = undefined;
+      const query = await connectionTo(at, signal);
+      if (product.writesWait && token !== undefined) {
+        const isReached = await product.hasReached(query, token, key).catch((cause: unknown) => {
+          throw new NotApplied(`the wait before a write: ${(cause as Error).message}`, { cause });
+        });
+        if (!isReached) return 'behind';
+      }
+      await (value === null
+        ? query('DELETE FROM registers WHERE name = $1', [`${key}`])
+        : query(product.writeRegister, [`${key}`, value]));
+      // The write has been applied, so this error must not be a NotApplied.
+      const position = await product.position(query).catch((cause: unknown) => {
+        throw new Error(`no token after a write: ${(cause as Error).message}`, { cause });
+      });
+      primary = at;
+      return { node: at.name, token: position };
+    },
+    merge: product.merge,
+    close: () => open.forEach((session) => session.close()),
+  };
+}

@@ -1,0 +1,32 @@
+import type { Key } from 'knossos-js';
+import { sessionsClient } from '../session-tokens.ts';
+import { ZooKeeperClient } from './client.ts';
+import { remove } from './requests.ts';
+
+const pathOf = (key: Key): string => `/register/${key}`;
+
+/**
+ * The token is the zxid in the header of an answer: the last transaction that the server has applied. A client library sends it when
+ * it connects to another server, which refuses the client if it is behind. Here a session keeps its connections to all servers, so
+ * the client compares the two.
+ */
+export const zxidsClient = sessionsClient<number>((connection) => {
+  const client = new ZooKeeperClient(connection);
+  return {
+    async read(key, token = 0, signal) {
+      const session = await client.session();
+      const found = await client.getData(pathOf(key), signal);
+      const zxid = Number(session.lastZxid);
+      return zxid < token ? 'behind' : { value: found ? Number(found.data) : null, token: zxid };
+    },
+    async write(key, value, _, signal) {
+      const session = await client.session();
+      await (value === null
+        ? remove(session, pathOf(key), signal)
+        : client.write(pathOf(key), `${value}`, signal));
+      return { node: connection.node.name, token: Number(session.lastZxid) };
+    },
+    merge: Math.max,
+    close: () => client.close(),
+  };
+});

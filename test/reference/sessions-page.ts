@@ -1,0 +1,69 @@
+import { readFileSync } from 'node:fs';
+import { formatCount } from '../../harness/report/format.ts';
+import { argumentsOf, type Column, MODELS, type Row, ROWS } from './sessions-rows.ts';
+
+/** One run of a row. */
+export interface SessionsRun {
+  /** See {@link argumentsOf}. */
+  readonly test: string;
+  readonly seed: number;
+  readonly version: string;
+  /** The number of successful operations. */
+  readonly operations: number;
+  readonly verdicts: Readonly<Record<Column, 'held' | 'violated' | 'undecided'>>;
+}
+
+export const runsFile = new URL('../../docs/reference/session-guarantees.jsonl', import.meta.url);
+
+export const recordedRuns = (): readonly SessionsRun[] =>
+  readFileSync(runsFile, 'utf8')
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line) as SessionsRun);
+
+/** Generate docs/reference/session-guarantees.md. */
+export function sessionsPage(runs: readonly SessionsRun[]): string {
+  const rows = ROWS.map((row) =>
+    lineOf(
+      row,
+      runs.filter(({ test }) => test === argumentsOf(row)),
+    ),
+  );
+  return `# Session guarantees of real systems
+
+Sessions move between three nodes, read at the node where they are, and write at the primary. With \`tokens=on\`, a read waits until its server
+has reached the session's token, and fails if that takes 200 ms. [The models](../consistency.md) are explained elsewhere, and the token of each system in its README.
+
+- **lag**: nodes are cut off from the others, and the primary stays the same. **failover**: another node becomes the primary.
+- *held in N operations* counts the successful operations of all runs. † means that nothing guarantees it: a longer run may violate it.
+- To see a cell yourself, put the name of its column in place of \`MODEL\`. A seed does not repeat a run on real nodes, so *violated* says in how many runs it showed.
+- A failover may also lose acknowledged writes. That fails the run's check \`convergence\`, even if the check of the model holds.
+
+| system | setting | faults | ${MODELS.map((model) => `\`${model}\``).join(' | ')} | command |
+|---|---|---|${'---|'.repeat(MODELS.length)}---|
+${rows.join('\n')}
+
+\`npm run docs:sessions\` runs every row and writes this page. \`npm run docs:sessions -- valkey failover\` runs only the rows with these words.
+[session-guarantees.jsonl](session-guarantees.jsonl) has each run.
+`;
+}
+
+function lineOf(row: Row, runs: readonly SessionsRun[]): string {
+  const versions = [...new Set(runs.map(({ version }) => version))].join(', ');
+  const cells = [
+    `[${row.system}](../../docker/products/${row.system}/README.md) ${versions}`,
+    row.options.map((option) => `\`${option}\``).join(' '),
+    row.faults,
+    ...MODELS.map((model) => cellOf(model, row, runs)),
+    `\`npx labrys test ${argumentsOf(row)} --model MODEL\``,
+  ];
+  return `| ${cells.join(' | ')} |`;
+}
+
+function cellOf(model: Column, { guaranteed }: Row, runs: readonly SessionsRun[]): string {
+  const { held = [], violated = [] } = Object.groupBy(runs, ({ verdicts }) => verdicts[model]);
+  if (violated.length > 0) return `**violated** in ${violated.length} of ${runs.length} runs`;
+  if (held.length === 0) return runs.length === 0 ? 'not run' : 'undecided';
+  const operations = held.reduce((sum, run) => sum + run.operations, 0);
+  return `held in ${formatCount(operations)} operations${guaranteed.includes(model) ? '' : ' †'}`;
+}

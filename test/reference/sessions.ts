@@ -1,0 +1,95 @@
+/**
+ * `npm run docs:sessions -- [--runs N] [--add] [--results FOLDER] [WORD…]` runs the rows of docs/reference/session-guarantees.md that have all
+ * of these words, N times each (default 3). The runs replace the row's earlier ones, or with `--add` join them. Fails if a guarantee is
+ * violated, or a run has no verdict. It needs the products' programs and Docker, and about a minute for each run.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { execa } from 'execa';
+import type { Verdict } from 'knossos-js';
+import type { Result } from '../../harness/record/result.ts';
+import { recordedRuns, runsFile, sessionsPage, type SessionsRun } from './sessions-page.ts';
+import { argumentsOf, type Column, MODELS, type Row, ROWS } from './sessions-rows.ts';
+
+const root = join(import.meta.dirname, '../..');
+const { values, positionals: words } = parseArgs({
+  allowPositionals: true,
+  options: {
+    runs: { type: 'string', default: '3' },
+    add: { type: 'boolean', default: false },
+    results: { type: 'string', default: join(root, 'results') },
+  },
+});
+
+const wordsOf = ({ system, options, faults }: Row): readonly string[] => [system, ...options, faults];
+const selected = ROWS.filter((row) => words.every((word) => wordsOf(row).includes(word)));
+if (selected.length === 0 || !/^[1-9]\d*$/.test(values.runs)) {
+  const known = [...new Set(ROWS.flatMap(wordsOf))].join(' ');
+  console.error(
+    `Nothing to run. --runs takes a number from 1, and a row must have all words. They are: ${known}`,
+  );
+  process.exit(64);
+}
+
+for (const row of selected)
+  for (let count = 0; count < Number(values.runs); count++) {
+    const run = await runOnce(row);
+    if (run === undefined) process.exitCode = 1;
+    else record(run, { replaces: count === 0 && !values.add });
+  }
+
+async function runOnce(row: Row): Promise<SessionsRun | undefined> {
+  const test = argumentsOf(row);
+  const options = [
+    ...test.split(' '),
+    '--model',
+    MODELS.join(),
+    '--keep-data',
+    'never',
+    '--results',
+    values.results,
+  ];
+  const { stdout } = await execa(
+    process.execPath,
+    [join(root, 'harness/cli/bin.js'), 'test', ...options, '--json', '--quiet'],
+    { reject: false },
+  );
+  const result = JSON.parse(stdout) as Result;
+  console.log(`${wordsOf(row).join(' ')}: ${result.run}: ${result.sentence}`);
+  if (result.verdict === 'could-not-run' || result.checks === undefined) return undefined;
+  const verdicts = Object.fromEntries(
+    MODELS.map((model) => [model, verdictOn(model, result)]),
+  ) as SessionsRun['verdicts'];
+  const wrong = MODELS.filter(
+    (model) =>
+      verdicts[model] === 'undecided' || (verdicts[model] === 'violated' && row.guaranteed.includes(model)),
+  );
+  console.log(
+    `  ${MODELS.map((model) => `${model} ${verdicts[model]}${wrong.includes(model) ? ' (!)' : ''}`).join(', ')}`,
+  );
+  if (wrong.length > 0) process.exitCode = 1;
+  const seed = Number(/--seed (\d+)/.exec(result.reproduce)?.[1]);
+  return { test, seed, version: result.environment['system'] ?? '', operations: result.metrics.ok, verdicts };
+}
+
+/** A model has held only in a run that has the evidence for a pass. */
+function verdictOn(model: Column, { checks, evidence }: Result): SessionsRun['verdicts'][Column] {
+  const withParts = (verdict: Verdict): readonly Verdict[] => [
+    verdict,
+    ...(verdict.parts ?? []).flatMap(withParts),
+  ];
+  const valid = checks
+    .flatMap(withParts)
+    .find(({ checker }) => checker === model.replaceAll('-', ' '))?.valid;
+  if (valid === false) return 'violated';
+  return valid === true && evidence.every(({ enough }) => enough) ? 'held' : 'undecided';
+}
+
+/** Runs of rows that no longer exist are dropped. */
+function record(run: SessionsRun, { replaces }: { readonly replaces: boolean }): void {
+  const all = [...recordedRuns().filter(({ test }) => !replaces || test !== run.test), run];
+  const runs = ROWS.flatMap((row) => all.filter(({ test }) => test === argumentsOf(row)));
+  writeFileSync(runsFile, runs.map((one) => `${JSON.stringify(one)}\n`).join(''));
+  writeFileSync(join(root, 'docs/reference/session-guarantees.md'), sessionsPage(runs));
+}
