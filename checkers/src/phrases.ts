@@ -24,6 +24,11 @@ export function keyPhrase(
   return key === undefined ? '' : preposition ? ` ${preposition} ${key}` : ` ${key}`;
 }
 
+/** An update by the value that it wrote: `write of 15`, `compare-and-set to 15`. */
+export function writeOf({ f }: Pick<Operation, 'f'>, value: string | undefined): string {
+  return f === 'cas' ? `compare-and-set to ${value}` : `${f} of ${value}`;
+}
+
 /** ` at 1.250 s`. Empty if the history has no times. */
 export function atTime(nanoseconds: number): string {
   return Number.isFinite(nanoseconds) ? ` at ${(nanoseconds / 1e9).toFixed(3)} s` : '';

@@ -12,7 +12,7 @@ const MAX_SECONDS_BEFORE = 1;
 const MAX_FAULTS = 3;
 /** More operations do not fit on a screen. */
 const MAX_OPERATIONS = 16;
-/** A cycle needs all of its transactions. More than this cannot be drawn legibly. */
+/** A cycle or a chain needs all of its operations. More than this cannot be drawn legibly. */
 const MAX_ON_CYCLE = 200;
 
 /**
@@ -82,7 +82,9 @@ export function shownOf(
   { longestOrder, ...anomaly }: Anomaly,
   history: History,
 ): Omit<Counterexample, 'checker' | 'faults'> {
-  const shown = { anomaly: withRegisterStates(anomaly, history), ...operationsOf(anomaly, history) };
+  // The states of a single copy say nothing about a causal chain.
+  const withStates = anomaly.chain ? anomaly : withRegisterStates(anomaly, history);
+  const shown = { anomaly: withStates, ...operationsOf(anomaly, history) };
   if (longestOrder === undefined || longestOrder.operations.length === 0) return shown;
   const { operations, lastChanges, state } = longestOrder;
   const last = shownOperations(operations.slice(-lastChanges.length), anomaly, history).map(
@@ -99,10 +101,10 @@ export function operationsOf(
   anomaly: Anomaly,
   history: History,
 ): Pick<Counterexample, 'operations' | 'omitted'> {
-  const { cycle = [], impossible } = anomaly;
+  const { cycle = [], chain, impossible } = anomaly;
   const ids = anomaly.operations.filter((id) => id >= 0 && id < history.length);
   const all = shownOperations(ids, anomaly, history).toSorted((a, b) => a.call - b.call);
-  const most = cycle.length > 0 ? MAX_ON_CYCLE : MAX_OPERATIONS;
+  const most = cycle.length > 0 || chain ? MAX_ON_CYCLE : MAX_OPERATIONS;
   if (all.length <= most) return { operations: all };
   const interest = ({ id, output }: ShownOperation): number =>
     id === impossible ? 2 : Number(output !== undefined && output !== null);
@@ -132,10 +134,11 @@ function shownOperations(ids: readonly number[], { since }: Anomaly, history: Hi
 }
 
 function shownOperation(operation: Operation): ShownOperation {
-  const { id, process, node, f, key, input, output, outcome, callTime, returnTime } = operation;
+  const { id, process, session, node, f, key, input, output, outcome, callTime, returnTime } = operation;
   return {
     id,
     process,
+    ...(session !== process && { session }),
     node,
     f,
     key,

@@ -1,5 +1,5 @@
 import type { Anomaly, History, Mark, Operation } from 'knossos-js';
-import { atTime, clientName, keyPhrase, print, rowsByKey } from 'knossos-js/authoring';
+import { atTime, clientName, keyPhrase, print, rowsByKey, writeOf } from 'knossos-js/authoring';
 import { plural } from './operation-phrases.ts';
 
 export interface LostWrites {
@@ -122,6 +122,6 @@ function exampleOf(lost: Operation, reads: readonly Operation[], writes: readonl
     kind: 'lost write',
     key: lost.key,
     operations: [...shown].map(({ id }) => id).toSorted((a, b) => a - b),
-    explanation: `The ${lost.f} of ${valueOf(lost)}${keyPhrase(lost, 'on')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
+    explanation: `The ${writeOf(lost, valueOf(lost))}${keyPhrase(lost, 'on')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
   };
 }

@@ -25,6 +25,9 @@ export type RunVerdict = TypeOf<typeof RunVerdict>;
 export const ShownOperation = record({
   id: number,
   process: number,
+  /** Absent if it is the process. */
+  session: v.optional(number),
+  /** The node that answered, or else the one that was asked. */
   node: v.optional(string),
   f: string,
   key: v.optional(Key),

@@ -104,7 +104,7 @@ export function glyphOf(valid: boolean | 'unknown'): '✓' | '✗' | '?' {
 }
 
 /** Consistency models that are adjectives (`is linearizable`), strongest first. Other checks have nouns as names. */
-const MODELS = ['strict serializable', 'linearizable', 'serializable', 'sequential', 'causal'];
+const MODELS = ['strict serializable', 'linearizable', 'serializable', 'sequential', 'causal', 'weak causal'];
 
 function isModel(check: string): boolean {
   return MODELS.includes(check) || /(able|sequential|causal|atomic)( consistent)?$/.test(check);

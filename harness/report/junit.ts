@@ -5,6 +5,7 @@ import type { Result } from '../record/result.ts';
 import { displayPath } from '../support/source-location.ts';
 import { headline } from './headline.ts';
 import { render, trusted, type Content, type Html } from './markup/html.ts';
+import { chainSentences } from './counterexample/chain.ts';
 import { proofOf } from './counterexample/proof.ts';
 import { element } from './markup/svg.ts';
 import { textFigure } from './counterexample/text-figure.ts';
@@ -137,5 +138,6 @@ export function caseName(command: string): string {
 function figure({ counterexample }: Result): Content {
   const proof = counterexample && proofOf(counterexample);
   if (proof === undefined) return '';
-  return textFigure(proof, 110).map((line) => [trusted('\n'), line.map(({ text }) => text)]);
+  const lines = textFigure(proof, 110).map((line) => line.map(({ text }) => text).join(''));
+  return [...lines, ...chainSentences(proof.counterexample)].map((line) => [trusted('\n'), line]);
 }

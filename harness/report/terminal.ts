@@ -6,6 +6,7 @@ import { leaves } from '../record/leaves.ts';
 import { consistencyModels } from './consistency/models.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
+import { chainSentences } from './counterexample/chain.ts';
 import { proofOf } from './counterexample/proof.ts';
 import { nodeReports } from './nodes/reports.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
@@ -60,6 +61,7 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
     sentence(result, paint, width),
     reports(result, paint, width),
     figure(result, paint, width),
+    chain(result, paint, width),
     longestOrder(result, paint, width),
     checkLines(plan, result, paint, width),
   ];
@@ -168,6 +170,16 @@ function longestOrder({ counterexample }: Result, paint: Paint, width: number): 
   return wrapped([{ text, kind: 'plain' }], paint, width);
 }
 
+/** The steps of a causal chain in words, and what the model requires. */
+function chain({ counterexample }: Result, paint: Paint, width: number): string[] {
+  return (counterexample ? chainSentences(counterexample) : []).flatMap((text) => {
+    const indent = ' '.repeat(/^\d+\. /.exec(text)?.[0].length ?? 0);
+    return wrapped([{ text, kind: 'plain' }], paint, width - indent.length).map((line, i) =>
+      i === 0 ? line : `${indent}${line}`,
+    );
+  });
+}
+
 function figure(result: Result, paint: Paint, width: number): string[] {
   const proof = result.counterexample && proofOf(result.counterexample);
   if (proof === undefined) return [];
@@ -270,9 +282,9 @@ function errorLines({ verdict, errors = [] }: Result, paint: Paint): string[] {
   return errors.map((line) => `  ${paint('yellow', '!')} ${escapeControls(line)}`);
 }
 
-/** Evidence that a pass requires and this run lacks. Left out if the run could not start: its sentence has the reason. */
+/** Evidence that a pass requires and this run lacks. A violation needs none, and a run that could not start has its reason. */
 function missingEvidence(result: Result, paint: Paint): string[] {
-  if (result.verdict === 'could-not-run') return [];
+  if (result.verdict === 'could-not-run' || result.verdict === 'violation') return [];
   return result.evidence
     .filter(({ enough }) => !enough)
     .map(

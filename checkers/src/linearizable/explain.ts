@@ -5,7 +5,7 @@ import type { Explanation } from './judgement.ts';
 import { behaviourOf } from './models/named.ts';
 import { print } from './models/print.ts';
 import { anyHistory } from '../history/table.ts';
-import { timeApart, atTime, keyPhrase, clientName, subject } from '../phrases.ts';
+import { timeApart, atTime, keyPhrase, clientName, subject, writeOf } from '../phrases.ts';
 import { READ, registerSteps, CAS_OK, CAS_UNKNOWN, WRITE } from './register/steps.ts';
 import { explainContainer } from './container/explain-container.ts';
 
@@ -112,7 +112,7 @@ function explainRegister(
       return {
         kind: 'read from the future',
         impossible: op.id,
-        explanation: `${readPhrase(op, read)}, which had not been written yet: the ${first.op.f} of ${read} began ${timeApart(first.op.callTime - op.returnTime, 'later')}.`,
+        explanation: `${readPhrase(op, read)}, which had not been written yet: the ${writeOf(first.op, read)} began ${timeApart(first.op.callTime - op.returnTime, 'later')}.`,
       };
   }
   if (accesses.some(({ op }) => op.f === 'acquire'))
@@ -165,7 +165,7 @@ function describeUnwritten(
     return {
       kind: 'aborted read',
       impossible: op.id,
-      explanation: `${readPhrase(op, read)}, but the ${other.f} of ${read} was ${refused ? 'refused' : 'rejected'}${why}.`,
+      explanation: `${readPhrase(op, read)}, but the ${writeOf(other, read)} was ${refused ? 'refused' : 'rejected'}${why}.`,
     };
   }
   return {
@@ -214,12 +214,12 @@ function describeStaleRead(
     return {
       kind: 'lost write',
       impossible: op.id,
-      explanation: `The ${newer.op.f} of ${value} was acknowledged${atTime(newer.op.returnTime)}; none of the ${readsWithoutIt} later reads${keyPhrase(op, 'of')} ever returned ${value} or anything newer.`,
+      explanation: `The ${writeOf(newer.op, value)} was acknowledged${atTime(newer.op.returnTime)}; none of the ${readsWithoutIt} later reads${keyPhrase(op, 'of')} ever returned ${value} or anything newer.`,
     };
   return {
     kind: 'stale read',
     impossible: op.id,
-    explanation: `${observation}, although ${clientName(newer.op)}’s ${newer.op.f} of ${value} had completed ${timeBefore}.`,
+    explanation: `${observation}, although ${clientName(newer.op)}’s ${writeOf(newer.op, value)} had completed ${timeBefore}.`,
   };
 }
 

@@ -2,6 +2,7 @@ import type { Mark } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { html, type Html } from '../markup/html.ts';
+import { ruleOf, sessionOf } from './chain.ts';
 import { replyOf, type Proof } from './proof.ts';
 import { surroundings, type ProofStep } from './surroundings.ts';
 import {
@@ -18,6 +19,7 @@ import {
 const STATES = 160;
 
 export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
+  if (proof.chain.length > 0) return chainSteps(proof, marks);
   return [
     ...surroundings(proof, marks),
     ...givenStates(proof),
@@ -25,8 +27,30 @@ export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
   ].toSorted((a, b) => a.at - b.at);
 }
 
+/** The steps keep the order of their numbers. Faults and moves are between them. */
+function chainSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
+  const events = surroundings(proof, marks).map((step) => ({ ...step, isAside: true }));
+  const until = (time: number): ProofStep[] => events.splice(0, events.filter(({ at }) => at <= time).length);
+  const steps = proof.chain.flatMap(({ operation, text, move }): ProofStep[] => {
+    const { call: at, node, outcome } = operation;
+    const answered = node !== undefined && (outcome === 'ok' ? html`<b>${formatName(node)}</b> answered` : html`sent to <b>${formatName(node)}</b>`);
+    const moved = move && html`Session ${sessionOf(operation)} has moved from <b>${move.from}</b> to <b>${move.to}</b>.`;
+    return [
+      ...until(at),
+      ...(moved ? [{ at, isUntimed: true, isAside: true, text: moved }] : []),
+      {
+        at,
+        text: html`${text}${answered && html` <span class="quiet">(${answered})</span>`}`,
+        ...(operation === proof.impossible && { kind: 'impossible' }),
+      },
+    ];
+  });
+  return [...steps, ...events];
+}
+
 /** The sentence below the steps. */
-export function conclusion({ operations, counterexample, object }: Proof, sentence: string): Html {
+export function conclusion({ operations, counterexample, object, chain }: Proof, sentence: string): Html {
+  if (chain.length > 0) return html`${ruleOf(counterexample)}`;
   const { anomaly, omitted } = counterexample;
   const { explanation } = anomaly;
   const length = omitted === undefined ? operations.length : anomaly.operations.length;

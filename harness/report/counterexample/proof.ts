@@ -3,8 +3,9 @@ import type { Counterexample, FaultInterval, ShownOperation } from '../../record
 import { accusedKeys } from './accused-keys.ts';
 import { statesOf, type ShownObject, type StateChange } from './states.ts';
 import { compareLists } from './compared-lists.ts';
+import { chainOf, sessionOf, type Link } from './chain.ts';
 import { holdsOf, type Hold } from './holds.ts';
-import { formatResponse, revealsState, type FormatList } from '../format.ts';
+import { formatInvocation, formatKey, formatResponse, revealsState, type FormatList } from '../format.ts';
 
 /** A counterexample prepared for its figures and its text. The states are the checker's. */
 export interface Proof {
@@ -19,6 +20,8 @@ export interface Proof {
   readonly stateChanges: readonly StateChange[];
   /** The faults that were active when the impossible operation was invoked. */
   readonly activeFaults: readonly FaultInterval[];
+  /** The steps of a violation of causal consistency or of a session guarantee. Empty for other anomalies. */
+  readonly chain: readonly Link[];
   /** Who held a lock or a lease when. */
   readonly holds: readonly Hold[];
   /** Formats the lists that the operations read. */
@@ -44,8 +47,9 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const impossible = operations.find(({ id }) => id === anomaly.impossible) ?? lastToReturn(operations);
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
-  // Two holds contradict each other by their overlap, not by their order.
-  const contradicted = holds.length > 1 ? undefined : contradiction(operations, impossible);
+  const chain = chainOf(counterexample);
+  // Two holds contradict each other by their overlap, and a chain by causality, not by their order in time.
+  const contradicted = holds.length > 1 || chain.length > 0 ? undefined : contradiction(operations, impossible);
   return {
     counterexample,
     operations,
@@ -57,9 +61,26 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
       ({ from, to }) => from <= impossible.call && (to === undefined || to > impossible.call),
     ),
     formatList: compareLists(operations, counterexample.checker),
+    chain,
     holds,
     decimals: decimals(operations),
   };
+}
+
+/** Whose lane or column an operation is in: `client 3`, or in a chain `session 3`. */
+export function actorOf({ chain }: Proof, operation: ShownOperation): string {
+  return chain.length > 0 ? `session ${sessionOf(operation)}` : `client ${operation.process}`;
+}
+
+export const linkOf = ({ chain }: Proof, operation: ShownOperation): Link | undefined =>
+  chain.find((link) => link.operation === operation);
+
+/** The invocation, with its key if other operations have another: `x: write 15`. */
+export function invocationOf({ operations, chain }: Proof, operation: ShownOperation): string {
+  const { f, key, input } = operation;
+  const hasOthers = key !== undefined && operations.some((other) => other.key !== key);
+  const isDelete = chain.length > 0 && f === 'write' && input === null;
+  return `${hasOthers ? `${formatKey(key)}: ` : ''}${isDelete ? 'delete' : formatInvocation(operation)}`;
 }
 
 /** The response, shortened so that the parts remain which the anomaly is about. */

@@ -15,6 +15,8 @@ export interface ProofStep {
   readonly text: Html;
   /** `impossible`: see {@link Proof.impossible}. `report`: a node reported it. `event`: the figure does not show it. */
   readonly kind?: 'impossible' | 'report' | 'event';
+  /** In a chain, only the operations have numbers. */
+  readonly isAside?: boolean;
 }
 
 /** Earlier changes of roles rarely matter. */

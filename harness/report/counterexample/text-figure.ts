@@ -1,9 +1,10 @@
 import { escapeControls } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
-import { replyOf, type Proof } from './proof.ts';
+import { actorOf, invocationOf, linkOf, replyOf, type Proof } from './proof.ts';
+import type { Link } from './chain.ts';
 import type { StateChange } from './states.ts';
 import { formatFault } from '../verdict-sentence.ts';
-import { formatInvocation, formatTime, formatName } from '../format.ts';
+import { formatTime, formatName } from '../format.ts';
 
 /** The style of a part of the figure. The terminal maps it to a colour. */
 export type TextStyle = 'plain' | 'quiet' | 'operation' | 'fault' | 'good' | 'bad' | 'worst';
@@ -52,6 +53,7 @@ interface Row {
   readonly operation?: ShownOperation;
   readonly text: string;
   readonly style: TextStyle;
+  readonly isUntimed?: boolean;
   /** A fault's row spans all columns. */
   readonly fault?: boolean;
   /** The object's possible states after this row. */
@@ -59,7 +61,7 @@ interface Row {
 }
 
 interface Column {
-  readonly process: number;
+  readonly actor: string;
   readonly title: string;
   readonly width: number;
 }
@@ -85,11 +87,13 @@ function rowsOf(proof: Proof): Row[] {
   for (const operation of operations) {
     const style: TextStyle =
       operation === impossible ? 'bad' : operation.outcome === 'info' ? 'fault' : 'operation';
-    const invocation = formatInvocation(operation);
+    const invocation = `${invocationOf(proof, operation)}${hasOneNode(proof, operation) ? '' : atNode(operation)}`;
     const reply = replyOf(proof, operation);
     const statesAfter = (edge: 'call' | 'return') =>
       proof.stateChanges.find(({ cause }) => cause?.operation === operation && cause.edge === edge);
-    if (operation.return === undefined || operation.outcome === 'info') {
+    const link = linkOf(proof, operation);
+    if (link) rows.push(...linkRows(link, proof, style));
+    else if (operation.return === undefined || operation.outcome === 'info') {
       rows.push({
         at: operation.call,
         operation,
@@ -130,6 +134,31 @@ function rowsOf(proof: Proof): Row[] {
   return rows.toSorted((a, b) => a.at - b.at);
 }
 
+/** A step of a chain, `4. y: read → 2 (from 3.)`, below the move that led to it. */
+function linkRows({ number, operation, readFrom, move }: Link, proof: Proof, style: TextStyle): Row[] {
+  const reply = replyOf(proof, operation);
+  const sources = readFrom.map((write) => linkOf(proof, write)?.number);
+  const isImpossible = operation === proof.impossible;
+  const text = [
+    `${number}. ${invocationOf(proof, operation)}`,
+    reply === 'ok' ? '' : `${operation.outcome === 'ok' ? ' →' : ','} ${reply}`,
+    sources.length > 0 ? ` (from ${sources.join(', ')}.)` : '',
+    isImpossible ? '  ✗' : '',
+  ].join('');
+  const at = operation.call;
+  return [
+    ...(move ? [{ at, operation, text: `moves to ${move.to}`, style: 'quiet', isUntimed: true } as const] : []),
+    { at, operation, text, style: isImpossible ? 'worst' : style },
+  ];
+}
+
+/** Whether one node has answered all operations of this one's client. Its column names that node then. */
+function hasOneNode({ operations }: Proof, { process, node }: ShownOperation): boolean {
+  return operations.every((other) => other.process !== process || other.node === node);
+}
+
+const atNode = ({ node }: ShownOperation): string => (node === undefined ? '' : ` at ${formatName(node, 24)}`);
+
 /** Whether it overlaps another operation of the counterexample. */
 function isConcurrent(operation: ShownOperation, { operations }: Proof): boolean {
   const end = operation.return ?? Infinity;
@@ -161,20 +190,25 @@ function changeLine(
 }
 
 /** A row that only has states has no time. */
-function timeOf({ at, fault, operation }: Row, { decimals }: Proof, lead: number): string {
-  return (fault || operation ? formatTime(at, decimals) : '').padStart(lead);
+function timeOf({ at, fault, operation, isUntimed }: Row, { decimals }: Proof, lead: number): string {
+  return (fault || (operation && !isUntimed) ? formatTime(at, decimals) : '').padStart(lead);
 }
 
-function columnsOf({ operations }: Proof, rows: readonly Row[]): Column[] {
-  const processes = [...new Set(operations.map(({ process }) => process))];
-  return processes.map((process) => {
-    const node = operations.find((operation) => operation.process === process)?.node;
-    const title = node === undefined ? `client ${process}` : `client ${process} → ${formatName(node, 24)}`;
+function columnsOf(proof: Proof, rows: readonly Row[]): Column[] {
+  return [...Map.groupBy(proof.operations, (operation) => actorOf(proof, operation))].map(([actor, own]) => {
+    const title = titleOf(proof, own[0] as ShownOperation);
     const longest = Math.max(
-      ...rows.map((row) => (row.operation?.process === process ? row.text.length : 0)),
+      ...rows.map(({ operation, text }) => (operation && own.includes(operation) ? text.length : 0)),
     );
-    return { process, title, width: Math.max(title.length, longest) + 4 };
+    return { actor, title, width: Math.max(title.length, longest) + 4 };
   });
+}
+
+/** `client 5 → n1`. Without the node if the rows have it. The rows of a chain have the moves to other nodes. */
+function titleOf(proof: Proof, operation: ShownOperation): string {
+  const { node } = operation;
+  const hasNode = node !== undefined && (proof.chain.length > 0 || hasOneNode(proof, operation));
+  return `${actorOf(proof, operation)}${hasNode ? ` → ${formatName(node, 24)}` : ''}`;
 }
 
 function inColumns(
@@ -195,7 +229,7 @@ function inColumns(
   const lines = rows.flatMap((row): StyledText[][] => {
     const time: StyledText = { text: timeOf(row, proof, lead) + gap, style: 'plain' };
     if (row.fault) return [[time, { text: `░░ ${row.text} `.padEnd(body - 4, '░'), style: 'fault' }]];
-    const column = columns.findIndex(({ process }) => process === row.operation?.process);
+    const column = columns.findIndex(({ actor }) => row.operation && actor === actorOf(proof, row.operation));
     const indent = columns.slice(0, Math.max(0, column)).reduce((sum, { width }) => sum + width, 0);
     const blank: StyledText = { text: ' '.repeat(indent), style: 'plain' };
     const text: StyledText = { text: row.text.padEnd(body - indent), style: row.style };
@@ -212,9 +246,7 @@ function inLines(proof: Proof, rows: readonly Row[], lead: number, width: number
   return rows.flatMap((row): StyledText[][] => {
     const time: StyledText = { text: `${timeOf(row, proof, lead)}  `, style: 'plain' };
     if (row.fault) return [[time, { text: `░░ ${row.text}`, style: 'fault' }]];
-    const { process, node } = row.operation ?? {};
-    const via = node === undefined ? '' : ` → ${formatName(node, 24)}`;
-    const client = process === undefined ? '' : `client ${process}${via}  `;
+    const client = row.operation === undefined ? '' : `${titleOf(proof, row.operation)}  `;
     const start = `  (${proof.object?.subject}: `;
     const indent = time.text.length + client.length;
     const states = formatStates(

@@ -133,9 +133,11 @@ function operationsSection(proof: Proof, { marks, result, history }: RunFiles): 
   return html`<section class="card" id="why">
     <h2>
       Minimal counterexample
-      <small>the time axis is not to scale; times are in seconds since the run began</small>
+      <small
+        >${proof.chain.length > 0 && 'a solid arrow leads from a write to its reader; '}the time axis is not to scale; times are in seconds since the run began</small
+      >
     </h2>
-    <div class="why">
+    <div class="why${proof.chain.length > 0 && ' chain'}">
       <figure>
         <div class="wide">${figure(proof, 'wide')}</div>
         <div class="narrow" hidden>${figure(proof, 'narrow')}</div>

@@ -126,8 +126,10 @@ function through(chain: Chain, path: readonly number[]): string {
   ].join('');
 }
 
-/** `step 2`, `steps 2, 3 and 5`. */
+/** `step 2`, `steps 2, 3 and 5`, `steps 2 to 5`. */
 function steps({ members }: Chain, transactions: readonly number[]): string {
   const numbers = [...new Set(transactions)].map((t) => members.indexOf(t) + 1);
+  if (numbers.length > 2 && numbers.every((number, i) => number === numbers[0] + i))
+    return `steps ${numbers[0]} to ${numbers.at(-1)}`;
   return `${numbers.length === 1 ? 'step' : 'steps'} ${joinNames(numbers)}`;
 }

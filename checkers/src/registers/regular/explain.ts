@@ -3,7 +3,7 @@ import type { Key, Operation } from '../../history.ts';
 import type { Positions } from '../../linearizable/register/positions.ts';
 import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
+import { timeApart, atTime, keyPhrase, clientName, subject, writeOf } from '../../phrases.ts';
 import type { JudgedReads } from './judge-reads.ts';
 import type { WriteOrderConflict } from './write-order.ts';
 
@@ -28,7 +28,7 @@ export function explainRead(
     kind: 'stale read',
     ...keyOf(read),
     operations: [row, newer.id, ...writers].toSorted((a, b) => a - b),
-    explanation: `${describeRead(read)}, ${qualifier}although ${clientName(newer)}’s ${newer.f} of ${writtenValue(newer)}${began} had completed ${ago}.`,
+    explanation: `${describeRead(read)}, ${qualifier}although ${clientName(newer)}’s ${writeOf(newer, writtenValue(newer))}${began} had completed ${ago}.`,
   };
 }
 

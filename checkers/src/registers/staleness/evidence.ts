@@ -2,7 +2,7 @@ import type { Anomaly } from '../../checker.ts';
 import { illegalSuffix, shrink } from '../../linearizable/counterexample.ts';
 import { READ } from '../../linearizable/register/steps.ts';
 import { describeRead, keyOf, writersOf, writtenValue } from '../regular/explain.ts';
-import { atTime, count, duration, clientName } from '../../phrases.ts';
+import { atTime, count, duration, clientName, writeOf } from '../../phrases.ts';
 import { firstCalledAfter } from './ages.ts';
 import type { Measurements } from './measure.ts';
 import type { Conflict } from './conflicts.ts';
@@ -117,7 +117,7 @@ export class Evidence {
       kind: 'stale read',
       ...keyOf(stale),
       operations,
-      explanation: `${describeRead(stale)}, although ${clientName(ended)}’s ${ended.f} of ${this.#name(b)} had ended${atTime(ended.returnTime)}, and ${reason}.${late}`,
+      explanation: `${describeRead(stale)}, although ${clientName(ended)}’s ${writeOf(ended, this.#name(b))} had ended${atTime(ended.returnTime)}, and ${reason}.${late}`,
     };
   }
 

@@ -1,23 +1,23 @@
 import type { ShownOperation } from '../../../record/result.ts';
 import { html, type Html } from '../../markup/html.ts';
 import { colour, operationToken } from '../../markup/palette.ts';
-import type { Proof } from '../proof.ts';
+import { actorOf, linkOf, type Proof } from '../proof.ts';
 import { element, monospace, rect, text } from '../../markup/svg.ts';
-import { formatTime } from '../../format.ts';
+import { formatName, formatTime } from '../../format.ts';
 import { dataAttributes } from './data.ts';
-import { barText, MONO, type Frame } from './frame.ts';
+import { barText, barWidth, MONO, NUMBER, type Frame } from './frame.ts';
 
 /** An operation as a bar from its call to its return. Without a response it is hatched and has no end. */
 export function bar(operation: ShownOperation, proof: Proof, frame: Frame): Html {
   const impossible = operation === proof.impossible;
-  const open = operation.return === undefined || operation.outcome === 'info';
+  const open = isOpen(operation);
   const label = barText(operation, proof);
-  const y = frame.top.get(operation) as number;
-  const x = frame.axis.x(operation.call);
-  const width = Math.max(6, endOf(operation, open, proof, frame) - x);
+  const { x, y, width } = boxOf(operation, proof, frame);
+  const link = frame.size === 'wide' ? linkOf(proof, operation) : undefined;
+  const indent = link ? NUMBER : 0;
   const ended =
     operation.return === undefined ? 'no answer' : `returned ${formatTime(operation.return, 6)} s`;
-  const title = `client ${operation.process}: ${label} · called ${formatTime(operation.call, 6)} s, ${ended}`;
+  const title = `${actorOf(proof, operation)}: ${label} · called ${formatTime(operation.call, 6)} s, ${ended}`;
   return element(
     'g',
     { class: impossible ? 'op impossible' : 'op', ...dataAttributes(operation) },
@@ -30,9 +30,39 @@ export function bar(operation: ShownOperation, proof: Proof, frame: Frame): Html
         'stroke-width': 2,
       }),
     open
-      ? hatched(label, x, y, width, frame)
-      : solid(label, x, y, width, colour(impossible ? 'bad-fill' : operationToken(operation.f)), frame),
+      ? hatched(label, x, y, width, indent, frame)
+      : solid(label, x, y, width, indent, colour(impossible ? 'bad-fill' : operationToken(operation.f)), frame),
+    link && stepNumber(link.number, x + 13, y + frame.bar / 2),
+    link &&
+      operation.node !== undefined &&
+      text(x + width / 2, y + frame.bar + (impossible ? 17 : 14), `${open ? 'sent to' : 'at'} ${formatName(operation.node, 14)}`, {
+        'font-size': 11.5,
+        'text-anchor': 'middle',
+        fill: colour('muted'),
+      }),
   );
+}
+
+const isOpen = ({ return: returned, outcome }: ShownOperation): boolean =>
+  returned === undefined || outcome === 'info';
+
+/** The position of an operation's bar. */
+export function boxOf(
+  operation: ShownOperation,
+  proof: Proof,
+  frame: Frame,
+): { readonly x: number; readonly y: number; readonly width: number } {
+  const x = frame.axis.x(operation.call);
+  return { x, y: frame.top.get(operation) as number, width: Math.max(6, endOf(operation, proof, frame) - x) };
+}
+
+function stepNumber(number: number, x: number, y: number): Html {
+  return html`${element('circle', { cx: x, cy: y, r: 8.5, fill: colour('panel'), stroke: colour('line') })}${text(
+    x,
+    y + 4,
+    String(number),
+    { 'font-size': 11, 'font-weight': 700, 'text-anchor': 'middle', fill: colour('text') },
+  )}`;
 }
 
 const mono = { 'font-family': monospace, 'font-size': 12.5, 'font-weight': 600 };
@@ -42,15 +72,16 @@ function solid(
   x: number,
   y: number,
   width: number,
+  indent: number,
   fill: string,
   { size, bar: height }: Frame,
 ): Html {
   const inside = { ...mono, 'text-anchor': 'middle', fill: '#ffffff' };
-  return html`${rect(x, y, width, height, { rx: 5, fill })}${size === 'wide' && text(x + width / 2, y + 17, label, inside)}`;
+  return html`${rect(x, y, width, height, { rx: 5, fill })}${size === 'wide' && text(x + (width + indent) / 2, y + 17, label, inside)}`;
 }
 
-function hatched(label: string, x: number, y: number, width: number, { size, bar: height }: Frame): Html {
-  const background = Math.min(label.length * MONO + 12, width - 6);
+function hatched(label: string, x: number, y: number, width: number, indent: number, { size, bar: height }: Frame): Html {
+  const background = Math.min(indent + label.length * MONO + 12, width - 6);
   const outline = {
     rx: 5,
     fill: `url(#hatch-${size})`,
@@ -60,18 +91,15 @@ function hatched(label: string, x: number, y: number, width: number, { size, bar
   return html`${rect(x, y, width, height, outline)}${
     size === 'wide' && [
       rect(x + 3, y + 3, Math.max(0, background), height - 6, { rx: 3, fill: colour('panel') }),
-      text(x + 9, y + 17, label, { ...mono, fill: colour('text') }),
+      text(x + 9 + indent, y + 17, label, { ...mono, fill: colour('text') }),
     ]
   }`;
 }
 
-function endOf(
-  operation: ShownOperation,
-  open: boolean,
-  { operations }: Proof,
-  { axis, right }: Frame,
-): number {
-  if (!open) return axis.x(operation.return ?? operation.call);
-  const next = operations.find(({ process, call }) => process === operation.process && call > operation.call);
+function endOf(operation: ShownOperation, proof: Proof, { size, axis, right }: Frame): number {
+  if (!isOpen(operation)) return axis.x(operation.return ?? operation.call);
+  // In a chain, a read shows that it took effect, and its session may go on.
+  if (proof.chain.length > 0) return axis.x(operation.call) + (size === 'wide' ? barWidth(operation, proof) : 12);
+  const next = proof.operations.find(({ process, call }) => process === operation.process && call > operation.call);
   return next === undefined ? right : axis.x(next.call) - 6;
 }

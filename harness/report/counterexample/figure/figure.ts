@@ -1,10 +1,11 @@
-import { html, type Html } from '../../markup/html.ts';
+import type { Html } from '../../markup/html.ts';
 import { colour } from '../../markup/palette.ts';
 import type { Proof } from '../proof.ts';
 import { element, hatch, picture } from '../../markup/svg.ts';
+import { arrowheads, arrows, gutterWidth } from './arrows.ts';
 import { bar } from './bar.ts';
 import { band } from './band.ts';
-import { layOut, type Size } from './frame.ts';
+import { layOut } from './frame.ts';
 import { gap } from './gap.ts';
 import { HOLD, holdBar } from './hold.ts';
 import { lanes } from './lane.ts';
@@ -13,7 +14,8 @@ import { ticks } from './ticks.ts';
 
 /**
  * The counterexample as a timing diagram. Each client has a lane, operations are bars from call to return, faults are bands
- * behind them, and the last row has the object's possible states. The impossible operation is red.
+ * behind them, and the last row has the object's possible states. The impossible operation is red. A causal chain has a lane
+ * for each session, and arrows instead of states.
  *
  * ```
  *                  ┌ partition n1 | n2 n3 ───────────────────┐
@@ -31,29 +33,17 @@ export function figure(proof: Proof, screen: 'wide' | 'narrow'): Html {
   const holdsAt = frame.bottom + (object === undefined ? 26 : size === 'wide' ? 58 : 74);
   const height = holdsAt + holds.length * HOLD;
   return picture(
-    frame.right + 14,
+    frame.right + 14 + gutterWidth(proof, frame),
     height,
     `${operations.length} operations that no order explains. ${counterexample.anomaly.explanation}`,
-    element('defs', {}, hatch(`hatch-${size}`, 6, colour('faint')), arrow(size)),
+    element('defs', {}, hatch(`hatch-${size}`, 6, colour('faint')), arrowheads(frame)),
     counterexample.faults.map((fault, i) => band(fault, i, proof, frame)),
     lanes(proof, frame),
     operations.map((operation) => bar(operation, proof, frame)),
+    arrows(proof, frame),
     gap(proof, frame),
     ticks(proof, frame),
     possibleStates(proof, frame),
     holds.map((hold, i) => holdBar(hold, holdsAt + i * HOLD, frame)),
   );
-}
-
-function arrow(size: Size): Html {
-  return html`<marker
-    id="arrow-${size}"
-    viewBox="0 0 8 8"
-    refX="7"
-    refY="4"
-    markerWidth="7"
-    markerHeight="7"
-    orient="auto-start-reverse"
-    ><path d="M0 0L8 4L0 8z" fill="${colour('bad')}"
-  /></marker>`;
 }

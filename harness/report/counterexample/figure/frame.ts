@@ -1,7 +1,7 @@
 import { piecewiseAxis, type WidthDemand, type PiecewiseAxis } from './piecewise-axis.ts';
-import { replyOf, type Proof } from '../proof.ts';
+import { actorOf, invocationOf, linkOf, replyOf, type Proof } from '../proof.ts';
 import type { ShownOperation } from '../../../record/result.ts';
-import { formatInvocation, formatKey, formatName, revealsState, formatDuration } from '../../format.ts';
+import { formatName, revealsState, formatDuration } from '../../format.ts';
 
 /**
  * `narrow` is for phones: each operation has a row, with its text above its bar. `rows` is the same for wide screens, if the texts do
@@ -33,6 +33,12 @@ const CHARACTERS = 44;
 const ENDS = { wide: [136, 986], rows: [10, 890], narrow: [10, 350] } as const;
 /** A figure is scaled down to the page's width, but by no more than this. */
 const MOST_SCALED = 1.2;
+/** The height that the arrow of a missed write takes above the lanes. */
+export const CHANNEL = 22;
+/** The width of a step's number in its bar. */
+export const NUMBER = 18;
+/** A chain has the whole width of the page. */
+const CHAIN_WIDER = 1.5;
 /** The height of a line of text in a row. */
 export const LINE = 17;
 
@@ -50,10 +56,10 @@ export function layOut(proof: Proof, size: Size): Frame {
     [...times, ...edges],
     demands(proof, times, size),
     left + (wide ? 26 : 4),
-    right - (wide ? (unanswered ? 116 : 78) : 12),
+    right - (wide && proof.chain.length === 0 ? (unanswered ? 116 : 78) : 12),
   );
   const hasLongText = operations.some((operation) => barText(operation, proof).length > CHARACTERS);
-  if (wide && (hasLongText || axis.end + 26 > right * MOST_SCALED)) return layOut(proof, 'rows');
+  if (wide && (hasLongText || axis.end + 26 > right * MOST_SCALED * (proof.chain.length > 0 ? CHAIN_WIDER : 1))) return layOut(proof, 'rows');
   const start = 14 + counterexample.faults.length * FAULT;
   const { top, bottom } = wide ? lanes(proof, start) : rows(proof, start, size);
   return {
@@ -69,15 +75,17 @@ export function layOut(proof: Proof, size: Size): Frame {
 
 type Rows = Pick<Frame, 'top' | 'bottom'>;
 
-/** One lane for each client. */
-function lanes({ operations }: Proof, start: number): Rows {
-  const pitch = 44;
-  const clients = [...new Set(operations.map(({ process }) => process))];
+/** One lane for each client or session. Those of a chain have room for arrows. */
+function lanes(proof: Proof, start: number): Rows {
+  const { operations, chain } = proof;
+  const pitch = chain.length > 0 ? 68 : 44;
+  const first = start + 14 + chain.flatMap(({ missed }) => missed).length * CHANNEL + (chain.length > 0 ? 8 : 0);
+  const actors = [...new Set(operations.map((operation) => actorOf(proof, operation)))];
   return {
     top: new Map(
-      operations.map((operation) => [operation, start + 14 + clients.indexOf(operation.process) * pitch]),
+      operations.map((operation) => [operation, first + actors.indexOf(actorOf(proof, operation)) * pitch]),
     ),
-    bottom: start + clients.length * pitch + 6,
+    bottom: first + actors.length * pitch - 8,
   };
 }
 
@@ -97,7 +105,7 @@ function rows(proof: Proof, start: number, size: Size): Rows {
 export function rowText(operation: ShownOperation, proof: Proof, size: Size): readonly string[] {
   const width = ENDS[size][1] - ENDS[size][0];
   const room = Math.floor(width / MONO);
-  const firstRoom = Math.floor((width - clientWidth(operation)) / MONO);
+  const firstRoom = Math.floor((width - clientWidth(operation, proof)) / MONO);
   return barText(operation, proof)
     .split(' ')
     .reduce<readonly string[]>(
@@ -111,8 +119,17 @@ export function rowText(operation: ShownOperation, proof: Proof, size: Size): re
 }
 
 /** The width of the client's name and node at the beginning of a row. */
-export function clientWidth(operation: ShownOperation): number {
-  return (`client ${operation.process}`.length + nodeText([operation]).length + 2) * SANS;
+export function clientWidth(operation: ShownOperation, proof: Proof): number {
+  return (rowTitle(operation, proof).join('').length + 2) * SANS;
+}
+
+/** `client 3` and `via n4`; in a chain `5. session 3` and `moved to n4`. */
+export function rowTitle(operation: ShownOperation, proof: Proof): readonly [actor: string, node: string] {
+  const link = linkOf(proof, operation);
+  return [
+    `${link ? `${link.number}. ` : ''}${actorOf(proof, operation)}`,
+    link?.move ? `moved to ${link.move.to}` : nodeText([operation]),
+  ];
 }
 
 /** `via n4`. */
@@ -133,14 +150,9 @@ function demands(proof: Proof, times: readonly number[], size: Size): WidthDeman
   const bars = operations.flatMap((operation) =>
     operation.return === undefined || size !== 'wide'
       ? []
-      : [
-          {
-            from: operation.call,
-            to: operation.return,
-            width: barText(operation, proof).length * MONO + 18,
-          },
-        ],
+      : [{ from: operation.call, to: operation.return, width: barWidth(operation, proof) }],
   );
+  if (proof.chain.length > 0) return size === 'wide' ? [...bars, ...chainDemands(proof)] : [];
   const label = (decimals + 4) * SANS + 8;
   // With many times, labels of ticks that do not fit are omitted instead.
   const labels =
@@ -155,12 +167,30 @@ function demands(proof: Proof, times: readonly number[], size: Size): WidthDeman
   return [...bars, ...labels, ...(gap ? [gap] : [])];
 }
 
+/** The width that a bar needs for its text. */
+export function barWidth(operation: ShownOperation, proof: Proof): number {
+  return barText(operation, proof).length * MONO + 18 + (proof.chain.length > 0 ? NUMBER : 0);
+}
+
+/** The width that the arrows and the moves of a chain need, and the bars of its writes without an answer. */
+function chainDemands(proof: Proof): WidthDemand[] {
+  const after = (earlier: ShownOperation, { call }: ShownOperation, width: number): WidthDemand => ({
+    from: earlier.return ?? earlier.call,
+    to: call,
+    width: earlier.return === undefined ? width + barWidth(earlier, proof) : width,
+  });
+  return proof.chain.flatMap(({ operation, readFrom, move }) => [
+    ...readFrom.map((write) => after(write, operation, 14)),
+    ...(move ? [after(move.after, operation, `moves to ${move.to}`.length * SANS + 12)] : []),
+  ]);
+}
+
 /** `read → 14`, `write 15 ok`, `cas 3 → 4 refused`. With its key, `x: read → 14`, if other operations have another. */
 export function barText(operation: ShownOperation, proof: Proof): string {
   const separator = revealsState(operation) && operation.f !== 'cas' ? ' → ' : ' ';
-  const hasOthers = operation.key !== undefined && proof.operations.some(({ key }) => key !== operation.key);
-  const key = hasOthers ? `${formatKey(operation.key)}: ` : '';
-  return `${key}${formatInvocation(operation)}${separator}${replyOf(proof, operation)}`;
+  const [invocation, reply] = [invocationOf(proof, operation), replyOf(proof, operation)];
+  // A chain has many bars, and all of its writes took effect.
+  return proof.chain.length > 0 && reply === 'ok' ? invocation : `${invocation}${separator}${reply}`;
 }
 
 /** `196 ms later`, `12 ms before that write`. */

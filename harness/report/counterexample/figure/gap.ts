@@ -25,7 +25,7 @@ export function gap(proof: Proof, { axis, top, bar, size }: Frame): Html | '' {
   const label = gapText(proof);
   const width = label.length * SANS + 20;
   const stroke = colour('bad');
-  const marker = `url(#arrow-${size})`;
+  const marker = `url(#arrow-bad-${size})`;
   return element(
     'g',
     { class: 'gap' },

@@ -1,9 +1,9 @@
 import type { ShownOperation } from '../../../record/result.ts';
 import { html, type Html } from '../../markup/html.ts';
 import { colour } from '../../markup/palette.ts';
-import type { Proof } from '../proof.ts';
+import { actorOf, type Proof } from '../proof.ts';
 import { element, line, monospace, text } from '../../markup/svg.ts';
-import { clientWidth, LINE, nodeText, rowText, type Frame } from './frame.ts';
+import { clientWidth, LINE, nodeText, rowText, rowTitle, type Frame } from './frame.ts';
 
 const strong = { 'font-size': 12.5, 'font-weight': 600, fill: colour('text') };
 
@@ -11,25 +11,28 @@ const strong = { 'font-size': 12.5, 'font-weight': 600, fill: colour('text') };
 export function lanes(proof: Proof, frame: Frame): readonly Html[] {
   const { operations } = proof;
   if (frame.size !== 'wide') return operations.map((operation) => row(operation, proof, frame));
-  return [...Map.groupBy(operations, ({ process }) => process).values()].map((own) => lane(own, frame));
+  const actors = Map.groupBy(operations, (operation) => actorOf(proof, operation));
+  // In a chain, each bar has its node.
+  return [...actors].map(([actor, own]) => lane(actor, proof.chain.length > 0 ? '' : nodeText(own), own, frame));
 }
 
-function lane(own: readonly ShownOperation[], { left, right, top, bar }: Frame): Html {
+function lane(actor: string, nodes: string, own: readonly ShownOperation[], { left, right, top, bar }: Frame): Html {
   const [first] = own as [ShownOperation];
   const y = top.get(first) as number;
   const end = { 'text-anchor': 'end' };
-  return html`${rule(left, right, y + bar / 2)}${text(left - 14, y + 10, `client ${first.process}`, { ...strong, ...end })}${text(left - 14, y + 25, nodeText(own), { ...end, 'font-size': 11, fill: colour('muted') })}`;
+  return html`${rule(left, right, y + bar / 2)}${text(left - 14, y + (nodes === '' ? 17 : 10), actor, { ...strong, ...end })}${text(left - 14, y + 25, nodes, { ...end, 'font-size': 11, fill: colour('muted') })}`;
 }
 
 function row(operation: ShownOperation, proof: Proof, { size, left, right, top, bar }: Frame): Html {
   const y = top.get(operation) as number;
   const lines = rowText(operation, proof, size);
   const fill = colour(operation === proof.impossible ? 'bad' : 'text');
-  const client = [element('tspan', strong, `client ${operation.process}`), ` ${nodeText([operation])}`];
+  const [actor, node] = rowTitle(operation, proof);
+  const client = [element('tspan', strong, actor), ` ${node}`];
   const first = y - 9 - (lines.length - 1) * LINE;
   return html`${rule(left, right, y + bar / 2)}${text(left, first, client, { fill: colour('muted') })}${lines.map(
     (content, i) =>
-      text(i === 0 ? left + clientWidth(operation) : left, first + i * LINE, content, {
+      text(i === 0 ? left + clientWidth(operation, proof) : left, first + i * LINE, content, {
         'font-family': monospace,
         'font-size': 12.5,
         'font-weight': 600,

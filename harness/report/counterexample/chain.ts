@@ -1,0 +1,50 @@
+import type { ShownOperation, Counterexample } from '../../record/result.ts';
+import { formatName } from '../format.ts';
+
+/** A step of a causal chain, with its operations. */
+export interface Link {
+  /** From 1. The texts refer to it. */
+  readonly number: number;
+  readonly operation: ShownOperation;
+  readonly text: string;
+  /** The writes that it read, and those that it missed. */
+  readonly readFrom: readonly ShownOperation[];
+  readonly missed: readonly ShownOperation[];
+  /** Present if another node had answered the previous step of its session. */
+  readonly move?: { readonly after: ShownOperation; readonly from: string; readonly to: string };
+}
+
+export const sessionOf = ({ session, process }: ShownOperation): number => session ?? process;
+
+/** The steps of an anomaly's chain. Empty if it has none. */
+export function chainOf({ anomaly: { chain = [] }, operations }: Counterexample): Link[] {
+  const shown = (ids: readonly number[]): ShownOperation[] => operations.filter(({ id }) => ids.includes(id));
+  const latest = new Map<number, ShownOperation>();
+  return chain.flatMap(({ operation: id, text, readFrom, missed }, i) =>
+    shown([id]).map((operation): Link => {
+      const after = latest.get(sessionOf(operation));
+      latest.set(sessionOf(operation), operation);
+      const [from, to] = [after?.node, operation.node];
+      const hasMoved = after !== undefined && from !== undefined && to !== undefined && from !== to;
+      return {
+        number: i + 1,
+        operation,
+        text: formatName(text, 2000),
+        readFrom: shown(readFrom),
+        missed: shown(missed),
+        ...(hasMoved && { move: { after, from: formatName(from, 14), to: formatName(to, 14) } }),
+      };
+    }),
+  );
+}
+
+/** The numbered steps, then the rule that they break. Empty without a chain. */
+export function chainSentences(counterexample: Counterexample): string[] {
+  const steps = chainOf(counterexample).map(({ number, text }) => `${number}. ${text}`);
+  return steps.length === 0 ? [] : [...steps, ruleOf(counterexample)];
+}
+
+/** What the violated model requires: the explanation without its first sentence, which is the verdict's. */
+export function ruleOf({ anomaly: { explanation, summary = '' } }: Counterexample): string {
+  return formatName(explanation.replace(summary, '').trim(), 2000);
+}

@@ -1,0 +1,138 @@
+import type { ShownOperation } from '../../../record/result.ts';
+import { html, type Html } from '../../markup/html.ts';
+import { colour, type Token } from '../../markup/palette.ts';
+import { element, line, px, rect, text } from '../../markup/svg.ts';
+import { sessionOf, type Link } from '../chain.ts';
+import type { Proof } from '../proof.ts';
+import { boxOf } from './bar.ts';
+import { CHANNEL, SANS, type Frame } from './frame.ts';
+
+/** The distance between the arrows beside rows. */
+const GUTTER = 8;
+
+interface Arrow {
+  readonly from: ShownOperation;
+  readonly to: ShownOperation;
+  readonly isMissed: boolean;
+}
+
+function arrowsOf({ chain }: Proof): Arrow[] {
+  return chain.flatMap(({ operation: to, readFrom, missed }) => [
+    ...readFrom.map((from) => ({ from, to, isMissed: false })),
+    ...missed.map((from) => ({ from, to, isMissed: true })),
+  ]);
+}
+
+/** The width that the arrows take beside rows. Between lanes, they need none. */
+export const gutterWidth = (proof: Proof, { size }: Frame): number =>
+  size === 'wide' ? 0 : arrowsOf(proof).length * GUTTER;
+
+/** An arrow from each write of a chain to its reader, a red one to each read that missed a write, and the sessions' moves. */
+export function arrows(proof: Proof, frame: Frame): Html {
+  const all = arrowsOf(proof);
+  if (frame.size !== 'wide') return html`${all.map((arrow, i) => besideRows(arrow, i, proof, frame))}`;
+  const moves = proof.chain.map((link) => move(link, proof, frame));
+  const reads = all.filter(({ isMissed }) => !isMissed).map((arrow) => betweenLanes(arrow, proof, frame));
+  const missed = all.filter(({ isMissed }) => isMissed).map((arrow, i) => aboveLanes(arrow, i, proof, frame));
+  // The arrows of higher channels pass behind the labels of lower ones.
+  return html`${moves}${reads}${missed.toReversed()}`;
+}
+
+/** The arrowheads, by the colour of their arrow. */
+export function arrowheads({ size }: Frame): Html[] {
+  return (['bad', 'text'] as const).map(
+    (token) =>
+      html`<marker
+        id="arrow-${token}-${size}"
+        viewBox="0 0 8 8"
+        refX="7"
+        refY="4"
+        markerWidth="${token === 'bad' ? 7 : 6}"
+        markerHeight="${token === 'bad' ? 7 : 6}"
+        orient="auto-start-reverse"
+        ><path d="M0 0L8 4L0 8z" fill="${colour(token)}"
+      /></marker>`,
+  );
+}
+
+function path(d: string, { from, to, isMissed }: Arrow, { size }: Frame): Html {
+  const token: Token = isMissed ? 'bad' : 'text';
+  return element('path', {
+    class: isMissed ? 'missed' : 'read-from',
+    'data-from': from.id,
+    'data-to': to.id,
+    d,
+    fill: 'none',
+    stroke: colour(token),
+    'stroke-width': 1.5,
+    'stroke-dasharray': isMissed ? '5 3' : undefined,
+    'marker-end': `url(#arrow-${token}-${size})`,
+  });
+}
+
+/** From the end of the write to the beginning of the read. Within a lane, it is an arc above the bars. */
+function betweenLanes(arrow: Arrow, proof: Proof, frame: Frame): Html {
+  const [write, read] = [boxOf(arrow.from, proof, frame), boxOf(arrow.to, proof, frame)];
+  const toX = read.x + 12;
+  const fromX = Math.max(write.x + 8, Math.min(write.x + write.width - 8, toX - 24));
+  const isOwn = sessionOf(arrow.from) === sessionOf(arrow.to);
+  const isDown = write.y < read.y;
+  const fromY = isDown ? write.y + frame.bar : write.y;
+  const toY = isDown || isOwn ? read.y - 2 : read.y + frame.bar + 2;
+  const [pull, approach] = isOwn ? [-18, -20] : isDown ? [24, -26] : [-24, 26];
+  const [a, b] = [px(fromX), px(toX)];
+  return path(
+    `M${a} ${px(fromY)}C${a} ${px(fromY + pull)} ${b} ${px(toY + approach)} ${b} ${px(toY)}`,
+    arrow,
+    frame,
+  );
+}
+
+/** Each has a channel of its own above the lanes, so that it crosses no bar on its way. */
+function aboveLanes(arrow: Arrow, channel: number, proof: Proof, frame: Frame): Html {
+  const [write, read] = [boxOf(arrow.from, proof, frame), boxOf(arrow.to, proof, frame)];
+  const y = Math.min(...frame.top.values()) - 26 - channel * CHANNEL;
+  const [fromX, toX] = [write.x + 34 + 6 * channel, read.x + read.width - 16 - 6 * channel];
+  const numberOf = (operation: ShownOperation): number | undefined =>
+    proof.chain.find((link) => link.operation === operation)?.number;
+  const label = `step ${numberOf(arrow.to)} missed step ${numberOf(arrow.from)}`;
+  const [middle, width] = [(fromX + toX) / 2, label.length * SANS + 20];
+  return html`${path(`M${px(fromX)} ${px(write.y)}V${px(y)}H${px(toX)}V${px(read.y - 4)}`, arrow, frame)}${rect(
+    middle - width / 2,
+    y - 9,
+    width,
+    18,
+    { rx: 9, fill: colour('bad-fill') },
+  )}${text(middle, y + 4, label, { 'font-weight': 650, 'text-anchor': 'middle', fill: '#ffffff' })}`;
+}
+
+/** Along the line of the write's row, around the texts, and back along the line of the read's row. */
+function besideRows(arrow: Arrow, column: number, proof: Proof, frame: Frame): Html {
+  const [write, read] = [boxOf(arrow.from, proof, frame), boxOf(arrow.to, proof, frame)];
+  const offset = arrow.isMissed ? frame.bar - 3 : 3;
+  const x = frame.right + 10 + column * GUTTER;
+  return path(
+    `M${px(write.x + write.width)} ${px(write.y + offset)}H${px(x)}V${px(read.y + offset)}H${px(read.x + read.width + 4)}`,
+    arrow,
+    frame,
+  );
+}
+
+/** The part of a lane in which its session changed the node. */
+function move({ move: moved, operation }: Link, proof: Proof, frame: Frame): Html | '' {
+  if (moved === undefined) return '';
+  const [before, after] = [boxOf(moved.after, proof, frame), boxOf(operation, proof, frame)];
+  const [from, to, y] = [before.x + before.width + 4, after.x - 5, after.y + frame.bar / 2];
+  const stroke = colour('accent');
+  return element(
+    'g',
+    { class: 'move' },
+    line(from, y, to, y, { stroke, 'stroke-width': 2.5, 'stroke-dasharray': '1 5', 'stroke-linecap': 'round' }),
+    text((from + to) / 2, y + 15, `moves to ${moved.to}`, {
+      'font-size': 11,
+      'font-weight': 600,
+      'text-anchor': 'middle',
+      fill: stroke,
+    }),
+  );
+}
