@@ -45,6 +45,6 @@ export function chainSentences(counterexample: Counterexample): string[] {
 }
 
 /** What the violated model requires: the explanation without its first sentence, which is the verdict's. */
-export function ruleOf({ anomaly: { explanation, summary = '' } }: Counterexample): string {
+export function ruleOf({ anomaly: { explanation, summary = '' } }: Pick<Counterexample, 'anomaly'>): string {
   return formatName(explanation.replace(summary, '').trim(), 2000);
 }

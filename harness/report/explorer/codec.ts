@@ -34,7 +34,7 @@ export function encodeColumn(numbers: ArrayLike<number>): Uint8Array {
 }
 
 /** Decodes the result of {@link encodeColumn} into an array of the column's length, and returns that. */
-export function decodeColumn<T extends Float64Array | Int32Array | Uint8Array>(
+export function decodeColumn<T extends Float64Array | Int32Array | Uint16Array | Uint8Array>(
   bytes: Uint8Array,
   into: T,
 ): T {

@@ -6,6 +6,8 @@ export interface OperationColumns {
   /** The end of the run if the operation never returned. */
   readonly end: Float64Array;
   readonly process: Int32Array;
+  /** 0 unless the manifest's `hasSessions`. */
+  readonly session: Int32Array;
   /** Index of the operation's name. */
   readonly f: Uint8Array;
   /** 0 ok, 1 failed, 2 unknown. */
@@ -50,6 +52,7 @@ export const operationColumns = (length: number): OperationColumns => ({
   start: new Float64Array(length),
   end: new Float64Array(length),
   process: new Int32Array(length),
+  session: new Int32Array(length),
   f: new Uint8Array(length),
   outcome: new Uint8Array(length),
   key: new Int32Array(length),

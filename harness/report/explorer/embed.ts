@@ -4,7 +4,7 @@ import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
 import { mainPhase } from '../../record/main-phase.ts';
 import { accusedKeys } from '../counterexample/accused-keys.ts';
-import { asciiJson, html, trusted, type Html } from '../markup/html.ts';
+import { asciiJson, html, render, trusted, type Html } from '../markup/html.ts';
 import { nodeIntervals } from '../nodes/intervals.ts';
 import { formatReport, reportsOf } from '../nodes/reports.ts';
 import { faultToken, operationToken } from '../markup/palette.ts';
@@ -22,11 +22,17 @@ import {
 } from '../format.ts';
 import { encodeColumn } from './codec.ts';
 import { NOTHING, WORD, type Numbers, type OperationColumns } from './columns.ts';
-import type { Manifest } from './manifest.ts';
+import type { Gap, Manifest } from './manifest.ts';
 import { packContext } from './pack-context.ts';
+import { columnsOfTotals, totalsOf } from './totals.ts';
+import { rowsOf, windowsOf } from './windows.ts';
+import { lowerBound } from '../../support/lower-bound.ts';
 
 /** Browsers open larger pages too slowly. */
-export const MOST_OPERATIONS = 1_200_000;
+const MOST_OPERATIONS = 1_200_000;
+/** With the other sections, the page stays below 10 MB. */
+const MOST_BYTES = 9e6;
+const LEAST_OPERATIONS = 1000;
 const MOST_ANOMALIES = 50;
 /** The most operations of an anomaly that are searched for its keys. */
 const MOST_ACCUSED = 200;
@@ -36,27 +42,51 @@ const LONGEST = 160;
 /** A run, with or without a verdict. */
 export type RecordedRun = Omit<RunFiles, 'result'> & Partial<Pick<RunFiles, 'result'>>;
 
-/** The history as compressed `<template>` elements, which the explorer's script unpacks. */
+type RunWithHistory = RecordedRun & { readonly history: History };
+
+/**
+ * The history as compressed `<template>` elements, which the explorer's script unpacks, and the number of operations in them. If not
+ * all fit into `mostBytes`, they have those around violations, faults and the run's ends, and the totals of all.
+ */
 export function embed(
-  run: RecordedRun & { readonly history: History },
+  run: RunWithHistory,
   faults: readonly RecordedFault[],
   seconds: number,
-): Html {
-  const { columns, words } = columnsOf(run.history, seconds);
-  const times = [
-    ...faults.flatMap(({ from, to = from }) => [from, to]),
-    ...reportsOf(run.marks).map(({ at }) => at),
-    ...anomaliesOf(run).flatMap(({ operations }) =>
-      operations.map((id) => (run.history.callTime[id] as number) / 1e9),
-    ),
-  ];
+  mostBytes: number = MOST_BYTES,
+): { readonly templates: Html; readonly operations: number } {
+  const { length, callTime, returnTime, outcome } = run.history;
+  const accused = anomaliesOf(run).flatMap(({ operations }) => operations);
+  const faultTimes = faults.flatMap(({ from, to = from }) => [from, to]);
+  const reportTimes = reportsOf(run.marks).map(({ at }) => at);
+  const times = [...faultTimes, ...reportTimes, ...accused.map((id) => (callTime[id] as number) / 1e9)];
   const context = packContext(run.plan.nodes, run.logs ?? [], run.messages ?? [], times, run.states);
-  const manifest: Manifest = { ...manifestOf(run, faults, seconds, words), context: context.context };
-  const encoded = Object.entries({ ...columns, ...context.messages }).map(([name, column]) =>
-    template(name, encodeColumn(column)),
-  );
-  return html`<template name="manifest">${asciiJson(JSON.stringify(manifest))}</template
-    >${encoded}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
+  const ofNodes = html`${templatesOf(context.messages)}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
+  const room = Math.max(mostBytes / 4, mostBytes - bytesOf(ofNodes));
+  const rowAt = (time: number): number => lowerBound(0, length - 1, (row) => (callTime[row] as number) < time * 1e9);
+  const violations = [...accused, ...reportTimes.slice(0, MOST_ANOMALIES).map(rowAt)];
+  const others = [0, length - 1, ...faultTimes.map(rowAt)];
+  let totals: Html | undefined;
+  for (let most = Math.min(length, MOST_OPERATIONS); ; ) {
+    const rows = rowsOf(windowsOf(length, violations, others, most));
+    const { columns, ...lists } = columnsOf(run.history, rows, seconds);
+    const manifest: Manifest = { ...manifestOf(run, rows, faults, seconds), ...lists, context: context.context };
+    if (rows.length < length)
+      totals ??= templatesOf(
+        columnsOfTotals(totalsOf({ start: callTime, end: returnTime, outcome, duration: seconds * 1e6 }, undefined, 1000)),
+      );
+    const own = html`<template name="manifest">${asciiJson(JSON.stringify(manifest))}</template
+      >${templatesOf(columns)}${totals}`;
+    const bytes = bytesOf(own);
+    if (bytes <= room || most <= LEAST_OPERATIONS) return { templates: html`${own}${ofNodes}`, operations: rows.length };
+    most = Math.max(LEAST_OPERATIONS, Math.floor((0.9 * most * room) / bytes));
+  }
+}
+
+const bytesOf = (content: Html): number => Buffer.byteLength(render(content));
+
+function templatesOf<Table extends object>(columns: Numbers<Table>): Html {
+  const named = Object.entries<ArrayLike<number>>(columns);
+  return html`${named.map(([name, column]) => template(name, encodeColumn(column)))}`;
 }
 
 /** An element with content as raw deflate data (RFC 1951), in Base64. */
@@ -72,7 +102,7 @@ const deflate = (content: Uint8Array | string): Buffer =>
   deflateRawSync(content, typeof content === 'string' ? {} : { strategy: constants.Z_RLE });
 
 /** The anomalies that refer to operations of this history. The one of the counterexample comes first. */
-function anomaliesOf({ result, history }: RecordedRun & { readonly history: History }): readonly Anomaly[] {
+function anomaliesOf({ result, history }: RunWithHistory): readonly Anomaly[] {
   if (result === undefined) return [];
   const first = result.counterexample?.anomaly;
   const others = leaves(result.checks)
@@ -84,22 +114,22 @@ function anomaliesOf({ result, history }: RecordedRun & { readonly history: Hist
 }
 
 function manifestOf(
-  run: RecordedRun & { readonly history: History },
+  run: RunWithHistory,
+  rows: Int32Array,
   faults: readonly RecordedFault[],
   seconds: number,
-  words: readonly string[],
-): Omit<Manifest, 'context'> {
+): Omit<Manifest, 'context' | 'keys' | 'errors' | 'words'> {
   const { plan, history, marks } = run;
+  const rowOf = (id: number): number => lowerBound(0, rows.length, (row) => (rows[row] as number) < id);
   return {
-    length: history.length,
+    length: rows.length,
+    gaps: gapsOf(history, rows),
+    hasSessions: hasSessions(history),
     seconds,
     mainUntil: Math.min(seconds, (mainPhase(marks)?.to ?? Infinity) / 1e9),
     clients: plan.clients,
     names: history.names.map((f) => formatName(f)),
-    keys: history.keys.map((key) => formatKey(key)),
     nodes: history.nodes.map((node) => formatName(node)),
-    errors: history.errors.map((error) => formatName(error, 200)),
-    words,
     tokens: history.names.map(operationToken),
     faults: faults
       .filter(({ tookEffect }) => tookEffect)
@@ -117,7 +147,15 @@ function manifestOf(
     anomalies: anomaliesOf(run).map((anomaly) => ({
       kind: formatName(anomaly.kind, 80),
       explanation: escapeControls(summaryOf(anomaly)),
-      operations: anomaly.operations,
+      operations: anomaly.operations.map(rowOf),
+      ...(anomaly.impossible !== undefined && { impossible: rowOf(anomaly.impossible) }),
+      arrows: (anomaly.chain ?? []).flatMap(({ operation, readFrom, missed }) =>
+        [...readFrom, ...missed].map((write, i) => ({
+          from: rowOf(write),
+          to: rowOf(operation),
+          isMissed: i >= readFrom.length,
+        })),
+      ),
       keys: accusedKeys(
         anomaly,
         anomaly.operations.slice(0, MOST_ACCUSED).map((id) => history.operation(id)),
@@ -129,26 +167,44 @@ function manifestOf(
   };
 }
 
+const hasSessions = ({ session, process }: History): boolean => session !== process;
+
+function gapsOf({ callTime }: History, rows: Int32Array): Gap[] {
+  const microseconds = (id: number): number => Math.round((callTime[id] as number) / 1000);
+  const gaps: Gap[] = [];
+  for (let row = 1; row < rows.length; row++) {
+    const [before, id] = [rows[row - 1] as number, rows[row] as number];
+    if (id > before + 1) gaps.push({ row, operations: id - before - 1, from: microseconds(before + 1), to: microseconds(id) });
+  }
+  return gaps;
+}
+
 /** A short explanation. For a cycle, the reason of each edge. */
 function summaryOf({ cycle = [], summary, explanation }: Anomaly): string {
   const steps = cycle.map(({ reason }) => reason).join('; ');
   return steps === '' ? (summary ?? explanation) : `${steps}.`;
 }
 
-/** The history's columns, with times in microseconds, and every value that is not a number as an index into `words`. */
+/**
+ * The columns of some rows, with times in microseconds, and every value that is not a number as an index into `words`. The lists have
+ * only what these rows use.
+ */
 function columnsOf(
   history: History,
+  rows: Int32Array,
   seconds: number,
-): { readonly columns: Numbers<OperationColumns>; readonly words: readonly string[] } {
+): { readonly columns: Numbers<OperationColumns> } & Pick<Manifest, 'keys' | 'errors' | 'words'> {
   const dictionary = new Map<string, number>();
   const wordCode = (text: string): number => {
     const index = dictionary.get(text) ?? dictionary.size;
     dictionary.set(text, index);
     return WORD + index;
   };
-  const { length, values, callTime, returnTime, process, f, outcome, key, node, error } = history;
+  const { values, callTime, returnTime } = history;
+  const { length } = rows;
+  const of = (column: ArrayLike<number>): Int32Array => rows.map((id) => column[id] as number);
   // Numbers are their own codes, also in the page.
-  const input = history.input.slice();
+  const input = of(history.input);
   const second = new Int32Array(length).fill(NOTHING);
   for (const [row, code] of input.entries()) {
     if (code < WORD) continue;
@@ -156,15 +212,34 @@ function columnsOf(
     const [first = wordCode(formatInput(value)), other = NOTHING] = pair(value);
     [input[row], second[row]] = [first, other];
   }
-  const output = history.output.map((code) =>
+  const output = of(history.output).map((code) =>
     code < WORD ? code : wordCode(formatOutput(values[code - WORD])),
   );
   const microseconds = (nanoseconds: number): number =>
     Math.round(Math.min(nanoseconds, seconds * 1e9) / 1000);
-  const start = callTime.map(microseconds);
-  const end = returnTime.map((time, row) => Math.max(microseconds(time), start[row] as number));
-  const columns = { start, end, process, f, outcome, key, node, error, input, output, second };
-  return { columns, words: [...dictionary.keys()] };
+  const start = new Float64Array(length).map((_, row) => microseconds(callTime[rows[row] as number] as number));
+  const end = start.map((time, row) => Math.max(microseconds(returnTime[rows[row] as number] as number), time));
+  const [key, keys] = withUsedEntries(of(history.key), history.keys);
+  const [error, errors] = withUsedEntries(of(history.error), history.errors);
+  const session = hasSessions(history) ? of(history.session) : new Int32Array(length);
+  const [process, f, outcome, node] = [of(history.process), of(history.f), of(history.outcome), of(history.node)];
+  return {
+    columns: { start, end, process, session, f, outcome, key, node, error, input, output, second },
+    keys: keys.map((each) => formatKey(each)),
+    errors: errors.map((each) => formatName(each, 200)),
+    words: [...dictionary.keys()],
+  };
+}
+
+/** A column of indices into a list, and the list without the entries that the column does not use. −1 stays. */
+function withUsedEntries<T>(column: Int32Array, list: readonly T[]): [Int32Array, T[]] {
+  const indices = new Int32Array(list.length).fill(-1);
+  const used: T[] = [];
+  const renumbered = column.map((index) => {
+    if (indices[index] === -1) indices[index] = used.push(list[index] as T) - 1;
+    return indices[index] ?? -1;
+  });
+  return [renumbered, used];
 }
 
 /** `15`, or for a transaction `append x 1, read y`. */

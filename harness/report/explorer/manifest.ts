@@ -3,8 +3,12 @@ import type { NodeInterval } from '../nodes/intervals.ts';
 
 /** The data of the explorer except the operations themselves. Times are in seconds since the run began. */
 export interface Manifest {
-  /** The number of operations. */
+  /** The number of operations in the page. */
   readonly length: number;
+  /** The operations that a long run's page lacks. If there are any, it has the totals of the whole run. */
+  readonly gaps: readonly Gap[];
+  /** Whether sessions were recorded, which move between nodes. */
+  readonly hasSessions: boolean;
   readonly seconds: number;
   /** The end of the main phase. The throughput scale covers only that. */
   readonly mainUntil: number;
@@ -26,6 +30,15 @@ export interface Manifest {
   readonly context: ExplorerContext;
 }
 
+/** Consecutive operations that are left out. Times are in microseconds. */
+export interface Gap {
+  /** The row that follows them. */
+  readonly row: number;
+  readonly operations: number;
+  readonly from: number;
+  readonly to: number;
+}
+
 interface ShownFault {
   readonly what: string;
   readonly token: Token;
@@ -38,6 +51,9 @@ export interface ShownAnomaly {
   readonly explanation: string;
   /** Rows of the columns. */
   readonly operations: readonly number[];
+  readonly impossible?: number;
+  /** In a causal chain: from each write to its reader, and to the read that missed it. */
+  readonly arrows: readonly { readonly from: number; readonly to: number; readonly isMissed: boolean }[];
   readonly keys: readonly string[];
 }
 

@@ -8,7 +8,8 @@ import { html, type Html } from '../markup/html.ts';
 import type { Proof } from '../counterexample/proof.ts';
 import type { RunFiles } from '../run-files.ts';
 import { conclusion, proofSteps } from '../counterexample/proof-steps.ts';
-import { surroundings } from '../counterexample/surroundings.ts';
+import { ruleOf } from '../counterexample/chain.ts';
+import { surroundings, type ProofStep } from '../counterexample/surroundings.ts';
 import { comparisonOf } from '../counterexample/comparison.ts';
 import { comparisonTable } from './comparison.ts';
 import { stepList } from './steps.ts';
@@ -34,6 +35,22 @@ export function counterexampleSection(proof: Proof, run: RunFiles): Html {
   return cycle === undefined || cycle.length === 0
     ? operationsSection(proof, run)
     : cycleSection(proof, cycle, run);
+}
+
+/** The steps of a chain in a file whose operations cannot be drawn. */
+export function chainWithoutTimes({ checks }: Result): Html | '' {
+  const anomaly = checks[0]?.anomalies[0];
+  if (anomaly?.chain === undefined) return '';
+  const steps = anomaly.chain.map(({ operation, text }): ProofStep => ({
+    at: 0,
+    isUntimed: true,
+    text: html`${formatName(text, 2000)} <span class="quiet">(operation ${operation})</span>`,
+    ...(operation === anomaly.impossible && { kind: 'impossible' }),
+  }));
+  return html`<section class="card" id="why">
+    <h2>Minimal counterexample</h2>
+    <div class="story">${stepList(steps, 0)}<p class="so">${ruleOf({ anomaly })}</p></div>
+  </section>`;
 }
 
 /** A cycle in the transactions' dependency graph (Adya 1999). */

@@ -1,4 +1,4 @@
-import { embed, MOST_OPERATIONS, type RecordedRun } from '../explorer/embed.ts';
+import { embed, type RecordedRun } from '../explorer/embed.ts';
 import { html, type Html } from '../markup/html.ts';
 import { totalsOf } from './totals.ts';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
@@ -27,14 +27,16 @@ function timeline(run: RecordedRun, faults: readonly RecordedFault[]): Html | fa
   const { history, historyProblem } = run;
   if (history === undefined || history.length === 0)
     return historyProblem === undefined && html`<p class="empty">No operation was recorded.</p>`;
-  if (history.length > MOST_OPERATIONS)
-    return html`<p class="empty">
-      The timeline supports at most ${formatCount(MOST_OPERATIONS)} operations. history.jsonl has the whole
-      history.
-    </p>`;
   const seconds = Math.max(0.001, totalsOf(history).seconds, ...faults.map(({ to, from }) => to ?? from));
+  const { templates, operations } = embed({ ...run, history }, faults, seconds, run.timelineBytes);
   return html`<run-explorer>
     <p class="empty">The timeline of all operations needs JavaScript.</p>
-    ${embed({ ...run, history }, faults, seconds)}
-  </run-explorer>`;
+    ${templates}
+  </run-explorer>${
+    operations < history.length &&
+    html`<p class="so">
+      Throughput and latency cover the whole run. The lanes and the filter have ${formatCount(operations)} operations: those
+      around violations and faults, the first and the last. history.jsonl has all of them.
+    </p>`
+  }`;
 }

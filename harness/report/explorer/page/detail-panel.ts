@@ -1,11 +1,13 @@
 import { createElement, button } from './dom.ts';
 import { logPanel } from './log-panel.ts';
+import { idOf } from './rows.ts';
 import type { Timeline } from './timeline.ts';
 import {
   formatMicros,
   clientOf,
   faultsDuring,
   keyOf,
+  movedFrom,
   nodeOf,
   outcomes,
   formatOperation,
@@ -68,8 +70,11 @@ function details(timeline: Timeline, row: number): Node[] {
   const error = run.manifest.errors[run.error[row] as number];
   const anomaly = run.manifest.anomalies.find(({ operations }) => operations.includes(row));
   const node = nodeOf(run, row);
+  const from = movedFrom(run, row > 0 ? run.session.lastIndexOf(run.session[row] as number, row - 1) : undefined, row);
+  const session = `${run.session[row]}${from === undefined ? '' : `, moved here from ${from}`}`;
   const facts: readonly (readonly [string, string])[] = [
     ['client', `${run.process[row]}${node === '' ? '' : ` → ${node}`}`],
+    ...(run.manifest.hasSessions ? ([['session', session]] as const) : []),
     ...(clientOf(run, row) === run.process[row] ? [] : ([['lane', `client ${clientOf(run, row)}`]] as const)),
     ['called', formatMicros(run.start[row] as number, 6)],
     ['returned', outcome === 2 ? 'no answer' : formatMicros(run.end[row] as number, 6)],
@@ -78,7 +83,7 @@ function details(timeline: Timeline, row: number): Node[] {
     ...(error === undefined ? [] : ([['error', error]] as const)),
   ];
   return [
-    createElement('h3', {}, `operation ${row} · ${outcomes[outcome] ?? ''}`),
+    createElement('h3', {}, `operation ${idOf(run, row)} · ${outcomes[outcome] ?? ''}`),
     createElement('p', { class: 'big' }, formatOperation(run, row)),
     ...(anomaly ? [createElement('p', { class: 'bad' }, `${anomaly.kind}: ${anomaly.explanation}`)] : []),
     createElement(

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { messageColumns } from '../columns.ts';
+import { emptyTotals } from '../totals.ts';
 import { filter } from './filter.ts';
 import type { Run } from './load.ts';
 
@@ -8,6 +9,8 @@ const run: Run = {
   duration: 10_000,
   manifest: {
     length: 4,
+    gaps: [],
+    hasSessions: true,
     seconds: 0.01,
     mainUntil: 10,
     clients: 2,
@@ -31,12 +34,14 @@ const run: Run = {
       causesInferred: false,
     },
   },
+  totals: emptyTotals(),
   messages: messageColumns(0),
   longestDelay: 0,
   logLines: [],
   states: [],
   start: Float64Array.of(0, 1000, 2000, 3000),
   end: Float64Array.of(500, 9000, 2100, 3001),
+  session: Int32Array.of(0, 1, 0, 2),
   process: Int32Array.of(0, 1, 2, 1),
   f: Uint8Array.of(0, 1, 1, 0),
   outcome: Uint8Array.of(0, 2, 1, 0),

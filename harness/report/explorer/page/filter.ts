@@ -37,6 +37,8 @@ function condition(run: Run, word: string): ((row: number) => boolean) | undefin
       return equals(run.node, nodes.indexOf(value));
     case 'is':
       return equals(run.outcome, ['ok', 'fail', 'info'].indexOf(value));
+    case 'session':
+      return run.manifest.hasSessions ? (row) => run.session[row] === Number(value) : undefined;
     case 'client':
       // A client gets a new process number after each unknown outcome. Both numbers match.
       return (row) => clientOf(run, row) === Number(value) || run.process[row] === Number(value);

@@ -1,6 +1,6 @@
 import type { Lanes } from './lanes.ts';
 import type { Run } from './load.ts';
-import { rowFrom } from './totals.ts';
+import { rowFrom } from './rows.ts';
 
 /**
  * A range of time divided into equal bins, for each lane. Drawing them takes time in proportion to the number of pixels, not of

@@ -2,8 +2,20 @@ import { lowerBound } from '../../../support/lower-bound.ts';
 import { clientOf } from './format-operation.ts';
 import type { Run } from './load.ts';
 
-/** There is one lane for each client, node or key. */
-export type Grouping = 'client' | 'node' | 'key';
+/** There is one lane for each client, session, node or key. */
+export type Grouping = 'client' | 'session' | 'node' | 'key';
+
+/** More lanes would be thinner than a pixel. */
+const MOST_SESSIONS = 400;
+
+/** The groupings that a run offers. */
+export function groupingsOf({ manifest }: Run): readonly Grouping[] {
+  return ['client', ...(manifest.hasSessions ? (['session'] as const) : []), 'node', 'key'];
+}
+
+export function usualGrouping({ manifest, session }: Run): Grouping {
+  return manifest.hasSessions && new Set(session).size <= MOST_SESSIONS ? 'session' : 'client';
+}
 
 /** The operations of each lane, in order of call. */
 export interface Lanes {
@@ -61,6 +73,7 @@ type Assignment = Pick<Lanes, 'laneOf' | 'names' | 'groups'>;
 
 function assignLanes(run: Run, by: Grouping): Assignment {
   if (by === 'client') return assignByClient(run);
+  if (by === 'session') return assignBySession(run);
   const column = by === 'key' ? run.key : run.node;
   const values = by === 'key' ? run.manifest.keys : run.manifest.nodes;
   const sorted = inOrder([...values.keys()], (index) => values[index] ?? '');
@@ -74,15 +87,26 @@ function assignLanes(run: Run, by: Grouping): Assignment {
   return { laneOf, names, groups: names };
 }
 
+function assignBySession({ session }: Run): Assignment {
+  const sessions = [...new Set(session)].toSorted((a, b) => a - b);
+  const lanes = new Map(sessions.map((id, lane) => [id, lane]));
+  return {
+    laneOf: session.map((id) => lanes.get(id) as number),
+    names: sessions.map((id) => `session ${id}`),
+    groups: sessions.map(() => 'sessions'),
+  };
+}
+
 /** Clients of the same node are adjacent, so that the effect of a fault on a node is visible as a block. */
 function assignByClient(run: Run): Assignment {
-  const { nodes, clients: total } = run.manifest;
+  const { nodes, clients: total, hasSessions } = run.manifest;
   const laneOf = new Int32Array(run.start.length);
   /** The last node of each client; −2 for clients without operations. */
   const lastNode = new Int32Array(total).fill(-2);
   for (let row = 0; row < laneOf.length; row++)
     lastNode[(laneOf[row] = clientOf(run, row))] = run.node[row] as number;
-  const nodeNameOf = (client: number) => nodes[lastNode[client] as number] ?? '';
+  // With sessions, a client has no node of its own.
+  const nodeNameOf = (client: number) => (hasSessions ? '' : (nodes[lastNode[client] as number] ?? ''));
   const active = [...lastNode.keys()].filter((client) => lastNode[client] !== -2);
   const clients = inOrder(active, (client) => `${nodeNameOf(client)} ${client}`);
   const lane = new Int32Array(total);

@@ -1,4 +1,4 @@
-import type { Grouping } from './lanes.ts';
+import { groupingsOf, usualGrouping } from './lanes.ts';
 import type { Timeline } from './timeline.ts';
 
 /** The view as a URL fragment: `#explore?t=12.025..12.437&by=key&op=43951&filter=key:x246`. */
@@ -7,7 +7,7 @@ export function createLink(timeline: Timeline, filter: string, table: boolean): 
   const whole = from === 0 && to === run.duration;
   const parameters = [
     ...(whole ? [] : [`t=${(from / 1e6).toFixed(6)}..${(to / 1e6).toFixed(6)}`]),
-    ...(by === 'client' ? [] : [`by=${by}`]),
+    ...(by === usualGrouping(run) ? [] : [`by=${by}`]),
     ...(focusedAnomaly < 0 ? [] : [`anomaly=${focusedAnomaly + 1}`]),
     ...(focusedKey < 0 || focusedAnomaly >= 0
       ? []
@@ -26,8 +26,8 @@ export function createLink(timeline: Timeline, filter: string, table: boolean): 
 /** Applies a URL fragment made by {@link createLink} and returns its filter. Invalid parameters are ignored. */
 export function applyLink(timeline: Timeline, hash: string, table: HTMLDetailsElement): string {
   const parameters = new URLSearchParams(hash.split('?')[1] ?? '');
-  const by = parameters.get('by');
-  if (isGrouping(by)) timeline.groupBy(by);
+  const by = groupingsOf(timeline.run).find((each) => each === parameters.get('by'));
+  if (by) timeline.groupBy(by);
   if (parameters.get('messages') === '1') timeline.showMessages(true);
   const range = (name: string): number[] =>
     (parameters.get(name) ?? '').split('..').map((seconds) => Number(seconds) * 1e6);
@@ -47,8 +47,4 @@ export function applyLink(timeline: Timeline, hash: string, table: HTMLDetailsEl
   if (focus !== null) timeline.focusedKey = timeline.run.manifest.keys.indexOf(focus);
   if (parameters.get('fold') === '1') timeline.fold(true);
   return parameters.get('filter') ?? '';
-}
-
-function isGrouping(by: string | null): by is Grouping {
-  return by === 'client' || by === 'node' || by === 'key';
 }

@@ -1,5 +1,6 @@
 import { decodeColumn } from '../codec.ts';
 import { messageColumns, operationColumns, type MessageColumns, type OperationColumns } from '../columns.ts';
+import { columnsOfTotals, emptyTotals, totalsOf, type Totals } from '../totals.ts';
 import type { LogLine, Manifest, StateSeries } from '../manifest.ts';
 
 /** A run's data in the browser. */
@@ -7,6 +8,8 @@ export interface Run extends OperationColumns {
   readonly manifest: Manifest;
   /** In microseconds. */
   readonly duration: number;
+  /** Of the whole run, including the operations that the page lacks. */
+  readonly totals: Totals;
   readonly messages: MessageColumns;
   /** The longest time that a message took to arrive. A message in transit at a time was sent at most this earlier. */
   readonly longestDelay: number;
@@ -24,12 +27,15 @@ export async function load(host: HTMLElement): Promise<Run> {
     JSON.parse(new TextDecoder().decode(await bytesOf(name)));
   const operations = operationColumns(manifest.length);
   const messages = messageColumns(manifest.context.messageCount);
-  for (const [name, column] of Object.entries({ ...operations, ...messages }))
+  const given = manifest.gaps.length > 0 ? emptyTotals() : undefined;
+  const duration = Math.max(1, manifest.seconds * 1e6);
+  for (const [name, column] of Object.entries({ ...operations, ...messages, ...(given && columnsOfTotals(given)) }))
     decodeColumn(await bytesOf(name), column);
   return {
     ...operations,
     manifest,
-    duration: Math.max(1, manifest.seconds * 1e6),
+    duration,
+    totals: given ?? totalsOf({ ...operations, duration }, undefined),
     messages: { ...messages, arrived: messages.arrived.map((time) => (time === -1 ? Infinity : time)) },
     longestDelay: longestDelayOf(messages),
     logLines: (await parse('logs')) as readonly LogLine[],

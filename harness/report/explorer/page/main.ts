@@ -3,7 +3,7 @@ import { control } from './controls.ts';
 import { button, createElement } from './dom.ts';
 import { messageColours } from './render-messages.ts';
 import { filter } from './filter.ts';
-import type { Grouping } from './lanes.ts';
+import { groupingsOf, type Grouping } from './lanes.ts';
 import { applyLink, createLink } from './link.ts';
 import { load, type Run } from './load.ts';
 import { detailPanel } from './detail-panel.ts';
@@ -93,6 +93,7 @@ function legend(run: Run): HTMLElement {
     sample('k-outline', 'failed'),
     sample('k-unknown', 'unknown outcome, may have taken effect'),
     ...(run.manifest.anomalies.length > 0 ? [sample('k-impossible', 'impossible response')] : []),
+    ...(run.manifest.hasSessions ? [createElement('li', { class: 'move' }, '▸n2 the session has moved to n2')] : []),
     ...(run.messages.sent.length > 0 ? messageLegend(run) : []),
     createElement(
       'li',
@@ -133,7 +134,7 @@ function toolbar(
   showAnomaly: (index: number) => void,
   next: () => void,
 ): Tools {
-  const groupings = (['client', 'node', 'key'] as const).map(
+  const groupings = groupingsOf(timeline.run).map(
     (by) =>
       [by, button(`by ${by}`, () => timeline.groupBy(by))] as const satisfies readonly [
         Grouping,
@@ -230,7 +231,7 @@ function hover(timeline: Timeline, hint: HTMLElement, row: number, x: number, y:
     createElement(
       'span',
       {},
-      `client ${run.process[row]} ${nodeOf(run, row)} · ${outcomes[run.outcome[row] as number] ?? ''} · ${formatLatency(run, row)}`,
+      `${run.manifest.hasSessions ? `session ${run.session[row]}` : `client ${run.process[row]}`} ${nodeOf(run, row)} · ${outcomes[run.outcome[row] as number] ?? ''} · ${formatLatency(run, row)}`,
     ),
     createElement('span', {}, `from ${formatMicros(run.start[row] as number, 6)}`),
   );

@@ -14,9 +14,9 @@ export function byAnswer(run: Pick<Run, 'end' | 'outcome'>, { operations }: Show
   return operations.toSorted((a, b) => answered(a) - answered(b));
 }
 
-/** The impossible operation of an anomaly: the last one to return. */
+/** The impossible operation of an anomaly. If its checker names none, the last one to return. */
 export function impossibleRow(run: Run, anomaly: ShownAnomaly): number {
-  return byAnswer(run, anomaly).at(-1) ?? 0;
+  return anomaly.impossible ?? byAnswer(run, anomaly).at(-1) ?? 0;
 }
 
 /** The number of each anomaly, and `!` for each report. Times are in microseconds. */
@@ -41,7 +41,8 @@ export function renderAnomalies(scene: Scene): void {
   within(scene, layout.lanes, layout.lanesHeight, () => {
     const anomaly = run.manifest.anomalies[focusedAnomaly];
     for (const row of involved) frame(scene, row);
-    if (anomaly !== undefined) gap(scene, anomaly);
+    for (const each of anomaly?.arrows ?? []) arrow(scene, each);
+    if (anomaly?.arrows.length === 0) gap(scene, anomaly);
   });
 }
 
@@ -76,6 +77,27 @@ function frame(scene: Scene, row: number): void {
   ctx.strokeStyle = impossible.has(row) ? colours.bad : colours.text;
   ctx.lineWidth = 2;
   ctx.strokeRect(left - 2, top - 2, width + 4, height + 4);
+}
+
+/** From a write to its reader, or in red to the read that missed it. */
+function arrow(scene: Scene, { from, to, isMissed }: ShownAnomaly['arrows'][number]): void {
+  const { ctx, colours } = scene;
+  const [write, read] = [box(scene, from), box(scene, to)];
+  const [x1, y1] = [Math.min(write.left + write.width + 2, read.left - 3), write.top + write.height / 2];
+  const [x2, y2] = [read.left - 3, read.top + read.height / 2];
+  const angle = Math.atan2(y2 - y1, x2 - x1);
+  ctx.strokeStyle = ctx.fillStyle = isMissed ? colours.bad : colours.text;
+  ctx.lineWidth = 1.5;
+  ctx.setLineDash(isMissed ? [4, 3] : []);
+  ctx.beginPath();
+  ctx.moveTo(x1, y1);
+  ctx.lineTo(x2, y2);
+  ctx.stroke();
+  ctx.setLineDash([]);
+  ctx.beginPath();
+  ctx.moveTo(x2, y2);
+  for (const side of [-0.4, 0.4]) ctx.lineTo(x2 - 9 * Math.cos(angle + side), y2 - 9 * Math.sin(angle + side));
+  ctx.fill();
 }
 
 /** A line from the last operation that completed before the impossible one, with the time between them. */

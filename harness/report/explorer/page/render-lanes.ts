@@ -2,7 +2,7 @@ import { firstFrom } from './lanes.ts';
 import { IMPOSSIBLE, FAILED, UNKNOWN } from './lane-bins.ts';
 import { fitted, font, isDetailed, MONO, nameRow, within, x, type Scene } from './scene.ts';
 import { pixel, type Colours } from './theme.ts';
-import { formatOperation } from './format-operation.ts';
+import { formatOperation, movedFrom, nodeOf } from './format-operation.ts';
 
 /** The operations, as bars or as an overview; see {@link isDetailed}. */
 export function renderLanes(scene: Scene): void {
@@ -96,8 +96,26 @@ function bars(scene: Scene, first: number, last: number): void {
       if ((run.start[row] as number) > to) break;
       if ((run.end[row] as number) < from || (mask !== undefined && mask[row] === 0)) continue;
       bar(scene, row);
+      if (lanes.by === 'client' || lanes.by === 'session') move(scene, lanes.rows[i - 1], row);
     }
   }
+}
+
+/** A triangle before the first operation of a session at another node, with the node's name if there is room. */
+function move(scene: Scene, previous: number | undefined, row: number): void {
+  const { ctx, colours, run, focusedAnomaly, involved } = scene;
+  if (previous === undefined || movedFrom(run, previous, row) === undefined) return;
+  const { left, top, height } = box(scene, row);
+  const room = left - x(scene, run.end[previous] as number);
+  if (room < 8) return;
+  font(ctx, Math.min(10, height), 600);
+  const name = `▸${nodeOf(run, row)}`;
+  ctx.globalAlpha = focusedAnomaly < 0 || involved.has(row) ? 1 : 0.25;
+  ctx.fillStyle = colours.accent;
+  ctx.textAlign = 'right';
+  ctx.fillText(ctx.measureText(name).width + 6 < room ? name : '▸', left - 3, top + height / 2 + 0.5);
+  ctx.textAlign = 'left';
+  ctx.globalAlpha = 1;
 }
 
 function bar(scene: Scene, row: number): void {

@@ -1,6 +1,7 @@
 import { font, LATENCY, nameScale, within, x, type Scene } from './scene.ts';
 import { pixel } from './theme.ts';
-import { height, rowFrom, STEPS, type Totals } from './totals.ts';
+import { height, STEPS, type Totals } from '../totals.ts';
+import { hasGap, rowFrom } from './rows.ts';
 
 const MOST_DOTS = 12_000;
 const marks = [
@@ -26,7 +27,7 @@ export function renderLatency(scene: Scene): void {
   }
   const [first, last] = [rowFrom(run, from), rowFrom(run, to)];
   within(scene, layout.latency, LATENCY, () => {
-    if (last - first > MOST_DOTS) return heatMap(scene);
+    if (last - first > MOST_DOTS || hasGap(run, from, to)) return heatMap(scene);
     dots(scene, first, last, y);
   });
 }

@@ -1,6 +1,6 @@
 import { formatCount } from '../../format.ts';
 import { font, nameScale, RATE, within, x, type Scene } from './scene.ts';
-import { rowFrom } from './totals.ts';
+import { hasGap, rowFrom } from './rows.ts';
 
 /** The width of a bar in pixels, unless bins of {@link Totals} are used. */
 const BAR = 4;
@@ -55,7 +55,7 @@ interface Bars {
 function barsOf({ run, totals, mask, from, to, width, layout }: Scene): Bars {
   const bars = Math.max(1, Math.floor((width - layout.gutter) / BAR));
   const [first, last] = [rowFrom(run, from - 5e6), rowFrom(run, to)];
-  if (last - first > MOST_COUNTED || (to - from) / bars > run.duration / totals.bins) {
+  if (last - first > MOST_COUNTED || hasGap(run, from, to) || (to - from) / bars > run.duration / totals.bins) {
     const group = Math.max(1, Math.round(((to - from) / bars / run.duration) * totals.bins));
     const groups = Math.ceil(totals.bins / group);
     const edges = Float64Array.from(

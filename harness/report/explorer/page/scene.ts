@@ -1,7 +1,8 @@
 import { inOrder, type Lanes } from './lanes.ts';
 import type { Run } from './load.ts';
 import type { LaneBins } from './lane-bins.ts';
-import { rowFrom, type Totals } from './totals.ts';
+import type { Totals } from '../totals.ts';
+import { rowFrom } from './rows.ts';
 import type { Colours } from './theme.ts';
 
 /** Everything that the `render…` functions need. Created for every frame. */
@@ -58,7 +59,7 @@ export const LATENCY = 66;
 export const MINIMAP = 28;
 
 /** The least and the greatest height of a lane. Within these limits, the lanes share the height of {@link LANES}. */
-const laneHeights = { client: [5, 20], node: [24, 36], key: [12, 16] } as const;
+const laneHeights = { client: [5, 20], session: [5, 20], node: [24, 36], key: [12, 16] } as const;
 const LANES = 430;
 
 /** The most operations that are drawn individually, and the least average width for that, in pixels. */
@@ -98,7 +99,7 @@ export function layOut(
   const lanesTop = latency + LATENCY + 12;
   const [low, high] = laneHeights[lanes.by];
   const share = LANES / lanes.names.length;
-  const thin = lanes.by === 'client' && !detailed && share < low;
+  const thin = (lanes.by === 'client' || lanes.by === 'session') && !detailed && share < low;
   const laneHeight = thin ? share : Math.max(low, Math.min(high, Math.floor(share)));
   const all = lanes.names.length * laneHeight;
   const lanesHeight = Math.max(laneHeight, Math.min(all, LANES));

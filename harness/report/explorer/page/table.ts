@@ -94,7 +94,7 @@ export class OperationTable {
     const cells = [
       button(formatOperation(run, row), () => this.#timeline.select(row), { class: 'text' }),
       outcomes[outcome] ?? '',
-      `${run.process[row]}${node === '' ? '' : ` → ${node}`}`,
+      `${run.process[row]}${run.manifest.hasSessions ? `, session ${run.session[row]}` : ''}${node === '' ? '' : ` → ${node}`}`,
       formatMicros(run.start[row] as number, 6),
       outcome === 2 ? 'no answer' : formatLatency(run, row),
       faultsDuring(run, row),

@@ -1,4 +1,5 @@
 import { byAnswer, impossibleRow, renderAnomalies } from './render-anomalies.ts';
+import { renderGaps } from './render-gaps.ts';
 import { box, renderLanes } from './render-lanes.ts';
 import { renderLatency } from './render-latency.ts';
 import { renderMessages } from './render-messages.ts';
@@ -7,13 +8,13 @@ import { renderNodes } from './render-nodes.ts';
 import { renderRate } from './render-rate.ts';
 import { renderRuler, type Ruler } from './render-ruler.ts';
 import { renderTime } from './render-time.ts';
-import { firstFrom, onlyLanes, lanesOf, type Grouping, type Lanes } from './lanes.ts';
+import { firstFrom, onlyLanes, lanesOf, usualGrouping, type Grouping, type Lanes } from './lanes.ts';
 import type { Run } from './load.ts';
 import { LaneBins } from './lane-bins.ts';
 import { pathOf } from './request-path.ts';
 import { isDetailed, layOut, timeAt, within, x as xOf, type Layout, type Scene } from './scene.ts';
 import { hatching, readColours, type Colours } from './theme.ts';
-import { totalsOf, type Totals } from './totals.ts';
+import { totalsOf, type Totals } from '../totals.ts';
 
 /** The shortest range that can be shown, in microseconds. */
 const SHORTEST = 200;
@@ -70,9 +71,9 @@ export class Timeline {
     this.#involved = run.manifest.anomalies.map(({ operations }) => new Set(operations));
     this.#all = new Set(run.manifest.anomalies.flatMap(({ operations }) => operations));
     this.#impossible = new Set(run.manifest.anomalies.map((anomaly) => impossibleRow(run, anomaly)));
-    this.lanes = lanesOf(run, 'client');
+    this.lanes = lanesOf(run, usualGrouping(run));
     this.#laneBins = new LaneBins(run, this.lanes, undefined, this.#impossible);
-    this.#totals = totalsOf(run, undefined);
+    this.#totals = run.totals;
     this.#hatch = hatching(this.#ctx, this.#colours.unknown);
     this.layout = this.#layOut();
     new ResizeObserver(() => {
@@ -133,7 +134,7 @@ export class Timeline {
     this.#mask = mask;
     this.filterVersion++;
     this.#laneBins = new LaneBins(this.run, this.lanes, mask, this.#impossible);
-    this.#totals = totalsOf(this.run, mask);
+    this.#totals = mask === undefined ? this.run.totals : totalsOf(this.run, mask);
     this.redraw();
   }
 
@@ -248,10 +249,12 @@ export class Timeline {
     const anomaly = run.manifest.anomalies[index];
     if (anomaly === undefined) return;
     const last = impossibleRow(run, anomaly);
-    const lastTwo = byAnswer(run, anomaly).slice(-2);
-    const from = Math.min(...lastTwo.map((row) => run.start[row] as number));
-    const to = run.end[last] as number;
-    this.focusedKey = run.key[last] as number;
+    // A chain leads through several keys, and needs all of its operations.
+    const isChain = anomaly.arrows.length > 0;
+    const shown = [last, ...byAnswer(run, anomaly).slice(isChain ? 0 : -2)];
+    const from = Math.min(...shown.map((row) => run.start[row] as number));
+    const to = Math.max(run.end[last] as number, ...shown.map((row) => run.start[row] as number));
+    this.focusedKey = isChain ? -1 : (run.key[last] as number);
     this.focusedAnomaly = index;
     const wasFolded = this.folded;
     if (wasFolded) this.fold(false);
@@ -343,6 +346,7 @@ export class Timeline {
     if (this.messagesShown) renderMessages(scene);
     renderRate(scene);
     renderLatency(scene);
+    renderGaps(scene);
     renderLanes(scene);
     renderAnomalies(scene);
     renderMinimap(scene);

@@ -1,5 +1,4 @@
-import { lowerBound } from '../../../support/lower-bound.ts';
-import type { Run } from './load.ts';
+import type { OperationColumns } from './columns.ts';
 
 /** The whole run divided into equal bins. Used if there are too many visible operations to count them for each frame. */
 export interface Totals {
@@ -17,19 +16,35 @@ const BINS = 2048;
 /** Steps of latencies below this, in microseconds, are read from a table: a million logarithms would take too long. */
 const TABLE_SIZE = 2 ** 16;
 
-export function totalsOf(run: Run, mask: Uint8Array | undefined): Totals {
-  const counts = [new Float64Array(BINS), new Float64Array(BINS), new Float64Array(BINS)] as const;
-  const heat = new Uint16Array(BINS * STEPS);
+export const emptyTotals = (): Totals => ({
+  bins: BINS,
+  counts: [new Float64Array(BINS), new Float64Array(BINS), new Float64Array(BINS)],
+  heat: new Uint16Array(BINS * STEPS),
+});
+
+/** The arrays of totals, by their names in the page. */
+export function columnsOfTotals({ counts: [ok, failed, unknown], heat }: Totals): Record<string, Float64Array | Uint16Array> {
+  return { ok, failed, unknown, heat };
+}
+
+/** `duration` is in microseconds, and the operations' times are in units of which `perMicrosecond` make one. */
+export function totalsOf(
+  run: Pick<OperationColumns, 'start' | 'end' | 'outcome'> & { readonly duration: number },
+  mask: Uint8Array | undefined,
+  perMicrosecond = 1,
+): Totals {
+  const { counts, heat } = emptyTotals();
   const scale = BINS / run.duration;
   const steps = Uint8Array.from({ length: TABLE_SIZE }, (_, micros) => stepOf(micros));
   for (let row = 0; row < run.start.length; row++) {
     if (mask !== undefined && mask[row] === 0) continue;
-    const [start, end] = [run.start[row] as number, run.end[row] as number];
+    const start = (run.start[row] as number) / perMicrosecond;
+    const end = Math.min(run.duration, (run.end[row] as number) / perMicrosecond);
     const ofOutcome = counts[run.outcome[row] as 0 | 1 | 2];
     const endBin = Math.min(BINS - 1, Math.floor(end * scale));
     ofOutcome[endBin] = (ofOutcome[endBin] as number) + 1;
     const startBin = Math.min(BINS - 1, Math.floor(start * scale));
-    const latency = end - start;
+    const latency = Math.max(0, Math.round(end - start));
     const cell = startBin * STEPS + (latency < TABLE_SIZE ? (steps[latency] as number) : stepOf(latency));
     if ((heat[cell] as number) < 65_535) heat[cell]!++;
   }
@@ -43,9 +58,4 @@ function stepOf(micros: number): number {
 /** The position of a latency on a logarithmic scale from 100 µs (0) to 10 s (1). */
 export function height(micros: number): number {
   return Math.max(0, Math.min(1, Math.log10(Math.max(1, micros) / 100) / 5));
-}
-
-/** The first row that was called at `time` or later. */
-export function rowFrom(run: Run, time: number): number {
-  return lowerBound(0, run.start.length, (row) => (run.start[row] as number) < time);
 }

@@ -1,0 +1,47 @@
+import { lowerBound } from '../../support/lower-bound.ts';
+
+/** Consecutive rows of a history: from `first` up to, but not including, `end`. */
+export type Rows = readonly [first: number, end: number];
+
+/**
+ * Chooses about `most` of `length` rows: those around the rows of `violations`, which get up to half, and those around `others`.
+ * The rows of `violations` themselves are always among them. The result is sorted, and its ranges do not touch.
+ */
+export function windowsOf(
+  length: number,
+  violations: readonly number[],
+  others: readonly number[],
+  most: number,
+): readonly Rows[] {
+  if (length <= most) return [[0, length]];
+  const widest = (centres: readonly number[], given: readonly Rows[], limit: number): readonly Rows[] => {
+    const within = (radius: number): readonly Rows[] =>
+      merged([
+        ...given,
+        ...centres.map((row): Rows => [Math.max(0, row - radius), Math.min(length, row + radius + 1)]),
+      ]);
+    return within(lowerBound(1, length, (radius) => sizeOf(within(radius)) <= limit) - 1);
+  };
+  return widest(others, widest(violations, [], most / 2), most);
+}
+
+export const sizeOf = (windows: readonly Rows[]): number =>
+  windows.reduce((sum, [first, end]) => sum + end - first, 0);
+
+function merged(ranges: readonly Rows[]): Rows[] {
+  const result: [first: number, end: number][] = [];
+  for (const [first, end] of ranges.toSorted((a, b) => a[0] - b[0])) {
+    const last = result.at(-1);
+    if (last !== undefined && first <= last[1]) last[1] = Math.max(last[1], end);
+    else result.push([first, end]);
+  }
+  return result;
+}
+
+/** All rows of the windows, in order. */
+export function rowsOf(windows: readonly Rows[]): Int32Array {
+  const rows = new Int32Array(sizeOf(windows));
+  let next = 0;
+  for (const [first, end] of windows) for (let row = first; row < end; row++) rows[next++] = row;
+  return rows;
+}
