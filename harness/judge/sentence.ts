@@ -44,7 +44,7 @@ export function summarize(input: SummaryInput): Summary {
       return undecided(input);
     case 'pass':
       return {
-        sentence: `${passSentence(input)}${skippedSentence(input)}${crashSentences(input)} ${CAVEAT}`,
+        sentence: `${passSentence(input)}${sessionSentence(input)}${skippedSentence(input)}${crashSentences(input)} ${CAVEAT}`,
       };
   }
 }
@@ -70,7 +70,28 @@ function passSentence({ checks, survey, areFaultsKnown = true }: SummaryInput): 
       : ', with no fault injected';
   if (checks.some(({ checker }) => checker === 'linearizable'))
     return `${subject} are linearizable${underFaults}.`;
-  return `${subject} satisfy ${checks.map(({ checker }) => checker).join(', ')}${underFaults}.`;
+  const models = checks.flatMap(({ checker }) => checker.split(', ')).map((name) => NOUNS.get(name) ?? name);
+  return `${subject} satisfy ${new Intl.ListFormat('en-GB').format(models)}${underFaults}.`;
+}
+
+/** The models whose names are adjectives or abbreviations. */
+const NOUNS: ReadonlyMap<string, string> = new Map([
+  ['sequential', 'sequential consistency'],
+  ['causal', 'causal consistency'],
+  ['weak causal', 'weak causal consistency'],
+  ['PRAM', 'PRAM (each session’s writes are seen in order)'],
+]);
+
+/** What makes a pass of sessions mean something. */
+function sessionSentence({ survey: { metrics } }: SummaryInput): string {
+  if (metrics.sessions === undefined) return '';
+  const { count: sessions, moves, readsFromOtherNodes: reads } = metrics.sessions;
+  const moved = moves === 0 ? 'never changed nodes' : `moved between nodes ${plural(moves, 'time')}`;
+  const read =
+    reads === 0
+      ? ''
+      : `, and at least ${plural(reads, 'read')} returned what another session had written at another node`;
+  return ` ${plural(sessions, 'session')} ${moved}${read}.`;
 }
 
 /** A pass says less than it seems to if most faults were not injected. */

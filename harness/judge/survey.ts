@@ -6,6 +6,7 @@ import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
 import type { Metrics } from '../record/result.ts';
 import type { Workload } from '../workload.ts';
+import { sessionMetrics } from './session-metrics.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
 import { recordedFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
@@ -115,8 +116,9 @@ function needsMajority(checkers: readonly { readonly name: string }[], options: 
 export function surveyFile(history: History, marks: readonly Mark[]): Omit<Survey, 'concurrency' | 'health'> {
   const faults = recordedFaults(marks);
   const cutShort = recordedCutShort(marks);
+  const sessions = sessionMetrics(history);
   return {
-    metrics: metricsOf(history, marks, faults),
+    metrics: { ...metricsOf(history, marks, faults), ...(sessions && { sessions }) },
     keys: history.keys.length,
     coverage: coverageOf(
       history,

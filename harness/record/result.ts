@@ -104,6 +104,17 @@ export const Metrics = record({
   checkMs: fromZero,
   /** Messages between nodes, replies included. Absent if they were not recorded. */
   messages: v.optional(fromZero),
+  /** Absent if no sessions were recorded. */
+  sessions: v.optional(
+    record({
+      /** Those with a successful operation. */
+      count: fromZero,
+      /** How often another node answered than for the session's previous operation of that name. */
+      moves: fromZero,
+      /** The reads that returned the latest write of their key, which another session had made at another node. */
+      readsFromOtherNodes: fromZero,
+    }),
+  ),
 });
 export type Metrics = TypeOf<typeof Metrics>;
 

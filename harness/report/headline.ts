@@ -4,7 +4,7 @@ import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';
-import { formatCount, formatKey, formatName, plural, nameOfSystem, systemName } from './format.ts';
+import { formatCount, formatKey, formatName, joinWords, plural, nameOfSystem, systemName } from './format.ts';
 
 /** The verdict in a few words, for page titles, lists and the terminal. */
 export interface Headline {
@@ -41,14 +41,22 @@ export function headline(plan: Plan, result: Result): Headline {
   switch (result.verdict) {
     case 'pass': {
       const model = strongest(result);
-      return model === undefined
-        ? { glyph, subject, chip: 'All checks passed', title: `${subject} passed all checks` }
-        : { glyph, subject, chip: capitalise(model), title: `${subject} is ${model}` };
+      if (model !== undefined)
+        return {
+          glyph,
+          subject,
+          chip: capitalise(adjectiveOf(model)),
+          title: `${subject} is ${adjectiveOf(model)}`,
+        };
+      const kept = keptBySessions(result);
+      const title =
+        kept.length > 0 ? `${subject} satisfies ${joinWords(kept)}` : `${subject} passed all checks`;
+      return { glyph, subject, chip: 'All checks passed', title };
     }
     case 'violation': {
       const check = formatName(result.counterexample?.checker ?? failedCheck(result) ?? 'unknown check', 60);
       const [chip, verb] = isModel(check)
-        ? [`Not ${check}`, `is not ${check}`]
+        ? [`Not ${adjectiveOf(check)}`, `is not ${adjectiveOf(check)}`]
         : [`Violation: ${check}`, `failed the check “${check}”`];
       const { extent } = result;
       return {
@@ -106,6 +114,9 @@ export function glyphOf(valid: boolean | 'unknown'): '✓' | '✗' | '?' {
 /** Consistency models that are adjectives (`is linearizable`), strongest first. Other checks have nouns as names. */
 const MODELS = ['strict serializable', 'linearizable', 'serializable', 'sequential', 'causal', 'weak causal'];
 
+const adjectiveOf = (model: string): string =>
+  model === 'causal' ? 'causally consistent' : model === 'weak causal' ? 'weakly causal' : model;
+
 function isModel(check: string): boolean {
   return MODELS.includes(check) || /(able|sequential|causal|atomic)( consistent)?$/.test(check);
 }
@@ -115,6 +126,18 @@ function strongest(result: Result): string | undefined {
     checkOutcomes(result).flatMap((check) => (check.valid === true ? [check.name] : [])),
   );
   return MODELS.find((model) => satisfied.has(model));
+}
+
+const GUARANTEES = ['read your writes', 'monotonic reads', 'monotonic writes', 'writes follow reads'];
+
+/** The checked models of sessions whose names are nouns. */
+function keptBySessions({ checks }: Result): string[] {
+  const checked = new Set(leaves(checks).map(({ checker }) => checker));
+  const guarantees = GUARANTEES.filter((name) => checked.has(name));
+  return [
+    ...['causal memory', 'PRAM'].filter((name) => checked.has(name)),
+    ...(guarantees.length === GUARANTEES.length ? ['the four session guarantees'] : guarantees),
+  ];
 }
 
 function failedCheck(result: Result): string | undefined {

@@ -49,7 +49,7 @@ test.each(['staleRead', 'lostElement', 'staleness', 'hostile'] as const)(
   async (name) => {
     const shown = operationsInFigure(await pageOf(name));
     expect(shown.toSorted(byId)).toEqual(runs[name]().result.counterexample?.operations.toSorted(byId));
-    expect(names.filter((one) => runs[one]().result.counterexample !== undefined)).toHaveLength(5);
+    expect(names.filter((one) => runs[one]().result.counterexample !== undefined)).toHaveLength(6);
   },
 );
 

@@ -51,8 +51,8 @@ export function reportPage(run: RunFiles): string {
     },
     html`${header(run, sections)}
       <main class="wrap">
-        ${verdict(run, proof)} ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${origin(run)}
-        ${explorer(run, faults)} ${faultList(faults, run)} ${consistency(result)}
+        ${verdict(run, proof)} ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)}
+        ${origin(run)} ${explorer(run, faults)} ${faultList(faults, run)} ${consistency(result)}
         <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
         ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}
       </main>`,

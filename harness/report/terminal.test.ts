@@ -123,6 +123,14 @@ test('an undecided run gives the reason and the missing evidence', () => {
   expect(block).toContain('! a compare-and-set was refused: never, required at least once');
 });
 
+test('a violation needs no evidence, so none is missed', () => {
+  const { plan, result } = samples.staleRead();
+  const { evidence } = samples.undecided().result;
+  expect(verdictBlock(plan, { ...result, evidence }, { colour: false, width: 100 })).not.toContain(
+    'required',
+  );
+});
+
 test('a run that could not start has no metrics', () => {
   const block = plain(samples.couldNotRun());
   expect(block).toContain('! toykv · register could not run');

@@ -1,7 +1,7 @@
 import type { Verdict } from 'knossos-js';
 import { describeExtent, escapeControls } from 'knossos-js/results';
 import type { FaultInterval, Result } from '../record/result.ts';
-import { proofOf, type Proof } from './counterexample/proof.ts';
+import { linkOf, proofOf, type Proof } from './counterexample/proof.ts';
 import { leaves } from '../record/leaves.ts';
 import { capitalise, violationExtent } from './headline.ts';
 import { formatKey, formatName, formatDuration, formatValue, plural } from './format.ts';
@@ -45,7 +45,7 @@ export function sentenceParts(result: Result): SentencePart[] {
   const parts: SentencePart[] = [];
   // Only after these words: the 5 in "got 5" is a value, the 5 in "client 5" is not.
   for (const part of sentence.split(
-    /(?<=\b(?:got|of|read|returned|wrote|write|value|key|add|added|element) )(\S+?)(?=[.,;:]?(?: |$))/,
+    /(?<=\b(?:got|of|read|returned|wrote|write|written|writing|value|key|add|added|element) )(\S+?)(?=[.,;:]?(?: |$))/,
   )) {
     const kind = !names.has(part)
       ? 'plain'
@@ -87,6 +87,8 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
     sentences.push(
       `${node} answered${result.reproduce === '' || earlier.length > 0 ? '' : '; no fault was active'}.`,
     );
+  const move = linkOf(proof, impossible)?.move;
+  if (move) sentences.push(`The session had moved there from ${move.from}.`);
   if (earlier.length > 0) sentences.push(`Earlier faults: ${faultSummary(earlier)}.`);
   const { checker } = proof.counterexample;
   const verdict = leaves(result.checks).find((one) => one.checker === checker && one.valid === false);

@@ -33,7 +33,7 @@ export function describeMap({
     ...map.map(({ promise, proof, reason }) => {
       const suffix = printed.has(reason) ? '' : `: ${escapeControls(reason as string)}`;
       printed.add(reason);
-      return `    ${proof.padEnd(8)} ${promise}${suffix}\n`;
+      return `    ${proof.padEnd(8)} ${promise}${promise === 'PRAM' ? ' (each session’s writes are seen in order)' : ''}${suffix}\n`;
     }),
   ];
   return `\n  consistency map\n${lines.join('')}`;

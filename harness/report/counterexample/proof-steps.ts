@@ -33,8 +33,13 @@ function chainSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
   const until = (time: number): ProofStep[] => events.splice(0, events.filter(({ at }) => at <= time).length);
   const steps = proof.chain.flatMap(({ operation, text, move }): ProofStep[] => {
     const { call: at, node, outcome } = operation;
-    const answered = node !== undefined && (outcome === 'ok' ? html`<b>${formatName(node)}</b> answered` : html`sent to <b>${formatName(node)}</b>`);
-    const moved = move && html`Session ${sessionOf(operation)} has moved from <b>${move.from}</b> to <b>${move.to}</b>.`;
+    const answered =
+      node !== undefined &&
+      (outcome === 'ok'
+        ? html`<b>${formatName(node)}</b> answered`
+        : html`sent to <b>${formatName(node)}</b>`);
+    const moved =
+      move && html`Session ${sessionOf(operation)} has moved from <b>${move.from}</b> to <b>${move.to}</b>.`;
     return [
       ...until(at),
       ...(moved ? [{ at, isUntimed: true, isAside: true, text: moved }] : []),

@@ -49,7 +49,8 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const holds = holdsOf(counterexample, impossible);
   const chain = chainOf(counterexample);
   // Two holds contradict each other by their overlap, and a chain by causality, not by their order in time.
-  const contradicted = holds.length > 1 || chain.length > 0 ? undefined : contradiction(operations, impossible);
+  const contradicted =
+    holds.length > 1 || chain.length > 0 ? undefined : contradiction(operations, impossible);
   return {
     counterexample,
     operations,

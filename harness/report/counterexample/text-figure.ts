@@ -147,7 +147,9 @@ function linkRows({ number, operation, readFrom, move }: Link, proof: Proof, sty
   ].join('');
   const at = operation.call;
   return [
-    ...(move ? [{ at, operation, text: `moves to ${move.to}`, style: 'quiet', isUntimed: true } as const] : []),
+    ...(move
+      ? [{ at, operation, text: `moves to ${move.to}`, style: 'quiet', isUntimed: true } as const]
+      : []),
     { at, operation, text, style: isImpossible ? 'worst' : style },
   ];
 }
@@ -157,7 +159,8 @@ function hasOneNode({ operations }: Proof, { process, node }: ShownOperation): b
   return operations.every((other) => other.process !== process || other.node === node);
 }
 
-const atNode = ({ node }: ShownOperation): string => (node === undefined ? '' : ` at ${formatName(node, 24)}`);
+const atNode = ({ node }: ShownOperation): string =>
+  node === undefined ? '' : ` at ${formatName(node, 24)}`;
 
 /** Whether it overlaps another operation of the counterexample. */
 function isConcurrent(operation: ShownOperation, { operations }: Proof): boolean {

@@ -62,22 +62,30 @@ export function embed(
   const context = packContext(run.plan.nodes, run.logs ?? [], run.messages ?? [], times, run.states);
   const ofNodes = html`${templatesOf(context.messages)}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
   const room = Math.max(mostBytes / 4, mostBytes - bytesOf(ofNodes));
-  const rowAt = (time: number): number => lowerBound(0, length - 1, (row) => (callTime[row] as number) < time * 1e9);
+  const rowAt = (time: number): number =>
+    lowerBound(0, length - 1, (row) => (callTime[row] as number) < time * 1e9);
   const violations = [...accused, ...reportTimes.slice(0, MOST_ANOMALIES).map(rowAt)];
   const others = [0, length - 1, ...faultTimes.map(rowAt)];
   let totals: Html | undefined;
-  for (let most = Math.min(length, MOST_OPERATIONS); ; ) {
+  for (let most = Math.min(length, MOST_OPERATIONS); ;) {
     const rows = rowsOf(windowsOf(length, violations, others, most));
     const { columns, ...lists } = columnsOf(run.history, rows, seconds);
-    const manifest: Manifest = { ...manifestOf(run, rows, faults, seconds), ...lists, context: context.context };
+    const manifest: Manifest = {
+      ...manifestOf(run, rows, faults, seconds),
+      ...lists,
+      context: context.context,
+    };
     if (rows.length < length)
       totals ??= templatesOf(
-        columnsOfTotals(totalsOf({ start: callTime, end: returnTime, outcome, duration: seconds * 1e6 }, undefined, 1000)),
+        columnsOfTotals(
+          totalsOf({ start: callTime, end: returnTime, outcome, duration: seconds * 1e6 }, undefined, 1000),
+        ),
       );
     const own = html`<template name="manifest">${asciiJson(JSON.stringify(manifest))}</template
       >${templatesOf(columns)}${totals}`;
     const bytes = bytesOf(own);
-    if (bytes <= room || most <= LEAST_OPERATIONS) return { templates: html`${own}${ofNodes}`, operations: rows.length };
+    if (bytes <= room || most <= LEAST_OPERATIONS)
+      return { templates: html`${own}${ofNodes}`, operations: rows.length };
     most = Math.max(LEAST_OPERATIONS, Math.floor((0.9 * most * room) / bytes));
   }
 }
@@ -174,7 +182,8 @@ function gapsOf({ callTime }: History, rows: Int32Array): Gap[] {
   const gaps: Gap[] = [];
   for (let row = 1; row < rows.length; row++) {
     const [before, id] = [rows[row - 1] as number, rows[row] as number];
-    if (id > before + 1) gaps.push({ row, operations: id - before - 1, from: microseconds(before + 1), to: microseconds(id) });
+    if (id > before + 1)
+      gaps.push({ row, operations: id - before - 1, from: microseconds(before + 1), to: microseconds(id) });
   }
   return gaps;
 }
@@ -217,12 +226,21 @@ function columnsOf(
   );
   const microseconds = (nanoseconds: number): number =>
     Math.round(Math.min(nanoseconds, seconds * 1e9) / 1000);
-  const start = new Float64Array(length).map((_, row) => microseconds(callTime[rows[row] as number] as number));
-  const end = start.map((time, row) => Math.max(microseconds(returnTime[rows[row] as number] as number), time));
+  const start = new Float64Array(length).map((_, row) =>
+    microseconds(callTime[rows[row] as number] as number),
+  );
+  const end = start.map((time, row) =>
+    Math.max(microseconds(returnTime[rows[row] as number] as number), time),
+  );
   const [key, keys] = withUsedEntries(of(history.key), history.keys);
   const [error, errors] = withUsedEntries(of(history.error), history.errors);
   const session = hasSessions(history) ? of(history.session) : new Int32Array(length);
-  const [process, f, outcome, node] = [of(history.process), of(history.f), of(history.outcome), of(history.node)];
+  const [process, f, outcome, node] = [
+    of(history.process),
+    of(history.f),
+    of(history.outcome),
+    of(history.node),
+  ];
   return {
     columns: { start, end, process, session, f, outcome, key, node, error, input, output, second },
     keys: keys.map((each) => formatKey(each)),

@@ -5,7 +5,7 @@ import { chromium, type Browser, type Page } from 'playwright-core';
 import { executablePath, noChromium, ReusedPages, unlessChromium } from '../testing/chromium.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { generateLoad } from '../testing/load.ts';
-import { pass, staleRead, writeRun, type SampleRun, type TemporaryRun } from '../testing/runs.ts';
+import { pass, sampleRuns, staleRead, writeRun, type SampleRun, type TemporaryRun } from '../testing/runs.ts';
 import { renderRun } from '../report.ts';
 
 describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
@@ -63,6 +63,14 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
     expect(requests.filter((url) => !/^(file|data|about):/.test(url))).toEqual([]);
     expect(consoleOutput).toEqual([]);
     expect(await view()).toMatch(/^0\.000 s – 50\.\d+ s · 50\.0 s$/);
+  });
+
+  test('recorded sessions have lanes, and an operation names the node from which its session came', async () => {
+    await using run = await writeRun(sampleRuns.missedCause());
+    await open('#explore?anomaly=1', await renderRun(run.path));
+    expect(await page.getByRole('button', { name: 'by session' }).getAttribute('aria-pressed')).toBe('true');
+    expect(await detail()).toMatch(/read x → nothing missed write: .* session 2, moved here from n2 /);
+    expect(consoleOutput).toEqual([]);
   });
 
   test('a button shows an anomaly and selects its impossible operation', async () => {

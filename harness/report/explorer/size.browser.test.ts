@@ -1,9 +1,12 @@
-import { statSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { executablePath, noChromium, unlessChromium } from '../testing/chromium.ts';
 import { expect, test } from 'vitest';
 import { generateLoad } from '../testing/load.ts';
-import { pass, writeRun } from '../testing/runs.ts';
+import { pass, staleRead, writeRun } from '../testing/runs.ts';
+import { reportPage } from '../page.ts';
+import { readRun } from '../run-files.ts';
 import { renderRun } from '../report.ts';
 
 const faults = [
@@ -77,5 +80,48 @@ test.skipIf(noChromium)(
     } finally {
       await browser.close();
     }
+  },
+);
+
+test.skipIf(noChromium)(
+  `a timeline that is too large has the operations around violations and faults, and the totals of all${unlessChromium}`,
+  async () => {
+    await using folder = await writeRun(staleRead());
+    const run = await readRun(folder.path);
+    const timelineBytes = 80_000;
+    const text = reportPage({ ...run, timelineBytes });
+    const sizeOf = (page: string): number =>
+      Buffer.byteLength(/<template name="manifest">.*<\/template/s.exec(page)?.[0] ?? '');
+    expect(sizeOf(reportPage(run))).toBeGreaterThan(2 * timelineBytes);
+    expect(sizeOf(text)).toBeLessThanOrEqual(timelineBytes);
+    const path = join(folder.path, 'index.html');
+    writeFileSync(path, text);
+    await using browser = await chromium.launch({
+      executablePath,
+      args: ['--no-sandbox', '--disable-gpu', '--disable-sync'],
+    });
+    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce' });
+    const errors: unknown[] = [];
+    page.on('pageerror', (error) => errors.push(error));
+    await page.goto(`file://${path}#explore?anomaly=1`);
+    const impossible = run.result.counterexample?.operations.at(-1)?.id;
+    await page.getByRole('heading', { name: `operation ${impossible} · ok` }).waitFor();
+    expect(await page.locator('run-explorer .detail').innerText()).toContain('read x246 → 14');
+    const calls = run.history?.callTime ?? [];
+    // The violation, and the beginning of a fault.
+    for (const [from, to] of [
+      [12.2, 12.5],
+      [10.15, 10.25],
+    ] as const) {
+      await page.goto(`file://${path}#explore?t=${from}..${to}&table=1`);
+      const expected = [...calls].filter(
+        (call, id) => call <= to * 1e9 && (run.history?.returnTime[id] ?? 0) >= from * 1e9,
+      );
+      await page.getByText(`Visible operations as a table: ${expected.length}`).waitFor();
+    }
+    expect(await page.locator('#explore > .so').innerText()).toMatch(
+      /The lanes and the filter have [\d,]+ operations/,
+    );
+    expect(errors).toEqual([]);
   },
 );

@@ -23,7 +23,10 @@ export const emptyTotals = (): Totals => ({
 });
 
 /** The arrays of totals, by their names in the page. */
-export function columnsOfTotals({ counts: [ok, failed, unknown], heat }: Totals): Record<string, Float64Array | Uint16Array> {
+export function columnsOfTotals({
+  counts: [ok, failed, unknown],
+  heat,
+}: Totals): Record<string, Float64Array | Uint16Array> {
   return { ok, failed, unknown, heat };
 }
 

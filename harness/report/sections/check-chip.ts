@@ -7,5 +7,7 @@ export function checkChip({ name, valid }: CheckOutcome): Html {
   const style = { true: 'o', false: 'x', unknown: 'u' }[`${valid}`];
   // The only name of a model that says nothing by itself.
   const meaning = name === 'PRAM' && `: ${consistencyModels.get(name)?.meaning}`;
-  return html`<li class="m ${style}"><span class="g">${glyphOf(valid)}</span> <span>${name}${meaning}</span></li>`;
+  return html`<li class="m ${style}">
+    <span class="g">${glyphOf(valid)}</span> <span>${name}${meaning}</span>
+  </li>`;
 }

@@ -49,7 +49,10 @@ export function chainWithoutTimes({ checks }: Result): Html | '' {
   }));
   return html`<section class="card" id="why">
     <h2>Minimal counterexample</h2>
-    <div class="story">${stepList(steps, 0)}<p class="so">${ruleOf({ anomaly })}</p></div>
+    <div class="story">
+      ${stepList(steps, 0)}
+      <p class="so">${ruleOf({ anomaly })}</p>
+    </div>
   </section>`;
 }
 
@@ -151,7 +154,8 @@ function operationsSection(proof: Proof, { marks, result, history }: RunFiles): 
     <h2>
       Minimal counterexample
       <small
-        >${proof.chain.length > 0 && 'a solid arrow leads from a write to its reader; '}the time axis is not to scale; times are in seconds since the run began</small
+        >${proof.chain.length > 0 && 'a solid arrow leads from a write to its reader; '}the time axis is not
+        to scale; times are in seconds since the run began</small
       >
     </h2>
     <div class="why${proof.chain.length > 0 && ' chain'}">

@@ -22,6 +22,9 @@ export function environment({ plan, result, file: checked }: RunFiles): Html {
       'Workload',
       html`<span class="mono">${[plan.workload.name, settings(plan.workload.options)].join(' ')}</span>`,
     ],
+    ...(plan.models?.length
+      ? ([['Models', plan.models.map((model) => formatName(model, 60)).join(', ')]] as const)
+      : []),
     [
       'System',
       html`<span class="mono"

@@ -30,13 +30,13 @@ function timeline(run: RecordedRun, faults: readonly RecordedFault[]): Html | fa
   const seconds = Math.max(0.001, totalsOf(history).seconds, ...faults.map(({ to, from }) => to ?? from));
   const { templates, operations } = embed({ ...run, history }, faults, seconds, run.timelineBytes);
   return html`<run-explorer>
-    <p class="empty">The timeline of all operations needs JavaScript.</p>
-    ${templates}
-  </run-explorer>${
-    operations < history.length &&
-    html`<p class="so">
-      Throughput and latency cover the whole run. The lanes and the filter have ${formatCount(operations)} operations: those
-      around violations and faults, the first and the last. history.jsonl has all of them.
-    </p>`
-  }`;
+      <p class="empty">The timeline of all operations needs JavaScript.</p>
+      ${templates} </run-explorer
+    >${
+      operations < history.length &&
+      html`<p class="so">
+        Throughput and latency cover the whole run. The lanes and the filter have ${formatCount(operations)}
+        operations: those around violations and faults, the first and the last. history.jsonl has all of them.
+      </p>`
+    }`;
 }

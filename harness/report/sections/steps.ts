@@ -7,7 +7,8 @@ const AT_EACH_END = 3;
 
 /** The steps of a counterexample as a list. The middle of a long row of faults is collapsed, so that the operations stand out. */
 export function stepList(steps: readonly ProofStep[], decimals: number): Html {
-  const classOf = ({ kind, isAside }: ProofStep): string => [kind, isAside && 'aside'].filter(Boolean).join(' ');
+  const classOf = ({ kind, isAside }: ProofStep): string =>
+    [kind, isAside && 'aside'].filter(Boolean).join(' ');
   const item = (step: ProofStep): Html => {
     const { at, isUntimed, text, kind } = step;
     return html`<li${classOf(step) !== '' && html` class="${classOf(step)}"`}><time>${!isUntimed && formatTime(at, decimals)}</time><span>${kind === 'impossible' && html`<span class="unseen">Impossible: </span>`}${text}</span></li>`;

@@ -20,6 +20,7 @@ import { inferredMap } from 'knossos-js/results';
 import type { Plan } from '../../record/plan.ts';
 import { quoted } from '../../support/shell-words.ts';
 import type { FaultInterval, ShownOperation, EvidenceLine, Metrics, Result } from '../../record/result.ts';
+import { causalRun, MISSED_CAUSE } from './chain.ts';
 import { generateLoad, type PlannedOperation, type GeneratedLoad, type PlannedFault } from './load.ts';
 
 /** A made-up run. There is one for each kind of result; their content never changes. */
@@ -663,7 +664,7 @@ function staleness(): SampleRun {
 }
 
 /** The smallest possible history. */
-function oneOperation(): SampleRun {
+export function oneOperation(): SampleRun {
   const one: PlannedOperation = {
     process: 0,
     node: 'n1',
@@ -742,6 +743,7 @@ export const sampleRuns = {
   oneOperation,
   undecided,
   couldNotRun,
+  missedCause: (): SampleRun => causalRun(oneOperation(), MISSED_CAUSE),
   hostile,
 };
 

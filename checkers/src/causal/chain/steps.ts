@@ -99,7 +99,7 @@ function consequence(chain: Chain, each: MissedWrite, micros: readonly number[])
   const skipped = steps(chain, [path[0]]);
   const isOwn = path.length === 2 && isLaterInSession(base, path[0], path[1]);
   const it = micros.length > 1 ? `for ${keyOf(base.txns, micro)}, it` : 'it';
-  const knew = `${it} knew of ${skipped}${isOwn ? ', which was its own' : through(chain, path)}`;
+  const knew = `${it} knew of ${skipped}${isOwn ? ' (its own)' : through(chain, path)}`;
   if (base.source[micro] < 0) return `But ${knew}.`;
   const returned = steps(chain, [base.source[micro]]);
   if (missed.length === 1)

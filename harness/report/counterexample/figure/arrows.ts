@@ -2,7 +2,7 @@ import type { ShownOperation } from '../../../record/result.ts';
 import { html, type Html } from '../../markup/html.ts';
 import { colour, type Token } from '../../markup/palette.ts';
 import { element, line, px, rect, text } from '../../markup/svg.ts';
-import { sessionOf, type Link } from '../chain.ts';
+import type { Link } from '../chain.ts';
 import type { Proof } from '../proof.ts';
 import { boxOf } from './bar.ts';
 import { CHANNEL, SANS, type Frame } from './frame.ts';
@@ -32,7 +32,9 @@ export function arrows(proof: Proof, frame: Frame): Html {
   const all = arrowsOf(proof);
   if (frame.size !== 'wide') return html`${all.map((arrow, i) => besideRows(arrow, i, proof, frame))}`;
   const moves = proof.chain.map((link) => move(link, proof, frame));
-  const reads = all.filter(({ isMissed }) => !isMissed).map((arrow) => betweenLanes(arrow, proof, frame));
+  const reads = all
+    .filter(({ isMissed }) => !isMissed)
+    .map((arrow, i) => betweenLanes(arrow, i, proof, frame));
   const missed = all.filter(({ isMissed }) => isMissed).map((arrow, i) => aboveLanes(arrow, i, proof, frame));
   // The arrows of higher channels pass behind the labels of lower ones.
   return html`${moves}${reads}${missed.toReversed()}`;
@@ -70,22 +72,21 @@ function path(d: string, { from, to, isMissed }: Arrow, { size }: Frame): Html {
   });
 }
 
-/** From the end of the write to the beginning of the read. Within a lane, it is an arc above the bars. */
-function betweenLanes(arrow: Arrow, proof: Proof, frame: Frame): Html {
+/** From the end of the write to the beginning of the read. A long one runs between two lanes, where there are no bars. */
+function betweenLanes(arrow: Arrow, index: number, proof: Proof, frame: Frame): Html {
   const [write, read] = [boxOf(arrow.from, proof, frame), boxOf(arrow.to, proof, frame)];
   const toX = read.x + 12;
   const fromX = Math.max(write.x + 8, Math.min(write.x + write.width - 8, toX - 24));
-  const isOwn = sessionOf(arrow.from) === sessionOf(arrow.to);
-  const isDown = write.y < read.y;
-  const fromY = isDown ? write.y + frame.bar : write.y;
-  const toY = isDown || isOwn ? read.y - 2 : read.y + frame.bar + 2;
-  const [pull, approach] = isOwn ? [-18, -20] : isDown ? [24, -26] : [-24, 26];
-  const [a, b] = [px(fromX), px(toX)];
-  return path(
-    `M${a} ${px(fromY)}C${a} ${px(fromY + pull)} ${b} ${px(toY + approach)} ${b} ${px(toY)}`,
-    arrow,
-    frame,
-  );
+  const isFromBelow = write.y > read.y;
+  const fromY = write.y < read.y ? write.y + frame.bar : write.y;
+  const toY = isFromBelow ? read.y + frame.bar + 2 : read.y - 2;
+  const between = (isFromBelow ? toY + 26 : toY - 13) - 3 * (index % 3);
+  const [a, b, y] = [px(fromX), px(toX), px(between)];
+  const way =
+    toX - fromX > 100
+      ? `V${y}H${b}V${px(toY)}`
+      : `C${a} ${y} ${b} ${px(isFromBelow ? toY + 24 : toY - 24)} ${b} ${px(toY)}`;
+  return path(`M${a} ${px(fromY)}${way}`, arrow, frame);
 }
 
 /** Each has a channel of its own above the lanes, so that it crosses no bar on its way. */
@@ -127,7 +128,12 @@ function move({ move: moved, operation }: Link, proof: Proof, frame: Frame): Htm
   return element(
     'g',
     { class: 'move' },
-    line(from, y, to, y, { stroke, 'stroke-width': 2.5, 'stroke-dasharray': '1 5', 'stroke-linecap': 'round' }),
+    line(from, y, to, y, {
+      stroke,
+      'stroke-width': 2.5,
+      'stroke-dasharray': '1 5',
+      'stroke-linecap': 'round',
+    }),
     text((from + to) / 2, y + 15, `moves to ${moved.to}`, {
       'font-size': 11,
       'font-weight': 600,

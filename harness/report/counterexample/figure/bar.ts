@@ -5,7 +5,7 @@ import { actorOf, linkOf, type Proof } from '../proof.ts';
 import { element, monospace, rect, text } from '../../markup/svg.ts';
 import { formatName, formatTime } from '../../format.ts';
 import { dataAttributes } from './data.ts';
-import { barText, barWidth, MONO, NUMBER, type Frame } from './frame.ts';
+import { barText, barWidth, leadOf, MONO, NUMBER, type Frame } from './frame.ts';
 
 /** An operation as a bar from its call to its return. Without a response it is hatched and has no end. */
 export function bar(operation: ShownOperation, proof: Proof, frame: Frame): Html {
@@ -31,15 +31,28 @@ export function bar(operation: ShownOperation, proof: Proof, frame: Frame): Html
       }),
     open
       ? hatched(label, x, y, width, indent, frame)
-      : solid(label, x, y, width, indent, colour(impossible ? 'bad-fill' : operationToken(operation.f)), frame),
+      : solid(
+          label,
+          x,
+          y,
+          width,
+          indent,
+          colour(impossible ? 'bad-fill' : operationToken(operation.f)),
+          frame,
+        ),
     link && stepNumber(link.number, x + 13, y + frame.bar / 2),
     link &&
       operation.node !== undefined &&
-      text(x + width / 2, y + frame.bar + (impossible ? 17 : 14), `${open ? 'sent to' : 'at'} ${formatName(operation.node, 14)}`, {
-        'font-size': 11.5,
-        'text-anchor': 'middle',
-        fill: colour('muted'),
-      }),
+      text(
+        x + width / 2,
+        y + frame.bar + (impossible ? 17 : 14),
+        `${open ? 'sent to' : 'at'} ${formatName(operation.node, 14)}`,
+        {
+          'font-size': 11.5,
+          'text-anchor': 'middle',
+          fill: colour('muted'),
+        },
+      ),
   );
 }
 
@@ -52,8 +65,12 @@ export function boxOf(
   proof: Proof,
   frame: Frame,
 ): { readonly x: number; readonly y: number; readonly width: number } {
-  const x = frame.axis.x(operation.call);
+  const x = startOf(operation, proof, frame);
   return { x, y: frame.top.get(operation) as number, width: Math.max(6, endOf(operation, proof, frame) - x) };
+}
+
+function startOf(operation: ShownOperation, proof: Proof, { size, axis }: Frame): number {
+  return axis.x(operation.call) + (size === 'wide' ? leadOf(operation, proof) : 0);
 }
 
 function stepNumber(number: number, x: number, y: number): Html {
@@ -80,7 +97,14 @@ function solid(
   return html`${rect(x, y, width, height, { rx: 5, fill })}${size === 'wide' && text(x + (width + indent) / 2, y + 17, label, inside)}`;
 }
 
-function hatched(label: string, x: number, y: number, width: number, indent: number, { size, bar: height }: Frame): Html {
+function hatched(
+  label: string,
+  x: number,
+  y: number,
+  width: number,
+  indent: number,
+  { size, bar: height }: Frame,
+): Html {
   const background = Math.min(indent + label.length * MONO + 12, width - 6);
   const outline = {
     rx: 5,
@@ -96,10 +120,14 @@ function hatched(label: string, x: number, y: number, width: number, indent: num
   }`;
 }
 
-function endOf(operation: ShownOperation, proof: Proof, { size, axis, right }: Frame): number {
+function endOf(operation: ShownOperation, proof: Proof, frame: Frame): number {
+  const { size, axis, right } = frame;
   if (!isOpen(operation)) return axis.x(operation.return ?? operation.call);
   // In a chain, a read shows that it took effect, and its session may go on.
-  if (proof.chain.length > 0) return axis.x(operation.call) + (size === 'wide' ? barWidth(operation, proof) : 12);
-  const next = proof.operations.find(({ process, call }) => process === operation.process && call > operation.call);
+  if (proof.chain.length > 0)
+    return startOf(operation, proof, frame) + (size === 'wide' ? barWidth(operation, proof) : 12);
+  const next = proof.operations.find(
+    ({ process, call }) => process === operation.process && call > operation.call,
+  );
   return next === undefined ? right : axis.x(next.call) - 6;
 }

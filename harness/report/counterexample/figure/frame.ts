@@ -59,7 +59,11 @@ export function layOut(proof: Proof, size: Size): Frame {
     right - (wide && proof.chain.length === 0 ? (unanswered ? 116 : 78) : 12),
   );
   const hasLongText = operations.some((operation) => barText(operation, proof).length > CHARACTERS);
-  if (wide && (hasLongText || axis.end + 26 > right * MOST_SCALED * (proof.chain.length > 0 ? CHAIN_WIDER : 1))) return layOut(proof, 'rows');
+  if (
+    wide &&
+    (hasLongText || axis.end + 26 > right * MOST_SCALED * (proof.chain.length > 0 ? CHAIN_WIDER : 1))
+  )
+    return layOut(proof, 'rows');
   const start = 14 + counterexample.faults.length * FAULT;
   const { top, bottom } = wide ? lanes(proof, start) : rows(proof, start, size);
   return {
@@ -79,7 +83,8 @@ type Rows = Pick<Frame, 'top' | 'bottom'>;
 function lanes(proof: Proof, start: number): Rows {
   const { operations, chain } = proof;
   const pitch = chain.length > 0 ? 68 : 44;
-  const first = start + 14 + chain.flatMap(({ missed }) => missed).length * CHANNEL + (chain.length > 0 ? 8 : 0);
+  const first =
+    start + 14 + chain.flatMap(({ missed }) => missed).length * CHANNEL + (chain.length > 0 ? 8 : 0);
   const actors = [...new Set(operations.map((operation) => actorOf(proof, operation)))];
   return {
     top: new Map(
@@ -150,7 +155,13 @@ function demands(proof: Proof, times: readonly number[], size: Size): WidthDeman
   const bars = operations.flatMap((operation) =>
     operation.return === undefined || size !== 'wide'
       ? []
-      : [{ from: operation.call, to: operation.return, width: barWidth(operation, proof) }],
+      : [
+          {
+            from: operation.call,
+            to: operation.return,
+            width: leadOf(operation, proof) + barWidth(operation, proof),
+          },
+        ],
   );
   if (proof.chain.length > 0) return size === 'wide' ? [...bars, ...chainDemands(proof)] : [];
   const label = (decimals + 4) * SANS + 8;
@@ -172,6 +183,20 @@ export function barWidth(operation: ShownOperation, proof: Proof): number {
   return barText(operation, proof).length * MONO + 18 + (proof.chain.length > 0 ? NUMBER : 0);
 }
 
+const moveWidth = (node: string): number => `moves to ${node}`.length * SANS + 12;
+
+/**
+ * How much later than its call the bar of a chain begins. A simulated session calls at the very moment of its last return, which
+ * leaves no room between the bars.
+ */
+export function leadOf(operation: ShownOperation, proof: Proof): number {
+  const link = linkOf(proof, operation);
+  if (link?.move) return link.move.after.return === operation.call ? moveWidth(link.move.to) : 0;
+  return link && proof.operations.some((other) => other !== operation && other.return === operation.call)
+    ? 6
+    : 0;
+}
+
 /** The width that the arrows and the moves of a chain need, and the bars of its writes without an answer. */
 function chainDemands(proof: Proof): WidthDemand[] {
   const after = (earlier: ShownOperation, { call }: ShownOperation, width: number): WidthDemand => ({
@@ -181,7 +206,7 @@ function chainDemands(proof: Proof): WidthDemand[] {
   });
   return proof.chain.flatMap(({ operation, readFrom, move }) => [
     ...readFrom.map((write) => after(write, operation, 14)),
-    ...(move ? [after(move.after, operation, `moves to ${move.to}`.length * SANS + 12)] : []),
+    ...(move ? [after(move.after, operation, moveWidth(move.to))] : []),
   ]);
 }
 

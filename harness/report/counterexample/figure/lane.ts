@@ -13,10 +13,17 @@ export function lanes(proof: Proof, frame: Frame): readonly Html[] {
   if (frame.size !== 'wide') return operations.map((operation) => row(operation, proof, frame));
   const actors = Map.groupBy(operations, (operation) => actorOf(proof, operation));
   // In a chain, each bar has its node.
-  return [...actors].map(([actor, own]) => lane(actor, proof.chain.length > 0 ? '' : nodeText(own), own, frame));
+  return [...actors].map(([actor, own]) =>
+    lane(actor, proof.chain.length > 0 ? '' : nodeText(own), own, frame),
+  );
 }
 
-function lane(actor: string, nodes: string, own: readonly ShownOperation[], { left, right, top, bar }: Frame): Html {
+function lane(
+  actor: string,
+  nodes: string,
+  own: readonly ShownOperation[],
+  { left, right, top, bar }: Frame,
+): Html {
   const [first] = own as [ShownOperation];
   const y = top.get(first) as number;
   const end = { 'text-anchor': 'end' };

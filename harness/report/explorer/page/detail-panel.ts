@@ -70,7 +70,11 @@ function details(timeline: Timeline, row: number): Node[] {
   const error = run.manifest.errors[run.error[row] as number];
   const anomaly = run.manifest.anomalies.find(({ operations }) => operations.includes(row));
   const node = nodeOf(run, row);
-  const from = movedFrom(run, row > 0 ? run.session.lastIndexOf(run.session[row] as number, row - 1) : undefined, row);
+  const from = movedFrom(
+    run,
+    row > 0 ? run.session.lastIndexOf(run.session[row] as number, row - 1) : undefined,
+    row,
+  );
   const session = `${run.session[row]}${from === undefined ? '' : `, moved here from ${from}`}`;
   const facts: readonly (readonly [string, string])[] = [
     ['client', `${run.process[row]}${node === '' ? '' : ` → ${node}`}`],

@@ -60,6 +60,7 @@ test.each([
   ['is:info', [1]],
   ['is:fail node:n1', [2]],
   ['client:0', [0, 2]],
+  ['session:2', [3]],
   ['lat>1', [1]],
   ['lat<0.2 f:read', [3]],
   ['key:z', []],

@@ -11,7 +11,8 @@ export function clientOf(run: Run, row: number): number {
 
 /** The node that answered the previous operation of a session, if it was another one. `previous` is that operation's row. */
 export function movedFrom(run: Run, previous: number | undefined, row: number): string | undefined {
-  if (!run.manifest.hasSessions || previous === undefined || run.session[previous] !== run.session[row]) return undefined;
+  if (!run.manifest.hasSessions || previous === undefined || run.session[previous] !== run.session[row])
+    return undefined;
   return run.node[previous] === run.node[row] ? undefined : run.manifest.nodes[run.node[previous] as number];
 }
 

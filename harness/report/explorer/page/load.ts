@@ -29,7 +29,11 @@ export async function load(host: HTMLElement): Promise<Run> {
   const messages = messageColumns(manifest.context.messageCount);
   const given = manifest.gaps.length > 0 ? emptyTotals() : undefined;
   const duration = Math.max(1, manifest.seconds * 1e6);
-  for (const [name, column] of Object.entries({ ...operations, ...messages, ...(given && columnsOfTotals(given)) }))
+  for (const [name, column] of Object.entries({
+    ...operations,
+    ...messages,
+    ...(given && columnsOfTotals(given)),
+  }))
     decodeColumn(await bytesOf(name), column);
   return {
     ...operations,

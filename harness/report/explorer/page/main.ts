@@ -93,7 +93,7 @@ function legend(run: Run): HTMLElement {
     sample('k-outline', 'failed'),
     sample('k-unknown', 'unknown outcome, may have taken effect'),
     ...(run.manifest.anomalies.length > 0 ? [sample('k-impossible', 'impossible response')] : []),
-    ...(run.manifest.hasSessions ? [createElement('li', { class: 'move' }, '▸n2 the session has moved to n2')] : []),
+    ...(run.manifest.hasSessions ? [createElement('li', {}, '▸ the session has moved to another node')] : []),
     ...(run.messages.sent.length > 0 ? messageLegend(run) : []),
     createElement(
       'li',

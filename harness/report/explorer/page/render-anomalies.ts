@@ -96,7 +96,8 @@ function arrow(scene: Scene, { from, to, isMissed }: ShownAnomaly['arrows'][numb
   ctx.setLineDash([]);
   ctx.beginPath();
   ctx.moveTo(x2, y2);
-  for (const side of [-0.4, 0.4]) ctx.lineTo(x2 - 9 * Math.cos(angle + side), y2 - 9 * Math.sin(angle + side));
+  for (const side of [-0.4, 0.4])
+    ctx.lineTo(x2 - 9 * Math.cos(angle + side), y2 - 9 * Math.sin(angle + side));
   ctx.fill();
 }
 

@@ -95,30 +95,38 @@ function bars(scene: Scene, first: number, last: number): void {
       const row = lanes.rows[i] as number;
       if ((run.start[row] as number) > to) break;
       if ((run.end[row] as number) < from || (mask !== undefined && mask[row] === 0)) continue;
-      bar(scene, row);
-      if (lanes.by === 'client' || lanes.by === 'session') move(scene, lanes.rows[i - 1], row);
+      const hasMoved =
+        (lanes.by === 'client' || lanes.by === 'session') &&
+        movedFrom(run, lanes.rows[i - 1], row) !== undefined;
+      bar(scene, row, hasMoved);
+      if (hasMoved)
+        move(scene, row, i + 1 < (lanes.first[lane + 1] as number) ? lanes.rows[i + 1] : undefined);
     }
   }
 }
 
-/** A triangle before the first operation of a session at another node, with the node's name if there is room. */
-function move(scene: Scene, previous: number | undefined, row: number): void {
+/** A triangle at the first operation of a session at another node. The node's name is in the bar or after it, if there is room. */
+function move(scene: Scene, row: number, next: number | undefined): void {
   const { ctx, colours, run, focusedAnomaly, involved } = scene;
-  if (previous === undefined || movedFrom(run, previous, row) === undefined) return;
-  const { left, top, height } = box(scene, row);
-  const room = left - x(scene, run.end[previous] as number);
-  if (room < 8) return;
+  const { left, top, width, height } = box(scene, row);
+  const middle = top + height / 2;
+  ctx.globalAlpha = focusedAnomaly < 0 || involved.has(row) ? 1 : 0.3;
+  ctx.fillStyle = colours.text;
+  ctx.beginPath();
+  ctx.moveTo(left, middle);
+  for (const side of [-1, 1]) ctx.lineTo(left - 5, middle + side * Math.min(4, height / 2));
+  ctx.fill();
   font(ctx, Math.min(10, height), 600);
-  const name = `▸${nodeOf(run, row)}`;
-  ctx.globalAlpha = focusedAnomaly < 0 || involved.has(row) ? 1 : 0.25;
-  ctx.fillStyle = colours.accent;
-  ctx.textAlign = 'right';
-  ctx.fillText(ctx.measureText(name).width + 6 < room ? name : '▸', left - 3, top + height / 2 + 0.5);
-  ctx.textAlign = 'left';
+  const room = (next === undefined ? scene.width : x(scene, run.start[next] as number)) - left - width;
+  if (width < WITH_NODE && ctx.measureText(nodeOf(run, row)).width + 10 < room)
+    ctx.fillText(nodeOf(run, row), left + width + 3, middle + 0.5);
   ctx.globalAlpha = 1;
 }
 
-function bar(scene: Scene, row: number): void {
+/** The least width of a bar whose label begins with the node to which its session has moved. */
+const WITH_NODE = 40;
+
+function bar(scene: Scene, row: number, hasMoved = false): void {
   const { ctx, colours, run, focusedKey, focusedAnomaly, impossible, hatch, involved } = scene;
   const { left, top, width, height } = box(scene, row);
   const outcome = run.outcome[row] as number;
@@ -136,13 +144,15 @@ function bar(scene: Scene, row: number): void {
     ctx.lineWidth = 1;
     ctx.strokeRect(left + 0.5, top + 0.5, Math.max(1, width - 1), height - 1);
   }
-  if (width > 26 && height > 8) label(scene, row, left, top, width, height);
+  const node = hasMoved && width >= WITH_NODE ? `${nodeOf(run, row)}: ` : '';
+  if (width > 26 && height > 8) label(scene, row, node, left, top, width, height);
   ctx.globalAlpha = 1;
 }
 
 function label(
   { ctx, colours, run, layout }: Scene,
   row: number,
+  prefix: string,
   left: number,
   top: number,
   width: number,
@@ -150,7 +160,7 @@ function label(
 ): void {
   font(ctx, Math.min(11, height), 500, MONO);
   const from = Math.max(left, layout.gutter) + 3;
-  const text = fitted(ctx, formatOperation(run, row), left + width - from - 3);
+  const text = fitted(ctx, `${prefix}${formatOperation(run, row)}`, left + width - from - 3);
   if (text === '') return;
   const outcome = run.outcome[row];
   if (outcome === 2) {

@@ -55,7 +55,11 @@ interface Bars {
 function barsOf({ run, totals, mask, from, to, width, layout }: Scene): Bars {
   const bars = Math.max(1, Math.floor((width - layout.gutter) / BAR));
   const [first, last] = [rowFrom(run, from - 5e6), rowFrom(run, to)];
-  if (last - first > MOST_COUNTED || hasGap(run, from, to) || (to - from) / bars > run.duration / totals.bins) {
+  if (
+    last - first > MOST_COUNTED ||
+    hasGap(run, from, to) ||
+    (to - from) / bars > run.duration / totals.bins
+  ) {
     const group = Math.max(1, Math.round(((to - from) / bars / run.duration) * totals.bins));
     const groups = Math.ceil(totals.bins / group);
     const edges = Float64Array.from(

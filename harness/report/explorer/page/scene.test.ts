@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { messageColumns } from '../columns.ts';
+import { emptyTotals } from '../totals.ts';
 import { lanesOf } from './lanes.ts';
 import type { Run } from './load.ts';
 import { layOut } from './scene.ts';
@@ -12,6 +13,8 @@ const run: Run = {
   duration: 1000,
   manifest: {
     length: CLIENTS,
+    gaps: [],
+    hasSessions: false,
     seconds: 0.001,
     mainUntil: 10,
     clients: CLIENTS,
@@ -35,6 +38,7 @@ const run: Run = {
       causesInferred: false,
     },
   },
+  totals: emptyTotals(),
   messages: messageColumns(0),
   longestDelay: 0,
   logLines: [],
@@ -42,6 +46,7 @@ const run: Run = {
   start: Float64Array.from(none.keys()),
   end: Float64Array.from(none.keys(), (start) => start + 10),
   process: Int32Array.from(none.keys()),
+  session: Int32Array.from(none.keys()),
   f: new Uint8Array(CLIENTS),
   outcome: new Uint8Array(CLIENTS),
   key: none,

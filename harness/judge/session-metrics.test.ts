@@ -1,0 +1,41 @@
+import { tabulate } from 'knossos-js';
+import { expect, test } from 'vitest';
+import { eventsOf } from '../report/testing/chain.ts';
+import { sessionMetrics } from './session-metrics.ts';
+import { summarize } from './sentence.ts';
+import { surveyFile } from './survey.ts';
+
+const events = eventsOf([
+  [0, 'n1', 'write', 'x', 1],
+  [0, 'n2', 'read', 'x', 1],
+  [1, 'n1', 'read', 'x', 1],
+  [1, 'n2', 'read', 'x', 1],
+  [1, 'n3', 'read', 'x', 1],
+]);
+
+test('a pass names its models, and says how often sessions moved and read the writes of others at other nodes', () => {
+  const checks = ['causal', 'read your writes, monotonic reads'].map((checker) => ({
+    checker,
+    valid: true,
+    anomalies: [],
+    facts: {},
+  }));
+  const survey = surveyFile(tabulate(events).history, []);
+  const { sentence } = summarize({
+    verdict: 'pass',
+    checks,
+    findings: [],
+    survey,
+    cutShort: undefined,
+    extents: [],
+    violation: undefined,
+  });
+  expect(sentence).toContain(
+    'All 5 operations satisfy causal consistency, read your writes and monotonic reads, with no fault injected. ' +
+      '2 sessions moved between nodes 2 times, and at least 2 reads returned what another session had written at another node.',
+  );
+});
+
+test('processes are not counted as sessions', () => {
+  expect(sessionMetrics(tabulate(events.map(({ session: _, ...event }) => event)).history)).toBeUndefined();
+});
