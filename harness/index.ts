@@ -35,6 +35,7 @@ export { deadline, type Time } from './time.ts';
 
 // Workloads
 export type {
+  Afterwards,
   AllowedValues,
   Invocation,
   Observation,

@@ -19,7 +19,7 @@ function store(flaw?: 'forgets' | 'goes back' | 'keeps deleted'): Reference<Sess
 }
 
 workloadConformance(sessions, {
-  options: { sticky: true, settleMs: 500 },
+  options: { sticky: true, within: 500 },
   reference: () => store(),
   mistakes: {
     'a value is lost': () => store('forgets'),

@@ -8,10 +8,17 @@ import {
   type ModelName,
 } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import type {
+  Afterwards,
+  Invocation,
+  Observation,
+  OperationGenerator,
+  Turn,
+  Workload,
+} from '../harness/workload.ts';
 import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
 import { MAX_TRIES } from './shared/final-reads.ts';
-import { numberFrom, wholeNumber } from './shared/options.ts';
+import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName, RotatingKeys } from './shared/rotating-keys.ts';
 import { sessionsMet, sessionsMoved } from './shared/session-evidence.ts';
 
@@ -36,28 +43,44 @@ export interface SessionsOptions {
   /** Each session has one key of its own, as in a web application. */
   readonly ownKeys: boolean;
   /** How long the nodes may take to agree after the last fault, in ms. */
-  readonly settleMs: number;
+  readonly within: number;
 }
 
-type Step = { readonly f: keyof SessionOps; readonly key: Key };
+type Step = { readonly f: keyof SessionOps; readonly key: Key; readonly afterwards?: Afterwards };
 
-/** An update, and a key that its session had written or read before. A session that sees the update must see that, too. */
+/** An update at a node, and a key that its session had just written or read. A session that sees the update must see that, too. */
 interface Dependency {
+  readonly node: string;
   readonly effect: Key;
-  readonly cause: Key;
+  readonly cause: Key | undefined;
+}
+
+/** What the generator knows of a client and its current session. */
+interface User {
+  /** Its sessions end after each script. A new session may go to any node, whereas an old one is soon bound to its side of a partition. */
+  readonly isBrief: boolean;
+  session: number;
+  node: string;
+  script: Step[];
+  /** The keys that the session has written or seen, the latest last. */
+  used: Key[];
 }
 
 /** Under these models, nodes may order concurrent writes differently for ever. */
 const MAY_DIVERGE: ReadonlySet<ModelName> = new Set(['causal-memory', 'weak-causal', 'pram']);
 /** The number of dependencies that readers choose from, and of keys that a session returns to. */
-const REMEMBERED = { dependencies: 8, keys: 30 } as const;
+const REMEMBERED = { dependencies: 12, keys: 30 } as const;
+/** Then the names are used again, because the final phase reads every key at every node. */
+const MAX_KEYS = 3000;
+/** Property tests replay some operations of a short run, so the final phase does not know their keys. */
+const REPLAYED_KEYS = Array.from({ length: 50 }, (_, i) => keyName(i));
 /** Of the updates of a key that is also deleted. */
 const DELETE_SHARE = 0.3;
 
 const workload: Workload<SessionOps, SessionsOptions> = {
   name: 'sessions',
   about: 'sessions move between nodes and build on each other’s writes; should be causally consistent',
-  defaults: { keys: 6, perKey: 12, deletes: 0.3, sticky: false, ownKeys: false, settleMs: 10_000 },
+  defaults: { keys: 6, perKey: 12, deletes: 0.3, sticky: false, ownKeys: false, within: 10_000 },
   variations: { keys: [2, 6, 20], perKey: [3, 12, 40] },
   reads: ['read'],
   // A late answer would end its session, since the session's next operations did not carry its token.
@@ -66,24 +89,20 @@ const workload: Workload<SessionOps, SessionsOptions> = {
     keys: wholeNumber(2),
     perKey: wholeNumber(1, 1e9),
     deletes: numberFrom(),
-    settleMs: wholeNumber(0),
+    within: milliseconds(),
   },
   models: { refutes: ['linearizable', ...SESSION_MODELS], usual: ['causal'] },
   movesSessions: ({ sticky }) => !sticky,
-  main: (options, random) => new Chains(options, random),
-  final: ({ keys, ownKeys, settleMs }, _, main) =>
+  main: (options, random) => new ObservedRegisters(new Chains(options, random)),
+  final: ({ ownKeys, within }, _, main) =>
     ownKeys
       ? ownReads()
-      : agreedReads(
-          Array.from({ length: main instanceof Chains ? main.keys.created : keys }, (__, i) => keyName(i)),
-          settleMs,
-          main instanceof Chains ? main.observed : undefined,
-        ),
-  finalWaitMs: ({ settleMs }) => settleMs,
-  checkers: ({ ownKeys, settleMs }, models) =>
+      : agreedReads(main instanceof ObservedRegisters ? main.keys : REPLAYED_KEYS, within, main),
+  finalWaitMs: ({ within }) => within,
+  checkers: ({ ownKeys, within }, models) =>
     [
       ...checkersOf(models),
-      ...(!ownKeys && mustAgree(models) ? [convergence({ withinMs: settleMs })] : []),
+      ...(!ownKeys && mustAgree(models) ? [convergence({ withinMs: within })] : []),
     ].map((checker) => restrictTo(['read', 'write', 'delete'], checker)),
   sometimes: ({ sticky, ownKeys }, size) => ({
     'a session read a key that it had written': readOwnKey,
@@ -100,7 +119,7 @@ function mustAgree(models: readonly ModelName[]): boolean {
 }
 
 /**
- * Each session performs short scripts, and may move between any two steps. Together they form chains:
+ * Each session performs short scripts, and mostly moves where that tests a guarantee. Together they form chains:
  *
  * ```
  *   session 1   write x ─┐
@@ -109,84 +128,122 @@ function mustAgree(models: readonly ModelName[]): boolean {
  * ```
  */
 class Chains implements OperationGenerator<SessionOps> {
-  readonly keys: RotatingKeys<{ readonly isDeleted: boolean }>;
-  readonly observed: ObservedRegisters<SessionOps>;
   readonly #options: SessionsOptions;
-  /** By session: the rest of its script, and the keys that it has used, the latest last. */
-  readonly #sessions = new Map<number, { script: Step[]; readonly used: Key[] }>();
-  readonly #sessionOfProcess = new Map<number, number>();
+  readonly #keys: RotatingKeys<{ readonly key: Key; readonly isDeleted: boolean }>;
+  readonly #byProcess = new Map<number, User>();
+  readonly #bySession = new Map<number, User>();
+  /** The latest acknowledged updates, the latest last. */
   readonly #dependencies: Dependency[] = [];
+  /** For each node, the last unused key that was sent to it. */
+  readonly #latestUnused = new Map<string, Key>();
   #values = 0;
+  #usedKeys = 0;
 
   constructor(options: SessionsOptions, random: Random) {
     this.#options = options;
-    this.keys = new RotatingKeys({ ...options, zipf: 0 }, random, () => ({
+    this.#keys = new RotatingKeys({ ...options, zipf: 0 }, random, () => ({
+      key: this.#unusedKey(),
       isDeleted: random.fraction() < options.deletes,
     }));
-    this.observed = new ObservedRegisters({ next: (turn) => this.#next(turn) });
   }
 
-  next(turn: Turn): Invocation<SessionOps> | 'wait' | 'done' {
-    return this.observed.next(turn);
+  next(turn: Turn): Invocation<SessionOps> {
+    const { random, readOnly, written } = turn;
+    const user = this.#userOf(turn);
+    if (this.#options.ownKeys)
+      return this.#invocation({
+        f: readOnly || random.fraction() < 0.6 ? 'read' : 'write',
+        key: ownKey(user.session),
+      });
+    const { script } = user;
+    if (written !== undefined) script.unshift(read(written), read(written));
+    if (readOnly && script[0]?.f !== 'read') script.unshift(...this.#readerScript(user, random));
+    if (script.length === 0)
+      script.push(
+        ...(random.fraction() < 0.5 ? this.#writerScript(user, random) : this.#readerScript(user, random)),
+      );
+    const step = script.shift() as Step;
+    return this.#invocation(user.isBrief && script.length === 0 ? { ...step, afterwards: 'end' } : step);
   }
 
-  observe(event: Observation<SessionOps>): void {
-    this.observed.observe(event);
-    const { process, type, f, key, value } = event;
-    const used = this.#sessions.get(this.#sessionOfProcess.get(process) ?? process)?.used;
-    if (type !== 'ok' || key === undefined || used === undefined || (value === null && f === 'read')) return;
+  observe({ process, type, f, key, value }: Observation<SessionOps>): void {
+    const user = this.#byProcess.get(process);
+    if (type !== 'ok' || key === undefined || user === undefined || (f === 'read' && value === null)) return;
+    const { node, used } = user;
     const cause = used.findLast((other) => other !== key);
-    if (f !== 'read' && cause !== undefined)
-      remember(this.#dependencies, { effect: key, cause }, REMEMBERED.dependencies);
+    if (f !== 'read') remember(this.#dependencies, { node, effect: key, cause }, REMEMBERED.dependencies);
     if (used.at(-1) !== key) remember(used, key, REMEMBERED.keys);
   }
 
-  #next({ process, session: id = process, random, readOnly, written }: Turn): Invocation<SessionOps> {
-    const session = this.#sessions.get(id) ?? { script: [], used: [] };
-    this.#sessions.set(id, session);
-    this.#sessionOfProcess.set(process, id);
-    if (this.#options.ownKeys)
-      return this.#invocation({ f: readOnly || random.fraction() < 0.6 ? 'read' : 'write', key: ownKey(id) });
-    if (written !== undefined) session.script.unshift(read(written), read(written));
-    if (readOnly && session.script[0]?.f !== 'read')
-      session.script.unshift(...this.#readerScript(session.used, random));
-    if (session.script.length === 0)
-      session.script =
-        random.fraction() < 0.5 ? this.#writerScript(random) : this.#readerScript(session.used, random);
-    return this.#invocation(session.script.shift() as Step);
+  /** After an unknown outcome, the session goes on with another process. */
+  #userOf({ process, session = process, node }: Turn): User {
+    const isBrief = this.#bySession.size % 2 === 1;
+    const user = this.#byProcess.get(process) ??
+      this.#bySession.get(session) ?? { isBrief, session, node, script: [], used: [] };
+    if (user.session !== session) {
+      this.#bySession.delete(user.session);
+      Object.assign(user, { session, script: [], used: [] });
+    }
+    user.node = node;
+    this.#byProcess.set(process, user);
+    this.#bySession.set(session, user);
+    return user;
   }
 
-  /** A write that follows a read of the same key is certainly newer than what was read, whatever the store's order of versions. */
-  #writerScript(random: Random): Step[] {
-    const [first, second] = [this.#update(random), this.#update(random)];
-    const latest = this.#dependencies.at(-1)?.effect ?? second.key;
-    return random.pick([
-      [read(first.key), first, read(first.key)],
-      [read(first.key), first, second],
-      [first, second, read(first.key)],
-      [read(latest), first, read(latest), second],
-    ]);
+  /**
+   * A read proves that it has missed a write only if it returns a value that is certainly older, whatever the store's order of versions.
+   * So a script either writes an unused key, which was `null`, or reads the key first.
+   */
+  #writerScript({ node }: User, random: Random): Step[] {
+    const afterwards = random.pick(['move', 'move', 'stay'] as const);
+    const update = this.#update(random);
+    const latest = this.#latestUnused.get(node);
+    // Writes follow reads.
+    if (latest !== undefined && random.fraction() < 0.4) return [read(latest, afterwards), update];
+    const isBlind = random.fraction() < 0.5;
+    const first = {
+      ...(isBlind ? ({ f: 'write', key: this.#unusedKey() } as const) : this.#update(random)),
+      afterwards,
+    };
+    if (isBlind) this.#latestUnused.set(node, first.key);
+    // Read your writes, or monotonic writes.
+    const second = random.fraction() < 0.4 ? read(first.key) : update;
+    return isBlind ? [first, second] : [read(first.key, 'stay'), first, second];
   }
 
-  #readerScript(used: readonly Key[], random: Random): Step[] {
+  #readerScript({ node, used }: User, random: Random): Step[] {
     // A write may be lost long after it was seen, as in a failover.
     if (used.length > 0 && random.fraction() < 0.3) return [read(random.pick(used))];
     if (this.#dependencies.length === 0) return [read(keyName(0))];
-    const { effect, cause } = random.pick(this.#dependencies);
-    return [read(effect), read(cause), read(effect)].slice(0, 2 + random.below(2));
+    const here = random.fraction() < 0.7 ? this.#latestAt(node) : undefined;
+    const { effect, cause } = here ?? random.pick(this.#dependencies);
+    // Monotonic reads.
+    if (cause === undefined || random.fraction() < 0.15) return [read(effect, 'move'), read(effect)];
+    return [read(effect, random.pick(['stay', 'stay', 'move'] as const)), read(cause)];
+  }
+
+  /** The node is least likely to have its cause, and other nodes to have its effect. */
+  #latestAt(node: string): Dependency | undefined {
+    return this.#dependencies.findLast(
+      (dependency) => dependency.node === node && dependency.cause !== undefined,
+    );
   }
 
   #update(random: Random): Step {
-    const { key, state } = this.keys.next(random);
-    return { f: state.isDeleted && random.fraction() < DELETE_SHARE ? 'delete' : 'write', key };
+    const { key, isDeleted } = this.#keys.next(random).state;
+    return { f: isDeleted && random.fraction() < DELETE_SHARE ? 'delete' : 'write', key };
   }
 
-  #invocation({ f, key }: Step): Invocation<SessionOps> {
-    return f === 'write' ? { f, key, value: ++this.#values } : { f, key };
+  #unusedKey(): Key {
+    return keyName(this.#usedKeys++ % MAX_KEYS);
+  }
+
+  #invocation({ f, ...rest }: Step): Invocation<SessionOps> {
+    return f === 'write' ? { f, ...rest, value: ++this.#values } : { f, ...rest };
   }
 }
 
-const read = (key: Key): Step => ({ f: 'read', key });
+const read = (key: Key, afterwards?: Afterwards): Step => ({ f: 'read', key, afterwards });
 const ownKey = (session: number): string => `s${session}`;
 
 function remember<T>(latest: T[], item: T, limit: number): void {

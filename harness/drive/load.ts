@@ -395,6 +395,7 @@ export class Load {
       const { f, key, value } = next;
       const method = client[f] as (call: Call) => Promise<unknown>;
       const operation = new Operation(worker, f, key, value, now + this.#request.deadlineMs * 1e6);
+      operation.afterwards = next.afterwards;
       this.#mistakes.invoked(key, value);
       this.#request.recorder.invoke(process, node.name, f, key, value, session);
       this.#counts.invoked++;
@@ -461,7 +462,10 @@ export class Load {
     if (!this.#end(operation, 'ok', output)) return;
     this.#errors.succeeded(operation.f);
     worker.failures = 0;
-    this.#sessions?.mayMove(worker, this.#request.reads.has(operation.f) ? 'read' : 'write');
+    this.#sessions?.succeeded(
+      worker,
+      operation.afterwards ?? (this.#request.reads.has(operation.f) ? 'read' : 'write'),
+    );
     this.#onIdle(worker);
   }
 

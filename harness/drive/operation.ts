@@ -1,6 +1,7 @@
 import type { Key } from 'knossos-js';
 import type { Call, Session } from '../client.ts';
 import { ExpectedError } from '../errors.ts';
+import type { Afterwards } from '../workload.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
 
@@ -20,6 +21,7 @@ export class Operation {
   readonly requests: HttpRequests = new HttpRequests();
   /** The node that has answered, if the client has named one. */
   answeredBy: string | undefined;
+  afterwards: Afterwards | undefined;
   ended = false;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;

@@ -4,12 +4,12 @@ import type { Random } from '../random.ts';
 import type { Plan } from '../record/plan.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Node } from '../runtime.ts';
-import type { AnyWorkload } from '../workload.ts';
+import type { Afterwards, AnyWorkload } from '../workload.ts';
 
-/** The probability of a move after each kind of result. After a write, other nodes are most likely to be behind. */
-const MOVES = { read: 0.2, write: 0.5, failure: 0.5 } as const;
+/** The probability of a move after each kind of result, or wish of the workload. After a write, other nodes are most likely to be behind. */
+const MOVES = { read: 0.2, write: 0.5, failure: 0.5, stay: 0, move: 1 } as const;
 /** The same for sessions that move seldom. */
-const SELDOM = { read: 0.04, write: 0.04, failure: 0.5 } as const;
+const SELDOM = { read: 0.04, write: 0.04, failure: 0.5, stay: 0, move: 1 } as const;
 /** The share of moves that lead to a suspect node, if there is one. */
 const TO_SUSPECT = 0.5;
 
@@ -106,7 +106,14 @@ export class Sessions {
   }
 
   beginAnother(worker: Worker): void {
-    worker.session = new ClientSession(this.#nextId++);
+    const { isTokenUsed } = worker.session;
+    worker.session = Object.assign(new ClientSession(this.#nextId++), { isTokenUsed });
+  }
+
+  /** An operation has succeeded. `then` is what its workload has asked for, or else its kind. */
+  succeeded(worker: Worker, then: Afterwards | 'read' | 'write'): void {
+    if (then === 'end') this.beginAnother(worker);
+    else this.mayMove(worker, then);
   }
 
   /** Whether another client can continue the worker's session. */

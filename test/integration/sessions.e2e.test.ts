@@ -12,13 +12,26 @@ describe.each(['sim', 'local'])('read replicas on %s', (runtime) => {
     return await labrys('test', replicas, ...shared, ...options);
   };
 
-  test.skipIf(unavailable)(unless(unavailable, 'are causally consistent if sessions carry their tokens'), async () => {
-    const { code, stdout } = await run('--nemesis', 'partition');
-    expect({ code, stdout }).toMatchObject({ code: 0 });
-  });
+  test.skipIf(unavailable)(
+    unless(unavailable, 'are causally consistent if sessions carry their tokens'),
+    async () => {
+      const { code, stdout } = await run('--nemesis', 'partition');
+      expect({ code, stdout }).toMatchObject({ code: 0 });
+    },
+  );
 
-  test.skipIf(unavailable)(unless(unavailable, 'do not let a session read its writes without them'), async () => {
-    const { code, stdout } = await run('--nemesis', 'partition', '--option', 'tokens=off', '--model', 'read-your-writes');
-    expect({ code, stdout }).toMatchObject({ code: 1 });
-  });
+  test.skipIf(unavailable)(
+    unless(unavailable, 'do not let a session read its writes without them'),
+    async () => {
+      const { code, stdout } = await run(
+        '--nemesis',
+        'partition',
+        '--option',
+        'tokens=off',
+        '--model',
+        'read-your-writes',
+      );
+      expect({ code, stdout }).toMatchObject({ code: 1 });
+    },
+  );
 });

@@ -23,6 +23,11 @@ export class ObservedRegisters<Ops extends Operations> implements OperationGener
     this.next = (turn) => (this.nodes.add(turn.node), generator.next(turn));
   }
 
+  /** The keys that were updated, or may have been. */
+  get keys(): Key[] {
+    return [...this.#latest.keys()].filter((key) => key !== undefined);
+  }
+
   observe(event: Observation<Ops>): void {
     this.#generator.observe?.(event);
     const { process, type, f, key, value = null } = event;

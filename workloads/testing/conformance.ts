@@ -9,7 +9,7 @@ import {
 import { describe, expect, test } from 'vitest';
 import { seeded } from '../../harness/random.ts';
 import type { Workload } from '../../harness/workload.ts';
-import { simulate, type Reference, type SimulateOptions } from './simulate.ts';
+import { generatorOf, simulate, type Reference } from './simulate.ts';
 
 export interface WorkloadConformance<Ops extends Operations, Options> {
   readonly options?: Partial<Options>;
@@ -84,8 +84,11 @@ export function workloadConformance<Ops extends Operations, Options extends obje
 
   /** Runs the main phase, and then the final one on the same object. */
   function run(seed: number, object = reference(), only?: 'final'): string {
-    const main = only === 'final' ? [] : phase('main', { ...settings, seed });
-    const final = phase('final', { ...settings, seed, operations: 10_000 });
+    const generator = generatorOf(workload.main(options, seeded(seed).fork('main')));
+    const main = only === 'final' ? [] : simulate(generator, object, { ...settings, seed });
+    const source = workload.final?.(options, seeded(seed).fork('final'), only ? undefined : generator);
+    const final =
+      source === undefined ? [] : simulate(source, object, { ...settings, seed, operations: 10_000 });
     const end = main.at(-1)?.time ?? 0;
     const later = final.map((event, i) => ({
       ...event,
@@ -95,11 +98,6 @@ export function workloadConformance<Ops extends Operations, Options extends obje
       process: event.process + 1_000_000,
     }));
     return [...main, ...later].map((event) => `${printEvent(event)}\n`).join('');
-
-    function phase(name: 'main' | 'final', simulation: SimulateOptions) {
-      const source = workload[name]?.(options, seeded(seed).fork(name));
-      return source === undefined ? [] : simulate(source, object, simulation);
-    }
   }
 
   async function check(history: History<Ops>): Promise<Verdict[]> {
