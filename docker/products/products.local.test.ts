@@ -1,10 +1,9 @@
 import { localRuntime } from '../../harness/provision/local/local.ts';
 import { unlessInside } from '../../harness/provision/local/testing/test-environment.ts';
-import { testCluster } from '../../harness/provision/testing/test-cluster.ts';
 import { consulConformance } from './consul/testing/conformance.ts';
 import { couchdbConformance } from './couchdb/testing/conformance.ts';
-import etcd from './etcd/system.ts';
 import { etcdConformance } from './etcd/testing/conformance.ts';
+import { etcdSessions } from './etcd/testing/sessions.ts';
 import { PROVIDER } from './galera/start.ts';
 import { galeraConformance } from './galera/testing/conformance.ts';
 import { garageConformance } from './garage/testing/conformance.ts';
@@ -28,7 +27,6 @@ import { seaweedfsConformance } from './seaweedfs/testing/conformance.ts';
 import { serfConformance } from './serf/testing/conformance.ts';
 import { shopConformance } from './shop/testing/conformance.ts';
 import { temporalConformance } from './temporal/testing/conformance.ts';
-import { testSessionTokens } from './testing/sessions.ts';
 import { describeProducts, needs, type Suite } from './testing/suites.ts';
 import valkey from './valkey/system.ts';
 import { vaultConformance } from './vault/testing/conformance.ts';
@@ -43,11 +41,7 @@ const suites: readonly Suite[] = [
   ['mysql', mysqlConformance, needs('mysqld')],
   ['mysql-replicas', (on) => replicasConformance(mysqlReplicas, on), needs('mysqld')],
   ['etcd', etcdConformance, needs('etcd')],
-  [
-    'etcd with sessions',
-    (on) => testSessionTokens(testCluster(etcd, on), { reads: 'serializable' }),
-    needs('etcd'),
-  ],
+  ['etcd with sessions', etcdSessions, needs('etcd')],
   ['rabbitmq', (on) => rabbitmqConformance(on, { size: 3 }), needs('/usr/lib/rabbitmq')],
   ['nats', natsConformance, needs('nats-server')],
   ['nats with failing disks', natsPowerFailure, needs('nats-server') || unlessDisks],

@@ -2,6 +2,7 @@ import { type SystemContext, deadline, defineSystem, type Leader, type Member, t
 import { debianImage } from '../debian-image.ts';
 import { ConsulApi } from './api.ts';
 import { clients } from './clients.ts';
+import { watchClient } from './watch.ts';
 
 /** A paused or partitioned node must not delay the queries to the other nodes. */
 const REQUEST_TIMEOUT_MS = 1_000;
@@ -54,7 +55,9 @@ export default defineSystem({
       return state === 'Leader' ? [{ node: name, term: Number(term) }] : [];
     });
   },
-  clients,
+  clients: [...clients, watchClient],
+  // A blocking query returns the current state, however many changes led to it.
+  workloads: { watch: { workload: 'watch', with: { events: 'coalesced' } } },
 });
 
 function configOf(self: Member, members: readonly Member[], raftMultiplier: number): object {

@@ -1,8 +1,8 @@
-import type { ClientSession, Db, Document, MongoClient, MongoClientOptions } from 'mongodb';
+import type { ClientSession, Db, Document, Long, MongoClient, MongoClientOptions, Timestamp } from 'mongodb';
 import { type Connection, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
 import { untilAborted } from '../sql-session.ts';
 
-export type { ClientSession };
+export type { ClientSession, Db, Document, Long, Timestamp };
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 1_000;
@@ -45,6 +45,12 @@ async function connectTo(address: string, concerns: MongoClientOptions = {}): Pr
     heartbeatFrequencyMS: 600_000,
     monitorCommands: true,
   });
+}
+
+/** The least time after this one. */
+export async function timeAfter({ t, i }: Timestamp): Promise<Timestamp> {
+  const { Timestamp } = await import('mongodb');
+  return new Timestamp({ t, i: i + 1 });
 }
 
 /** Run one administrative command on this node. */
@@ -193,6 +199,8 @@ export class ReplicaSet {
     try {
       return await untilAborted(signal, close, () => act(client));
     } catch (cause) {
+      // If its first connection fails, a client of the library refuses all later commands.
+      if ((cause as Error).name === 'MongoServerSelectionError') close();
       // The library numbers its connections.
       const message = (cause as Error).message.replace(/^connection \d+ to/, 'the connection to');
       throw sent && !isRejection(cause) ? new Error(message, { cause }) : new NotApplied(message, { cause });

@@ -6,6 +6,7 @@ import { commandOnce } from './connection.ts';
 import { imageOfInstalled } from './image.ts';
 import { membership } from './membership.ts';
 import { causalSessionsClient, promisesToSessions } from './sessions.ts';
+import { watchClient } from './watch.ts';
 
 /** The name of the replica set. */
 const SET = 'labrys';
@@ -123,7 +124,7 @@ export default defineSystem({
       },
     },
   },
-  clients: [...clients, causalSessionsClient],
+  clients: [...clients, causalSessionsClient, watchClient],
   // Transactions read from a snapshot. They are not serializable.
   promises: (options, workload) =>
     workload === 'sessions' ? promisesToSessions(options) : ['linearizable', 'snapshot-isolation'],

@@ -87,7 +87,7 @@ export class Stream {
     signal: AbortSignal,
     after?: number,
   ): Promise<number | undefined> {
-    return await this.#request(signal, async ({ stream }) => {
+    return await this.request(signal, async ({ stream }) => {
       const expect = after === undefined ? {} : { expect: { lastSubjectSequence: after } };
       try {
         return (await stream.publish(subject, `${value}`, { timeout: REQUEST_MS, ...expect })).seq;
@@ -103,7 +103,7 @@ export class Stream {
     subject: string,
     signal: AbortSignal,
   ): Promise<{ readonly number: number; readonly value: number } | undefined> {
-    return await this.#request(signal, async ({ manager }) => {
+    return await this.request(signal, async ({ manager }) => {
       const from = this.#settings.options['reads'] === 'direct' ? manager.direct : manager.streams;
       const message = await from.getMessage(STREAM, { last_by_subj: subject }).catch(nullIfGone);
       return message === null ? undefined : { number: message.seq, value: Number(message.string()) };
@@ -115,7 +115,7 @@ export class Stream {
    * does not have the latest ones yet.
    */
   async all(subject: string, signal: AbortSignal): Promise<readonly number[]> {
-    return await this.#request(signal, async ({ stream, manager }) => {
+    return await this.request(signal, async ({ stream, manager }) => {
       const stored = await manager.streams.info(STREAM, { subjects_filter: subject }).catch(nullIfGone);
       // While the stream has no leader, any replica answers, with its own count.
       if (stored?.cluster && !stored.cluster.leader) throw new NotApplied('only a replica answered');
@@ -144,7 +144,7 @@ export class Stream {
    * `null` if there is none. Without an answer to `reply`, it is delivered again after `waitMs`.
    */
   async receive(subject: string, waitMs: number, signal: AbortSignal): Promise<Delivery | null> {
-    return await this.#request(signal, async ({ nats, manager }) => {
+    return await this.request(signal, async ({ nats, manager }) => {
       const name = subject.replaceAll('.', '-');
       if (!this.#queues.has(name))
         await manager.consumers.add(STREAM, {
@@ -169,7 +169,7 @@ export class Stream {
 
   /** Acknowledge a message, or ask for its redelivery. Resolves when the server has confirmed it. */
   async answer({ reply }: Delivery, answer: '+ACK' | '-NAK', signal: AbortSignal): Promise<void> {
-    await this.#request(signal, ({ nats }) => nats.request(reply, answer, { timeout: REQUEST_MS }));
+    await this.request(signal, ({ nats }) => nats.request(reply, answer, { timeout: REQUEST_MS }));
   }
 
   /** Receive a message and acknowledge it. */
@@ -188,7 +188,7 @@ export class Stream {
   }
 
   /** Closes the connection on abort, which ends the request. */
-  async #request<T>(signal: AbortSignal, act: (client: NatsClient) => Promise<T>): Promise<T> {
+  async request<T>(signal: AbortSignal, act: (client: NatsClient) => Promise<T>): Promise<T> {
     signal.throwIfAborted();
     if (this.#client === undefined || this.#client.nats.isClosed())
       this.#client = await connectTo(this.#address);

@@ -5,6 +5,7 @@ import { clients } from './clients.ts';
 import { connectTo, STREAM } from './connection.ts';
 import { PEERS_FILE, peersOf } from './peers.ts';
 import { requireSyncInterval } from './sync-interval.ts';
+import { watchClient } from './watch.ts';
 
 /** A paused or partitioned node must not delay the queries to the other nodes. */
 const REQUEST_TIMEOUT_MS = 1_000;
@@ -87,7 +88,7 @@ export default defineSystem({
       try {
         await manager.streams.add({
           name: STREAM,
-          subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'ids'],
+          subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'watch.*', 'ids'],
           num_replicas: Math.min(nodes.length, MAX_REPLICAS),
           allow_direct: true,
         });
@@ -102,7 +103,7 @@ export default defineSystem({
     );
     return nodes.flatMap(({ name }, i) => (seen[i]?.stream?.leader === name ? [{ node: name }] : []));
   },
-  clients,
+  clients: [...clients, watchClient],
   // After a failed write, a server must be restarted (nats-io/nats-server#7788).
   intolerantOf: ['limit'],
   // Clients take a message and confirm it later, so another client may get the next one first.

@@ -3,7 +3,7 @@ import { create, type NodeData, getChildren, getData, setData, sync } from './re
 import { ZooKeeperError, Session } from './session.ts';
 
 /** A session expires after this time without a request or ping from its client. */
-const SESSION_TIMEOUT_MS = 4_000;
+export const SESSION_TIMEOUT_MS = 4_000;
 /** Attempts for an update that conflicts with others. If all fail, nothing was written. */
 const MAX_ATTEMPTS = 8;
 

@@ -8,6 +8,7 @@ const GET_DATA = 4;
 const SET_DATA = 5;
 const GET_CHILDREN = 8;
 const SYNC = 9;
+const SET_WATCHES_2 = 105;
 
 /** A node's data, and its version, which is the number of its changes. */
 export interface NodeData {
@@ -40,11 +41,17 @@ export function create(
   return session.request(CREATE, body, (reply) => reply.text(), signal);
 }
 
-export function getData(session: Session, path: string, signal: AbortSignal): Promise<NodeData | undefined> {
+/** With `watch`, the server sends an event when an existing node is next changed or deleted. */
+export function getData(
+  session: Session,
+  path: string,
+  signal: AbortSignal,
+  { watch = false } = {},
+): Promise<NodeData | undefined> {
   return undefinedIfMissing(
     session.request(
       GET_DATA,
-      new Writer().bytes(path).bool(false),
+      new Writer().bytes(path).bool(watch),
       (reply) => ({ data: reply.text(), version: readStat(reply).version }),
       signal,
     ),
@@ -81,13 +88,34 @@ export async function watchExistence(session: Session, path: string, signal: Abo
   return (await undefinedIfMissing(request)) === true;
 }
 
-/** The names of a node's children. Empty if the node does not exist. */
+/** Set the watches of an earlier connection. Those for `data` and `children` fire at once if the node has changed after `zxid`. */
+export function restoreWatches(
+  session: Session,
+  zxid: bigint,
+  {
+    data = [],
+    children = [],
+    recursive = [],
+  }: Partial<Record<'data' | 'children' | 'recursive', readonly string[]>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const body = new Writer().long(zxid);
+  // The empty lists are for watches for existence, and for persistent ones that are not recursive.
+  for (const paths of [data, [], children, [], recursive]) {
+    body.int(paths.length);
+    for (const path of paths) body.bytes(path);
+  }
+  return session.request(SET_WATCHES_2, body, () => undefined, signal);
+}
+
+/** The names of a node's children. Empty if the node does not exist. With `watch`, the server sends an event when they next change. */
 export async function getChildren(
   session: Session,
   path: string,
   signal: AbortSignal,
+  { watch = false } = {},
 ): Promise<readonly string[]> {
-  const body = new Writer().bytes(path).bool(false);
+  const body = new Writer().bytes(path).bool(watch);
   const request = session.request(GET_CHILDREN, body, (reply) => reply.list(() => reply.text()), signal);
   return (await undefinedIfMissing(request)) ?? [];
 }

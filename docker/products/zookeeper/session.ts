@@ -29,6 +29,8 @@ type ReplyHandler = (reply: Reader | Error) => void;
  * one does not support `sync`, and the other one has to be compiled.
  */
 export class Session {
+  /** Called with the path of each watch that fires. */
+  onWatchEvent: ((path: string) => void) | undefined;
   readonly #socket: Socket;
   readonly #pending = new Map<number, ReplyHandler>();
   readonly #watches = new Map<string, ReplyHandler>();
@@ -43,11 +45,12 @@ export class Session {
    * @param timeoutMs the session expires after this time without a request or ping, and its ephemeral nodes
    * are deleted
    * @param pings send pings to keep the session alive
+   * @param lastSeen a server that lacks this transaction refuses the session
    */
   static async open(
     address: string,
     timeoutMs: number,
-    { pings = true }: { readonly pings?: boolean } = {},
+    { pings = true, lastSeen = 0n }: { readonly pings?: boolean; readonly lastSeen?: bigint } = {},
   ): Promise<Session> {
     const socket = connect({ ...parseAddress(address), noDelay: true });
     let onConnected: (reply: Reader) => void = () => undefined;
@@ -61,7 +64,7 @@ export class Session {
     // ConnectRequest: protocol version, last zxid seen, timeout, session id, password, read-only. Zeros ask
     // for a new session.
     socket.write(
-      new Writer().int(0).long(0n).int(timeoutMs).long(0n).bytes(Buffer.alloc(16)).bool(false).frame(),
+      new Writer().int(0).long(lastSeen).int(timeoutMs).long(0n).bytes(Buffer.alloc(16)).bool(false).frame(),
     );
     try {
       const reply = await connected;
@@ -175,6 +178,7 @@ export class Session {
       reader.int(); // event type
       reader.int(); // session state
       const path = reader.text();
+      this.onWatchEvent?.(path);
       this.#watches.get(path)?.(reader);
       this.#watches.delete(path);
       return;

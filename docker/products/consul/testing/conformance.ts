@@ -2,6 +2,7 @@ import type { Runtime } from '../../../../harness/index.ts';
 import { testFailover } from '../../testing/failover.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
+import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
 
 /**
@@ -12,5 +13,6 @@ import system from '../system.ts';
 export function consulConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
   const consul = testCluster(system, runtime);
   testWorkloads(consul);
+  testWatches(consul, 'coalesced');
   if (thorough) testFailover(consul, 'stale');
 }

@@ -7,6 +7,7 @@ import { testFailover } from '../../testing/failover.ts';
 import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
+import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
 
 /**
@@ -18,6 +19,7 @@ export function mongodbConformance(runtime: Runtime, { thorough }: { readonly th
   const mongodb = testCluster(system, runtime);
   testWorkloads(mongodb, { hasQueue: false });
   if (!thorough) return;
+  testWatches(mongodb, 'all');
   testSessionTokens(mongodb);
   testFailover(mongodb, 'own');
 

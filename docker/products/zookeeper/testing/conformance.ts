@@ -7,6 +7,7 @@ import set from '../../../../workloads/set.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
+import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
 
 /**
@@ -16,6 +17,7 @@ import system from '../system.ts';
  */
 export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
   const zookeeper = testCluster(system, runtime);
+  if (thorough) testWatches(zookeeper, 'coalesced');
   if (thorough) testSessionTokens(zookeeper, { reads: 'local' });
 
   test('each data type works through several nodes', async () => {

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { NotApplied, type Runtime } from '../../../../harness/index.ts';
+import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
+import { realTime } from '../../../../harness/support/time-real.ts';
+import watch from '../../../../workloads/watch.ts';
+import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
+import { testWatches } from '../../testing/watches.ts';
+import { admin } from '../admin.ts';
+import system from '../system.ts';
+
+/** Tests the clients whose sessions have a revision as their token. */
+export function etcdSessions(runtime: Runtime): void {
+  const etcd = testCluster(system, runtime);
+  testWatches(etcd, 'all');
+
+  test('a watcher whose revision has been compacted loses its token', async () => {
+    const client = await etcd.openClient(watch, 'n1');
+    const session = newSession();
+    await client.watch(inSession(session, ''));
+    for (const value of [5, 6, 7]) await client.write(invocation('c', value));
+    const settings = { options: {}, bug: undefined, runtime: runtime.name };
+    await admin['compact']?.run(etcd.node('n1'), {
+      settings,
+      time: realTime(),
+      signal: new AbortController().signal,
+    });
+    await expect(async () => {
+      // The answer comes when etcd next looks for watchers that are behind.
+      while ((await client.watch(inSession(session, ''))).length === 0);
+    }).rejects.toBeInstanceOf(NotApplied);
+    expect(session.token).toBeUndefined();
+    expect(await client.watch(inSession(session, ''))).toContainEqual(['c', 7]);
+  });
+
+  testSessionTokens(etcd, { reads: 'serializable' });
+}

@@ -1,0 +1,112 @@
+import { request } from 'node:http';
+import { NotApplied, onLines, type Time } from 'labrys';
+import type { WatchEvent } from 'labrys/workloads/watch';
+import { Arrivals, type Batch, type Cursor, PositionGone, watchClientOn } from '../watch-client.ts';
+import { connectTo, decode, encode } from './api.ts';
+
+const PREFIX = 'watch/';
+/** In ASCII, `0` follows `/`. */
+const ALL = { key: encode(PREFIX), range_end: encode('watch0') };
+
+interface Entry {
+  readonly key: string;
+  /** Absent in the event of a deletion. */
+  readonly value?: string;
+  readonly mod_revision: string;
+}
+
+interface Range {
+  readonly header: { readonly revision: string };
+  readonly kvs?: readonly Entry[];
+}
+
+/** A line of a watch. */
+interface Message {
+  readonly result?: {
+    readonly canceled?: boolean;
+    readonly compact_revision?: string;
+    readonly events?: readonly { readonly kv: Entry }[];
+  };
+}
+
+const eventOf = ({ key, value }: Entry): WatchEvent => [
+  decode(key).slice(PREFIX.length),
+  value === undefined ? null : Number(decode(value)),
+];
+
+/** One watch on a prefix. The position is the revision of the last event. */
+export const watchClient = watchClientOn<number>(({ node, time }) => {
+  const address = node.address('client');
+  const api = connectTo(address);
+  return {
+    async write({ key, value, signal }) {
+      await api.request('kv/put', { key: encode(PREFIX + key), value: encode(`${value}`) }, signal);
+    },
+    async delete({ key, signal }) {
+      await api.request('kv/deleterange', { key: encode(PREFIX + key) }, signal);
+    },
+    async read({ key, signal }) {
+      const { kvs = [] } = await api.request<Range>('kv/range', { key: encode(PREFIX + key) }, signal);
+      return kvs.map(eventOf)[0]?.[1] ?? null;
+    },
+    async entries(signal) {
+      const { header, kvs = [] } = await api.request<Range>('kv/range', ALL, signal);
+      return { events: kvs.map(eventOf), position: Number(header.revision) };
+    },
+    resume: (revision) => new Watch(address, revision, time),
+    close: () => api.close(),
+  };
+});
+
+/** A watch over a connection of its own. The answer is a stream with a line for each message. */
+class Watch implements Cursor<number> {
+  readonly #arrivals: Arrivals;
+  readonly #closed = new AbortController();
+  readonly #entries: Entry[] = [];
+  #isCreated = false;
+  #failure: Error | undefined;
+
+  constructor(address: string, revision: number, time: Time) {
+    this.#arrivals = new Arrivals(time);
+    const fail = (error: Error): void => this.#fail(new NotApplied(error.message));
+    const options = { method: 'POST', agent: false, signal: this.#closed.signal };
+    request(`http://${address}/v3/watch`, options, (response) => {
+      onLines(
+        response,
+        (line) => this.#receive(line),
+        () => fail(new Error('a message is too long')),
+      );
+      response.on('error', fail).on('close', () => fail(new Error('etcd ended the watch')));
+    })
+      .on('error', fail)
+      .end(JSON.stringify({ create_request: { ...ALL, start_revision: revision + 1 } }));
+  }
+
+  async next(revision: number, signal: AbortSignal): Promise<Batch<number>> {
+    while (!this.#isCreated && !this.#failure) await this.#arrivals.wait(signal);
+    if (this.#entries.length === 0 && !this.#failure) await this.#arrivals.wait(signal);
+    const entries = this.#entries.splice(0);
+    if (entries.length === 0 && this.#failure) throw this.#failure;
+    return { events: entries.map(eventOf), position: Number(entries.at(-1)?.mod_revision ?? revision) };
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  #receive(line: string): void {
+    const { result } = (line.startsWith('{') ? JSON.parse(line) : {}) as Message;
+    if (result?.compact_revision !== undefined)
+      return this.#fail(new PositionGone('the revision has been compacted'));
+    if (result === undefined || result.canceled === true)
+      return this.#fail(new NotApplied(`etcd ended the watch: ${line.slice(0, 200)}`));
+    this.#isCreated = true;
+    for (const { kv } of result.events ?? []) this.#entries.push(kv);
+    this.#arrivals.notify();
+  }
+
+  #fail(error: Error): void {
+    this.#failure ??= error;
+    this.#arrivals.notify();
+  }
+}

@@ -1,0 +1,108 @@
+import { type Call, NotApplied } from 'labrys';
+import type { WatchEvent } from 'labrys/workloads/watch';
+import { type Cursor, PositionGone, WAIT_MS, watchClientOn } from '../watch-client.ts';
+import { type Db, type Document, type Long, ReplicaSet, timeAfter, type Timestamp } from './connection.ts';
+
+const COLLECTION = 'watched';
+/** The oplog no longer has the position. */
+const CHANGE_STREAM_HISTORY_LOST = 286;
+
+interface Stored {
+  readonly _id: string;
+  readonly value: number;
+}
+
+interface Change {
+  readonly documentKey: { readonly _id: string };
+  /** Absent in the event of a deletion. */
+  readonly fullDocument?: Stored;
+}
+
+/** The options of `$changeStream` with which it continues. */
+type Position = { readonly startAtOperationTime: Timestamp } | { readonly resumeAfter: unknown };
+
+/** A change stream on a collection, from the server on the client’s node. The position is the resume token of the last batch. */
+export const watchClient = watchClientOn<Position>((connection) => {
+  const members = new ReplicaSet(connection);
+  const onOwn: OnOwn = async (act, signal) => (await members.inSession('own', act, signal)).result;
+  const onPrimary = async <T>(act: (db: Db) => Promise<T>, { signal, answeredBy }: Call): Promise<T> => {
+    const { result, node } = await members.inSession('primary', act, signal);
+    answeredBy(node.name);
+    return result;
+  };
+  const find = async (filter: Document, level: string, signal: AbortSignal) => {
+    const command = { find: COLLECTION, filter, batchSize: 100_000, readConcern: { level } };
+    const { cursor } = await onOwn((db) => db.command(command), signal);
+    return cursor as { readonly firstBatch: readonly Stored[]; readonly atClusterTime?: Timestamp };
+  };
+  return {
+    async write(call) {
+      const [_id, { value }] = [`${call.key}`, call];
+      await onPrimary(
+        (db) => db.collection<Stored>(COLLECTION).replaceOne({ _id }, { value }, { upsert: true }),
+        call,
+      );
+    },
+    async delete(call) {
+      const _id = `${call.key}`;
+      const { deletedCount } = await onPrimary(
+        (db) => db.collection<Stored>(COLLECTION).deleteOne({ _id }),
+        call,
+      );
+      // A former primary confirms that without a majority, although its successor may have the document.
+      if (deletedCount === 0) throw new NotApplied('there is no such document');
+    },
+    read: async ({ key, signal }) =>
+      (await find({ _id: key }, 'majority', signal)).firstBatch[0]?.value ?? null,
+    async entries(signal) {
+      const { firstBatch, atClusterTime } = await find({}, 'snapshot', signal);
+      if (atClusterTime === undefined) throw new NotApplied('the collection does not exist yet');
+      return {
+        events: firstBatch.map(({ _id, value }) => [_id, value]),
+        position: { startAtOperationTime: await timeAfter(atClusterTime) },
+      };
+    },
+    resume: (position, signal) => onOwn((db) => openStream(db, position, onOwn), signal),
+    close: () => members.close(),
+  };
+});
+
+type OnOwn = <T>(act: (db: Db) => Promise<T>, signal: AbortSignal) => Promise<T>;
+
+/** By commands, because the library’s change streams resume by themselves. */
+async function openStream(db: Db, from: Position, onOwn: OnOwn): Promise<Cursor<Position>> {
+  const session = db.client.startSession({ causalConsistency: false });
+  const run = async (command: Document) => {
+    const { cursor } = await db.command(command, { session, promoteLongs: false });
+    return cursor as {
+      readonly id: Long;
+      readonly nextBatch: readonly Change[];
+      readonly postBatchResumeToken: unknown;
+    };
+  };
+  let id: Long | undefined;
+  const getMore = async () => {
+    const pipeline = [{ $changeStream: from }];
+    id ??= (await run({ aggregate: COLLECTION, pipeline, cursor: { batchSize: 0 } })).id;
+    return await run({ getMore: id, collection: COLLECTION, maxTimeMS: WAIT_MS });
+  };
+  return {
+    async next(_, signal) {
+      const { nextBatch, postBatchResumeToken } = await onOwn(getMore, signal).catch((error: Error) => {
+        const isGone = (error.cause as { code?: unknown } | undefined)?.code === CHANGE_STREAM_HISTORY_LOST;
+        throw isGone ? new PositionGone(error.message) : error;
+      });
+      return { events: nextBatch.map(eventOf), position: { resumeAfter: postBatchResumeToken } };
+    },
+    close() {
+      const killed = id && run({ killCursors: COLLECTION, cursors: [id] });
+      // A server that is gone has no cursors.
+      void Promise.allSettled([killed]).then(() => session.endSession());
+    },
+  };
+}
+
+const eventOf = ({ documentKey: { _id }, fullDocument }: Change): WatchEvent => [
+  _id,
+  fullDocument?.value ?? null,
+];

@@ -1,0 +1,113 @@
+import { type Client, type ClientBinding, clientFor, type Connection, NotApplied, type Time } from 'labrys';
+import watch, { type WatchEvent, type WatchOps } from 'labrys/workloads/watch';
+
+/** How long a cursor waits for events. etcd looks for watchers that are behind every 100 ms. */
+export const WAIT_MS = 200;
+
+/** Events, and the position after them. */
+export interface Batch<Position> {
+  readonly events: readonly WatchEvent[];
+  readonly position: Position;
+}
+
+/** An open watch. */
+export interface Cursor<Position> {
+  /**
+   * The events after `position`, which is where it was opened or has ended last. It answers only if the server has accepted the watch.
+   * Throws {@link PositionGone} if it cannot go on.
+   */
+  next(position: Position, signal: AbortSignal): Promise<Batch<Position>>;
+  close(): void;
+}
+
+/** A store with watches, through one node. */
+export interface WatchedStore<Position> extends Omit<Client<WatchOps>, 'watch'> {
+  /** The current entries, as events. */
+  entries(signal: AbortSignal): Promise<Batch<Position>>;
+  resume(after: Position, signal: AbortSignal): Cursor<Position> | Promise<Cursor<Position>>;
+  close(): unknown;
+}
+
+/** The system has discarded the events after a position, for example by a compaction. */
+export class PositionGone extends NotApplied {}
+
+/** The client of the workload `watch`. It keeps its watch open, and resumes it after an error, or if the session has gone on elsewhere. */
+export function watchClientOn<Position>(
+  open: (connection: Connection) => WatchedStore<Position>,
+): ClientBinding {
+  return clientFor(watch, (connection) => {
+    const store = open(connection);
+    let current: { readonly cursor: Cursor<Position>; position: Position } | undefined;
+    let isClosed = false;
+    const closeCursor = (): void => {
+      current?.cursor.close();
+      current = undefined;
+    };
+    const after = async (position: Position, signal: AbortSignal): Promise<Batch<Position>> => {
+      if (current?.position !== position) closeCursor();
+      const own = (current ??= { cursor: await store.resume(position, signal), position });
+      if (isClosed) throw new NotApplied('the client was closed');
+      const batch = await own.cursor.next(position, signal);
+      own.position = batch.position;
+      return batch;
+    };
+    return {
+      write: store.write,
+      delete: store.delete,
+      read: store.read,
+      async watch({ session, signal }) {
+        const token = session.token as Position | undefined;
+        try {
+          const { events, position } = await (token === undefined
+            ? store.entries(signal)
+            : after(token, signal));
+          session.token = position;
+          return events;
+        } catch (error) {
+          closeCursor();
+          if (error instanceof PositionGone) session.token = undefined;
+          throw error;
+        }
+      },
+      async [Symbol.asyncDispose]() {
+        isClosed = true;
+        closeCursor();
+        await store.close();
+      },
+    };
+  });
+}
+
+/** The events that turn one state into another. */
+export function differences(
+  before: ReadonlyMap<string, number>,
+  after: ReadonlyMap<string, number>,
+): WatchEvent[] {
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .filter((key) => before.get(key) !== after.get(key))
+    .map((key) => [key, after.get(key) ?? null]);
+}
+
+/** Lets a cursor wait for what its connection receives. */
+export class Arrivals {
+  readonly #time: Time;
+  #wake = (): void => {};
+
+  constructor(time: Time) {
+    this.#time = time;
+  }
+
+  /** Resolves at the next {@link notify}, or after {@link WAIT_MS}. */
+  async wait(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = this.#time.after(WAIT_MS, resolve);
+    this.#wake = resolve;
+    await promise;
+    timer.cancel();
+  }
+
+  notify(): void {
+    this.#wake();
+  }
+}
