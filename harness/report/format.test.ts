@@ -93,3 +93,17 @@ test.each([
 ])('the system %s is called %s', (system, name) => {
   expect(systemName(system)).toBe(name);
 });
+
+test('of many events of a watch, those are shown that the anomaly is about', () => {
+  const format = (output: unknown, ...named: string[]): string =>
+    formatResponse({ f: 'watch', outcome: 'ok', output }, 24, undefined, new Set(named));
+  const many = Array.from({ length: 20 }, (_, i) => ['x', i]);
+  expect(format([])).toBe('no events');
+  expect(
+    format([
+      ['x', 1],
+      ['y', null],
+    ]),
+  ).toBe('x = 1, y deleted');
+  expect(format([...many, ['y', null]], 'x = 7', 'y')).toBe('…, x = 7, …, y deleted');
+});

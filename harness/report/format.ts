@@ -148,6 +148,7 @@ export function formatResponse(
   if (outcome === 'fail') return 'failed';
   if (outcome === 'info') return 'no answer';
   if (!revealsState(operation)) return 'ok';
+  if (f === 'watch' && Array.isArray(output)) return formatEvents(output, Math.max(limit, 40), named);
   const results =
     logStepsOf(output)?.flatMap((step) => logResults(step, limit, named)) ??
     microOperationsOf(output)?.flatMap((step) =>
@@ -163,6 +164,18 @@ export function formatResponse(
   if (typeof output === 'number' && (f === 'grant' || f === 'renew')) return `${output} ms`;
   if (!Array.isArray(output)) return formatValue(output, limit);
   return namedFields(f, output, limit) ?? list(output, limit, key);
+}
+
+/** The events of a watch: `x = 1, y deleted`. Of many, those are kept whose text or key is in `named`. */
+function formatEvents(events: readonly unknown[], room: number, named: ReadonlySet<string>): string {
+  const pairs = events.map((event) => [event].flat());
+  const texts = pairs.map(
+    ([key, value]) =>
+      `${formatKey(key as string)} ${value === null ? 'deleted' : `= ${formatValue(value, 12)}`}`,
+  );
+  const isNamed = (text: string, i: number): boolean => named.has(text) || named.has(String(pairs[i]?.[0]));
+  const isLong = texts.join(', ').length > room && texts.some(isNamed);
+  return truncate((isLong ? elide(texts, isNamed) : texts).join(', ') || 'no events', room);
 }
 
 /** Replaces each row of parts that are not kept by one `…`. */

@@ -88,7 +88,10 @@ export function invocationOf({ operations, chain }: Proof, operation: ShownOpera
 export function replyOf({ formatList, counterexample }: Proof, operation: ShownOperation): string {
   const { anomaly, operations } = counterexample;
   const named = [...accusedKeys(anomaly, operations), ...(anomaly.offsets ?? []).map(String)];
-  return formatResponse(operation, 24, formatList, new Set(named));
+  const events = operations.map(({ f, key, input }) =>
+    f === 'write' ? `${key} = ${String(input)}` : `${key}`,
+  );
+  return formatResponse(operation, 24, formatList, new Set(operation.f === 'watch' ? events : named));
 }
 
 /** If the checker names no impossible operation, the figure marks the last response that reveals a state. */

@@ -221,8 +221,9 @@ function columnsOf(
     const [first = wordCode(formatInput(value)), other = NOTHING] = pair(value);
     [input[row], second[row]] = [first, other];
   }
-  const output = of(history.output).map((code) =>
-    code < WORD ? code : wordCode(formatOutput(values[code - WORD])),
+  const names = of(history.f);
+  const output = of(history.output).map((code, row) =>
+    code < WORD ? code : wordCode(formatOutput(history.names[names[row] as number], values[code - WORD])),
   );
   const microseconds = (nanoseconds: number): number =>
     Math.round(Math.min(nanoseconds, seconds * 1e9) / 1000);
@@ -268,11 +269,11 @@ function formatInput(input: unknown): string {
     : truncate(steps.map((step) => formatMicroOperation(step)).join(', '), LONGEST);
 }
 
-/** `15`, or for a transaction `y = [2]`. */
-function formatOutput(output: unknown): string {
+/** `15`, or for a transaction or a watch `y = [2]`. */
+function formatOutput(f: string | undefined, output: unknown): string {
   return microOperationsOf(output) === undefined
     ? formatValue(output, LONGEST)
-    : formatResponse({ f: 'txn', outcome: 'ok', output }, LONGEST);
+    : formatResponse({ f: f === 'watch' ? f : 'txn', outcome: 'ok', output }, LONGEST);
 }
 
 /** The two numbers of a pair, if both can be stored as codes. Otherwise empty. */
