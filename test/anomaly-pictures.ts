@@ -21,6 +21,7 @@ import {
   committedOffsets,
   consensus,
   leases,
+  mapReads,
   membership,
   mutualExclusion,
   orders,
@@ -107,6 +108,7 @@ function checkerFor(checker: string, options: Picture['options']): Checker {
     return leases(options['within-ms'] ? { withinMs: Number(options['within-ms']) } : {});
   if (checker === 'orders') return orders();
   if (checker === 'mutual-exclusion') return mutualExclusion();
+  if (checker === 'map-reads') return mapReads();
   if (checker === 'watches') return watches();
   if (checker === 'placement') return placement();
   if (checker === 'membership') return membership({ withinMs: Number(options['within-ms']) });

@@ -21,6 +21,7 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
   'hash-slots': 'hashing',
   'list-append': 'raft',
   lock: 'raft',
+  map: 'causal',
   membership: 'swim',
   orders: 'order-services',
   queue: 'raft',

@@ -88,7 +88,7 @@ function filesOf(folder: string, imagePath: string): Record<string, string> {
     if (entry.isDirectory()) {
       if (!entry.name.startsWith('.') && !SKIPPED.has(entry.name))
         Object.assign(files, filesOf(path, `${imagePath}/${entry.name}`));
-    } else if (/\.(ts|mts|js|mjs|cjs|json)$/.test(entry.name) && !/\.test\.\w+$/.test(entry.name))
+    } else if (/\.(ts|mts|js|mjs|cjs|json|wasm)$/.test(entry.name) && !/\.test\.\w+$/.test(entry.name))
       files[`${imagePath}/${entry.name}`] = path;
   }
   return files;

@@ -3,6 +3,7 @@ export { atomicCommit } from './atomic-commit/atomic-commit.ts';
 export { committedOffsets } from './committed-offsets.ts';
 export { consensus } from './consensus.ts';
 export { leases, type LeasesOptions } from './leases.ts';
+export { mapReads, type MapReadsOptions } from './map-reads.ts';
 export { membership, type MembershipOptions } from './membership.ts';
 export { mutualExclusion, type MutualExclusionOptions } from './mutual-exclusion/mutual-exclusion.ts';
 export { orders } from './orders.ts';

@@ -1,5 +1,5 @@
 import type { Key, Operations } from 'knossos-js';
-import type { Observation, OperationGenerator, Turn } from '../../harness/workload.ts';
+import type { Invocation, Observation, OperationGenerator, Turn } from '../../harness/workload.ts';
 import { MAX_TRIES } from './final-reads.ts';
 
 /** The least time between two reads of a key at one node. It doubles. */
@@ -26,6 +26,11 @@ export class ObservedRegisters<Ops extends Operations> implements OperationGener
   /** The keys that were updated, or may have been. */
   get keys(): Key[] {
     return [...this.#latest.keys()].filter((key) => key !== undefined);
+  }
+
+  replay(recorded: Invocation<Ops>, { node }: Turn): Invocation<Ops> {
+    this.nodes.add(node);
+    return recorded;
   }
 
   observe(event: Observation<Ops>): void {

@@ -16,6 +16,7 @@ const catalog: BugCatalog<Bug> = {
     'visible-before-sync': { workload, nemesis: 'kill', time: '20s', shows: ['diverged', 'lost', ...missed] },
   },
   clean: [
+    { workload: 'map', nemesis: 'partition,kill,pause', time: '30s' },
     { workload, nemesis: 'partition,kill,pause,clock', time: '30s' },
     { ...guarantees, nemesis: 'partition,kill,pause', time: '30s' },
   ],

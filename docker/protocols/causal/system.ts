@@ -1,4 +1,5 @@
 import { kitClient, kitSystem } from 'labrys/kit/system';
+import map from 'labrys/workloads/map';
 import sessions from 'labrys/workloads/sessions';
 import { bugs } from './bugs.ts';
 import protocol from './causal.ts';
@@ -11,5 +12,5 @@ export default kitSystem({
   protocol,
   promises: ['causal'],
   bugs,
-  clients: [kitClient(sessions)],
+  clients: [kitClient(sessions), kitClient(map)],
 });

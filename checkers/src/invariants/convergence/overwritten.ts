@@ -52,7 +52,7 @@ function afterRead(
   reads: readonly number[],
   others: readonly number[],
 ): Overwriting | undefined {
-  const placeOf = (row: number): string => `${history.process[row]} ${history.node[row]}`;
+  const placeOf = (row: number): string => `${history.session[row]} ${history.node[row]}`;
   const othersAt = groupBy(others, placeOf);
   for (const read of reads) {
     const by = firstAfter(history, read, othersAt.get(placeOf(read)));

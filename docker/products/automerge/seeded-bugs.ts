@@ -1,0 +1,25 @@
+import type { ProductCatalog } from '../../../harness/kit/testing/bug-catalog.ts';
+
+const catalog: ProductCatalog = {
+  flaws: {
+    'wrong value after a merge': {
+      workload: 'map',
+      time: '20s',
+      about:
+        'if one merge deletes a value and brings a concurrent one, the document keeps the deleted value, or joins both strings',
+      shows: ['diverged', 'unexpected', 'never written'],
+    },
+    'refused patch': {
+      workload: 'watch',
+      time: '3s',
+      about: 'applyPatch refuses the patch for a deleted key',
+      shows: ['wrong copy', 'event without cause'],
+    },
+  },
+  // Its flaws need deletes.
+  clean: [
+    { workload: 'sessions', with: { deletes: 0 }, model: 'causal', nemesis: 'partition,kill', time: '15s' },
+  ],
+};
+
+export default catalog;

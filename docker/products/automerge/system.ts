@@ -1,0 +1,26 @@
+import { librarySystem } from '../local-first/library-system.ts';
+import protocol from './automerge.ts';
+
+export default librarySystem({
+  name: 'automerge',
+  about: 'a document of Automerge at each node; sessions carry its heads',
+  npm: ['@automerge/automerge', 3],
+  module: new URL('./automerge.ts', import.meta.url),
+  protocol,
+  send: 'all',
+  // A value that lost against a concurrent one returns when that one is deleted, so no single order of all writes explains the reads.
+  promises: ['weak-causal', 'convergence'],
+  options: {
+    values: {
+      about: 'how numbers are stored; a string is a text that can be edited',
+      default: 'strings',
+      choices: ['numbers', 'strings'],
+      variations: ['numbers', 'strings'],
+    },
+    patches: {
+      about: 'how a watcher updates its copy: by applyPatch alone, or by its own code for deleted keys',
+      default: 'library',
+      choices: ['library', 'own-deletes'],
+    },
+  },
+});

@@ -1,0 +1,138 @@
+import { NotApplied, type Host, type Key, type Node, type Protocol, type Session } from 'labrys/kit';
+import { hostGlobals } from './host-globals.ts';
+import type { OpenReplica, Vector } from './replica.ts';
+
+/** The `number`-th update of the node `origin`, in base64. */
+type Entry = readonly [origin: string, number: number, update: string];
+type MapEvent = readonly [key: string, value: number | null];
+
+export type SyncMessages = {
+  /** Returns how many updates of each node the receiver has stored. */
+  updates: { in: readonly Entry[]; out: Vector };
+};
+
+type Access = {
+  read: { in: void; out: number | null };
+  write: { in: number; out: void };
+  delete: { in: void; out: void };
+};
+
+export type SyncOperations = Access & { [F in keyof Access as `sessions.${F}`]: Access[F] } & {
+  watch: { in: void; out: readonly MapEvent[] };
+};
+
+/** The average pause between two batches to one peer. */
+const SEND_MS = 100;
+const MAX_BATCH = 500;
+/** How long a node waits for what a session has seen elsewhere, or for an event, and how often it looks. */
+const WAIT = { ms: 250, stepMs: 10 } as const;
+
+/**
+ * A node around one replica of a library. It logs each update, syncs the log before it answers or sends, and replays it after a restart.
+ * Each peer gets each update once, in the order of the log. Nodes never exchange their whole state, which would hide mistakes in merging.
+ */
+export function syncProtocol<Version>(open: OpenReplica<Version>): Protocol<SyncMessages, SyncOperations> {
+  return ({ options }) =>
+    (host) =>
+      makeNode(host, open, options);
+}
+
+function makeNode<Version>(
+  host: Host<SyncMessages>,
+  open: OpenReplica<Version>,
+  options: Readonly<Record<string, string>>,
+): Node<SyncMessages, SyncOperations> {
+  const { clock, disk, random } = host;
+  const log = disk.list<Entry>('updates');
+  const counts: Record<string, number> = {};
+  const events: MapEvent[] = [];
+  const id = 1 + random.below(2 ** 30);
+  const onHost = hostGlobals(clock, id);
+  const replica = onHost(() =>
+    open({ id, options, log: (text) => host.log(text), onEvent: (...event) => events.push(event) }),
+  );
+
+  const merge = (entries: readonly Entry[]): void => {
+    for (const [origin, number] of entries) counts[origin] = number;
+    const updates = entries.map(([, , update]) => Buffer.from(update, 'base64'));
+    if (updates.length > 0) onHost(() => replica.apply(updates));
+  };
+  const durable = async <T>(answer: T): Promise<T> => (await disk.sync(), answer);
+  const waitFor = async (isDone: () => boolean): Promise<boolean> => {
+    for (let ms = 0; ms < WAIT.ms && !isDone(); ms += WAIT.stepMs) await clock.sleep(WAIT.stepMs);
+    return isDone();
+  };
+
+  const read = (_: void, key: Key): Promise<number | null> => durable(replica.get(String(key)));
+  const update = (value: number | null, key: Key): Promise<void> => {
+    // The libraries would record nothing, so there would be no delete that others could order.
+    if (value === null && replica.get(String(key)) === null) throw new NotApplied('no such key');
+    const encoded = Buffer.from(onHost(() => replica.set(String(key), value))).toString('base64');
+    log.push([host.id, (counts[host.id] = (counts[host.id] ?? 0) + 1), encoded]);
+    return disk.sync();
+  };
+  const remove = (_: void, key: Key): Promise<void> => update(null, key);
+  const inSession =
+    <In, Out>(method: (input: In, key: Key) => Promise<Out>) =>
+    async (input: In, key: Key, session: Session): Promise<Out> => {
+      const seen = session.token as Version | undefined;
+      if (seen !== undefined && !(await waitFor(() => replica.includes(seen))))
+        throw new NotApplied('this node is behind the session');
+      const answer = method(input, key);
+      session.token = replica.version();
+      return answer;
+    };
+
+  async function sendTo(peer: string): Promise<void> {
+    /** Unknown until the peer has answered a first, empty batch. */
+    let stored: Vector | undefined;
+    const isLacking = ([origin, number]: Entry): boolean =>
+      number > (stored?.[origin] ?? 0) &&
+      origin !== peer &&
+      (options['send'] === 'all' || origin === host.id);
+    for (let next = 0; ; await clock.sleep(2 * SEND_MS * random.fraction())) {
+      while (stored && next < log.items.length && !isLacking(log.items[next] as Entry)) next++;
+      const batch = stored ? log.items.slice(next).filter(isLacking).slice(0, MAX_BATCH) : [];
+      if (stored && batch.length === 0) continue;
+      stored = await host.call(peer, 'updates', await durable(batch)).catch(() => undefined);
+    }
+  }
+
+  return {
+    start() {
+      merge(log.items);
+      for (const peer of host.peers) void sendTo(peer);
+    },
+    peer: {
+      updates(entries) {
+        const fresh = entries.filter(([origin, number]) => number > (counts[origin] ?? 0));
+        log.push(...fresh);
+        merge(fresh);
+        return durable({ ...counts });
+      },
+    },
+    client: {
+      read,
+      write: update,
+      delete: remove,
+      'sessions.read': inSession(read),
+      'sessions.write': inSession(update),
+      'sessions.delete': inSession(remove),
+      /** A subscription ends with its replica. A new watcher begins with what the events so far add up to. */
+      async watch(_, __, session) {
+        const [subscribed, position] = (session.token ?? []) as readonly [id?: number, position?: number];
+        if (subscribed !== undefined && subscribed !== id) {
+          session.token = undefined;
+          return [];
+        }
+        if (position !== undefined) await waitFor(() => events.length > position);
+        session.token = [id, events.length];
+        return durable(
+          position === undefined
+            ? [...new Map(events)].filter(([, value]) => value !== null)
+            : events.slice(position),
+        );
+      },
+    },
+  };
+}

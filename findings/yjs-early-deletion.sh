@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Yjs 13.6.33 keeps deletions apart from the order of updates. A key that is only overwritten is absent, with a `delete` event,
+# while the new value waits for an update of a third user, although each user's updates arrive in order. And a delete does
+# not change the state vector, so two documents with equal state vectors may differ.
+set -euo pipefail
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cd "$folder"
+npm install --loglevel=error --no-update-notifier --no-audit --no-fund --legacy-peer-deps yjs@13.6.33 > /dev/null || exit 2
+cat > check.mjs << 'JS'
+import { applyUpdate, Doc, encodeStateVector } from 'yjs';
+
+const [reader, writer, third] = [new Doc(), new Doc(), new Doc()];
+function update(doc, change) {
+  let bytes;
+  doc.once('update', (encoded) => (bytes = encoded));
+  change(doc.getMap());
+  return bytes;
+}
+applyUpdate(reader, update(writer, (map) => map.set('x', 1)));
+reader.getMap().observe(({ keys }) => keys.has('x') && console.log(`event: ${keys.get('x').action} x`));
+const late = update(third, (map) => map.set('y', 1));
+applyUpdate(writer, late);
+applyUpdate(reader, update(writer, (map) => map.set('y', 2)));
+applyUpdate(reader, update(writer, (map) => map.set('x', 2)));
+console.log(`x is ${reader.getMap().get('x')}`);
+applyUpdate(reader, late);
+console.log(`with the third user's update, x is ${reader.getMap().get('x')}`);
+
+writer.getMap().delete('x');
+const equal = String(encodeStateVector(writer)) === String(encodeStateVector(reader));
+console.log(`after a delete, x is ${writer.getMap().get('x')} and ${reader.getMap().get('x')}; equal state vectors: ${equal}`);
+JS
+node check.mjs | tee output
+diff output - << 'EXPECTED'
+event: delete x
+x is undefined
+event: add x
+with the third user's update, x is 2
+after a delete, x is undefined and 2; equal state vectors: true
+EXPECTED

@@ -1,0 +1,141 @@
+import { convergence, type History, type Key } from 'knossos-js';
+import type { Random } from '../harness/random.ts';
+import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import { mapReads } from './rules/map-reads.ts';
+import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
+import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
+import { keyName, RotatingKeys } from './shared/rotating-keys.ts';
+
+/** Every node answers from its own copy. Each value is written once. */
+export type MapOps = {
+  /** Returns `null` if the key is absent. */
+  read: { in: void; out: number | null };
+  write: { in: number; out: void };
+  /** Of an absent key, it may succeed or throw `NotApplied`. */
+  delete: { in: void; out: void };
+};
+
+export interface MapOptions {
+  /** Number of keys in use at a time. Some are used often, and others last long enough to span a fault. */
+  readonly keys: number;
+  /** Average number of operations on a key before a new one replaces it. Then no later write repairs a wrong value. */
+  readonly perKey: number;
+  /** The share of operations that read. */
+  readonly read: number;
+  /** The share of updates that delete. One key in three is never deleted. */
+  readonly delete: number;
+  /** The most operations that one client invokes on one key in a row. */
+  readonly burst: number;
+  /** Whether a node may lack a key for a while that it had before, as behind a load balancer. */
+  readonly mayVanish: boolean;
+  /** Time after the last update and healing within which all nodes must agree, in ms. */
+  readonly within: number;
+}
+
+/** Then the names are used again, because the final phase reads every key at every node. */
+const MAX_KEYS = 1000;
+/** For how long the other clients leave the next operation to one that is in a burst. */
+const BURST_NS = 10e6;
+/** A client whose turn comes this soon after an update writes the same key, because timestamps and ids may then be equal. */
+const RACE_NS = 1e6;
+
+const map: Workload<MapOps, MapOptions> = {
+  name: 'map',
+  about: 'writes and deletes keys at all nodes; they must agree in the end, and nothing deleted may return',
+  defaults: { keys: 6, perKey: 15, read: 0.4, delete: 0.35, burst: 3, mayVanish: false, within: 5000 },
+  variations: { keys: [2, 6, 30], perKey: [8, 15, 50], burst: [1, 3, 6] },
+  reads: ['read'],
+  allowedValues: {
+    keys: wholeNumber(1, MAX_KEYS),
+    perKey: wholeNumber(1, 1e9),
+    read: numberFrom({ below: 1 }),
+    delete: numberFrom({ below: 1 }),
+    burst: wholeNumber(1, 100),
+    within: milliseconds(),
+  },
+  main: (options, random) => new ObservedRegisters(new Bursts(options, random)),
+  final: ({ within }, _, main) =>
+    agreedReads(main instanceof ObservedRegisters ? main.keys : [keyName(0)], within, main),
+  finalWaitMs: ({ within }) => within,
+  models: { refutes: ['convergence'], usual: ['convergence'] },
+  checkers: ({ within, mayVanish }) => [convergence({ withinMs: within }), mapReads({ mayVanish })],
+  sometimes: (options, { nodes, clients }) => ({
+    ...(nodes > 1 &&
+      clients > 1 && { 'a node returned a value that another one had acknowledged': readFromAnother }),
+    ...(options.delete > 0 && { 'a key was deleted after a write': deletedAfterWrite }),
+  }),
+};
+
+export default map;
+
+interface Burst {
+  readonly key: Key;
+  readonly mayDelete: boolean;
+  left: number;
+}
+
+class Bursts implements OperationGenerator<MapOps> {
+  readonly #options: MapOptions;
+  readonly #keys: RotatingKeys<undefined>;
+  readonly #bursts = new Map<number, Burst>();
+  /** The process whose burst goes on next, and since when it has waited. */
+  #first: { readonly process: number; since?: number } | undefined;
+  /** The last update, unless it was itself such a rival. */
+  #raced: { readonly key: Key; readonly time: number } | undefined;
+  #values = 0;
+
+  constructor(options: MapOptions, random: Random) {
+    this.#options = options;
+    // A burst counts as one use of its key.
+    const perKey = options.perKey / ((1 + options.burst) / 2);
+    this.#keys = new RotatingKeys({ keys: options.keys, zipf: 1, perKey }, random, () => undefined);
+  }
+
+  next({ process, time, random, readOnly, written }: Turn): Invocation<MapOps> | 'wait' {
+    if (written !== undefined) return { f: 'read', key: written };
+    const raced = this.#raced;
+    this.#raced = undefined;
+    if (raced && !readOnly && time < raced.time + RACE_NS)
+      return { f: 'write', key: raced.key, value: ++this.#values };
+    const first = this.#first;
+    if (first && first.process !== process && time < (first.since ??= time) + BURST_NS) return 'wait';
+    this.#first = undefined;
+    const burst = this.#bursts.get(process) ?? this.#newBurst(random);
+    if (--burst.left > 0) this.#bursts.set(process, burst);
+    else this.#bursts.delete(process);
+    const { key, mayDelete } = burst;
+    if (readOnly || random.fraction() < this.#options.read) return { f: 'read', key };
+    this.#raced = { key, time };
+    if (mayDelete && random.fraction() < this.#options.delete) return { f: 'delete', key };
+    return { f: 'write', key, value: ++this.#values };
+  }
+
+  observe({ process, type }: Observation<MapOps>): void {
+    if (type === 'ok' && this.#bursts.has(process)) this.#first = { process };
+    else if (type !== 'invoke') this.#bursts.delete(process);
+  }
+
+  #newBurst(random: Random): Burst {
+    const number = Number(this.#keys.next(random).key.slice(1)) % MAX_KEYS;
+    return { key: keyName(number), mayDelete: number % 3 !== 2, left: 1 + random.below(this.#options.burst) };
+  }
+}
+
+function readFromAnother(history: History<MapOps>): boolean {
+  const writtenAt = new Map<unknown, string | undefined>();
+  for (const { f, outcome, input, node } of history)
+    if (f === 'write' && outcome === 'ok') writtenAt.set(input, node);
+  for (const { f, output, node } of history)
+    if (f === 'read' && (writtenAt.get(output) ?? node) !== node) return true;
+  return false;
+}
+
+function deletedAfterWrite(history: History<MapOps>): boolean {
+  const written = new Map<unknown, number>();
+  for (const { f, key, outcome, call, return: returned } of history) {
+    if (outcome !== 'ok') continue;
+    if (f === 'write' && !written.has(key)) written.set(key, returned);
+    if (f === 'delete' && (written.get(key) ?? Infinity) < call) return true;
+  }
+  return false;
+}

@@ -1,0 +1,90 @@
+import type { Anomaly, Checker, History, Operation, Operations, Verdict } from 'knossos-js';
+import {
+  anomaly,
+  atTime,
+  clientName,
+  defineChecker,
+  extent,
+  keyPhrase,
+  print,
+  rowsByKey,
+  subject,
+} from 'knossos-js/authoring';
+import { verdictOn } from './verdict-on.ts';
+
+export interface MapReadsOptions {
+  /** Whether a node may lack a key for a while that it had before. Default: no. */
+  readonly mayVanish?: boolean;
+}
+
+/**
+ * What the reads of an eventually consistent map may return while it is updated: only a value that was written to the key, and
+ * nothing only if the node has never had the key, or a client has begun to delete it.
+ *
+ * ```
+ * n1  |─ write 1 ─|               |─ read → ∅ ─|      vanished key
+ * n2               |─ write 2 ─|  |─ read → 12 ─|     never written
+ * ```
+ *
+ * Updates of unknown outcome count. Linear.
+ */
+export function mapReads<Ops extends Operations = Operations>({
+  mayVanish = false,
+}: MapReadsOptions = {}): Checker<Ops> {
+  return defineChecker({
+    name: 'map reads',
+    operations: { read: {}, write: { isUpdate: true }, delete: { isUpdate: true } },
+    bytesPerOperation: 200,
+    isSafety: true,
+    check: (history) => check(history, mayVanish),
+  });
+}
+
+function check(history: History, mayVanish: boolean): Verdict {
+  const unwritten: Anomaly[] = [];
+  const vanished: Anomaly[] = [];
+  let reads = 0;
+  for (const { rows } of rowsByKey(history)) {
+    const operations = Array.from(rows, (row) => history.operation(row));
+    const updates = operations.filter(({ f, outcome }) => f !== 'read' && outcome !== 'fail');
+    const firstUpdate = new Map(updates.toReversed().map((update) => [valueOf(update), update]));
+    /** For each node, the operation that showed first that it had the key. */
+    const present = new Map<string, Operation>();
+    for (const operation of operations.filter(({ outcome }) => outcome === 'ok')) {
+      const { f, node = clientName(operation) } = operation;
+      const value = valueOf(operation);
+      const earlier = present.get(node);
+      if (value !== NOTHING && operation.return < (earlier?.return ?? Infinity)) present.set(node, operation);
+      if (f !== 'read') continue;
+      reads++;
+      if ((firstUpdate.get(value)?.call ?? Infinity) < operation.return) continue;
+      if (value !== NOTHING) unwritten.push(neverWritten(operation));
+      else if (!mayVanish && earlier && earlier.return < operation.call)
+        vanished.push(vanishedKey(operation, earlier, firstUpdate.get(valueOf(earlier))));
+    }
+  }
+  return verdictOn('map reads', unwritten.concat(vanished), [
+    ...extent(unwritten.length, reads, 'reads', 'returned values that had not been written', 'never written'),
+    ...extent(vanished.length, reads, 'reads', 'missed a key that nobody had deleted', 'vanished key'),
+  ]);
+}
+
+const NOTHING = print(null);
+
+/** The value that a key has after this operation, as text. */
+const valueOf = ({ f, input, output }: Operation): string =>
+  f === 'delete' ? NOTHING : print((f === 'read' ? output : input) ?? null);
+
+const whoRead = (read: Operation): string =>
+  `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)}`;
+
+function neverWritten(read: Operation): Anomaly {
+  const explanation = `${whoRead(read)} and got ${valueOf(read)}, but no write of that value can have taken effect by then.`;
+  return { ...anomaly('never written', [read], explanation), impossible: read.id };
+}
+
+function vanishedKey(read: Operation, earlier: Operation, write = earlier): Anomaly {
+  const had = `${earlier.node ?? 'its node'} had ${earlier.f === 'read' ? 'returned' : 'acknowledged'} ${valueOf(earlier)}${atTime(earlier.returnTime)}`;
+  const explanation = `${whoRead(read)} and got nothing, although ${had}, and no client had deleted the key.`;
+  return { ...anomaly('vanished key', [write, earlier, read], explanation), impossible: read.id };
+}
