@@ -1,13 +1,16 @@
 import type { CheckContext, Verdict } from '../checker.ts';
-import { judgeSources } from '../sources/judge-sources.ts';
+import { judgeSources, withCertainSources } from '../sources/judge-sources.ts';
+import { byTime } from '../sources/likely-sources.ts';
 import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
 import { executionOrder } from '../transactions/registers/execution.ts';
 import { asRegisters } from '../transactions/registers/initial-writes.ts';
+import { OrderSearch } from '../transactions/registers/order-search.ts';
 import { refute } from '../transactions/registers/refute.ts';
 import { analyseRegisters } from '../transactions/registers/register-versions.ts';
+import { withChainWriters } from '../transactions/registers/schedule/chain-writers.ts';
 import { schedule } from '../transactions/registers/schedule/schedule.ts';
 import { verdictFrom } from '../verdict-from.ts';
 
@@ -16,27 +19,50 @@ type WithOrder = Verdict & { readonly order?: readonly number[] };
 const NAME = 'sequential';
 const REQUIREMENT = { family: 'process', snapshot: false } as const;
 
-/** Decides sequential consistency of registers if several writes explain some reads. An order in real time is tried first. */
+/**
+ * Decides sequential consistency of registers if several writes explain some reads. It first looks for the orders that most stores
+ * have, because they leave fewer choices: one in real time, and one in which the writes of each key respect real time.
+ */
 export function bySources(txns: Transactions, context: CheckContext | undefined): WithOrder {
   const order = withinBudget(
-    () => executionOrder(asRegisters(txns), false, new Budget(context)),
+    () => orderInRealTime(txns, new Budget(context)),
     () => undefined,
   );
-  const check = (unique: Transactions): WithOrder => checkUnique(unique, new Budget(context));
-  return order ? proven(txns, order) : judgeSources(txns, { name: NAME, check, isCausal: true }, context);
+  if (order) return proven(txns, order);
+  const judge = (hasTimelyWrites: boolean, limits: CheckContext | undefined): WithOrder => {
+    const check = (unique: Transactions): WithOrder =>
+      checkUnique(unique, hasTimelyWrites, new Budget(limits));
+    return judgeSources(txns, { name: NAME, check, isCausal: true, guesser: byTime }, limits);
+  };
+  const half = context && { ...context, deadline: (context.now() + context.deadline) / 2 };
+  const timely = txns.timed ? judge(true, half) : undefined;
+  return timely?.valid === true ? timely : judge(false, context);
 }
 
-function checkUnique(txns: Transactions, budget: Budget): WithOrder {
+function orderInRealTime(txns: Transactions, budget: Budget): Int32Array | undefined {
+  const certain = analyseRegisters(withCertainSources(txns), new Findings());
+  const isStale =
+    txns.timed && schedule({ ...certain, family: 'realtime', snapshot: false }, budget).explains === false;
+  return isStale ? undefined : executionOrder(asRegisters(txns), false, budget);
+}
+
+/** With `hasTimelyWrites`, an anomaly only names operations, and is no violation of sequential consistency. */
+function checkUnique(txns: Transactions, hasTimelyWrites: boolean, budget: Budget): WithOrder {
   const findings = new Findings();
   internalAnomalies(txns, findings);
   const analysis = analyseRegisters(txns, findings);
   if (findings.found.length > 0) return verdictFrom(NAME, { anomalies: findingsAsAnomalies(txns, findings) });
   return withinBudget(
     () => {
-      const { explains, order, core } = schedule({ ...analysis, ...REQUIREMENT }, budget);
+      const { explains, order, core } = hasTimelyWrites
+        ? schedule({ ...analysis, ...REQUIREMENT, hasTimelyWrites }, budget)
+        : new OrderSearch(analysis, REQUIREMENT).attempt(Infinity, budget);
       if (explains === true) return proven(txns, order);
       if (explains === undefined) return verdictFrom(NAME, { reason: whyUnknown(budget.reached()) });
-      const anomaly = refute(analysis, REQUIREMENT, core, 'strong session serializable', budget);
+      const operations = withChainWriters(analysis, core).map((t) => txns.operation[t]);
+      const anomaly = hasTimelyWrites
+        ? { kind: 'not sequential', operations, explanation: '' }
+        : refute(analysis, REQUIREMENT, core, 'strong session serializable', budget);
       return verdictFrom(NAME, { anomalies: [anomaly] });
     },
     (reached) => verdictFrom(NAME, { reason: whyUnknown(reached) }),

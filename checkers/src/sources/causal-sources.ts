@@ -1,6 +1,5 @@
 import { grouped } from '../tools/groups.ts';
 import { INITIAL, WRITE } from '../transactions/columns.ts';
-import { previousInSession } from '../transactions/graph/order-edges.ts';
 import type { OpenReads } from './open-reads.ts';
 
 /**
@@ -8,8 +7,7 @@ import type { OpenReads } from './open-reads.ts';
  * in its past has replaced. Every model that is at least causal forbids the others. Each call is linear in the history.
  */
 export function causalSources(open: OpenReads): (read: number) => number[] {
-  const { txns, certain, transactionOf } = open;
-  const previous = previousInSession(txns, new Uint8Array(txns.length).fill(1));
+  const { txns, certain, transactionOf, previous } = open;
   const forEachEdge = (visit: (cause: number, effect: number) => void): void => {
     previous.forEach((before, t) => before >= 0 && visit(before, t));
     certain.forEach((source, m) => source >= 0 && visit(transactionOf[source], transactionOf[m]));

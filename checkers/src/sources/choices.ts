@@ -5,15 +5,21 @@ export interface Conflict<Proof> {
   readonly proofs: readonly Proof[];
 }
 
+/** A source for a read. The higher its cost, the less likely it is. */
+export interface Alternative {
+  readonly source: number;
+  readonly cost: number;
+}
+
 export interface Alternatives {
-  /** The sources of a read, the most likely first. Only a few are taken. */
-  likely(read: number): Iterable<number>;
+  /** A few sources of a read, the cheapest first. */
+  likely(read: number): readonly Alternative[];
   /** All that are not known to be impossible. May take long. */
   possible(read: number): readonly number[];
 }
 
-/** The number of sources of a read that are tried before the search becomes systematic. */
-const LIKELY_SOURCES = 4;
+/** The number of reads of a conflict whose likely sources are compared. */
+const MOST_COMPARED = 16;
 const MAX_PROOFS = 16;
 
 /**
@@ -52,22 +58,21 @@ export class Choices<Proof> {
     return undefined;
   }
 
-  /** Gives one read a likely source that has no known conflict. Reads with fewer conflicts come first. */
+  /** Gives one read the cheapest likely source that has no known conflict. */
   #avoid({ sources }: Conflict<Proof>): boolean {
-    const reads = [...sources.keys()].toSorted(
-      (a, b) => this.#conflicts(a).length - this.#conflicts(b).length || a - b,
-    );
-    for (const read of reads) {
+    let best: (Alternative & { readonly read: number }) | undefined;
+    for (const read of [...sources.keys()].slice(-MOST_COMPARED)) {
       const excluded = this.#excluded(read, () => true);
-      let tried = 0;
-      for (const source of this.#possible.get(read) ?? this.#alternatives.likely(read)) {
-        if (tried++ === LIKELY_SOURCES) break;
-        if (excluded.has(source)) continue;
-        this.#chosen[read] = source;
-        return true;
-      }
+      const isFree = ({ source }: Alternative): boolean =>
+        !excluded.has(source) && this.#possible.get(read)?.includes(source) !== false;
+      const found = this.#alternatives.likely(read).find(isFree);
+      if (!found) continue;
+      // A read that is in many conflicts has probably caused them.
+      const cost = (found.cost + 1) / this.#conflicts(read).length;
+      if (cost < (best?.cost ?? Infinity)) best = { read, source: found.source, cost };
     }
-    return false;
+    if (best) this.#chosen[best.read] = best.source;
+    return best !== undefined;
   }
 
   /** Chooses a source that earlier reads allow. If there is none, returns the reason. */

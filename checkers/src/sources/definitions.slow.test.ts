@@ -89,11 +89,7 @@ describe('with deletes, repeated values, compare-and-sets, unknown outcomes and 
 
 describe('with lists, the verdict is that of the definition:', () => {
   test.for(['causal', 'causal memory', 'weak causal'] as const)('%s', (name) =>
-    agrees(
-      lists.filter((operations) => operations.some(({ writes }) => writes.length > 0)),
-      fc.constant(MODELS[name]),
-      400,
-    ),
+    agrees(lists, fc.constant(MODELS[name]), 400),
   );
 });
 

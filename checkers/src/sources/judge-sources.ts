@@ -9,7 +9,8 @@ import { writersOf } from '../transactions/writers.ts';
 import { verdictFrom } from '../verdict-from.ts';
 import { causalSources } from './causal-sources.ts';
 import { Choices } from './choices.ts';
-import { likelySources } from './likely-sources.ts';
+import { byCausalPast } from './by-causal-past.ts';
+import { guessAll, type Guesser } from './likely-sources.ts';
 import { listsAsRegisters } from './lists.ts';
 import { OpenReads, UNDECIDED } from './open-reads.ts';
 import { partOf } from './part.ts';
@@ -21,6 +22,8 @@ export interface ModelOfUniqueValues {
   readonly check: (txns: Transactions) => Verdict;
   /** Whether it implies causal consistency (CC). */
   readonly isCausal: boolean;
+  /** Default: {@link byCausalPast}. */
+  readonly guesser?: Guesser;
 }
 
 /**
@@ -45,7 +48,7 @@ export function judgeSources(
   if (!mayHaveOpenReads(txns)) return model.check(txns);
   const open = new OpenReads(txns);
   return withinBudget(
-    () => new Search(open, model, new Budget(context)).run(),
+    () => withRefusalsExplained(new Search(open, model, new Budget(context)).run(), open.txns),
     (reached) =>
       verdictFrom(model.name, {
         reason: whyUnknown({
@@ -55,6 +58,20 @@ export function judgeSources(
         }),
       }),
   );
+}
+
+function withRefusalsExplained(verdict: Verdict, txns: Transactions): Verdict {
+  if (verdict.valid !== false) return verdict;
+  const refused = new Set(
+    txns.operation.filter((_, t) => txns.start[t] < txns.start[t + 1] && isRefusal(txns, txns.start[t])),
+  );
+  const note = 'A compare-and-set that was refused counts as a read of another value than it expected.';
+  const anomalies = verdict.anomalies.map((anomaly) =>
+    anomaly.operations.some((id) => refused.has(id))
+      ? { ...anomaly, explanation: `${anomaly.explanation} ${note}` }
+      : anomaly,
+  );
+  return { ...verdict, anomalies };
 }
 
 function judgeLists(
@@ -97,7 +114,7 @@ export function mayHaveOpenReads(txns: Transactions): boolean {
 }
 
 /** The number of transactions in the shortest window, and the factor to the next length. */
-const SHORTEST_WINDOW = 256;
+const SHORTEST_WINDOW = 512;
 const GROWTH = 8;
 /** Up to this number of operations, an anomaly has those that exclude the other sources as well. */
 const MOST_SHOWN = 12;
@@ -114,10 +131,12 @@ class Search {
     this.#open = open;
     this.#model = model;
     this.#budget = budget;
-    this.#sources = likelySources(open);
+    this.#sources = open.certain.slice();
+    const guess = (model.guesser ?? byCausalPast)(open, this.#sources);
+    guessAll(open, this.#sources, guess);
     let causal: ReturnType<typeof causalSources> | undefined;
     this.#choices = new Choices(this.#sources, {
-      likely: (read) => open.sourcesOf(read),
+      likely: guess,
       possible: (read) =>
         model.isCausal ? (causal ??= causalSources(open))(read) : [...open.sourcesOf(read)],
     });
@@ -130,8 +149,8 @@ class Search {
     if (likely.valid !== false || reads.length === 0) return likely;
     const regardless = this.#model.check(partOf(this.#open, all, certain));
     if (regardless.valid === false) return regardless;
-    for (let length = SHORTEST_WINDOW; length < order.length; length *= GROWTH)
-      for (let from = 0; from + length / 2 < order.length; from += length / 2) {
+    for (let length = SHORTEST_WINDOW; 2 * length < order.length; length *= GROWTH)
+      for (let from = 0; from + length / 4 < order.length; from += (3 * length) / 4) {
         const verdict = this.#repair(order.subarray(from, from + length));
         if (verdict.valid === false) return { ...verdict, facts: likely.facts };
       }
@@ -159,7 +178,7 @@ class Search {
   #coreOf({ anomalies }: Verdict, members: Int32Array): Int32Array {
     const ids = new Set(anomalies[0].operations);
     const core = members.filter((t) => ids.has(this.#open.txns.operation[t]));
-    return this.#check(core).valid === false ? core : members;
+    return [core, this.#withSources(core)].find((some) => this.#check(some).valid === false) ?? members;
   }
 
   /** The open reads that have an effect in the part with these transactions. */

@@ -1,57 +1,57 @@
-import { INITIAL, isRequirement, nodeOf } from '../transactions/columns.ts';
-import { previousInSession } from '../transactions/graph/order-edges.ts';
+import { INITIAL, isRequirement, OPEN, WRITE } from '../transactions/columns.ts';
+import type { Alternative } from './choices.ts';
 import { NO_EFFECT, type OpenReads } from './open-reads.ts';
 
-/** A write that began more transactions ago than this has probably reached the reader. */
-const LOOK_BACK = 3000;
+/** Returns the few most likely sources of a read, given those of the others, the cheapest first. There may be none. */
+export type Guess = (read: number) => readonly Alternative[];
+
+/** Makes a {@link Guess}. `sources` has the source of each read, and changes. */
+export type Guesser = (open: OpenReads, sources: Int32Array) => Guess;
+
+/** Gives each open read its most likely source. A compare-and-set of unknown outcome takes effect only if a read needs it. */
+export function guessAll(open: OpenReads, sources: Int32Array, guess: Guess): void {
+  const { txns, transactionOf } = open;
+  const choose = (read: number): void => {
+    const [first, second] = open.sourcesOf(read);
+    sources[read] = guess(read).at(0)?.source ?? (first === NO_EFFECT ? second : first);
+  };
+  for (const read of open.reads)
+    if (isRequirement(txns, read)) sources[read] = NO_EFFECT;
+    else choose(read);
+  const requirementOf = (write: number): number => txns.start[transactionOf[write]];
+  for (let write of sources.filter((source) => source >= 0))
+    for (; write >= 0 && sources[requirementOf(write)] === NO_EFFECT; write = sources[requirementOf(write)])
+      choose(requirementOf(write));
+}
+
+/** The number of transactions of a session that are searched for the latest write that it knows. */
+const MOST_RECALLED = 100;
 
 /**
- * A source for every read. That of an open read is the latest write in its causal past, if that fits, because it tells the session
- * nothing new. Otherwise it is a write that came after that one. Takes time linear in the distance to that write, for each read.
+ * For stores with one log, which is in order of time: the writes that were current when the latest write that the session knows took
+ * effect, then the later ones in their order.
  */
-export function likelySources(open: OpenReads): Int32Array {
-  const { txns, order, transactionOf } = open;
-  const sources = open.certain.slice();
-  const previous = previousInSession(txns, new Uint8Array(txns.length).fill(1));
-  const place = new Int32Array(txns.length);
-  order.forEach((t, i) => (place[t] = i));
-  const knownTo = new Int32Array(txns.length).fill(-1);
-
-  const likelySource = (read: number): number => {
-    const reader = transactionOf[read];
-    const addCauses = (t: number): void => {
-      if (previous[t] >= 0) knownTo[previous[t]] = read;
-      for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
-        if (sources[m] >= 0) knownTo[transactionOf[sources[m]]] = read;
-    };
-    addCauses(reader);
-    const unknown: number[] = [];
-    let next = place[reader] - 1;
-    let latest = INITIAL;
+export const byTime: Guesser = (open, sources) => {
+  const { txns, transactionOf, previous } = open;
+  const { start, kind, call, return: returned } = txns;
+  return (read) => {
+    let known = -1;
+    for (let t = previous[transactionOf[read]], i = 0; t >= 0 && i < MOST_RECALLED; t = previous[t], i++)
+      for (let m = start[t]; m < start[t + 1]; m++)
+        known = Math.max(
+          known,
+          kind[m] === WRITE ? call[t] : sources[m] >= 0 ? call[transactionOf[sources[m]]] : -1,
+        );
+    const [current, later, unanswered]: number[][] = [[], [], []];
+    let replacedBefore = -1;
     for (const write of open.writesBefore(read)) {
       const writer = transactionOf[write];
-      const isOld = place[writer] < place[reader] - LOOK_BACK;
-      if (!isOld)
-        for (; next > place[writer]; next--) if (knownTo[order[next]] === read) addCauses(order[next]);
-      if (isOld || knownTo[writer] === read) {
-        latest = write;
-        break;
-      }
-      if (open.explains(write, read)) unknown.push(write);
+      if (returned[writer] < replacedBefore) break;
+      if (open.explains(write, read))
+        (returned[writer] === OPEN ? unanswered : call[writer] <= known ? current : later).push(write);
+      if (returned[writer] < known) replacedBefore = Math.max(replacedBefore, call[writer]);
     }
-    if (open.explains(latest, read)) return latest;
-    const isAtSameNode = (write: number): boolean =>
-      nodeOf(txns, transactionOf[write]) === nodeOf(txns, reader);
-    const [first, second] = open.sourcesOf(read);
-    return unknown.findLast(isAtSameNode) ?? unknown.at(-1) ?? (first === NO_EFFECT ? second : first);
+    if (replacedBefore < 0 && open.explains(INITIAL, read)) current.push(INITIAL);
+    return [...current, ...later.reverse(), ...unanswered].map((source, cost) => ({ source, cost }));
   };
-
-  for (const read of open.reads) sources[read] = isRequirement(txns, read) ? NO_EFFECT : likelySource(read);
-  // A compare-and-set of unknown outcome took effect if a read needs it.
-  for (const source of Array.from(sources).filter((each) => each >= 0))
-    for (let write = source; write >= 0 && sources[txns.start[transactionOf[write]]] === NO_EFFECT;) {
-      const read = txns.start[transactionOf[write]];
-      write = sources[read] = likelySource(read);
-    }
-  return sources;
-}
+};

@@ -12,6 +12,7 @@ import {
   type Transactions,
 } from '../transactions/columns.ts';
 import { estimatedOrder, estimatedPositions } from '../transactions/estimated-order.ts';
+import { previousInSession } from '../transactions/graph/order-edges.ts';
 import { asRegisters } from '../transactions/registers/initial-writes.ts';
 
 /** The source of a read is a write, as a micro-operation, `INITIAL`, or one of these. */
@@ -30,6 +31,8 @@ export class OpenReads {
   readonly txns: Transactions;
   /** The transactions in order of invocation. */
   readonly order: Int32Array;
+  /** The transaction that precedes each one in its session, or −1. */
+  readonly previous: Int32Array;
   /** The transaction of each micro-operation. */
   readonly transactionOf: Int32Array;
   /** For a read of what its transaction last read or wrote, that step. Otherwise −1. */
@@ -45,7 +48,9 @@ export class OpenReads {
   constructor(recorded: Transactions) {
     const txns = (this.txns = withTimes(asRegisters(recorded)));
     const { start, kind, key, outcome } = txns;
-    this.order = estimatedOrder(txns, new Uint8Array(txns.length).fill(1));
+    const all = new Uint8Array(txns.length).fill(1);
+    this.order = estimatedOrder(txns, all);
+    this.previous = previousInSession(txns, all);
     this.transactionOf = new Int32Array(kind.length);
     for (let t = 0; t < txns.length; t++) this.transactionOf.fill(t, start[t], start[t + 1]);
     const writesBy = (groups: number, groupOf: (m: number) => number, haveFailed = false): Groups =>

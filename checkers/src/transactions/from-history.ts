@@ -75,6 +75,7 @@ function deriveContents({ names, input, output, values }: History): Contents {
     for (const code of column) {
       const steps = decode(code, values);
       if (!isSteps(steps)) continue;
+      readsArrays ||= column === output && steps.length === 0;
       for (const [f, , value] of steps) {
         if (f === 'a' || f === 'append') return 'lists';
         writes ||= f.startsWith('w');
