@@ -5,7 +5,6 @@ import {
   clientsOn,
   type Connection,
   NotApplied,
-  type Session,
   type Settings,
   type SystemOption,
 } from 'labrys';
@@ -14,8 +13,6 @@ import sessions from 'labrys/workloads/sessions';
 /** How long an operation waits for its node to reach the session's token. */
 export const WAIT_MS = 200;
 const POLL_MS = 5;
-/** A token may never be reached after a failover. A session gives it up when this many operations in a row have waited in vain. */
-const MAX_REFUSALS = 5;
 
 /** The option `tokens` of every system with a {@link sessionsClient}. */
 export const tokensOption: SystemOption = {
@@ -54,46 +51,43 @@ export interface TokenStore<Token> {
   close(): unknown;
 }
 
-const refusals = new WeakMap<Session, number>();
-
-/** The client of the workload `sessions`. An operation whose server stays behind the token fails with {@link NotApplied}. */
+/**
+ * The client of the workload `sessions`. An operation whose server stays behind the token fails with {@link NotApplied}. If that is a
+ * write, the primary lacks what the token covers. So the session gives it up, and a new one begins.
+ */
 export function sessionsClient<Token>(open: (connection: Connection) => TokenStore<Token>): ClientBinding {
   return clientsOn(open)(sessions, (store, { settings, time }) => {
     const usesTokens = settings.options['tokens'] !== 'off';
+    /** Resolves with `undefined` if the server stays behind. */
     const withToken = async <Answer extends { readonly token: Token }>(
       { session, signal }: Call,
       attempt: (token: Token | undefined) => Promise<Answer | 'behind'>,
-    ): Promise<Answer> => {
+    ): Promise<Answer | undefined> => {
       if (!usesTokens) session.token = null;
-      const current = (): Token | undefined => (session.token ?? undefined) as Token | undefined;
-      const end = time.now() + WAIT_MS * 1e6;
-      for (; ; await time.sleep(POLL_MS, signal)) {
-        const answer = await attempt(current());
-        if (answer === 'behind') {
-          if (time.now() >= end) throw refusalOf(session);
-          continue;
+      const token = (session.token ?? undefined) as Token | undefined;
+      for (const end = time.now() + WAIT_MS * 1e6; ; await time.sleep(POLL_MS, signal)) {
+        const answer = await attempt(token);
+        if (answer !== 'behind') {
+          if (usesTokens) session.token = store.merge(token ?? answer.token, answer.token);
+          return answer;
         }
-        refusals.delete(session);
-        if (usesTokens) session.token = store.merge(current() ?? answer.token, answer.token);
-        return answer;
+        if (time.now() >= end) return undefined;
       }
     };
     const write = async (call: Call, value: number | null): Promise<void> => {
-      const { node } = await withToken(call, (token) => store.write(call.key, value, token, call.signal));
-      call.answeredBy(node);
+      const answer = await withToken(call, (token) => store.write(call.key, value, token, call.signal));
+      if (answer !== undefined) return call.answeredBy(answer.node);
+      call.session.token = undefined;
+      throw new NotApplied('the primary lacks a write that the session has seen');
     };
     return {
-      read: async (call) =>
-        (await withToken(call, (token) => store.read(call.key, token, call.signal))).value,
+      async read(call) {
+        const answer = await withToken(call, (token) => store.read(call.key, token, call.signal));
+        if (answer === undefined) throw new NotApplied('the server has not reached the session’s token');
+        return answer.value;
+      },
       write: (call) => write(call, call.value),
       delete: (call) => write(call, null),
     };
   });
-}
-
-function refusalOf(session: Session): NotApplied {
-  const count = (refusals.get(session) ?? 0) + 1;
-  refusals.set(session, count % MAX_REFUSALS);
-  if (count === MAX_REFUSALS) session.token = undefined;
-  return new NotApplied('the server has not reached the session’s token');
 }

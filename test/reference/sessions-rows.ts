@@ -57,25 +57,25 @@ function mongodb(read: string, write: string, documented: readonly Column[]): re
   const concerns = [`read-concern=${read}`, `write-concern=${write}`];
   return [
     ...bothWays('mongodb', 'lag', '--nemesis partition:@secondary --quorum never --time 15s', ...concerns),
-    failingOver('mongodb', '--nemesis failover:cut --time 30s', documented, ...concerns),
+    failingOver('mongodb', '--nemesis partition:leader --time 30s', documented, ...concerns),
   ];
 }
 
 export const ROWS: readonly Row[] = [
-  ...bothWays('etcd', 'failover', '--nemesis partition:one,failover:cut --time 20s', 'reads=serializable'),
-  ...bothWays('zookeeper', 'failover', '--nemesis partition:one,failover:cut --time 20s', 'reads=local'),
+  ...bothWays('etcd', 'failover', '--nemesis partition:leader --quorum never --time 25s', 'reads=serializable'),
+  ...bothWays('zookeeper', 'failover', '--nemesis partition:leader --quorum never --time 25s', 'reads=local'),
   ...mongodb('majority', 'majority', MODELS),
   ...mongodb('majority', '1', ['monotonic-reads', 'writes-follow-reads']),
   ...mongodb('local', 'majority', ['monotonic-writes']),
   ...mongodb('local', '1', []),
   ...bothWays('postgresql', 'lag', '--nemesis partition:one --time 15s'),
-  failingOver('patroni', '--nemesis failover:cut --time 40s', [], 'replication=asynchronous'),
+  failingOver('patroni', '--nemesis partition:leader --time 40s', [], 'replication=asynchronous'),
   ...bothWays('mysql-replicas', 'lag', '--nemesis partition:one --time 15s'),
   failingOver('mysql-replicas', '--nemesis admin:failover --time 25s', MODELS),
   ...bothWays('mariadb-replicas', 'lag', `${DOCKER} --nemesis partition:one --time 15s`),
   failingOver('mariadb-replicas', `${DOCKER} --nemesis admin:failover --time 25s`, []),
   ...bothWays('valkey', 'lag', `${DOCKER} --nemesis partition:@replica --quorum never --time 15s`),
-  failingOver('valkey', `${DOCKER} --nemesis failover:cut --time 25s`, []),
+  failingOver('valkey', `${DOCKER} --nemesis partition:leader --time 25s`, []),
 ];
 
 /** The arguments of `labrys test` without `--model`. They identify the row. */

@@ -19,6 +19,8 @@ export default defineSystem({
   name: 'mongodb',
   about: 'a MongoDB replica set: a primary and secondaries, with automatic failover',
   readySeconds: 60,
+  // On a busy machine, a failover took more than 5 s.
+  electionSeconds: 10,
   ports: { client: 27017 },
   options: {
     'write-concern': {
