@@ -25,7 +25,7 @@ export interface Row {
 /** Every server applies the writes in one order, whatever the clients do. */
 const ONE_ORDER: readonly Column[] = ['monotonic-writes', 'writes-follow-reads'];
 
-const LOAD = '--clients 9 --rate 150';
+const LOAD = '--clients 9 --rate 150 --deadline 1s';
 const DOCKER = '--runtime docker';
 
 /** A row with tokens and one without, under faults that lose no write. */
@@ -62,8 +62,8 @@ function mongodb(read: string, write: string, documented: readonly Column[]): re
 }
 
 export const ROWS: readonly Row[] = [
-  ...bothWays('etcd', 'failover', '--nemesis partition:leader --quorum never --time 25s', 'reads=serializable'),
-  ...bothWays('zookeeper', 'failover', '--nemesis partition:leader --quorum never --time 25s', 'reads=local'),
+  ...bothWays('etcd', 'failover', '--nemesis slow:one,partition:leader --time 25s', 'reads=serializable'),
+  ...bothWays('zookeeper', 'failover', '--nemesis slow:one,partition:leader --time 25s', 'reads=local'),
   ...mongodb('majority', 'majority', MODELS),
   ...mongodb('majority', '1', ['monotonic-reads', 'writes-follow-reads']),
   ...mongodb('local', 'majority', ['monotonic-writes']),

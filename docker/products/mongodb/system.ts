@@ -19,8 +19,6 @@ export default defineSystem({
   name: 'mongodb',
   about: 'a MongoDB replica set: a primary and secondaries, with automatic failover',
   readySeconds: 60,
-  // On a busy machine, a failover took more than 5 s.
-  electionSeconds: 10,
   ports: { client: 27017 },
   options: {
     'write-concern': {
@@ -81,10 +79,8 @@ export default defineSystem({
    * is new.
    */
   async ready(node, context) {
-    const { isreplicaset: isNew, primary, secondary, isWritablePrimary } = await helloOf(node, context);
-    if (isNew === true && !(await hasJoined(node, context))) return;
-    if (primary === undefined) throw new Error('it knows no primary');
-    if (!secondary && !isWritablePrimary) throw new Error('it is neither primary nor secondary');
+    const hello = await helloOf(node, context);
+    if (hello.isreplicaset !== true || (await hasJoined(node, context))) requireMember(hello);
   },
   version: async (node, context) => (await commandOnce(node, { buildInfo: 1 }, context))['version'] as string,
   async setup(nodes, context) {
@@ -98,7 +94,9 @@ export default defineSystem({
       settings: { electionTimeoutMillis: 2_000, heartbeatIntervalMillis: 500 },
     };
     await commandOnce(nodes[0] as Node, { replSetInitiate: config }, context, INITIATE_TIMEOUT_MS);
-    while ((await findPrimaries(nodes, context)).length === 0) await context.time.sleep(50, context.signal);
+    // Until a member has copied the data, it answers no reads and cannot be elected.
+    for (const node of nodes)
+      while (!(await helloOf(node, context).then(requireMember).then(() => true, () => false))) await context.time.sleep(50, context.signal);
   },
   leaders: findPrimaries,
   roles: {
@@ -131,6 +129,11 @@ export default defineSystem({
   promises: (options, workload) =>
     workload === 'sessions' ? promisesToSessions(options) : ['linearizable', 'snapshot-isolation'],
 });
+
+function requireMember({ primary, secondary, isWritablePrimary }: Hello): void {
+  if (primary === undefined) throw new Error('it knows no primary');
+  if (!secondary && !isWritablePrimary) throw new Error('it is neither primary nor secondary');
+}
 
 /** Whether the node was added to an existing replica set, which may not have told it yet. */
 async function hasJoined(node: Node, context: SystemContext): Promise<boolean> {
