@@ -25,57 +25,61 @@ export interface Row {
 /** Every server applies the writes in one order, whatever the clients do. */
 const ONE_ORDER: readonly Column[] = ['monotonic-writes', 'writes-follow-reads'];
 
+/** A short deadline, so that sessions soon leave a node that is cut off. */
 const LOAD = '--clients 9 --rate 150 --deadline 1s';
+/** For violations that need a session to return to a lost write. Besides, a write may take 2 s after a failover of MongoDB. */
+const MORE_LOAD = '--clients 15 --rate 300';
 const DOCKER = '--runtime docker';
 
 /** A row with tokens and one without, under faults that lose no write. */
-const bothWays = (
-  system: string,
-  faults: Row['faults'],
-  test: string,
-  ...options: readonly string[]
-): readonly Row[] => [
-  { system, options: [...options, 'tokens=on'], faults, test: `${test} ${LOAD}`, guaranteed: MODELS },
-  { system, options: [...options, 'tokens=off'], faults, test: `${test} ${LOAD}`, guaranteed: ONE_ORDER },
-];
+function lagging(system: string, faults: string, ...options: readonly string[]): readonly Row[] {
+  const row = { system, faults: 'lag', test: `${faults} --time 15s ${LOAD}` } as const;
+  return [
+    { ...row, options: [...options, 'tokens=on'], guaranteed: MODELS },
+    { ...row, options: [...options, 'tokens=off'], guaranteed: ONE_ORDER },
+  ];
+}
 
-/** A row with tokens, under failovers that may lose writes. */
-const failingOver = (
+/** A row with tokens, under failovers. */
+function failingOver(
   system: string,
   test: string,
   guaranteed: readonly Column[],
   ...options: readonly string[]
-): Row => ({
-  system,
-  options: [...options, 'tokens=on'],
-  faults: 'failover',
-  test: `${test} ${LOAD}`,
-  guaranteed,
-});
+): Row {
+  return { system, options: [...options, 'tokens=on'], faults: 'failover', test, guaranteed };
+}
 
 function mongodb(read: string, write: string, documented: readonly Column[]): readonly Row[] {
   const concerns = [`read-concern=${read}`, `write-concern=${write}`];
   return [
-    ...bothWays('mongodb', 'lag', '--nemesis partition:@secondary --quorum never --time 15s', ...concerns),
-    failingOver('mongodb', '--nemesis partition:leader --time 30s', documented, ...concerns),
+    ...lagging('mongodb', '--nemesis partition:@secondary --quorum never', ...concerns),
+    failingOver(
+      'mongodb',
+      `--nemesis partition:leader --quorum never --time 30s ${MORE_LOAD}`,
+      documented,
+      ...concerns,
+    ),
   ];
 }
 
 export const ROWS: readonly Row[] = [
-  ...bothWays('etcd', 'failover', '--nemesis slow:one,partition:leader --time 25s', 'reads=serializable'),
-  ...bothWays('zookeeper', 'failover', '--nemesis slow:one,partition:leader --time 25s', 'reads=local'),
+  ...lagging('etcd', '--nemesis slow:one', 'reads=serializable'),
+  failingOver('etcd', `--nemesis partition:leader --time 20s ${LOAD}`, MODELS, 'reads=serializable'),
+  ...lagging('zookeeper', '--nemesis slow:one', 'reads=local'),
+  failingOver('zookeeper', `--nemesis partition:leader --time 20s ${LOAD}`, MODELS, 'reads=local'),
   ...mongodb('majority', 'majority', MODELS),
   ...mongodb('majority', '1', ['monotonic-reads', 'writes-follow-reads']),
   ...mongodb('local', 'majority', ['monotonic-writes']),
   ...mongodb('local', '1', []),
-  ...bothWays('postgresql', 'lag', '--nemesis partition:one --time 15s'),
-  failingOver('patroni', '--nemesis partition:leader --time 40s', [], 'replication=asynchronous'),
-  ...bothWays('mysql-replicas', 'lag', '--nemesis partition:one --time 15s'),
-  failingOver('mysql-replicas', '--nemesis admin:failover --time 25s', MODELS),
-  ...bothWays('mariadb-replicas', 'lag', `${DOCKER} --nemesis partition:one --time 15s`),
-  failingOver('mariadb-replicas', `${DOCKER} --nemesis admin:failover --time 25s`, []),
-  ...bothWays('valkey', 'lag', `${DOCKER} --nemesis partition:@replica --quorum never --time 15s`),
-  failingOver('valkey', `${DOCKER} --nemesis partition:leader --time 25s`, []),
+  ...lagging('postgresql', '--nemesis partition:one'),
+  failingOver('patroni', `--nemesis partition:leader --time 40s ${LOAD}`, [], 'replication=asynchronous'),
+  ...lagging('mysql-replicas', '--nemesis partition:one'),
+  failingOver('mysql-replicas', `--nemesis admin:failover --time 25s ${LOAD}`, MODELS),
+  ...lagging('mariadb-replicas', `${DOCKER} --nemesis partition:one`),
+  failingOver('mariadb-replicas', `${DOCKER} --nemesis admin:failover --time 40s ${MORE_LOAD}`, []),
+  ...lagging('valkey', `${DOCKER} --nemesis partition:@replica --quorum never`),
+  failingOver('valkey', `${DOCKER} --nemesis partition:leader --time 25s ${LOAD}`, []),
 ];
 
 /** The arguments of `labrys test` without `--model`. They identify the row. */

@@ -96,7 +96,15 @@ export default defineSystem({
     await commandOnce(nodes[0] as Node, { replSetInitiate: config }, context, INITIATE_TIMEOUT_MS);
     // Until a member has copied the data, it answers no reads and cannot be elected.
     for (const node of nodes)
-      while (!(await helloOf(node, context).then(requireMember).then(() => true, () => false))) await context.time.sleep(50, context.signal);
+      while (
+        !(await helloOf(node, context)
+          .then(requireMember)
+          .then(
+            () => true,
+            () => false,
+          ))
+      )
+        await context.time.sleep(50, context.signal);
   },
   leaders: findPrimaries,
   roles: {
