@@ -83,6 +83,7 @@ const workload: Workload<SessionOps, SessionsOptions> = {
   defaults: { keys: 6, perKey: 12, deletes: 0.3, sticky: false, ownKeys: false, within: 10_000 },
   variations: { keys: [2, 6, 20], perKey: [3, 12, 40] },
   reads: ['read'],
+  hasRegisters: true,
   // A late answer would end its session, since the session's next operations did not carry its token.
   ignoreLateAnswers: ['read', 'write', 'delete'],
   allowedValues: {

@@ -87,6 +87,7 @@ function terminalView(): ProgressView {
 
 const progressLine = (now: Progress): string =>
   `${elapsed(now)}  ${now.stage}  ${now.ok} ok, ${now.failed} failed, ${now.unknown} unknown` +
+  (now.hasViolation ? '  ✗ violation' : '') +
   (now.faults.length > 0 ? `  ⚡ ${now.faults.join(' · ')}` : '') +
   (now.waitingFor.length > 0 ? `  ${waiting(now)}` : '');
 
@@ -106,6 +107,7 @@ function progressBlock(now: Progress): string {
     `${now.failed} failed`,
     styleText(now.unknown > 0 ? 'yellow' : 'dim', `${now.unknown} unknown`),
     styleText('dim', `${now.underWay} under way, ${Math.round(now.ok / Math.max(1, now.seconds))} ok/s`),
+    ...(now.hasViolation ? [styleText('red', '✗ violation')] : []),
   ];
   const keys = styleText('dim', 'Ctrl-C: stop and check the history');
   const stage = now.waitingFor.length > 0 ? `${now.stage}, ${waiting(now)}` : now.stage;

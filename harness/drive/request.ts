@@ -56,6 +56,8 @@ export interface Progress extends Counts {
   readonly faults: readonly string[];
   /** The nodes that are not ready after a fault, with the reasons: `n3: its state was OFFLINE`. */
   readonly waitingFor: readonly string[];
+  /** Whether a check of the history so far has found a violation. */
+  readonly hasViolation?: boolean;
 }
 
 export interface DriveSummary {

@@ -6,7 +6,7 @@ import { drive } from '../drive/drive.ts';
 import type { DriveRequest, DriveSummary, Progress } from '../drive/request.ts';
 import { ClientError, LabrysError } from '../errors.ts';
 import { needFailingDisks } from '../fault.ts';
-import { judge, type JudgeOptions, violationSoFar } from '../judge/judge.ts';
+import { judge, type JudgeOptions } from '../judge/judge.ts';
 import { readHistory, type HistorySource } from '../judge/read-history.ts';
 import type { CutShort } from '../judge/survey.ts';
 import type { Plan } from '../record/plan.ts';
@@ -25,6 +25,7 @@ import { ClusterTeardown } from './cluster-teardown.ts';
 import { errorMessage } from './error-message.ts';
 import { folderStore, memoryStore, type Print, type Recording, type Store } from './store.ts';
 import { UnawaitedErrors } from './unawaited-errors.ts';
+import { watchHistory, type HistoryWatch } from './watch-history.ts';
 
 export type { Progress };
 
@@ -73,8 +74,6 @@ export interface Run {
 
 /** The time that the last output of killed nodes gets to arrive from other machines. */
 const LAST_OUTPUT_MS = 1000;
-/** The interval of the checks of `--stop-on-violation`. */
-const WATCH_MS = 2000;
 
 /**
  * Take a prepared test to its verdict: provision the cluster, generate load under faults, judge the history, remove the cluster,
@@ -205,7 +204,9 @@ function markEnd(recorder: Recorder, { why, message, faultyClient }: CutShort): 
 async function recordEvents(run: Running, recording: Recording): Promise<Recorded> {
   const { prepared, store, teardown, observer, interrupts } = run;
   const { plan, environment } = prepared;
-  const { recorder } = recording;
+  const watch = watchHistory(prepared, recording.recorder, () => store.history());
+  const { recorder } = watch ?? recording;
+  let hasViolation = false;
   const isSimulated = plan.runtime === 'sim';
   const violation = new AbortController();
   const ended = new AbortController();
@@ -221,26 +222,36 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
     store.log(line);
     if (typeof line['progress'] === 'string') observer.print(line['progress']);
   };
-  const { beforeLoad } = observer;
+  const { beforeLoad, update } = observer;
 
   const recorded = await environment.run(async (): Promise<Recorded> => {
     const cluster = await provision(prepared, store.logFolder, log, interrupts.abandon);
     teardown.cluster = cluster;
-    if (plan.stopOnViolation) void stopOnViolation(run, violation, ended.signal);
-    try {
-      const { failure, events } = await driveCluster(prepared, cluster, recording, {
-        log,
-        signal,
-        onReady: (version) => store.begin(version),
-        onProgress: observer.update,
-        beforeLoad:
-          beforeLoad &&
-          (() =>
-            environment.outside(() => {
-              environment.trace?.end();
-              return beforeLoad(cluster, prepared, signal);
-            })),
+    if (watch)
+      void announceViolation(run, watch, {
+        found: () => (hasViolation = true),
+        stop: violation,
+        ended: ended.signal,
       });
+    try {
+      const { failure, events } = await driveCluster(
+        prepared,
+        cluster,
+        { ...recording, recorder },
+        {
+          log,
+          signal,
+          onReady: (version) => store.begin(version),
+          onProgress: update && ((now) => update({ ...now, hasViolation })),
+          beforeLoad:
+            beforeLoad &&
+            (() =>
+              environment.outside(() => {
+                environment.trace?.end();
+                return beforeLoad(cluster, prepared, signal);
+              })),
+        },
+      );
       const mistake = failure instanceof ClientError ? failure : unawaited?.mistake;
       const error = mistake ?? failure;
       if (error !== undefined) markEnd(recorder, failedWith(error));
@@ -303,22 +314,22 @@ function driveCluster(
   });
 }
 
-/** Check the history so far every two seconds, until it has a violation. In the simulation, time stands still during a check. */
-async function stopOnViolation(
+/** Tell of the first violation while the run goes on, and end the run if the plan says so. */
+async function announceViolation(
   { prepared, store, observer }: Running,
-  violation: AbortController,
-  ended: AbortSignal,
+  watch: HistoryWatch,
+  { found, stop, ended }: { found: () => void; stop: AbortController; ended: AbortSignal },
 ): Promise<void> {
-  const { time, outside } = prepared.environment;
+  const { stopOnViolation } = prepared.plan;
   try {
-    let explanation: string | undefined;
-    while (explanation === undefined) {
-      await time.sleep(WATCH_MS, ended);
-      explanation = await outside(() => violationSoFar(prepared, store.history(), ended));
-    }
+    const explanation = await watch.firstViolation(ended);
+    found();
     store.log({ message: 'violation', explanation });
-    observer.print(`Violation: ${escapeControls(explanation)} Healing faults and checking the history.`);
-    violation.abort(new Error('a violation was found'));
+    const next = stopOnViolation
+      ? 'Healing faults and checking the history.'
+      : 'The run goes on; Ctrl-C ends it with a report.';
+    observer.print(`Violation: ${escapeControls(explanation)} ${next}`);
+    if (stopOnViolation) stop.abort(new Error('a violation was found'));
   } catch (error) {
     if (!ended.aborted)
       store.log({ message: 'the checks during the run failed', reason: (error as Error).message });

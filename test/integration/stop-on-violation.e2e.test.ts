@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Result } from '../../harness/record/result.ts';
-import { labrys, noNamespaces, scratch } from './labrys.ts';
+import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 
 /** Without a violation, the test would take a minute. */
 async function stopped(...argv: readonly string[]): Promise<Result> {
@@ -62,3 +62,22 @@ test('a workload that can only be checked at the end is refused before the test 
   );
   expect([code, stderr]).toEqual([64, expect.stringContaining('only at the end of the test')]);
 });
+
+test.skipIf(noNamespaces)(
+  unless(noNamespaces, 'without the option, a violation is announced and the run goes on'),
+  async () => {
+    using results = scratch();
+    const { code, stderr } = await labrys(
+      'test',
+      'examples/toykv/system.ts',
+      '--time',
+      '15s',
+      '--results',
+      results.path,
+    );
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/^Violation: .* The run goes on[^]*^ +\d+ s .* ✗ violation/m),
+    ]);
+  },
+);
