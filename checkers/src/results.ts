@@ -7,5 +7,5 @@ export { escapeControls } from './escape-controls.ts';
 export { describeExtent } from './extent.ts';
 export { inferredMap } from './registers/map/inferred.ts';
 export { withDecisiveAppends } from './linearizable/decisive-appends.ts';
-export { mapMsAfter } from './tools/budget.ts';
+export { mapMsAfter, processorTime } from './tools/budget.ts';
 export { partsOfState } from './linearizable/state-text.ts';

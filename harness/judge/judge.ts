@@ -92,11 +92,8 @@ export async function judge(
   options.onVerdict?.(result);
 
   if (!needsMap || !inferredMap(result.checks)?.some(({ proof }) => proof === 'unknown')) return result;
-  const until = needsMap === 'complete' ? deadline : Math.min(deadline, Date.now() + mapMsAfter(checkMs));
-  const mapped = await inThread(
-    { kind: 'map', history, known: result.checks, deadline: until, memoryBytes },
-    { ...limits, until: until + GRACE_MS },
-  );
+  const ms = Math.min(deadline - Date.now(), needsMap === 'complete' ? Infinity : mapMsAfter(checkMs));
+  const mapped = await inThread({ kind: 'map', history, known: result.checks, ms, memoryBytes }, limits);
   if ('failed' in mapped) return result;
   const withMap = { ...result, map: mapped.answer };
   onResult?.(withMap);

@@ -2,6 +2,7 @@
 import { pathToFileURL } from 'node:url';
 import { parentPort } from 'node:worker_threads';
 import { historyWith, registerMap, type MapLine, type Mark, type TableData, type Verdict } from 'knossos-js';
+import { processorTime } from 'knossos-js/results';
 import { workloadIn } from '../support/bound-workload.ts';
 import { redirectConsole } from '../support/output.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
@@ -21,7 +22,7 @@ export interface NamedSubject extends Omit<Subject, 'workload'> {
 export type Task =
   | (NamedSubject & Budget & { kind: 'check'; checker: number; history: TableData; marks: readonly Mark[] })
   | (NamedSubject & { kind: 'watch'; source: HistorySource; ms: number; memoryBytes: number })
-  | (Budget & { kind: 'map'; history: TableData; known: readonly Verdict[] });
+  | { kind: 'map'; history: TableData; known: readonly Verdict[]; ms: number; memoryBytes: number };
 
 export interface Answers {
   check: Checked;
@@ -45,7 +46,7 @@ async function perform(task: Task): Promise<Answers[Task['kind']]> {
       });
     }
     case 'map': {
-      const limits = { seconds: (task.deadline - Date.now()) / 1000, memoryBytes: task.memoryBytes };
+      const limits = { seconds: task.ms / 1000, now: processorTime, memoryBytes: task.memoryBytes };
       return registerMap(historyWith(task.history), limits, task.known);
     }
   }

@@ -62,13 +62,16 @@ export async function checkRun(
   const judged = model ? withModels({ folder, plan: recorded }, loaded, model) : { folder, plan: recorded };
   const seconds = checkBudget === undefined ? recorded.check.seconds : checkBudget / 1000;
   const plan = { ...judged.plan, check: { seconds, memoryBytes: memoryBytes ?? recorded.check.memoryBytes } };
-  using _ = checkProgress(print, seconds);
+  using progress = checkProgress(print, seconds);
   const files = new ResultFiles(judged.folder, print);
   const read = readHistory(judged.folder);
   const result = await judge({ plan, workload: loaded, workloadFile: workloadFile(name) }, read, {
     folder: judged.folder,
     onResult: (known) => files.keep(plan, known),
-    onVerdict: (known) => onVerdict?.({ plan, result: known }),
+    onVerdict: (known) => {
+ progress[Symbol.dispose]();
+ onVerdict?.({ plan, result: known });
+},
   });
   await files.report(plan, result, read);
   return { folder: judged.folder, plan, result };

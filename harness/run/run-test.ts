@@ -109,14 +109,17 @@ export async function runTest(prepared: PreparedTest, options: RunOptions = {}):
   const read = readHistory(source);
   let result;
   {
-    using _ = checkProgress(print, plan.check.seconds);
+    using progress = checkProgress(print, plan.check.seconds);
     result = await judge({ ...prepared, plan }, read, {
       folder,
       cutShort,
       signal: interrupts.abandon,
       needsMap: options.needsMap,
       onResult: (known) => store.keepResult(known),
-      onVerdict: (known) => observer.onVerdict?.({ plan, result: known }),
+      onVerdict: (known) => {
+ progress[Symbol.dispose]();
+ observer.onVerdict?.({ plan, result: known });
+},
     });
   }
   await stopped;

@@ -31,7 +31,7 @@ import { UsageError } from './errors.ts';
 import { findInitialValue } from './initial-value.ts';
 import { findJepsenHistory } from './jepsen-store.ts';
 import type { Torn } from '../history/format/lines.ts';
-import { extraBudget, mapMsAfter } from '../tools/budget.ts';
+import { extraBudget, mapMsAfter, processorTime } from '../tools/budget.ts';
 
 export interface CheckFileOptions {
   /** The consistency models to check. Default: the strongest that the data type has. */
@@ -165,6 +165,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   const { seconds = 0, ...others } = remaining(context);
   const map = await mapOf(history, verdict, {
     ...others,
+    now: processorTime,
     seconds: Math.min(seconds, mapMsAfter(checkMs) / 1000),
   });
   return map?.some(({ proof }) => proof !== 'unknown') ? { ...result, report: { ...report, map } } : result;

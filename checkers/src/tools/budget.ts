@@ -13,6 +13,16 @@ export function mapMsAfter(checkMs: number): number {
   return Math.max(EXTRA_MS, checkMs);
 }
 
+/**
+ * The clock of the consistency map, in ms: the processor time of this thread, so that a busy machine gives the same map as an idle
+ * one. Real time in browsers, and before Node 22.19.
+ */
+export function processorTime(): number {
+  const { process } = globalThis as { readonly process?: { threadCpuUsage?(): { user: number; system: number } } };
+  const used = process?.threadCpuUsage?.();
+  return used ? (used.user + used.system) / 1000 : performance.now();
+}
+
 export type Limits = Pick<CheckContext, 'deadline' | 'now' | 'memoryBytes'>;
 
 /**
