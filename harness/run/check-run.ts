@@ -69,9 +69,9 @@ export async function checkRun(
     folder: judged.folder,
     onResult: (known) => files.keep(plan, known),
     onVerdict: (known) => {
- progress[Symbol.dispose]();
- onVerdict?.({ plan, result: known });
-},
+      progress[Symbol.dispose]();
+      onVerdict?.({ plan, result: known });
+    },
   });
   await files.report(plan, result, read);
   return { folder: judged.folder, plan, result };

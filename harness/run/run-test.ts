@@ -117,9 +117,9 @@ export async function runTest(prepared: PreparedTest, options: RunOptions = {}):
       needsMap: options.needsMap,
       onResult: (known) => store.keepResult(known),
       onVerdict: (known) => {
- progress[Symbol.dispose]();
- observer.onVerdict?.({ plan, result: known });
-},
+        progress[Symbol.dispose]();
+        observer.onVerdict?.({ plan, result: known });
+      },
     });
   }
   await stopped;

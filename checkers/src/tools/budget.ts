@@ -18,7 +18,9 @@ export function mapMsAfter(checkMs: number): number {
  * one. Real time in browsers, and before Node 22.19.
  */
 export function processorTime(): number {
-  const { process } = globalThis as { readonly process?: { threadCpuUsage?(): { user: number; system: number } } };
+  const { process } = globalThis as {
+    readonly process?: { threadCpuUsage?(): { user: number; system: number } };
+  };
   const used = process?.threadCpuUsage?.();
   return used ? (used.user + used.system) / 1000 : performance.now();
 }

@@ -19,8 +19,7 @@ import { descriptionOf } from '../../define-checker.ts';
 
 /**
  * The checkers and the models that each decides, in the order in which they run: first those that are fast
- * for every history, then those that decide the most other models (a sequential order is usually found once
- * CCv holds), and last the one that may need too much memory.
+ * for every history, then those that decide the most other models, and last the search that may need all the time that is left.
  */
 const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker: Checker])[] = [
   [['linearizable'], restrictTo(['read', 'write', 'cas'], linearizable(casRegister, { proof: false }))],
@@ -31,11 +30,11 @@ const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker
   // Nodes may differ for one second after the last write.
   [['convergence'], convergence({ withinMs: 1000 })],
   [['causal'], causal({ level: 'CCv' })],
-  [['sequential'], sequential()],
   [['weak causal'], causal({ level: 'CC' })],
   [SESSION_GUARANTEES, sessions()],
   [['PRAM'], sessions({ guarantees: ['PRAM'] })],
   [['causal memory'], causal({ level: 'CM' })],
+  [['sequential'], sequential()],
 ];
 
 /** About what the linear checkers take for each operation, in ms. */
