@@ -1,5 +1,6 @@
 import { anomaly, atTime, print, subject } from 'knossos-js/authoring';
 import type { Anomaly, Key, Operation } from 'knossos-js';
+import type { Updates } from './updates.ts';
 import { nameOf, type Watcher } from './watchers.ts';
 
 /** The watcher's reads from this time on (in ns), if it has afterwards asked for events until there were none. */
@@ -13,6 +14,7 @@ export function finalReadsOf({ watches, reads }: Watcher, from: number): readonl
 export function wrongCopy(
   { watches, events, copy }: Watcher,
   reads: readonly Operation[],
+  updates: Updates,
 ): Anomaly | undefined {
   const last = watches[watches.length - 1];
   const late = events.filter(({ watch }) => watch.return > (reads[0]?.call ?? Infinity));
@@ -25,7 +27,7 @@ export function wrongCopy(
     const kept = entry ? `has ${nameOf(entry)}` : `lacks ${key}`;
     const found = anomaly(
       'wrong copy',
-      [last, read, ...(entry ? [entry.watch] : [])],
+      [last, read, entry?.watch, updates.writeOf(key as Key, output)].filter((one) => one !== undefined),
       `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, but the copy that it keeps from its events ${kept}, and its watch had no more events${atTime(last.callTime)}.`,
     );
     return { ...found, impossible: last.id };

@@ -94,7 +94,9 @@ function check(history: History, promised: PromisedEvents, withinMs: number, con
     facts.events += watcher.events.length;
     if (reads.length > 0) facts['copies compared in the end']++;
     const found =
-      inOwnEvents(watcher, updates, promised) ?? agreement?.add(watcher) ?? wrongCopy(watcher, reads);
+      inOwnEvents(watcher, updates, promised) ??
+      agreement?.add(watcher) ??
+      wrongCopy(watcher, reads, updates);
     if (found) anomalies.push(found);
   }
   return verdictFrom('watches', {
