@@ -246,7 +246,7 @@ function convergence(
   clockBytes: number,
   budget: Budget,
 ): Violation | undefined {
-  const arbitration = arbitrate(base, ordering);
+  const arbitration = arbitrate(base, ordering, budget);
   const found =
     arbitration.holds === 'unknown' ? arbitrateByClocks(base, order, clockBytes, budget) : arbitration;
   if (found.holds === true) return undefined;

@@ -83,6 +83,9 @@ export function checkSessions(
   };
 }
 
+/** In longer histories the count would delay the verdict, because it takes several times as long as a causal check. */
+const MAX_COUNTED = 20_000;
+
 /**
  * How many reads violate a session guarantee, whatever the sources of the others are. Sequential and causal consistency imply the
  * guarantees, and their checkers find only some examples.
@@ -91,7 +94,7 @@ export function extentsOfSessions(
   txns: Transactions,
   context: CheckContext | undefined,
 ): Pick<Verdict, 'extents'> {
-  if (hasLists(txns)) return {};
+  if (hasLists(txns) || txns.length > MAX_COUNTED) return {};
   const { extents } = checkSessions(withCertainSources(txns), {}, context);
   return extents ? { extents } : {};
 }

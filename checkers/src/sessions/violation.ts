@@ -37,7 +37,7 @@ export function findViolation(
       return { anomaly: describeCycle(base, model, cycle), count: () => ({ readers: 1, isComplete: false }) };
   }
   // Causal convergence implies all guarantees, and does not follow the dependencies once for each session.
-  else if (hasDependencies(guarantees) && arbitrate(base, ordering).holds === true) return undefined;
+  else if (hasDependencies(guarantees) && arbitrate(base, ordering, budget).holds === true) return undefined;
   const orders = writeOrders(base, guarantees);
   const problem = { base, guarantees, dependencies: orders.dependencies, rank, budget };
   const found = contradictions(problem, (session) => orders.seenBy(session));

@@ -2,7 +2,7 @@ import type { CausalBase } from '../base.ts';
 import { blocksOf, clocksOf } from '../clocks.ts';
 import { type OrderConstraints, noConstraints, addConstraint } from '../commit-order.ts';
 import { forEachVisibleWrite, writesBySession } from '../writes-by-session.ts';
-import type { Budget } from '../../tools/budget.ts';
+import { Budget } from '../../tools/budget.ts';
 import { INITIAL_WRITER } from '../../transactions/registers/register-reads.ts';
 import type { IncrementalOrder } from './incremental-order.ts';
 import { SkippedWrites } from './skipped-writes.ts';
@@ -19,7 +19,7 @@ import { SkippedWrites } from './skipped-writes.ts';
  * ```
  *
  * Usually there is no write between T1 and R, or none in R's causal past. The part of that past which lies
- * between T1 and R takes a short backward walk from R. Each write that must precede T1 adds an edge. The
+ * between T1 and R takes a short backward sweep from R. Each write that must precede T1 adds an edge. The
  * segments between T1 and such writes are then sorted again, and only the transactions that moved are
  * examined again, until there are no new edges (the order explains every read) or the edges form a cycle (no
  * order does). Without vector clocks, this is nearly linear for any number of sessions, if reads are not very
@@ -34,13 +34,12 @@ export type Arbitration =
   | { readonly holds: 'unknown' };
 
 const MAX_ROUNDS = 100;
-/** Average number of visits per transaction above which vector clocks are cheaper. */
-const MAX_VISITS_PER_TRANSACTION = 100;
+/** Vector clocks cost about as much as a sweep over the history for each session, and at least as much as so many. */
+const MIN_SWEEPS = 100;
 
 /** `ordering` must contain all transactions. It is modified. */
-export function arbitrate(base: CausalBase, ordering: IncrementalOrder): Arbitration {
+export function arbitrate(base: CausalBase, ordering: IncrementalOrder, budget: Budget = new Budget()): Arbitration {
   const { order, rank } = ordering;
-  const skippedWrites = new SkippedWrites(base, ordering);
   const constraints = noConstraints();
   let stale: { micro: number; skipped: number } | undefined;
   let outOfOrder: Segment[] = [];
@@ -53,18 +52,19 @@ export function arbitrate(base: CausalBase, ordering: IncrementalOrder): Arbitra
     ordering.require(skipped, source);
     outOfOrder.push({ from: rank[source], to: rank[skipped] });
   };
-  skippedWrites.checkAll(order, onSkipped);
+  const skippedWrites = new SkippedWrites(base, ordering, onSkipped, budget);
+  skippedWrites.checkAll(order);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     if (stale) return { holds: false, stale };
     if (outOfOrder.length === 0) return { holds: true };
-    if (skippedWrites.visited > MAX_VISITS_PER_TRANSACTION * order.length) break;
+    if (skippedWrites.swept > Math.max(MIN_SWEEPS, base.sessions) * order.length) break;
     const segments = mergeOverlapping(outOfOrder);
     outOfOrder = [];
     for (const { from, to } of segments) {
       if (!ordering.reorder(from, to)) return { holds: false, constraints };
       skippedWrites.reordered(order.subarray(from, to + 1));
     }
-    for (const t of affectedTransactions(base, order, segments)) skippedWrites.checkTransaction(t, onSkipped);
+    skippedWrites.check(affectedTransactions(base, order, segments));
   }
   return { holds: 'unknown' };
 }
@@ -109,7 +109,7 @@ function affectedTransactions(
 }
 
 /**
- * All constraints from reads, found with vector clocks. Used if reads are so stale that backward walks would
+ * All constraints from reads, found with vector clocks. Used if reads are so stale that backward sweeps would
  * take longer. The caller checks the constraints for cycles.
  */
 export function arbitrateByClocks(

@@ -1,8 +1,10 @@
+import type { Budget } from '../../tools/budget.ts';
 import { WRITE } from '../../transactions/columns.ts';
 import { INITIAL_WRITER, NOT_EXTERNAL } from '../../transactions/registers/register-reads.ts';
 import type { CausalBase } from '../base.ts';
 import type { IncrementalOrder } from './incremental-order.ts';
-import { CausalPast } from './causal-past.ts';
+import { READS_PER_SWEEP } from '../skipped-pasts.ts';
+import { CausalPasts } from './causal-pasts.ts';
 import { WritersByKey } from './writers-by-key.ts';
 
 /** Receives a read, the transaction that it read from (`source`), and one whose write it skipped. */
@@ -17,23 +19,29 @@ type OnSkippedWrite = (micro: number, source: number, skipped: number) => void;
  * ```
  */
 export class SkippedWrites {
+  /** The number of ranks that were swept to compute causal pasts. */
+  swept = 0;
   readonly #base: CausalBase;
   readonly #rank: Int32Array;
   readonly #writers: WritersByKey;
-  readonly #past: CausalPast;
+  readonly #pasts: CausalPasts;
+  readonly #onSkipped: OnSkippedWrite;
+  readonly #budget: Budget;
+  /** The reads for the next sweep, with the writers that they may have skipped. */
+  #queued: { readonly reader: number; readonly micro: number; readonly from: number; readonly to: number }[] = [];
 
-  constructor(base: CausalBase, { order, rank }: IncrementalOrder) {
+  /** `onSkipped` is called for every skipped write of every read that is checked, the latest first. */
+  constructor(base: CausalBase, ordering: IncrementalOrder, onSkipped: OnSkippedWrite, budget: Budget) {
     this.#base = base;
-    this.#rank = rank;
-    this.#writers = new WritersByKey(base, rank, order);
-    this.#past = new CausalPast(base, rank);
+    this.#rank = ordering.rank;
+    this.#writers = new WritersByKey(base, ordering.rank, ordering.order);
+    this.#pasts = new CausalPasts(base, ordering);
+    this.#onSkipped = onSkipped;
+    this.#budget = budget;
   }
 
-  /**
-   * Call `onSkipped` for every skipped write of every read, the latest first. `order` must contain all
-   * transactions.
-   */
-  checkAll(order: Int32Array, onSkipped: OnSkippedWrite): void {
+  /** Checks all reads. `order` must contain all transactions. */
+  checkAll(order: Int32Array): void {
     const { txns, source } = this.#base;
     const { start, key, kind } = txns;
     const latest = new Int32Array(txns.keys.length).fill(INITIAL_WRITER);
@@ -43,34 +51,44 @@ export class SkippedWrites {
         const k = key[m];
         if (kind[m] === WRITE) latest[k] = t;
         // Most reads return the latest write and skipped none.
-        else if (source[m] !== NOT_EXTERNAL && source[m] !== latest[k]) this.#checkRead(t, m, onSkipped);
+        else if (source[m] !== NOT_EXTERNAL && source[m] !== latest[k]) this.#queue(t, m);
       }
     }
+    this.#sweep();
   }
 
-  /** The same for the reads of one transaction. */
-  checkTransaction(reader: number, onSkipped: OnSkippedWrite): void {
+  /** Checks the reads of some transactions. */
+  check(readers: readonly number[]): void {
     const { txns, source } = this.#base;
-    for (let m = txns.start[reader]; m < txns.start[reader + 1]; m++)
-      if (source[m] !== NOT_EXTERNAL) this.#checkRead(reader, m, onSkipped);
+    for (const reader of readers.toSorted((a, b) => this.#rank[a] - this.#rank[b]))
+      for (let m = txns.start[reader]; m < txns.start[reader + 1]; m++)
+        if (source[m] !== NOT_EXTERNAL) this.#queue(reader, m);
+    this.#sweep();
   }
 
-  #checkRead(reader: number, micro: number, onSkipped: OnSkippedWrite): void {
+  #queue(reader: number, micro: number): void {
+    const { from, to } = this.#writers.between(this.#base.source[micro], micro, this.#rank[reader]);
+    if (from < to && this.#queued.push({ reader, micro, from, to }) === READS_PER_SWEEP) this.#sweep();
+  }
+
+  #sweep(): void {
+    const reads = this.#queued;
+    if (reads.length === 0) return;
+    this.#queued = [];
     const { writer } = this.#writers;
-    const source = this.#base.source[micro];
-    const { from, to } = this.#writers.between(source, micro, this.#rank[reader]);
-    if (from === to) return;
-    this.#past.compute(reader, this.#rank[writer[from]]);
-    for (let w = to - 1; w >= from; w--) if (this.#past.has(writer[w])) onSkipped(micro, source, writer[w]);
+    const low = Math.min(...reads.map(({ from }) => this.#rank[writer[from]]));
+    const length = this.#pasts.compute(reads.map(({ reader }) => reader), low);
+    this.swept += length;
+    this.#budget.step(length);
+    for (let i = 0; i < reads.length; i++) {
+      const { micro, from, to } = reads[i];
+      for (let w = to - 1; w >= from; w--)
+        if (this.#pasts.has(i, writer[w])) this.#onSkipped(micro, this.#base.source[micro], writer[w]);
+    }
   }
 
   /** Must be called after a segment was sorted again, with its new order. */
   reordered(segment: Int32Array): void {
     this.#writers.sort(segment);
-  }
-
-  /** Number of transactions visited to compute causal pasts. */
-  get visited(): number {
-    return this.#past.visited;
   }
 }
