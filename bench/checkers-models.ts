@@ -3,11 +3,11 @@
  * in a new process, from a file. A wrong verdict ends the program, and so does an undecided one of this checkout.
  *
  *     node bench/checkers-models.ts [rows] [--sizes 1e4,1e5] [--with keys=20,partition=5000] [--violation]
- *       [--times N] [--awdit FILE] [--against FOLDER]
+ *       [--times N] [--seconds 60] [--awdit FILE] [--against FOLDER]
  *
  * `rows` is a regular expression for their names. `--with` changes the numbers of `ReplicatedLoad`. `--violation` adds one near the
  * end. `--against` measures a checkout of another commit too. It prints the median processor time of the check, that of reading the
- * file, and the peak memory of the process. Each check may take a minute of processor time.
+ * file, and the peak memory of the process. `--seconds` limits the processor time of each check.
  */
 import { strict as assert } from 'node:assert';
 import { spawnSync } from 'node:child_process';
@@ -106,14 +106,13 @@ const { values, positionals } = parseArgs({
     with: { type: 'string', default: '' },
     violation: { type: 'boolean', default: false },
     times: { type: 'string', default: '1' },
+    seconds: { type: 'string', default: '60' },
     awdit: { type: 'string' },
     against: { type: 'string' },
     /** The checkout whose checker this process runs, on a row and a file. */
     child: { type: 'string' },
   },
 });
-
-const SECONDS = 60;
 
 interface Measured {
   readonly valid: boolean | 'unknown';
@@ -134,7 +133,7 @@ async function measureHere(checkout: string, row: Row, file: string): Promise<Me
   const began = processorSeconds();
   const { history } = knossos.readHistory(readFileSync(file));
   const loaded = processorSeconds();
-  const limits = { seconds: SECONDS, now: () => 1000 * processorSeconds() };
+  const limits = { seconds: Number(values.seconds), now: () => 1000 * processorSeconds() };
   const { valid, anomalies } = await knossos.check(history, row.checker(knossos), limits);
   return {
     valid,
@@ -146,7 +145,7 @@ async function measureHere(checkout: string, row: Row, file: string): Promise<Me
 }
 
 function measure(checkout: string, name: string, file: string): Measured {
-  const command = [import.meta.filename, '--child', checkout, name, file];
+  const command = [import.meta.filename, '--child', checkout, '--seconds', values.seconds, name, file];
   const { stdout, stderr, status } = spawnSync(process.execPath, command, { encoding: 'utf8' });
   assert.equal(status, 0, stderr);
   return JSON.parse(stdout) as Measured;
@@ -179,7 +178,7 @@ function* plumeLinesOf(history: readonly SimulatedTransaction[]): Generator<stri
 }
 
 function measureAwdit(program: string, level: string, file: string, valid: boolean): string {
-  const limits = ['prlimit', `--cpu=${SECONDS}`, '--as=6000000000'];
+  const limits = ['prlimit', `--cpu=${values.seconds}`, '--as=6000000000'];
   const command = ['/usr/bin/time', '-f', '%M kB', ...limits, resolve(program), 'check', '-i', level, file];
   const { output, seconds } = median(
     () => timeCommand(command),

@@ -26,8 +26,11 @@ export type TransactionOperations = {
  *
  * Other operations are ignored. Linear.
  */
-export function transactionsOf(history: History, contents: Contents = contentsOf(history)): Transactions {
+export function transactionsOf(history: History, contents?: Contents): Transactions {
   const builder = new TransactionsBuilder();
+  // Deriving the contents takes a pass over the history, and they matter only for arrays.
+  const add = (step: MicroOperation, known: boolean): void =>
+    addStep(builder, step, known, Array.isArray(step[2]) ? (contents ?? contentsOf(history)) : 'registers');
   const txns = confirmedCas(history);
   for (const row of history) {
     const committed = row.outcome === 'ok' || txns.has(row.id);
@@ -44,8 +47,8 @@ export function transactionsOf(history: History, contents: Contents = contentsOf
       builder.refuse(row.key ?? UNNAMED_KEY, (row.input as readonly unknown[])[0]);
     else if (first && outcome === INFO && row.f === 'cas') {
       builder.require(first[1], (row.input as readonly unknown[])[0]);
-      for (const step of others) addStep(builder, step, false, contents);
-    } else for (const step of steps) addStep(builder, step, outcome === OK, contents);
+      for (const step of others) add(step, false);
+    } else for (const step of steps) add(step, outcome === OK);
   }
   return { ...builder.finish(), callTime: history.callTime, node: history.node };
 }

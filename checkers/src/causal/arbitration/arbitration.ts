@@ -38,7 +38,11 @@ const MAX_ROUNDS = 100;
 const MIN_SWEEPS = 100;
 
 /** `ordering` must contain all transactions. It is modified. */
-export function arbitrate(base: CausalBase, ordering: IncrementalOrder, budget: Budget = new Budget()): Arbitration {
+export function arbitrate(
+  base: CausalBase,
+  ordering: IncrementalOrder,
+  budget: Budget = new Budget(),
+): Arbitration {
   const { order, rank } = ordering;
   const constraints = noConstraints();
   let stale: { micro: number; skipped: number } | undefined;

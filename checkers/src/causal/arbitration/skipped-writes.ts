@@ -28,7 +28,8 @@ export class SkippedWrites {
   readonly #onSkipped: OnSkippedWrite;
   readonly #budget: Budget;
   /** The reads for the next sweep, with the writers that they may have skipped. */
-  #queued: { readonly reader: number; readonly micro: number; readonly from: number; readonly to: number }[] = [];
+  #queued: { readonly reader: number; readonly micro: number; readonly from: number; readonly to: number }[] =
+    [];
 
   /** `onSkipped` is called for every skipped write of every read that is checked, the latest first. */
   constructor(base: CausalBase, ordering: IncrementalOrder, onSkipped: OnSkippedWrite, budget: Budget) {
@@ -77,7 +78,10 @@ export class SkippedWrites {
     this.#queued = [];
     const { writer } = this.#writers;
     const low = Math.min(...reads.map(({ from }) => this.#rank[writer[from]]));
-    const length = this.#pasts.compute(reads.map(({ reader }) => reader), low);
+    const length = this.#pasts.compute(
+      reads.map(({ reader }) => reader),
+      low,
+    );
     this.swept += length;
     this.#budget.step(length);
     for (let i = 0; i < reads.length; i++) {

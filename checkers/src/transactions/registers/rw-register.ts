@@ -1,4 +1,4 @@
-import type { Anomaly, CheckContext, Checker } from '../../checker.ts';
+import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
 import { isRequirement, type Transactions } from '../columns.ts';
 import { findCycles, nameCycle, type CycleAnomaly, type CycleReport } from '../graph/cycles.ts';
 import { extentsOfTransactions, withExtentsOfSteps } from '../extents.ts';
@@ -206,7 +206,13 @@ function judgeUniqueValues(
     for (let undos = 4 * FIRST_UNDOS; mayGoOn(); undos *= 4)
       for (const search of proving) if (mayGoOn()) attempt(search, undos);
     if (isOpen(level)) proving.forEach(recordRefutation);
-  } else {
+  } else if (
+    isOpen(level) &&
+    level in AXIOMS &&
+    checkAxioms(txns, level as AtomicLevel, budget).valid === true
+  )
+    results.proven.push(level);
+  else {
     readCommitted();
     if (isOpen(level)) atomicReads();
   }
@@ -305,11 +311,17 @@ function judgeReadCommitted(analysis: RegisterAnalysis, findings: Findings, resu
   results.anomalies.push(...weakest.report.anomalies.map((cycle) => cycleAsAnomaly(analysis, cycle)));
 }
 
-/**
- * Decides the levels between read committed and parallel snapshot isolation: lost updates are among the
- * findings, and the axioms of Biswas & Enea define the other two, here without sessions. Their read committed
- * is monotonic atomic view.
- */
+/** The levels that the axioms of Biswas & Enea define, here without sessions, and their names there. */
+const AXIOMS = { 'monotonic atomic view': 'read committed', 'read atomic': 'read atomic' } as const;
+type AtomicLevel = keyof typeof AXIOMS;
+
+function checkAxioms(txns: Transactions, level: AtomicLevel, budget: Budget): Verdict {
+  const process = txns.process.map((_, t) => t);
+  const processes = [...txns.process].map((p) => txns.processes[p]);
+  return checkWithin({ ...txns, process, processes }, { level: AXIOMS[level] }, budget);
+}
+
+/** Decides the levels between read committed and parallel snapshot isolation. Lost updates are among the findings. */
 function judgeAtomicReads(
   txns: Transactions,
   level: Level,
@@ -317,17 +329,9 @@ function judgeAtomicReads(
   results: Results,
   budget: Budget,
 ): void {
-  const ownSessions = {
-    ...txns,
-    process: Int32Array.from(txns.process.keys()),
-    processes: Array.from(txns.process, (p) => txns.processes[p]),
-  };
-  for (const [name, axioms] of [
-    ['monotonic atomic view', 'read committed'],
-    ['read atomic', 'read atomic'],
-  ] as const) {
+  for (const name of Object.keys(AXIOMS) as AtomicLevel[]) {
     if (levelsOf(findings, results)[name] === 'proven') continue;
-    const { valid, anomalies } = checkWithin(ownSessions, { level: axioms }, budget);
+    const { valid, anomalies } = checkAxioms(txns, name, budget);
     if (valid === true) results.proven.push(name);
     if (valid !== false) continue;
     const before = levelsOf(findings, results)[level];
