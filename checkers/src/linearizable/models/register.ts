@@ -1,8 +1,8 @@
 import { ILLEGAL, type KnownModel, type Model } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
 import { print } from './print.ts';
-import { having, type Form, type Signatures } from '../../checker-description.ts';
-import { SUCCESS_OR_COUNT, UPDATE } from '../../forms.ts';
+import { having, type Form, type Signature, type Signatures } from '../../checker-description.ts';
+import { isMissing, SUCCESS_OR_COUNT, UPDATE } from '../../forms.ts';
 import { readWithInput } from '../../unlike-written.ts';
 
 const PAIR: Form = {
@@ -10,12 +10,16 @@ const PAIR: Form = {
   description: 'a compare-and-set of the form [expected new]',
 };
 
-export const REGISTER: Signatures = { read: {}, write: UPDATE };
+const DELETE: Signature = { ...UPDATE, input: { matches: isMissing, description: 'a delete without input' } };
+
+export const REGISTER: Signatures = { read: {}, write: UPDATE, delete: DELETE };
 export const CAS_REGISTER: Signatures = { ...REGISTER, cas: { input: PAIR, output: SUCCESS_OR_COUNT } };
 
 export type RegisterOps = {
   readonly read: { in: void; out: unknown };
   readonly write: { in: unknown; out: void };
+  /** Writes `null`. */
+  readonly delete: { in: void; out: void };
 };
 
 export type CasRegisterOps = RegisterOps & {
@@ -23,7 +27,7 @@ export type CasRegisterOps = RegisterOps & {
   readonly cas: { in: readonly [from: unknown, to: unknown]; out: boolean };
 };
 
-const ACTIONS = { read: 'read', write: 'write', cas: 'cas' } as const;
+export const REGISTER_ACTIONS = { read: 'read', write: 'write', delete: 'write', cas: 'cas' } as const;
 
 /**
  * A register with compare-and-set.
@@ -43,13 +47,15 @@ export const casRegister: KnownModel<CasRegisterOps, unknown> = {
     hasInitialValue: true,
   },
   initial: null,
-  register: ACTIONS,
+  register: REGISTER_ACTIONS,
   step(value, op) {
     switch (op.f) {
       case 'read':
         return op.outcome !== 'ok' || same(op.output, value) ? value : ILLEGAL;
       case 'write':
         return op.input;
+      case 'delete':
+        return null;
       case 'cas': {
         const [from, to] = op.input;
         const swaps = same(from, value);
@@ -68,7 +74,7 @@ export const casRegister: KnownModel<CasRegisterOps, unknown> = {
       ? `can't refuse to replace ${print(from)} by ${print(to)}: it is ${print(value)}`
       : `can't replace ${print(from)} by ${print(to)}: it is ${print(value)}`;
   },
-  closure: (whole) => registerClosure(whole, (f) => ACTIONS[f as 'read']),
+  closure: (whole) => registerClosure(whole, (f) => REGISTER_ACTIONS[f as 'read']),
 };
 
 /** A {@link casRegister} with another initial value than `null`. */
@@ -82,7 +88,7 @@ export const register: KnownModel<RegisterOps, unknown> = {
   ...(casRegister as unknown as Model<RegisterOps, unknown>),
   name: 'register',
   description: { ...casRegister.description, operations: REGISTER, suggestedBy: having(['read'], ['write']) },
-  register: { read: 'read', write: 'write' },
+  register: { read: 'read', write: 'write', delete: 'write' },
 };
 
 /** A {@link register} with another initial value than `null`. */

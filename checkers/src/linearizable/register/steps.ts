@@ -58,7 +58,8 @@ export function registerSteps(
     }
     if (action.kind === WRITE) {
       kind[i] = WRITE;
-      value[i] = canonicalCode ? canonicalCode(input[i]) : input[i];
+      // A delete has no input.
+      value[i] = input[i] === NOTHING ? NULL : canonicalCode ? canonicalCode(input[i]) : input[i];
       continue;
     }
     const isRefused = ended === 0 && output[i] === FALSE;

@@ -1,13 +1,15 @@
-import type { Checker, Extent, Verdict } from '../../checker.ts';
+import type { CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { registerSteps } from '../../linearizable/register/steps.ts';
 import { judgeReads, type JudgedReads } from './judge-reads.ts';
+import { judgeComparisons, registersOf } from './compare-and-sets.ts';
+import { linearizableVerdict, withRefusalsAsReads, withSuccessesAsReads } from './comparisons-as-reads.ts';
 import { explainConflict, explainRead } from './explain.ts';
 import { writeOrderConflicts } from './write-order.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
-import { CAS_REGISTER } from '../../linearizable/models/register.ts';
+import { CAS_REGISTER, REGISTER_ACTIONS } from '../../linearizable/models/register.ts';
 
 /**
  * # Registers weaker than linearizable ones
@@ -33,8 +35,8 @@ import { CAS_REGISTER } from '../../linearizable/models/register.ts';
  *   read may still return an older value than an earlier read.
  *
  * *Safe* is generalized in the same way: a read that overlaps no write is regular, and any other may return
- * any value. A write of unknown outcome stays in progress forever. A successful compare-and-set counts as a
- * write.
+ * any value. A write of unknown outcome stays in progress forever. For compare-and-sets, see
+ * compare-and-sets.ts.
  */
 export interface RegularOptions {
   /** Initial value of a register. Default `null`. */
@@ -42,7 +44,8 @@ export interface RegularOptions {
 }
 
 /**
- * For every read, some order of the writes explains the returned value. Exact, also if values repeat. Linear.
+ * For every read, some order of the writes explains the returned value. Exact, also if values repeat. Linear, or n log n
+ * with compare-and-sets.
  */
 export function regularRegister(options: RegularOptions = {}): Checker {
   return checkerOf('regular', options);
@@ -74,14 +77,36 @@ function checkerOf(name: Condition, options: RegularOptions): Checker {
     hasInitialValue: true,
     bytesPerOperation: 48,
     isSafety: true,
-    check: (history) => check(name, history, options),
+    check: (history, context) => checkWithComparisons(name, history, options, context),
   });
 }
 
-const MOVES = { read: 'read', write: 'write', cas: 'cas' } as const;
+function checkWithComparisons(
+  name: Condition,
+  history: History,
+  { initial = null }: RegularOptions,
+  context: CheckContext,
+): Verdict {
+  const registers = registersOf(history, initial, { k: 1, deltaMs: Infinity });
+  const { judged, anomalies, extents } = judgeComparisons(registers, name === 'safe');
+  const judge = (part: History): Verdict => check(name, part, initial, judged > 0);
+  const verdict = judge(history);
+  if (anomalies.length > 0)
+    return verdictFrom(name, {
+      anomalies: [...verdict.anomalies, ...anomalies],
+      disproves: ['linearizable', 'strongly regular', 'regular', ...(name === 'safe' ? [name] : [])],
+      extents: [...(verdict.extents ?? []), ...extents],
+      facts: verdict.facts,
+    });
+  if (name !== 'strongly regular' || judged === 0 || verdict.valid === false) return verdict;
+  const withReads = withSuccessesAsReads(registers, judge);
+  return withReads.valid !== true || linearizableVerdict(history, initial, context).valid === true
+    ? withReads
+    : withRefusalsAsReads(registers, withReads, judge, context);
+}
 
-function check(name: Condition, history: History, { initial = null }: RegularOptions): Verdict {
-  const checked = judgeReads(registerSteps(history, MOVES, initial), name !== 'safe');
+function check(name: Condition, history: History, initial: unknown, hasComparisons: boolean): Verdict {
+  const checked = judgeReads(registerSteps(history, REGISTER_ACTIONS, initial), name !== 'safe');
   const checksWriteOrder = name === 'strongly regular';
   const wrongKeys = new Set(checked.wrong.map((row) => history.key[row]));
   const conflicts = checksWriteOrder
@@ -92,7 +117,7 @@ function check(name: Condition, history: History, { initial = null }: RegularOpt
       ...checked.wrong.slice(0, EXPLAINED_PER_KIND).map((row) => explainRead(checked, row)),
       ...conflicts.slice(0, EXPLAINED_PER_KIND).map((conflict) => explainConflict(checked, conflict)),
     ],
-    reason: missingEvidence(name, checked),
+    reason: missingEvidence(name, checked, hasComparisons),
     disproves: [
       'linearizable',
       'strongly regular',
@@ -139,10 +164,10 @@ function extentsOfReads({ wrong, outdated, judged }: JudgedReads): Extent[] {
   ].toSorted((a, b) => b.affected - a.affected);
 }
 
-function missingEvidence(name: Condition, checked: JudgedReads): string | undefined {
+function missingEvidence(name: Condition, checked: JudgedReads, hasComparisons: boolean): string | undefined {
   const { reads, values, overlapping } = checked;
-  if (reads === 0) return 'no read succeeded, so no violation could be observed; read during writes';
-  if (checked.judged === 0)
+  if (reads === 0 && !hasComparisons) return 'no read succeeded, so no violation could be observed; read during writes';
+  if (checked.judged === 0 && !hasComparisons)
     return 'every read overlapped a write, in which case a safe register may return any value; also read while no write is in progress';
   if (name === 'strongly regular' && overlapping.some((overlaps, key) => overlaps && !values.distinct[key]))
     return 'a value was written twice to a key whose writes overlapped: some order of the writes explains each read, but it is undecided whether one order explains all; make written values unique';

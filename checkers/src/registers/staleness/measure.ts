@@ -1,6 +1,7 @@
 import type { History } from '../../history.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { READ, registerSteps } from '../../linearizable/register/steps.ts';
+import { REGISTER_ACTIONS } from '../../linearizable/models/register.ts';
 import { agesOf, type Ages } from './ages.ts';
 import { bounds, type Bounds } from './bounds.ts';
 import { worstConflicts, type Conflict } from './conflicts.ts';
@@ -31,15 +32,13 @@ export interface Measurements {
   readonly undecided: readonly number[];
 }
 
-const MOVES = { read: 'read', write: 'write', cas: 'cas' } as const;
-
 /** Returns `undefined` if the budget is exceeded. */
 export function measure(
   history: History,
   { k, deltaMs, initial }: StalenessLimits,
   budget: Budget,
 ): Measurements | undefined {
-  const versions = versionsOf(registerSteps(history, MOVES, initial));
+  const versions = versionsOf(registerSteps(history, REGISTER_ACTIONS, initial));
   const ages = agesOf(versions);
   const conflicts = worstConflicts(versions, ages);
   const keyBounds = bounds(versions, ages, conflicts, k === Infinity || k === 2, budget);

@@ -2,6 +2,8 @@ import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../chec
 import { extent } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
+import { judgeComparisons, registersOf } from '../regular/compare-and-sets.ts';
+import { linearizableVerdict, withRefusalsAsReads, withSuccessesAsReads } from '../regular/comparisons-as-reads.ts';
 import { unexplainedRead } from '../regular/explain.ts';
 import { select } from '../../history/table.ts';
 import { Evidence } from './evidence.ts';
@@ -32,7 +34,8 @@ import { CAS_REGISTER } from '../../linearizable/models/register.ts';
  * If every value is written at most once per key, these results are exact: Δ, whether k is 1, whether k is 2,
  * and for each read the number of versions and the time by which it was behind. Larger k have a lower bound
  * from the stalest read and an upper bound from an order that was found, which are usually equal. If values
- * repeat, all results are lower bounds.
+ * repeat, all results are lower bounds. A compare-and-set counts as a read and a write (see compare-and-sets.ts), which
+ * are atomic only for k = 1 and Δ = 0. The measurements leave out refused ones.
  */
 export interface StalenessOptions {
   /** Check that every read returns one of the last `k` values. Default: only measure k. */
@@ -61,11 +64,41 @@ export function staleness(options: StalenessOptions = {}): Checker {
     hasInitialValue: true,
     bytesPerOperation: 150,
     isSafety: true,
-    check: (history, context) => check(history, limits, context),
+    check: (history, context) => checkWithComparisons(history, limits, context),
   });
 }
 
-function check(history: History, limits: StalenessLimits, context: CheckContext): Verdict {
+function checkWithComparisons(history: History, limits: StalenessLimits, context: CheckContext): Verdict {
+  const registers = registersOf(history, limits.initial, limits);
+  const { judged, anomalies: wrong, extents } = judgeComparisons(registers);
+  const judge = (part: History): Verdict => check(part, limits, context, judged > 0);
+  if (judged === 0) return judge(history);
+  const checker = nameOf(limits);
+  const disproves = ['linearizable', ...(hasLimit(limits) ? [checker] : [])];
+  if (wrong.length > 0) {
+    const verdict = judge(history);
+    return verdictFrom(checker, {
+      facts: verdict.facts,
+      anomalies: [...verdict.anomalies, ...wrong],
+      disproves,
+      extents: [...(verdict.extents ?? []), ...extents],
+    }, );
+  }
+  const verdict = withSuccessesAsReads(registers, judge);
+  if (verdict.valid === false || !hasLimit(limits)) return verdict;
+  const { valid, anomalies: found, extents: affected, reason } = linearizableVerdict(history, limits.initial, context);
+  if (valid === true || limits.k === 1 || limits.deltaMs === 0) {
+    const { facts, histograms } = verdict;
+    return verdictFrom(checker, { anomalies: found, reason, disproves, extents: affected, facts, histograms });
+  }
+  return verdict.valid === true ? withRefusalsAsReads(registers, verdict, judge, context) : verdict;
+}
+
+function hasLimit({ k, deltaMs }: StalenessLimits): boolean {
+  return k < Infinity || deltaMs < Infinity;
+}
+
+function check(history: History, limits: StalenessLimits, context: CheckContext, hasComparisons: boolean): Verdict {
   const budget = new Budget(context);
   const measurements = measure(history, limits, budget);
   const checker = nameOf(limits);
@@ -77,8 +110,8 @@ function check(history: History, limits: StalenessLimits, context: CheckContext)
   const violated = isViolated(measurements);
   return verdictFrom(checker, {
     anomalies: violated ? anomalies(history, measurements, limits, context) : [],
-    reason: missingEvidence(measurements, limits),
-    disproves: ['linearizable', ...(limits.k + limits.deltaMs < Infinity ? [checker] : [])],
+    reason: missingEvidence(measurements, limits, hasComparisons),
+    disproves: ['linearizable', ...(hasLimit(limits) ? [checker] : [])],
     extents: violated ? extentsOf(measurements, limits) : [],
     ...figures(measurements),
   });
@@ -130,8 +163,9 @@ function anomalies(
 function missingEvidence(
   { versions, bounds, delta, undecided }: Measurements,
   { k }: StalenessLimits,
+  hasComparisons: boolean,
 ): string | undefined {
-  if (versions.reads === 0) return 'no read succeeded, so no violation could be observed; read during writes';
+  if (versions.reads === 0 && !hasComparisons) return 'no read succeeded, so no violation could be observed; read during writes';
   const [key] = undecided;
   if (key === undefined) return undefined;
   if (!versions.exact[key])

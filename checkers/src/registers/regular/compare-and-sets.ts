@@ -1,0 +1,116 @@
+/**
+ * # Compare-and-set on weak registers
+ *
+ * Their definitions know only reads and writes. A successful compare-and-set counts as a read of the value that it expected and
+ * a write, both at any time between its call and its return. A refused one counts as a read of any other value. One of unknown
+ * outcome counts as a write, and also as a read if only it can have written a value that was seen.
+ */
+import type { Anomaly, Extent } from '../../checker.ts';
+import { extent } from '../../extent.ts';
+import type { History, Operation } from '../../history.ts';
+import { print } from '../../linearizable/models/print.ts';
+import { atTime, clientName, keyPhrase, subject } from '../../phrases.ts';
+import { groupBy } from '../../tools/groups.ts';
+import { anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { valueWrittenBy, VisibleWrites, type Look, type Tolerance } from './visible-writes.ts';
+
+/** What a compare-and-set shows of its register. */
+export interface Comparison extends Look {
+  readonly operation: Operation;
+  readonly expected: unknown;
+  readonly isRefused: boolean;
+  /** If its outcome is unknown: the operations that show its success. */
+  readonly shownBy: readonly Operation[];
+}
+
+/** All operations on one key. */
+export interface Register {
+  readonly operations: readonly Operation[];
+  readonly writes: VisibleWrites;
+  readonly comparisons: readonly Comparison[];
+}
+
+/** The registers of a history. None if it has no compare-and-set. n log n. */
+export function registersOf(history: History, initial: unknown, tolerance: Tolerance): Register[] {
+  if (!history.names.includes('cas')) return [];
+  return Array.from(groupBy([...history], ({ key }) => key).values(), (operations) => {
+    const writes = new VisibleWrites(operations, initial, tolerance);
+    return { operations, writes, comparisons: comparisonsOf(operations, writes) };
+  });
+}
+
+function comparisonsOf(operations: readonly Operation[], writes: VisibleWrites): Comparison[] {
+  const found = new Map<number, Comparison>();
+  const add = (operation: Operation, shownBy: readonly Operation[]): void => {
+    const { id, call, callTime, input, output } = operation;
+    const [expected = null] = input as readonly unknown[];
+    const end = Math.max(call, (shownBy[0] ?? operation).return);
+    found.set(id, { id, call, return: end, callTime, operation, expected, isRefused: output === false, shownBy });
+  };
+  const answered = operations.filter(({ outcome }) => outcome === 'ok');
+  for (const operation of answered) if (operation.f === 'cas') add(operation, []);
+  for (const operation of answered.toSorted((a, b) => a.return - b.return)) {
+    if (operation.f !== 'read' && found.get(operation.id)?.isRefused !== false) continue;
+    const shownBy = [operation];
+    for (let seen = operation.f === 'read' ? operation.output : found.get(operation.id)?.expected; ; ) {
+      const writers = writes.writersOf(seen);
+      const [writer] = writers;
+      if (writers.length !== 1 || writer.f !== 'cas' || found.has(writer.id) || writes.isInitial(seen)) break;
+      add(writer, [...shownBy]);
+      shownBy.push(writer);
+      seen = found.get(writer.id)?.expected;
+    }
+  }
+  return [...found.values()];
+}
+
+/** The values that a refused compare-and-set may have found, the most likely first. */
+export function* otherValues(writes: VisibleWrites, comparison: Comparison): Generator<unknown> {
+  const seen = new Set([print(comparison.expected)]);
+  for (const value of writes.values(comparison)) if (seen.size < seen.add(print(value)).size) yield value;
+}
+
+/** Judges each compare-and-set by itself. With `isSafe`, an operation that overlaps another write may have found anything. */
+export function judgeComparisons(
+  registers: readonly Register[],
+  isSafe = false,
+): { readonly judged: number; readonly anomalies: Anomaly[]; readonly extents: readonly Extent[] } {
+  const judged = registers.flatMap(({ writes, comparisons }) =>
+    comparisons.flatMap((comparison) =>
+      isSafe && (comparison.shownBy.length > 0 || !writes.overlapping(comparison).next().done) ? [] : { writes, comparison },
+    ),
+  );
+  const wrong = judged.filter(({ writes, comparison }) =>
+    comparison.isRefused
+      ? otherValues(writes, comparison).next().done
+      : !writes.mayHaveSeen(comparison, comparison.expected),
+  );
+  return {
+    judged: judged.length,
+    anomalies: wrong.slice(0, EXPLAINED_PER_KIND).map(({ writes, comparison }) => explain(writes, comparison)),
+    extents: extent(wrong.length, judged.length, 'compare-and-sets', 'found values that the register could not hold'),
+  };
+}
+
+function explain(writes: VisibleWrites, comparison: Comparison): Anomaly {
+  const { operation, expected, isRefused, shownBy } = comparison;
+  const hiding = writes.hiding(comparison);
+  const writers = writes.writersOf(expected).filter(({ id, call }) => id !== operation.id && call < comparison.return);
+  const wrote = hiding.map((write) => `${clientName(write)}’s ${write.f} of ${print(valueWrittenBy(write))}`).join(' and ');
+  const proof = shownBy.length > 0 ? ` (${clientName(shownBy[0])}’s ${shownBy[0].f} depends on its write)` : '';
+  const found = `${describeComparison(comparison)}${proof}, although`;
+  if (isRefused) {
+    const why = wrote === '' ? 'no other value had been written' : `${wrote} had completed, after all writes of other values`;
+    return anomaly('stale read', [operation, ...hiding], `${found} ${why}.`);
+  }
+  if (writers.length === 0 && !writes.isInitial(expected))
+    return anomaly('never written', [operation, ...shownBy], `${found} no write of ${print(expected)} had begun.`);
+  const evidence = [operation, ...shownBy, ...hiding, ...writers];
+  return anomaly('stale read', evidence, `${found} ${wrote} had overwritten ${print(expected)}.`);
+}
+
+/** `Client 1 did cas [1,2] on x at 0.037 s, which was refused`, for the beginning of a sentence. */
+export function describeComparison({ operation, isRefused }: Comparison): string {
+  const { input, callTime } = operation;
+  return `${subject(operation)} did cas ${print(input)}${keyPhrase(operation, 'on')}${atTime(callTime)}, which ${isRefused ? 'was refused' : 'succeeded'}`;
+}

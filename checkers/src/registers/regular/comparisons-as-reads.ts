@@ -1,0 +1,140 @@
+/** For the models in which reads constrain each other: compare-and-sets take part as reads, see compare-and-sets.ts. */
+import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
+import { atLeast, extent } from '../../extent.ts';
+import type { History, HistoryEvent, Operation } from '../../history.ts';
+import { dataOf, historyWith } from '../../history/table.ts';
+import { tabulate } from '../../history/tabulate.ts';
+import { linearizable } from '../../linearizable/linearizable.ts';
+import { casRegisterFrom } from '../../linearizable/models/register.ts';
+import { withOriginalIds } from '../../restrict-to.ts';
+import { whyUnknown } from '../../tools/budget.ts';
+import { anomaly, verdictFrom } from '../../verdict-from.ts';
+import { describeComparison, otherValues, type Comparison, type Register } from './compare-and-sets.ts';
+
+/** A checker that takes a successful compare-and-set for a write, and ignores a refused one. */
+export type Judge = (history: History) => Verdict;
+
+/** The value that each compare-and-set found, where that is known or assumed. */
+type Found = ReadonlyMap<Comparison, unknown>;
+
+/** The verdict if each successful compare-and-set is also a read. n log n, and the time of `judge`. */
+export function withSuccessesAsReads(registers: readonly Register[], judge: Judge): Verdict {
+  const operations = registers.flatMap((register) => register.operations);
+  const verdict = judgeWith(operations, new Map(registers.flatMap(successesOf)), judge);
+  return { ...verdict, facts: { ...verdict.facts, operations: operations.length } };
+}
+
+/** A linearizable history keeps every weaker model, and is mostly recognised at once. Takes at most half of the time that is left. */
+export function linearizableVerdict(history: History, initial: unknown, context: CheckContext): Verdict {
+  const deadline = (context.now() + context.deadline) / 2;
+  const checker: Checker = linearizable(casRegisterFrom(initial), { proof: false });
+  // This checker answers at once.
+  return checker.check(history, { ...context, deadline }) as Verdict;
+}
+
+/**
+ * Searches for a value that each refused compare-and-set found, so that `judge` accepts the history, which it does without them.
+ * Changes only the values that a counterexample depends on (conflict-directed backjumping, Prosser 1993). Exponential at worst.
+ */
+export function withRefusalsAsReads(
+  registers: readonly Register[],
+  accepted: Verdict,
+  judge: Judge,
+  context: CheckContext,
+): Verdict {
+  const { checker, facts } = accepted;
+  let reason: string | undefined;
+  for (const [done, register] of registers.entries()) {
+    const outcome = searchValues(register, judge, () => context.now() > context.deadline);
+    if (outcome === 'out of time')
+      reason = whyUnknown({ limit: outcome, after: `the refused compare-and-sets of ${done} of ${registers.length} keys` });
+    else if (typeof outcome === 'string') reason ??= outcome;
+    else if (outcome !== true)
+      return verdictFrom(checker, {
+        anomalies: [explainRefusals(register, outcome)],
+        disproves: ['linearizable', checker],
+        extents: atLeast(extent(1, registers.length, 'keys', 'had refusals that no value explains')),
+        facts,
+      });
+  }
+  return reason === undefined ? accepted : verdictFrom(checker, { reason, facts });
+}
+
+/** `true`, the ids of the operations that contradict each other, or why that is unknown. */
+type Outcome = true | ReadonlySet<number> | string;
+
+function searchValues(register: Register, judge: Judge, isLate: () => boolean): Outcome {
+  const { operations, writes, comparisons } = register;
+  const refusals = comparisons.filter(({ isRefused }) => isRefused);
+  const likely = refusals.map((refusal) => [refusal, otherValues(writes, refusal).next().value] as const);
+  const search = (chosen: Found): Outcome => {
+    if (isLate()) return 'out of time';
+    const found = new Map([...successesOf(register), ...likely, ...chosen]);
+    const { valid, anomalies, reason = '' } = judgeWith(operations, found, judge);
+    if (valid !== false) return valid === true || reason;
+    const involved = new Set(anomalies[0].operations);
+    const refusal = refusals.find((each) => involved.has(each.id) && !chosen.has(each));
+    if (!refusal) return involved;
+    const conflict = new Set(writes.hiding(refusal).map(({ id }) => id));
+    let undecided: string | undefined;
+    for (const value of otherValues(writes, refusal)) {
+      const outcome = search(new Map(chosen).set(refusal, value));
+      if (outcome === true || outcome === 'out of time') return outcome;
+      if (typeof outcome === 'string') undecided = outcome;
+      else if (!outcome.has(refusal.id)) return outcome;
+      else for (const id of outcome) conflict.add(id);
+    }
+    return undecided ?? conflict;
+  };
+  return refusals.length === 0 || search(new Map());
+}
+
+function explainRefusals({ operations, comparisons }: Register, conflict: ReadonlySet<number>): Anomaly {
+  const refusal = comparisons.find(({ id, isRefused }) => isRefused && conflict.has(id));
+  const found = refusal ? `${describeComparison(refusal)}, although it cannot have found another value` : 'A read was stale';
+  return anomaly(
+    'stale read',
+    operations.filter(({ id }) => conflict.has(id)),
+    `${found}: the other operations exclude each one.`,
+  );
+}
+
+function successesOf({ comparisons }: Register): (readonly [Comparison, unknown])[] {
+  return comparisons.filter(({ isRefused }) => !isRefused).map((each) => [each, each.expected]);
+}
+
+/** Judges the operations and a read for each value that was found. The verdict has the ids of the operations. */
+function judgeWith(operations: readonly Operation[], found: Found, judge: Judge): Verdict {
+  const reads = Array.from(found, ([{ operation, return: end, shownBy }, output]): Operation => {
+    const { returnTime } = shownBy[0] ?? operation;
+    // Just around its own write, so that all events have positions of their own.
+    const interval = { call: operation.call - 0.25, return: end + 0.25, returnTime };
+    return { ...operation, ...interval, f: 'read', input: undefined, outcome: 'ok', output };
+  });
+  const rows = [...operations, ...reads].toSorted((a, b) => a.call - b.call);
+  const verdict = withOriginalIds(
+    judge(historyOf(rows)),
+    rows.map(({ id }) => id),
+  );
+  const comparisons = new Map(Array.from(found.keys(), (each) => [each.id, each]));
+  const complete = (each: Anomaly): Anomaly => {
+    const shown = each.operations.flatMap((id) => comparisons.get(id) ?? []);
+    if (shown.length === 0) return each;
+    const ids = new Set([...each.operations, ...shown.flatMap(({ shownBy }) => shownBy.map(({ id }) => id))]);
+    const explanation = `${each.explanation} A compare-and-set reads the value that it replaces.`;
+    return { ...each, operations: [...ids].toSorted((a, b) => a - b), explanation };
+  };
+  return { ...verdict, anomalies: verdict.anomalies.map(complete) };
+}
+
+/** `rows` are in order of call. Those of one process may overlap. */
+function historyOf(rows: readonly Operation[]): History {
+  const events = rows.flatMap((row, process) => {
+    const { f, key, input, output, outcome, error } = row;
+    const call = { index: row.call, time: row.callTime, process, type: 'invoke', f, key, value: input };
+    const end = { ...call, index: row.return, time: row.returnTime, type: outcome, value: output, error };
+    return (row.return === Infinity ? [call] : [call, end]) as HistoryEvent[];
+  });
+  const { history } = tabulate(events.toSorted((a, b) => a.index - b.index).map((event, index) => ({ ...event, index })));
+  return historyWith({ ...dataOf(history), process: Int32Array.from(rows, ({ process }) => process) });
+}
