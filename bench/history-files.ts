@@ -142,7 +142,7 @@ export async function writeShape(
 /** The neutral format: one operation a line, in the order of their returns, as clients log them. */
 export async function writeNeutral(file: string, load: RegisterLoad): Promise<void> {
   const { history } = registerHistory(load);
-  const letters = { read: 'r', write: 'w', cas: 'cas' } as const;
+  const letters = { read: 'r', write: 'w', delete: 'w', cas: 'cas' } as const;
   await writeLines(
     file,
     [...history]

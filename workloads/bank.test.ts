@@ -2,10 +2,20 @@ import bank, { INITIAL_BALANCE, type BankOps } from './bank.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import type { Reference } from './testing/simulate.ts';
 
+type Flaw = 'mints' | 'overdraws' | 'halves';
+
+function bankAccounts(flaw?: Flaw): Reference<BankOps> {
+  const banks = new Map<unknown, Reference<BankOps>>();
+  return (key, f, input) => {
+    if (!banks.has(key)) banks.set(key, oneBank(flaw));
+    return banks.get(key)?.(key, f, input);
+  };
+}
+
 /**
  * A bank. With a flaw, it sometimes skips a debit, allows overdrafts, or shows only the debit of a transfer.
  */
-function bankAccounts(flaw?: 'mints' | 'overdraws' | 'halves'): Reference<BankOps> {
+function oneBank(flaw?: Flaw): Reference<BankOps> {
   const accounts = Array.from({ length: bank.defaults.accounts }, () => INITIAL_BALANCE);
   let last: readonly [number, number, number] = [0, 1, 0];
   let operations = 0;

@@ -1,6 +1,7 @@
 import { bank, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Workload } from '../harness/workload.ts';
+import { writesWereKept, type Values } from './shared/kept-writes.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
 
 /** Initial balance of every account. Systems must use it for accounts without any transfer. */
@@ -23,6 +24,12 @@ export interface BankOptions {
 
 const KEY = 'bank';
 const READS = 20;
+/**
+ * The number of further banks with a single transfer each, in operations 1, 2, 4, 8 and so on. Lost transfers leave the total
+ * right, so only these banks show that a transfer has reached other nodes, or survived a kill.
+ */
+const SINGLE_BANKS = 10;
+const singleBank = (number: number): string => `single${number}`;
 
 const workload: Workload<BankOps, BankOptions> = {
   name: 'bank',
@@ -36,11 +43,14 @@ const workload: Workload<BankOps, BankOptions> = {
   main: transfers,
   *final({ accounts }) {
     for (let i = 0; i < READS; i++) yield { f: 'read', key: KEY, value: accounts };
+    for (let i = 0; i < 3 * SINGLE_BANKS; i++)
+      yield { f: 'read', key: singleBank(Math.floor(i / 3)), value: accounts };
   },
   checkers: ({ accounts }) => [
     bank({ total: accounts * INITIAL_BALANCE, accounts: Array.from({ length: accounts }, (_, i) => i) }),
   ],
-  sometimes: () => ({
+  sometimes: (_, size) => ({
+    ...writesWereKept(size, TRANSFERS),
     'a transfer succeeded': (history) => hasTransfer(history, true),
     'a transfer was refused': (history) => hasTransfer(history, false),
   }),
@@ -48,8 +58,16 @@ const workload: Workload<BankOps, BankOptions> = {
 
 export default workload;
 
+const TRANSFERS: Values<BankOps> = {
+  written: ({ f, key }) => (f === 'transfer' && key !== KEY ? [key] : []),
+  seen: ({ f, key, output }) =>
+    f === 'read' && output?.some((balance) => balance !== INITIAL_BALANCE) ? [key] : [],
+};
+
 function* transfers({ accounts, read }: BankOptions, random: Random): Iterable<Invocation<BankOps>> {
-  for (;;) {
+  for (let i = 1; ; i++) {
+    if (Number.isInteger(Math.log2(i)) && Math.log2(i) < SINGLE_BANKS)
+      yield { f: 'transfer', key: singleBank(Math.log2(i)), value: [0, 1, 1] };
     const from = random.below(accounts);
     const to = (from + 1 + random.below(accounts - 1)) % accounts;
     if (random.fraction() < read) yield { f: 'read', key: KEY, value: accounts };

@@ -6,7 +6,7 @@ export type EchoOps = {
   echo: { in: number; out: number };
 };
 
-/** A stateless object: the output must equal the input. */
+/** A stateless object: the output must equal the input. So nodes that never replicate, or forget everything, pass. */
 const echoModel: Model<EchoOps, null> = {
   name: 'echo',
   initial: null,

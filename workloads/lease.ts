@@ -1,6 +1,7 @@
 import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import { seenAfterKill, type Values } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { leases } from './rules/leases.ts';
@@ -56,13 +57,20 @@ const lease: Workload<LeaseOps, LeaseOptions> = {
   final: (options) => finalLists(finalWaitMs(options)),
   finalWaitMs,
   checkers: ({ within }) => [leases({ withinMs: within })],
-  sometimes: () => ({
+  sometimes: (_, size) => ({
+    ...seenAfterKill(size, LEASES),
     'a lease lasted because it was renewed': lasted,
     'an abandoned lease ended': ended,
   }),
 };
 
 export default lease;
+
+/** Leases that end while a node is down cannot show that it has forgotten them. */
+const LEASES: Values<LeaseOps> = {
+  written: ({ f, key }) => (f === 'grant' ? [key] : []),
+  seen: ({ f, output }) => (f === 'list' ? (output ?? []) : []),
+};
 
 /** A lease that a process renews. */
 interface Held {

@@ -2,29 +2,33 @@ import type { Key } from 'knossos-js';
 import predicates, { type PredicateOps, type PredicateStep } from './predicates.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import type { Reference } from './testing/simulate.ts';
+import { executeStep } from './testing/table.ts';
 
-/** Tables whose selects miss the rows of the last `behind` other transactions. */
-function tables(behind: number): Reference<PredicateOps> {
-  const all = new Map<Key | undefined, (readonly [string, number])[]>();
+function tables(flaw?: 'snapshots' | 'old index entries' | 'lost deletes'): Reference<PredicateOps> {
+  const all = new Map<Key | undefined, PredicateStep[][]>();
   return (key, _, input) => {
-    const rows = all.get(key) ?? [];
-    all.set(key, rows);
-    const visible = rows.slice(0, Math.max(0, rows.length - behind));
-    return (input as readonly PredicateStep[]).map((step) => {
-      if (step[0] === 'rp')
-        return [
-          'rp',
-          step[1],
-          Object.fromEntries(visible.filter(([, value]) => value % step[1][1] === step[1][2])),
-        ];
-      for (const list of [rows, visible]) list.push([step[1], step[2]]);
-      return step;
-    });
+    const steps = input as readonly PredicateStep[];
+    const earlier = all.get(key) ?? [];
+    all.set(key, [...earlier, steps.filter(([f]) => flaw !== 'lost deletes' || f !== 'delete')]);
+    const visible = (flaw === 'snapshots' ? earlier.slice(0, -1) : earlier).flat();
+    const rows = new Map<string, number>();
+    for (const step of visible) executeStep(step, rows);
+    const updated = new Set(visible.flatMap(([f, row]) => (f === 'w' ? [row] : [])));
+    const old = visible.flatMap((step) =>
+      step[0] === 'insert' && updated.has(step[1]) ? [[step[1], step[2]] as const] : [],
+    );
+    return steps.map((step) =>
+      executeStep(step, rows, flaw === 'old index entries' ? [...old, ...rows] : rows),
+    );
   };
 }
 
 workloadConformance(predicates, {
   operations: 400,
-  reference: () => tables(0),
-  mistakes: { 'transactions read snapshots': () => tables(1) },
+  reference: () => tables(),
+  mistakes: {
+    'transactions read snapshots': () => tables('snapshots'),
+    'an index keeps the entry of an updated row': () => tables('old index entries'),
+    'a deleted row comes back': () => tables('lost deletes'),
+  },
 });

@@ -1,12 +1,20 @@
 import { checkersOf, LEVEL_MODELS, predicates, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Invocation, Workload } from '../harness/workload.ts';
-import { wholeNumber } from './shared/options.ts';
+import type { Invocation, Observation, OperationGenerator, Workload } from '../harness/workload.ts';
+import { spread } from './shared/final-reads.ts';
+import { writesWereKept, type Values } from './shared/kept-writes.ts';
+import { numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
 
-/** A select returns the rows whose value has this remainder, as `{ row: value }` in place of `null`. */
+/**
+ * `w` updates a row, and `delete` deletes it. Both name a row whose insert was acknowledged. If the transaction does not see that
+ * row, as on a replica that lags, it must fail. `r` reads a row by its name, and returns its value in place of `null`. `rp`
+ * selects the rows whose value has this remainder, and returns `{ row: value }` in place of `null`.
+ */
 export type PredicateStep =
-  | readonly [f: 'insert', row: string, value: number]
+  | readonly [f: 'insert' | 'w', row: string, value: number]
+  | readonly [f: 'delete', row: string]
+  | readonly [f: 'r', row: string, value: number | null]
   | readonly [
       f: 'rp',
       predicate: readonly ['mod', divisor: number, remainder: number],
@@ -21,48 +29,121 @@ export type PredicateOps = {
 export interface PredicateOptions {
   /** Number of transactions on a table, before the next one is used. */
   readonly perKey: number;
+  /** The share of transactions that update, delete or read a row. With 0, clients need only `insert` and `rp`. */
+  readonly updates: number;
 }
 
 /** Few remainders, so that concurrent transactions often insert what the other one selects. */
 const DIVISOR = 2;
+/** The number of tables that the final phase reads at most. */
+const FINAL_TABLES = 100;
 
-/** No row is written twice, so locks on rows prevent nothing: a database must protect rows that do not exist yet. */
 const workload: Workload<PredicateOps, PredicateOptions> = {
   name: 'predicates',
-  about: 'transactions that select rows by a predicate and insert others; no phantoms may occur',
-  defaults: { perKey: 20 },
+  about: 'transactions select rows by a predicate, and insert, update and delete; no phantoms may occur',
+  defaults: { perKey: 20, updates: 0.3 },
   reads: [],
   returnsObjects: true,
   allowedValues: {
     perKey: wholeNumber(2, 1000),
+    updates: numberFrom({ below: 1 }),
   },
-  main: selectsAndInserts,
-  final: () => [{ f: 'txn', key: keyName(0), value: [select(0), select(1)] }],
+  main: (options, random) => new RowTransactions(options, random),
+  final: (_, __, main) =>
+    spread(main instanceof RowTransactions ? main.tables : FINAL_TABLES, FINAL_TABLES).map((table) => ({
+      f: 'txn',
+      key: keyName(table),
+      value: SELECT_ALL,
+    })),
   models: { refutes: LEVEL_MODELS, usual: ['serializable'] },
   checkers: (_, models) => checkersOf(models, { ofLevel: (level) => predicates({ level }) }),
-  sometimes: () => ({ 'a select returned a row': selectedRow }),
+  sometimes: ({ updates }, size) => ({
+    'a select returned a row': hasStep(([f, , found]) => f === 'rp' && Object.keys(found ?? {}).length > 0),
+    ...(updates > 0 && { 'a row was updated or deleted': hasStep(([f]) => f === 'w' || f === 'delete') }),
+    ...writesWereKept(size, VALUES),
+  }),
 };
 
 export default workload;
 
 const select = (remainder: number): PredicateStep => ['rp', ['mod', DIVISOR, remainder], null];
+const SELECT_ALL = Array.from({ length: DIVISOR }, (_, remainder) => select(remainder));
 
-/** Each transaction selects and inserts. Half of them select again, which shows rows that appeared meanwhile. */
-function* selectsAndInserts(
-  { perKey }: PredicateOptions,
-  random: Random,
-): Iterable<Invocation<PredicateOps>> {
-  for (let i = 0; ; i++) {
-    const value: PredicateStep[] = [
-      select(random.below(DIVISOR)),
-      ['insert', `r${i}`, DIVISOR * i + random.below(DIVISOR)],
-      ...(random.fraction() < 0.5 ? [select(random.below(DIVISOR))] : []),
+/**
+ * Values are unique, and a row is updated or deleted at most once. That transaction also inserts a row with the old remainder,
+ * which never changes. So each select shows whether it came before or after, and must not return both rows.
+ */
+class RowTransactions implements OperationGenerator<PredicateOps> {
+  readonly #options: PredicateOptions;
+  readonly #random: Random;
+  /** The rows of the current table whose insert was acknowledged. */
+  #rows: { readonly name: string; readonly remainder: number; isChanged?: true }[] = [];
+  #transactions = 0;
+
+  constructor(options: PredicateOptions, random: Random) {
+    this.#options = options;
+    this.#random = random;
+  }
+
+  get tables(): number {
+    return Math.ceil(this.#transactions / this.#options.perKey);
+  }
+
+  next(): Invocation<PredicateOps> {
+    if (this.#transactions++ % this.#options.perKey === 0) this.#rows = [];
+    const usesRow = this.#rows.length > 0 && this.#random.fraction() < this.#options.updates;
+    return {
+      f: 'txn',
+      key: keyName(this.tables - 1),
+      value: usesRow ? this.#onRow() : this.#selectAndInsert(),
+    };
+  }
+
+  observe({ type, key, value }: Observation<PredicateOps>): void {
+    if (type !== 'ok' || key !== keyName(this.tables - 1) || !Array.isArray(value)) return;
+    const [first, second] = value as readonly (PredicateStep | undefined)[];
+    if (first?.[0] === 'rp' && second?.[0] === 'insert')
+      this.#rows.push({ name: second[1], remainder: second[2] % DIVISOR });
+  }
+
+  /** Locks on rows prevent nothing here: a database must protect rows that do not exist yet. A second select shows rows that appeared meanwhile. */
+  #selectAndInsert(): PredicateStep[] {
+    const anySelect = (): PredicateStep => select(this.#random.below(DIVISOR));
+    return [
+      anySelect(),
+      this.#insert(this.#random.below(DIVISOR)),
+      ...(this.#random.fraction() < 0.5 ? [anySelect()] : []),
     ];
-    yield { f: 'txn', key: keyName(Math.floor(i / perKey)), value };
+  }
+
+  #onRow(): PredicateStep[] {
+    const row = this.#random.pick(this.#rows);
+    const kind = this.#random.pick(['w', 'delete', 'r'] as const);
+    // An index must agree with the row.
+    if (kind === 'r' || row.isChanged) return [['r', row.name, null], ...SELECT_ALL];
+    row.isChanged = true;
+    const change: PredicateStep =
+      kind === 'w' ? [kind, row.name, this.#value((row.remainder + 1) % DIVISOR)] : [kind, row.name];
+    return [change, this.#insert(row.remainder), ...(this.#random.fraction() < 0.5 ? SELECT_ALL : [])];
+  }
+
+  #insert(remainder: number): PredicateStep {
+    return ['insert', `r${this.#transactions}`, this.#value(remainder)];
+  }
+
+  #value(remainder: number): number {
+    return DIVISOR * this.#transactions + remainder;
   }
 }
 
-function selectedRow(history: History<PredicateOps>): boolean {
-  for (const { output = [] } of history) if (Object.keys(output[0]?.[2] ?? {}).length > 0) return true;
-  return false;
+const VALUES: Values<PredicateOps> = {
+  written: ({ input }) => input.flatMap(([f, , value]) => (f === 'insert' || f === 'w' ? [value] : [])),
+  seen: ({ output = [] }) => output.flatMap(([f, , found]) => (f === 'rp' ? Object.values(found ?? {}) : [])),
+};
+
+function hasStep(matches: (step: PredicateStep) => boolean): (history: History<PredicateOps>) => boolean {
+  return (history) => {
+    for (const { output = [] } of history) if (output.some(matches)) return true;
+    return false;
+  };
 }

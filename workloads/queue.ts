@@ -1,6 +1,7 @@
 import { restrictTo, linearizable, queue as fifo, totalQueue, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Workload } from '../harness/workload.ts';
+import { seenAtAnotherNode, type Values } from './shared/kept-writes.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 
@@ -47,14 +48,20 @@ const queue: Workload<QueueOps, QueueOptions> = {
   checkers: ({ promise }) => [
     promise === 'total' ? restrictTo(['enqueue', 'dequeue'], totalQueue()) : linearizable(fifo),
   ],
-  sometimes: (_, { clients }) => ({
+  sometimes: ({ promise }, size) => ({
+    ...(promise === 'total' && seenAtAnotherNode(size, ELEMENTS)),
     'an element was dequeued': (history) => hasDequeue(history, (output) => output !== null),
     'a queue was found empty': (history) => hasDequeue(history, (output) => output === null),
-    ...(clients > 1 && { 'a dequeue overlapped an enqueue': dequeueOverlappedEnqueue }),
+    ...(size.clients > 1 && { 'a dequeue overlapped an enqueue': dequeueOverlappedEnqueue }),
   }),
 };
 
 export default queue;
+
+const ELEMENTS: Values<QueueOps> = {
+  written: ({ f, input }) => (f === 'enqueue' ? [input] : []),
+  seen: ({ f, output }) => (f === 'dequeue' ? [output] : []),
+};
 
 function* enqueuesAndDequeues(
   queues: number,

@@ -1,5 +1,6 @@
 import { redelivery, type History } from 'knossos-js';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import { seenAtAnotherNode, type Values } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
 
@@ -34,10 +35,18 @@ const workload: Workload<RedeliveryOps, RedeliveryOptions> = {
   // Until the last redelivery, and as long again.
   finalWaitMs: ({ within }) => 2 * within,
   checkers: ({ within }) => [redelivery({ withinMs: within })],
-  sometimes: ({ drop }) => ({ ...(drop > 0 && { 'a message was delivered again': wasRedelivered }) }),
+  sometimes: ({ drop }, size) => ({
+    ...seenAtAnotherNode(size, MESSAGES),
+    ...(drop > 0 && { 'a message was delivered again': wasRedelivered }),
+  }),
 };
 
 export default workload;
+
+const MESSAGES: Values<RedeliveryOps> = {
+  written: ({ f, input }) => (f === 'enqueue' ? [input] : []),
+  seen: ({ f, output }) => (f === 'receive' ? [output] : []),
+};
 
 /** The share of enqueues among the operations that answer no delivery. It is low enough for the queues to stay short. */
 const ENQUEUE = 0.35;

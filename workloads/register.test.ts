@@ -13,6 +13,7 @@ function registers(): Reference<RegisterOps> {
     const value = values.get(key) ?? null;
     if (f === 'read') return value;
     if (f === 'write') return void values.set(key, input as number);
+    if (f === 'delete') return void values.delete(key);
     const [from, to] = input as readonly [number, number];
     if (from === value) values.set(key, to);
     return from === value;
@@ -50,7 +51,14 @@ function careless(): Reference<RegisterOps> {
   };
 }
 
-const mistakes = { stale, forgetful, careless };
+/** Every 10th delete is acknowledged and lost. */
+function resurrecting(): Reference<RegisterOps> {
+  const object = registers();
+  let deletes = 0;
+  return (key, f, input) => (f === 'delete' && ++deletes % 10 === 0 ? undefined : object(key, f, input));
+}
+
+const mistakes = { stale, forgetful, careless, resurrecting };
 workloadConformance(register, { reference: registers, mistakes });
 workloadConformance(register, { options: { values: 'small', keys: 4 }, reference: registers, mistakes });
 
@@ -69,7 +77,7 @@ const options = fc.record({
 });
 
 function invocations(seed: number, overrides: Partial<RegisterOptions>, operations = 1000) {
-  const all = { ...register.defaults, ...overrides };
+  const all = { ...register.defaults, delete: 0, ...overrides };
   const settings = { seed, operations, clients: 6, lost: 0.05, reads: register.reads };
   return simulate(register.main(all, seeded(seed)), registers(), settings).filter(
     ({ type }) => type === 'invoke',
@@ -104,7 +112,7 @@ test('the number of writes per key is limited by its lifetime', () => {
 test('keys are numbered from 0 without gaps, so the final phase finds them all', () => {
   const object = registers();
   const settings = { seed: 3, operations: 4000, clients: 6, lost: 0.05, reads: register.reads };
-  const main = simulate(register.main(register.defaults, seeded(3)), object, settings);
+  const main = simulate(register.main({ ...register.defaults, delete: 0 }, seeded(3)), object, settings);
   const written = new Set(main.flatMap(({ f, key, type }) => (f === 'write' && type === 'ok' ? [key] : [])));
   const final = simulate(generatorOf(register.final!(register.defaults, seeded(3))), object, {
     ...settings,
@@ -161,6 +169,16 @@ test('operations have the configured frequencies, and compare-and-sets succeed a
   const swapped = answers.filter(Boolean).length / answers.length;
   expect(swapped).toBeGreaterThan(0.3);
   expect(swapped).toBeLessThan(0.9);
+});
+
+test('a client without deletes gets the same operations as if there were none', () => {
+  const operations = (share: number): unknown[] => {
+    const random = seeded(1);
+    const source = generatorOf(register.main({ ...register.defaults, delete: share }, random));
+    const all = Array.from({ length: 300 }, () => source.next({ process: 0, node: 'n1', time: 0, random }));
+    return all.filter((next) => typeof next === 'object' && next.f !== 'delete').slice(0, 200);
+  };
+  expect(operations(register.defaults.delete)).toEqual(operations(0));
 });
 
 test('with readOnly, only reads are generated', () => {

@@ -12,10 +12,12 @@ import type {
 import { RotatingKeys, keyName, type RotatingKeysOptions, type LiveKey } from './shared/rotating-keys.ts';
 import { numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { needMovingSessions, sessionsMet, sessionsMoved } from './shared/session-evidence.ts';
+import { DeletedKeys } from './shared/deleted-keys.ts';
+import { ignoreRealTime, seenAfterKill, writesWereKept, type Values } from './shared/kept-writes.ts';
 import { MAX_TRIES } from './shared/final-reads.ts';
 
 export type RegisterOps = {
-  /** Returns `null` if the key was never written. */
+  /** Returns `null` if the key was never written, or was deleted. */
   read: { in: void; out: number | null };
   write: { in: number; out: void };
   /**
@@ -23,6 +25,8 @@ export type RegisterOps = {
    * it, for stores without a compare-and-set.
    */
   cas: { in: readonly [from: number, to: number]; out: boolean };
+  /** Optional. Also succeeds if the key has no value. */
+  delete: { in: void; out: void };
 };
 
 export interface RegisterOptions extends RotatingKeysOptions {
@@ -36,6 +40,8 @@ export interface RegisterOptions extends RotatingKeysOptions {
   readonly read: number;
   readonly write: number;
   readonly cas: number;
+  /** That of deletes. Each has a key of its own, which is also written once and read twice. */
+  readonly delete: number;
 }
 
 const SMALL_VALUES = 5;
@@ -60,10 +66,12 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     read: 5,
     write: 3,
     cas: 2,
+    delete: 0.2,
   },
   variations: { keys: [2, 2, 5, 30], perKey: [60, 250], read: [2, 5], cas: [0, 2, 4] },
   reads: ['read'],
   hasRegisters: true,
+  optional: ['delete'],
   allowedValues: {
     keys: wholeNumber(),
     zipf: numberFrom({ to: 100 }),
@@ -72,18 +80,24 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     read: WEIGHT,
     write: WEIGHT,
     cas: WEIGHT,
+    delete: numberFrom({ to: 1000 }),
   },
   main: (options, random) => new Registers(options, random),
   final: ({ keys }, _, main) =>
-    finalReadsPerNode(keys, main instanceof Registers ? main.keys.created : undefined),
+    main instanceof Registers ? finalReadsPerNode(keys, main.usedKeys()) : finalReadsPerNode(keys),
   models: {
     refutes: ['linearizable', ...SESSION_MODELS, 'strongly-regular', 'regular', 'safe', 'staleness'],
     usual: ['linearizable'],
   },
   movesSessions: (_, models) => needMovingSessions(models),
-  checkers: (_, models) => checkersOf(models).map((checker) => restrictTo(['read', 'write', 'cas'], checker)),
+  checkers: (_, models) =>
+    checkersOf(models).map((checker) => restrictTo(['read', 'write', 'cas', 'delete'], checker)),
   sometimes: ({ read, write, cas }, size, models) => ({
     ...(needMovingSessions(models) && { ...sessionsMoved(size), ...sessionsMet(size) }),
+    ...(read > 0 &&
+      write > 0 &&
+      ignoreRealTime(models) &&
+      (needMovingSessions(models) ? seenAfterKill : writesWereKept)(size, VALUES)),
     ...(size.clients > 1 && read > 0 && write > 0 && { 'a read overlapped a write': readOverlappedWrite }),
     ...(read > 0 &&
       write > 0 && {
@@ -100,6 +114,13 @@ const register: Workload<RegisterOps, RegisterOptions> = {
 
 export default register;
 
+/** Values may repeat in other keys. */
+const VALUES: Values<RegisterOps> = {
+  written: ({ f, key, input }) =>
+    f === 'write' ? [`${key} ${input}`] : f === 'cas' ? [`${key} ${input[1]}`] : [],
+  seen: ({ f, key, output }) => (f === 'read' ? [`${key} ${output}`] : []),
+};
+
 /** The latest value of a key that clients know, and an earlier one. */
 interface KnownValues {
   last?: number;
@@ -110,6 +131,7 @@ interface KnownValues {
 class Registers implements OperationGenerator<RegisterOps> {
   readonly #options: RegisterOptions;
   readonly keys: RotatingKeys<KnownValues>;
+  readonly #deleted: DeletedKeys;
   readonly #pending = new Map<
     number,
     { readonly values: KnownValues; readonly invocation: Invocation<RegisterOps> }
@@ -119,11 +141,23 @@ class Registers implements OperationGenerator<RegisterOps> {
   constructor(options: RegisterOptions, random: Random) {
     this.#options = options;
     this.keys = new RotatingKeys(options, random, () => ({}));
+    const { read, write, cas } = options;
+    this.#deleted = new DeletedKeys(read > 0 && write > 0 ? options.delete / (read + write + cas) : 0);
+  }
+
+  /** The keys for the final phase. */
+  usedKeys(): readonly string[] {
+    return [...Array.from({ length: this.keys.created }, (_, i) => keyName(i)), ...this.#deleted.sample()];
   }
 
   next({ process, random, readOnly, written }: Turn): Invocation<RegisterOps> {
     const { read, write, cas } = this.#options;
     if (written !== undefined && read > 0) return { f: 'read', key: written };
+    const due = readOnly ? undefined : this.#deleted.next(random);
+    if (due)
+      return due.f === 'write'
+        ? { f: due.f, key: due.key, value: this.#nextValue(random) }
+        : { f: due.f, key: due.key };
     const choice = random.fraction() * (readOnly && read > 0 ? read : read + write + cas);
     if (choice < read && random.fraction() < REVISIT_SHARE)
       return { f: 'read', key: keyName(random.below(this.keys.created)) };
@@ -139,8 +173,9 @@ class Registers implements OperationGenerator<RegisterOps> {
     return invocation;
   }
 
-  observe({ process, type, value }: Observation<RegisterOps>): void {
+  observe({ process, type, f, value }: Observation<RegisterOps>): void {
     if (type === 'invoke') return;
+    if (f === 'delete' && type === 'ok') this.#deleted.begin();
     const pending = this.#pending.get(process);
     this.#pending.delete(process);
     if (pending === undefined || type !== 'ok') return;
@@ -170,11 +205,11 @@ function remember(values: KnownValues, value: number): void {
 }
 
 /**
- * The final phase: reads every key of the main phase once through each node. The keys are numbered from 0 without
- * gaps. A node is read up to the last key that was `created`. Without that number, until a long row of keys was never written.
+ * The final phase: reads every key of the main phase once through each node. If the keys that were `used` are not
+ * known, a node is read until a long row of keys was never written: they are numbered from 0 without gaps.
  * A key for which no node has answered is then tried again, so that the verdict can tell it from a lost request.
  */
-function finalReadsPerNode(keys: number, created?: number): Source<RegisterOps> {
+function finalReadsPerNode(keys: number, used?: readonly string[]): Source<RegisterOps> {
   const maxEmpty = Math.max(2 * keys, 10);
   const nodes = new Map<string, { next: number; empty: number; failed: number; last?: unknown }>();
   const pending = new Map<number, { readonly node: string; readonly key: string }>();
@@ -185,8 +220,10 @@ function finalReadsPerNode(keys: number, created?: number): Source<RegisterOps> 
       const progress = nodes.get(node) ?? { next: 0, empty: 0, failed: 0 };
       nodes.set(node, progress);
       if (progress.failed >= maxEmpty) return 'done';
-      const key = (created === undefined ? progress.empty < maxEmpty : progress.next < created)
-        ? keyName(progress.next++)
+      const key = (used === undefined ? progress.empty < maxEmpty : progress.next < used.length)
+        ? used
+          ? used[progress.next++]
+          : keyName(progress.next++)
         : [...failures].find(([one, count]) => count < MAX_TRIES && !answered.has(one))?.[0];
       if (key === undefined) return 'done';
       pending.set(process, { node, key });
@@ -227,7 +264,7 @@ function hasResult(
 function readOverlappedWrite(history: History<RegisterOps>): boolean {
   const latest = new Map<unknown, { read: number; write: number }>();
   for (const { f, key, outcome, call, return: returned } of history) {
-    if (f === 'cas' || outcome === 'fail') continue;
+    if (f === 'cas' || f === 'delete' || outcome === 'fail') continue;
     const latestReturns = latest.get(key) ?? { read: -1, write: -1 };
     if (call < (f === 'read' ? latestReturns.write : latestReturns.read)) return true;
     latestReturns[f] = Math.max(latestReturns[f], returned);

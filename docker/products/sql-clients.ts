@@ -1,5 +1,5 @@
-import type { MicroOperation } from 'knossos-js';
-import { type ClientBinding, clientsOn, type Connection } from 'labrys';
+import type { Key, MicroOperation } from 'knossos-js';
+import { type ClientBinding, clientsOn, type Connection, NotApplied } from 'labrys';
 import bank, { INITIAL_BALANCE } from 'labrys/workloads/bank';
 import counter from 'labrys/workloads/counter';
 import listAppend from 'labrys/workloads/list-append';
@@ -29,6 +29,7 @@ export const COMMON_TABLES = [
   'CREATE TABLE registers (name varchar(64) PRIMARY KEY, value int)',
   'CREATE TABLE elements (name varchar(64), element int, PRIMARY KEY (name, element))',
   'CREATE TABLE items (collection varchar(64), name varchar(64), value int, PRIMARY KEY (collection, name))',
+  'CREATE INDEX items_by_value ON items (collection, value)',
   'CREATE TABLE counters (name varchar(64) PRIMARY KEY, sum int)',
   'CREATE TABLE accounts (bank varchar(64), number int, balance int, PRIMARY KEY (bank, number))',
 ];
@@ -73,6 +74,8 @@ export function sqlClients(
       async write({ key, value, signal }) {
         await db.write(statements.writeRegister, [key, value], signal);
       },
+      delete: async ({ key, signal }) =>
+        void (await db.write('DELETE FROM registers WHERE name = $1', [key], signal)),
       async cas({ key, value: [from, to], signal }) {
         return (await db.write(statements.compareAndSet, [key, from, to], signal)).length === 1;
       },
@@ -114,18 +117,7 @@ export function sqlClients(
       txn: ({ key, value: steps, signal }) =>
         db.transaction(async (query) => {
           const results: PredicateStep[] = [];
-          for (const step of steps) {
-            if (step[0] === 'insert') {
-              await query('INSERT INTO items VALUES ($1, $2, $3)', [key, step[1], step[2]]);
-              results.push(step);
-              continue;
-            }
-            const [, divisor, remainder] = step[1];
-            const select = 'SELECT name, value FROM items WHERE collection = $1 AND value % $2 = $3';
-            const rows = await query(select, [key, divisor, remainder]);
-            const found = rows.map(({ name, value }) => [String(name), value as number] as const);
-            results.push(['rp', step[1], Object.fromEntries(found)]);
-          }
+          for (const step of steps) results.push(await onRows(query, key, step));
           return results;
         }, signal),
     })),
@@ -182,4 +174,30 @@ export function sqlClients(
       },
     })),
   ];
+}
+
+/** One step of the workload `predicates`. */
+async function onRows(query: Query, collection: Key, step: PredicateStep): Promise<PredicateStep> {
+  if (step[0] === 'rp') {
+    const [, divisor, remainder] = step[1];
+    const select = 'SELECT name, value FROM items WHERE collection = $1 AND value % $2 = $3';
+    const rows = await query(select, [collection, divisor, remainder]);
+    return [
+      'rp',
+      step[1],
+      Object.fromEntries(rows.map(({ name, value }) => [String(name), value as number])),
+    ];
+  }
+  const [f, name, value] = step;
+  if (f === 'insert') {
+    await query('INSERT INTO items VALUES ($1, $2, $3)', [collection, name, value]);
+    return step;
+  }
+  const where = 'WHERE collection = $1 AND name = $2';
+  const [row] = await query(`SELECT value FROM items ${where}`, [collection, name]);
+  if (f === 'r') return [f, name, (row?.['value'] ?? null) as number | null];
+  if (row === undefined) throw new NotApplied('the row is not there');
+  if (f === 'w') await query(`UPDATE items SET value = $3 ${where}`, [collection, name, value]);
+  else await query(`DELETE FROM items ${where}`, [collection, name]);
+  return step;
 }

@@ -87,7 +87,7 @@ const finalPhaseOf = (marks: readonly Mark[]): number =>
   marks.find(({ name, what }) => name === 'phase' && what === 'final')?.index ?? Infinity;
 
 const mayHaveWritten = ({ f, outcome, output }: Operation): boolean =>
-  outcome !== 'fail' && (f === 'write' || (f === 'cas' && output !== false));
+  outcome !== 'fail' && (f === 'write' || f === 'delete' || (f === 'cas' && output !== false));
 
 const operands = ({ input }: Operation): readonly unknown[] => (Array.isArray(input) ? input : []);
 const valueOf = (write: Operation): string => print(write.f === 'cas' ? operands(write)[1] : write.input);
@@ -111,7 +111,7 @@ function exampleOf(lost: Operation, reads: readonly Operation[], writes: readonl
   const shown = new Set([lost, read]);
   // Iterating over a Set includes the entries that are added meanwhile.
   for (const operation of shown) {
-    if (operation.f === 'write') continue;
+    if (operation.f === 'write' || operation.f === 'delete') continue;
     const seen = print(operation.f === 'cas' ? operands(operation)[0] : (operation.output ?? null));
     const source = writes.findLast((write) => write.call < operation.return && valueOf(write) === seen);
     if (source) shown.add(source);

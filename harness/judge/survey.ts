@@ -5,7 +5,7 @@ import type { Plan } from '../record/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
 import type { Metrics } from '../record/result.ts';
-import type { Workload } from '../workload.ts';
+import type { RunSize, Workload } from '../workload.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
@@ -75,19 +75,20 @@ export interface CutShort {
 export function survey<Options>(
   history: History,
   marks: readonly Mark[],
-  workload: Pick<Workload<Operations, Options>, 'sometimes' | 'reads' | 'checkers'>,
+  workload: Pick<Workload<Operations, Options>, 'sometimes' | 'optional' | 'reads' | 'checkers'>,
   options: Options,
   { nodes, clients, requires, phases }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
   models: readonly ModelName[] = [],
 ): Survey {
   const found = surveyFile(history, marks);
-  const size = { nodes: nodes.length, clients };
+  const size = { nodes: nodes.length, clients, kills: requires.mayForget ? [] : killsOf(found.faults) };
   const leftOut = marksNamed(marks, 'left out').map(({ what }) => what);
+  const untested = leftOut.filter((f) => !workload.optional?.includes(f));
   // An option with the name of an operation is its frequency, and events that need the operation cannot occur.
   const invoked = { ...options, ...Object.fromEntries(leftOut.map((f) => [f, 0])) };
   return {
     ...found,
-    errors: [...found.errors, ...leftOut.map((f) => `${f} was not tested: the client has no method for it`)],
+    errors: [...found.errors, ...untested.map((f) => `${f} was not tested: the client has no method for it`)],
     health: healthOf(history, marks, found.faults, {
       nodes,
       reads: workload.reads,
@@ -100,6 +101,17 @@ export function survey<Options>(
       evaluate(what, () => seen(history)),
     ),
   };
+}
+
+/** See {@link RunSize.kills}. A node that is asked to stop can save what it would forget at a kill. */
+function killsOf(faults: readonly RecordedFault[]): NonNullable<RunSize['kills']> {
+  return faults.flatMap(({ name, leaves, evidence, from, to, steady }) => {
+    const isKill = (leaves === 'dead' || leaves === 'restarted') && !name.endsWith('restart');
+    const after = (leaves === 'dead' ? steady?.[0] : undefined) ?? to;
+    return isKill && evidence.outcome === 'confirmed' && after !== undefined
+      ? [[from * 1e9, after * 1e9] as const]
+      : [];
+  });
 }
 
 /** The models that no node can keep without the others. */

@@ -17,20 +17,29 @@ const MAX_REDIRECTS = 2;
  * A client for any protocol on the kit and any workload. It sends `workload.operation` to its node. If the
  * operation was not applied and the node names the leader, the client tries there. It passes on all other
  * errors. It carries the token of its session, which nodes may read and set. Operations for which the nodes
- * have no method are left out after the first attempt.
+ * have no method are left out after the first attempt. Of the workload's optional ones, it sends only those that are named:
+ * `kitClient(register, ['delete'])`.
  */
-export function kitClient<Ops extends Operations, Options>(workload: Workload<Ops, Options>): ClientBinding {
+export function kitClient<Ops extends Operations, Options>(
+  workload: Workload<Ops, Options>,
+  optional: readonly (keyof Ops & string)[] = [],
+): ClientBinding {
+  const leftOut = (workload.optional ?? []).filter((f) => !optional.includes(f));
   return {
     workload: workload.name,
     definition: workload,
-    open: async (connection) => openClient(workload.name, connection),
+    open: async (connection) => openClient(workload.name, leftOut, connection),
   };
 }
 
 /** The operations that the nodes of each run have no method for. */
 const unknownOperations = new WeakMap<Connection['settings'], Set<string>>();
 
-function openClient(workload: string, { node, nodes, settings }: Connection): Client<Operations> {
+function openClient(
+  workload: string,
+  leftOut: readonly string[],
+  { node, nodes, settings }: Connection,
+): Client<Operations> {
   const unknown = unknownOperations.get(settings) ?? new Set();
   unknownOperations.set(settings, unknown);
   const http = new HttpClient();
@@ -55,7 +64,7 @@ function openClient(workload: string, { node, nodes, settings }: Connection): Cl
   return new Proxy({} as Client<Operations>, {
     get: (_, f) => {
       if (f === Symbol.asyncDispose) return () => http[Symbol.asyncDispose]();
-      if (typeof f !== 'string' || f === 'then' || unknown.has(f)) return undefined;
+      if (typeof f !== 'string' || f === 'then' || unknown.has(f) || leftOut.includes(f)) return undefined;
       if (!methods.has(f)) methods.set(f, ask.bind(undefined, `${workload}.${f}`));
       return methods.get(f);
     },

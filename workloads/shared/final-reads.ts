@@ -33,3 +33,9 @@ export function finalReads(keys: readonly string[], afterMs = 0): FinalReads {
     },
   };
 }
+
+/** At most `limit` of the numbers from 0 to `count` − 1, spread evenly. */
+export function spread(count: number, limit: number): number[] {
+  const length = Math.min(count, limit);
+  return Array.from({ length }, (_, i) => Math.floor((i * count) / length));
+}

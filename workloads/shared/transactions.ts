@@ -10,6 +10,7 @@ import {
 } from 'knossos-js';
 import type { Random } from '../../harness/random.ts';
 import type { OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
+import { ignoreRealTime, writesWereKept, type Values } from './kept-writes.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions } from './rotating-keys.ts';
 import { needMovingSessions, sessionsMoved } from './session-evidence.ts';
 import { numberFrom, wholeNumber } from './options.ts';
@@ -83,6 +84,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       ),
     sometimes: ({ read, steps }, size, models) => ({
       ...(needMovingSessions(models) && sessionsMoved(size)),
+      ...(read > 0 && read < 1 && ignoreRealTime(models) && writesWereKept(size, VALUES)),
       ...(read > 0 && read < 1 && { 'a transaction read a value written by another': readFromAnother }),
       ...(steps > 1 && { 'a transaction of several keys succeeded': usedSeveralKeys }),
       ...(size.clients > 1 && { 'transactions overlapped': overlapped }),
@@ -162,6 +164,11 @@ function finalReads(keys: number, created?: number): Source<TransactionOps> {
 /** The values in a result: all elements of a list, or the value of a register if it has one. */
 const valuesIn = (found: unknown): readonly unknown[] =>
   Array.isArray(found) ? found : found === null || found === undefined ? [] : [found];
+
+const VALUES: Values<TransactionOps> = {
+  written: ({ input }) => input.flatMap(([f, , value]) => (f === 'r' ? [] : [value])),
+  seen: ({ output = [] }) => output.flatMap(([f, , found]) => (f === 'r' ? valuesIn(found) : [])),
+};
 
 function succeeded(history: History<TransactionOps>): readonly (readonly MicroOperation[])[] {
   return [...history].flatMap(({ outcome, output }) =>

@@ -79,7 +79,8 @@ export function withRegisterStates(anomaly: Anomaly, history: History): Anomaly 
   const operations = anomaly.operations.map((id) => history.operation(id));
   const [first] = operations;
   const isOfRegister = ({ f, key, input }: Operation): boolean =>
-    key === first.key && (f === 'read' || f === 'write' || f === 'delete' || (f === 'cas' && Array.isArray(input)));
+    key === first.key &&
+    (f === 'read' || f === 'write' || f === 'delete' || (f === 'cas' && Array.isArray(input)));
   if (first === undefined || !operations.every(isOfRegister)) return anomaly;
   const areReads = operations.every(({ f }) => f === 'read');
   if (areReads && (operations.length > 1 || typeof first.output === 'object')) return anomaly;

@@ -27,6 +27,8 @@ export const registerClient = on(register, (api, { settings }) => ({
   async write({ key, value, signal }) {
     await api.request('kv/put', { key: registerKey(key), value: encode(`${value}`) }, signal);
   },
+  delete: async ({ key, signal }) =>
+    void (await api.request('kv/deleterange', { key: registerKey(key) }, signal)),
   /** Compares the value. To compare revisions, the client would have to read first. */
   async cas({ key, value: [from, to], signal }) {
     const answer = await api.request<{ succeeded?: boolean }>(

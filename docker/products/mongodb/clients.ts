@@ -33,6 +33,9 @@ const registerClient = on(register, (members) => ({
       signal,
     );
   },
+  async delete({ key, signal }) {
+    await members.write((db) => db.collection<Stored>('registers').deleteOne({ _id: key }), signal);
+  },
   async cas({ key, value: [from, value], signal }) {
     const before = await members.write(
       (db) =>

@@ -23,6 +23,7 @@ export function redisClients(openStore: (connection: Connection) => RedisStore):
         read: async ({ key, signal }) => parseNumber(await store.read(key, ['GET', keyOf(key)], signal)),
         write: async ({ key, value, signal }) =>
           void (await store.write(key, ['SET', keyOf(key), `${value}`], signal)),
+        delete: async ({ key, signal }) => void (await store.write(key, ['DEL', keyOf(key)], signal)),
         cas: async ({ key, value: [from, to], signal }) =>
           (await store.write(key, script(COMPARE_AND_SET, [keyOf(key)], [from, to]), signal)) === 1,
       };

@@ -9,6 +9,7 @@ import log from '../../../workloads/log.ts';
 import predicates from '../../../workloads/predicates.ts';
 import redelivery from '../../../workloads/redelivery.ts';
 import rwRegister from '../../../workloads/rw-register.ts';
+import { executeStep } from '../../../workloads/testing/table.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
 import { watchedLog } from '../../../workloads/testing/watched-log.ts';
 import watch from '../../../workloads/watch.ts';
@@ -48,13 +49,13 @@ const inMemory: System = {
   name: 'in-memory',
   clients: [
     objectFor(bank, () => {
-      const balances = new Map<number, number>();
-      const of = (account: number): number => balances.get(account) ?? INITIAL_BALANCE;
+      const balances = new Map<string, number>();
+      const of = (key: Key, account: number): number => balances.get(`${key} ${account}`) ?? INITIAL_BALANCE;
       return {
-        read: async ({ value }) => Array.from({ length: value }, (_, account) => of(account)),
-        async transfer({ value: [from, to, amount] }) {
-          if (of(from) < amount) return false;
-          balances.set(from, of(from) - amount).set(to, of(to) + amount);
+        read: async ({ key, value }) => Array.from({ length: value }, (_, account) => of(key, account)),
+        async transfer({ key, value: [from, to, amount] }) {
+          if (of(key, from) < amount) return false;
+          balances.set(`${key} ${from}`, of(key, from) - amount).set(`${key} ${to}`, of(key, to) + amount);
           return true;
         },
       };
@@ -81,22 +82,13 @@ const inMemory: System = {
       return { grant, renew: async (call) => isLive(call.key) && (await grant(call)), list, settled: list };
     }),
     objectFor(predicates, () => {
-      const tables = new Map<Key, readonly (readonly [string, number])[]>();
+      const tables = new Map<Key, Map<string, number>>();
       return {
-        txn: async ({ key, value: steps }) =>
-          steps.map((step) => {
-            const rows = tables.get(key) ?? [];
-            if (step[0] === 'insert') {
-              tables.set(key, [...rows, [step[1], step[2]]]);
-              return step;
-            }
-            const [, divisor, remainder] = step[1];
-            return [
-              'rp',
-              step[1],
-              Object.fromEntries(rows.filter(([, value]) => value % divisor === remainder)),
-            ];
-          }),
+        async txn({ key, value: steps }) {
+          const rows = tables.get(key) ?? new Map<string, number>();
+          tables.set(key, rows);
+          return steps.map((step) => executeStep(step, rows));
+        },
       };
     }),
     objectFor(redelivery, (time) => {

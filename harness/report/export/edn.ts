@@ -54,6 +54,8 @@ export class EdnHistory {
     if (!this.#registers) return event;
     const { f, type, value } = event;
     const replace = (content: unknown): unknown => content ?? NEVER_WRITTEN;
+    // Knossos' registers have no delete.
+    if (f === 'delete') return { ...event, f: 'write', value: type === 'invoke' ? NEVER_WRITTEN : undefined };
     if ((f === 'read' && type === 'ok') || (f === 'write' && type === 'invoke'))
       return { ...event, value: replace(value) };
     return f === 'cas' && Array.isArray(value) ? { ...event, value: value.map(replace) } : event;

@@ -22,7 +22,10 @@ import { descriptionOf } from '../../define-checker.ts';
  * for every history, then those that decide the most other models, and last the search that may need all the time that is left.
  */
 const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker: Checker])[] = [
-  [['linearizable'], restrictTo(['read', 'write', 'delete', 'cas'], linearizable(casRegister, { proof: false }))],
+  [
+    ['linearizable'],
+    restrictTo(['read', 'write', 'delete', 'cas'], linearizable(casRegister, { proof: false })),
+  ],
   [['strongly regular'], stronglyRegularRegister()],
   [['regular'], regularRegister()],
   [['safe'], safeRegister()],

@@ -26,7 +26,8 @@ function historyOf(operations: readonly Drawn[]): History {
     { time: at * 1e6, process, type: 'invoke', f, value: input },
     { time: end * 1e6, process, type: 'ok', f, value: output },
   ]);
-  return tabulate(events.filter(({ time }) => time !== Infinity).toSorted((a, b) => a.time! - b.time!)).history;
+  return tabulate(events.filter(({ time }) => time !== Infinity).toSorted((a, b) => a.time! - b.time!))
+    .history;
 }
 
 /** Up to six operations, of which at most four write. With `repeats`, values repeat and are deleted. */
@@ -34,7 +35,15 @@ const histories = (repeats: boolean): fc.Arbitrary<History> =>
   fc
     .array(
       fc.record({
-        kind: fc.constantFrom('write', 'write', 'read', 'swap', 'refusal', 'refusal', repeats ? 'delete' : 'read'),
+        kind: fc.constantFrom(
+          'write',
+          'write',
+          'read',
+          'swap',
+          'refusal',
+          'refusal',
+          repeats ? 'delete' : 'read',
+        ),
         length: fc.constantFrom(5, 5, 5, 15, 25, 45),
         back: fc.constantFrom(1, 1, 2, 2, 3, 0),
         isUnknown: fc.constantFrom(false, false, false, false, true),
@@ -53,8 +62,15 @@ const histories = (repeats: boolean): fc.Arbitrary<History> =>
           if (kind === 'refusal') return { ...times, f: 'cas', input: [seen, 99], output: false };
           written.push(kind === 'delete' ? null : value);
           if (kind === 'delete') return { ...times, f: 'delete' };
-          if (kind === 'write') return { ...times, ...(isUnknown && { end: Infinity }), f: 'write', input: value };
-          return { ...times, ...(isUnknown && !repeats && { end: Infinity }), f: 'cas', input: [seen, value], output: true };
+          if (kind === 'write')
+            return { ...times, ...(isUnknown && { end: Infinity }), f: 'write', input: value };
+          return {
+            ...times,
+            ...(isUnknown && !repeats && { end: Infinity }),
+            f: 'cas',
+            input: [seen, value],
+            output: true,
+          };
         }),
       );
     });
@@ -72,7 +88,9 @@ function* meanings(history: History, isSafe: boolean): Generator<History> {
     const dependent = all.filter(
       (other) =>
         !path.includes(other) &&
-        (other.f === 'read' ? other.output : other.f === 'cas' && other.output !== false && pair(other)[0]) === valueOf(op),
+        (other.f === 'read'
+          ? other.output
+          : other.f === 'cas' && other.output !== false && pair(other)[0]) === valueOf(op),
     );
     return Math.min(...dependent.map((other) => endOf(other, [...path, other])));
   };
@@ -84,13 +102,30 @@ function* meanings(history: History, isSafe: boolean): Generator<History> {
     if (op.f !== 'cas' || end === Infinity || (isSafe && op.outcome === 'info')) return [[write]];
     if (end < op.callTime) return [];
     const others = writes.filter((other) => other !== op && isVisible(other, end));
-    if (isSafe && others.some(({ returnTime }) => returnTime > op.callTime)) return [op.output === false ? [] : [write]];
-    const read = (output: unknown): Drawn => ({ at: times.at - 0.02, end: end / 1e6 + 0.01, f: 'read', output });
+    if (isSafe && others.some(({ returnTime }) => returnTime > op.callTime))
+      return [op.output === false ? [] : [write]];
+    const read = (output: unknown): Drawn => ({
+      at: times.at - 0.02,
+      end: end / 1e6 + 0.01,
+      f: 'read',
+      output,
+    });
     if (op.output === false)
-      return [...new Set([null, ...others.map(valueOf)])].filter((value) => value !== pair(op)[0]).map((value) => [read(value)]);
+      return [...new Set([null, ...others.map(valueOf)])]
+        .filter((value) => value !== pair(op)[0])
+        .map((value) => [read(value)]);
     // It cannot find its own value. Without other writes during it, it may as well have read at once.
-    const isAlone = isSafe || !others.some((other) => valueOf(other) === pair(op)[0] && other.callTime > op.callTime);
-    return [[{ ...read(pair(op)[0]), ...(isAlone && (isSafe || pair(op)[0] === valueOf(op)) && { end: times.at - 0.01 }) }, write]];
+    const isAlone =
+      isSafe || !others.some((other) => valueOf(other) === pair(op)[0] && other.callTime > op.callTime);
+    return [
+      [
+        {
+          ...read(pair(op)[0]),
+          ...(isAlone && (isSafe || pair(op)[0] === valueOf(op)) && { end: times.at - 0.01 }),
+        },
+        write,
+      ],
+    ];
   });
   function* combine(rest: readonly Drawn[][][], chosen: readonly Drawn[]): Generator<History> {
     if (rest.length === 0) yield historyOf(chosen);
@@ -99,40 +134,70 @@ function* meanings(history: History, isSafe: boolean): Generator<History> {
   yield* combine(choices, []);
 }
 
-const verdictOf = (checker: Checker, history: History): Verdict => checker.check(history, unlimited()) as Verdict;
-const someMeaning = (holds: (meaning: History) => boolean, isSafe = false) => (history: History) =>
-  meanings(history, isSafe).some(holds);
+const verdictOf = (checker: Checker, history: History): Verdict =>
+  checker.check(history, unlimited()) as Verdict;
+const someMeaning =
+  (holds: (meaning: History) => boolean, isSafe = false) =>
+  (history: History) =>
+    meanings(history, isSafe).some(holds);
 
 const MODELS: readonly (readonly [name: string, checker: Checker, holds: (history: History) => boolean])[] = [
   ['safe', safeRegister(), someMeaning((meaning) => satisfiedConditions(meaning).safe, true)],
   ['regular', regularRegister(), someMeaning((meaning) => satisfiedConditions(meaning).regular)],
-  ['strongly regular', stronglyRegularRegister(), someMeaning((meaning) => satisfiedConditions(meaning)['strongly regular'])],
-  ['1-atomic', staleness({ k: 1 }), (history) => verdictOf(linearizable(casRegister) as Checker, history).valid === true],
+  [
+    'strongly regular',
+    stronglyRegularRegister(),
+    someMeaning((meaning) => satisfiedConditions(meaning)['strongly regular']),
+  ],
+  [
+    '1-atomic',
+    staleness({ k: 1 }),
+    (history) => verdictOf(linearizable(casRegister) as Checker, history).valid === true,
+  ],
   ['2-atomic', staleness({ k: 2 }), someMeaning((meaning) => leastK(meaning, null, 3) <= 2)],
   ['Δ-atomic', staleness({ deltaMs: 12 }), someMeaning((meaning) => leastDelta(meaning) <= 12e6)],
 ];
 
-test.each(MODELS)('%s: compare-and-sets are judged as by trying all that they may have found', (name, checker, holds) => {
-  const verdicts = new Set<unknown>();
-  for (const repeats of [false, true])
-    fc.assert(
-      fc.property(histories(repeats), (history) => {
-        const { valid, reason = '', anomalies } = verdictOf(checker, history);
-        verdicts.add(valid);
-        if (valid === 'unknown' && (/^(no|every) read/.test(reason) || (repeats && !/^(safe|regular)/.test(name)))) return;
-        expect(valid).toBe(holds(history));
-        for (const { operations } of anomalies) expect(verdictOf(checker, select(history, operations)).valid).toBe(false);
-      }),
-      { numRuns: runs(100) },
-    );
-  expect([...verdicts]).toEqual(expect.arrayContaining([true, false]));
-});
+test.each(MODELS)(
+  '%s: compare-and-sets are judged as by trying all that they may have found',
+  (name, checker, holds) => {
+    const verdicts = new Set<unknown>();
+    for (const repeats of [false, true])
+      fc.assert(
+        fc.property(histories(repeats), (history) => {
+          const { valid, reason = '', anomalies } = verdictOf(checker, history);
+          verdicts.add(valid);
+          if (
+            valid === 'unknown' &&
+            (/^(no|every) read/.test(reason) || (repeats && !/^(safe|regular)/.test(name)))
+          )
+            return;
+          expect(valid).toBe(holds(history));
+          for (const { operations } of anomalies)
+            expect(verdictOf(checker, select(history, operations)).valid).toBe(false);
+        }),
+        { numRuns: runs(100) },
+      );
+    expect([...verdicts]).toEqual(expect.arrayContaining([true, false]));
+  },
+);
 
 test.each([
-  ['A |─ write 1 ─| |─ cas [1,2] → false ─|', /cas \[1,2\].* was refused, although client 0’s write of 1 had completed/],
+  [
+    'A |─ write 1 ─| |─ cas [1,2] → false ─|',
+    /cas \[1,2\].* was refused, although client 0’s write of 1 had completed/,
+  ],
   ['A |─ write 1 ─| |─ cas [7,2] → true ─|', /cas \[7,2\].* succeeded, although no write of 7 had begun/],
-  ['A |─ write 1 ─| |─ write 2 ─| |─ cas [1,1] → true ─|', /succeeded, although client 0’s write of 2 had overwritten 1/],
-  ['A |─ cas [7,2] ─?\nB                  |─ read → 2 ─|', /succeeded \(client 1’s read depends on its write\), although/],
+  [
+    'A |─ write 1 ─| |─ write 2 ─| |─ cas [1,1] → true ─|',
+    /succeeded, although client 0’s write of 2 had overwritten 1/,
+  ],
+  [
+    'A |─ cas [7,2] ─?\nB                  |─ read → 2 ─|',
+    /succeeded \(client 1’s read depends on its write\), although/,
+  ],
 ])('the explanation names the compare-and-set: %s', (picture, explanation) => {
-  expect(verdictOf(regularRegister(), historyFromPicture(picture)).anomalies[0]?.explanation).toMatch(explanation);
+  expect(verdictOf(regularRegister(), historyFromPicture(picture)).anomalies[0]?.explanation).toMatch(
+    explanation,
+  );
 });

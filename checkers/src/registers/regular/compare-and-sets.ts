@@ -45,14 +45,23 @@ function comparisonsOf(operations: readonly Operation[], writes: VisibleWrites):
     const { id, call, callTime, input, output } = operation;
     const [expected = null] = input as readonly unknown[];
     const end = Math.max(call, (shownBy[0] ?? operation).return);
-    found.set(id, { id, call, return: end, callTime, operation, expected, isRefused: output === false, shownBy });
+    found.set(id, {
+      id,
+      call,
+      return: end,
+      callTime,
+      operation,
+      expected,
+      isRefused: output === false,
+      shownBy,
+    });
   };
   const answered = operations.filter(({ outcome }) => outcome === 'ok');
   for (const operation of answered) if (operation.f === 'cas') add(operation, []);
   for (const operation of answered.toSorted((a, b) => a.return - b.return)) {
     if (operation.f !== 'read' && found.get(operation.id)?.isRefused !== false) continue;
     const shownBy = [operation];
-    for (let seen = operation.f === 'read' ? operation.output : found.get(operation.id)?.expected; ; ) {
+    for (let seen = operation.f === 'read' ? operation.output : found.get(operation.id)?.expected; ;) {
       const writers = writes.writersOf(seen);
       const [writer] = writers;
       if (writers.length !== 1 || writer.f !== 'cas' || found.has(writer.id) || writes.isInitial(seen)) break;
@@ -77,7 +86,9 @@ export function judgeComparisons(
 ): { readonly judged: number; readonly anomalies: Anomaly[]; readonly extents: readonly Extent[] } {
   const judged = registers.flatMap(({ writes, comparisons }) =>
     comparisons.flatMap((comparison) =>
-      isSafe && (comparison.shownBy.length > 0 || !writes.overlapping(comparison).next().done) ? [] : { writes, comparison },
+      isSafe && (comparison.shownBy.length > 0 || !writes.overlapping(comparison).next().done)
+        ? []
+        : { writes, comparison },
     ),
   );
   const wrong = judged.filter(({ writes, comparison }) =>
@@ -87,24 +98,43 @@ export function judgeComparisons(
   );
   return {
     judged: judged.length,
-    anomalies: wrong.slice(0, EXPLAINED_PER_KIND).map(({ writes, comparison }) => explain(writes, comparison)),
-    extents: extent(wrong.length, judged.length, 'compare-and-sets', 'found values that the register could not hold'),
+    anomalies: wrong
+      .slice(0, EXPLAINED_PER_KIND)
+      .map(({ writes, comparison }) => explain(writes, comparison)),
+    extents: extent(
+      wrong.length,
+      judged.length,
+      'compare-and-sets',
+      'found values that the register could not hold',
+    ),
   };
 }
 
 function explain(writes: VisibleWrites, comparison: Comparison): Anomaly {
   const { operation, expected, isRefused, shownBy } = comparison;
   const hiding = writes.hiding(comparison);
-  const writers = writes.writersOf(expected).filter(({ id, call }) => id !== operation.id && call < comparison.return);
-  const wrote = hiding.map((write) => `${clientName(write)}’s ${write.f} of ${print(valueWrittenBy(write))}`).join(' and ');
-  const proof = shownBy.length > 0 ? ` (${clientName(shownBy[0])}’s ${shownBy[0].f} depends on its write)` : '';
+  const writers = writes
+    .writersOf(expected)
+    .filter(({ id, call }) => id !== operation.id && call < comparison.return);
+  const wrote = hiding
+    .map((write) => `${clientName(write)}’s ${write.f} of ${print(valueWrittenBy(write))}`)
+    .join(' and ');
+  const proof =
+    shownBy.length > 0 ? ` (${clientName(shownBy[0])}’s ${shownBy[0].f} depends on its write)` : '';
   const found = `${describeComparison(comparison)}${proof}, although`;
   if (isRefused) {
-    const why = wrote === '' ? 'no other value had been written' : `${wrote} had completed, after all writes of other values`;
+    const why =
+      wrote === ''
+        ? 'no other value had been written'
+        : `${wrote} had completed, after all writes of other values`;
     return anomaly('stale read', [operation, ...hiding], `${found} ${why}.`);
   }
   if (writers.length === 0 && !writes.isInitial(expected))
-    return anomaly('never written', [operation, ...shownBy], `${found} no write of ${print(expected)} had begun.`);
+    return anomaly(
+      'never written',
+      [operation, ...shownBy],
+      `${found} no write of ${print(expected)} had begun.`,
+    );
   const evidence = [operation, ...shownBy, ...hiding, ...writers];
   return anomaly('stale read', evidence, `${found} ${wrote} had overwritten ${print(expected)}.`);
 }

@@ -47,7 +47,10 @@ export function withRefusalsAsReads(
   for (const [done, register] of registers.entries()) {
     const outcome = searchValues(register, judge, () => context.now() > context.deadline);
     if (outcome === 'out of time')
-      reason = whyUnknown({ limit: outcome, after: `the refused compare-and-sets of ${done} of ${registers.length} keys` });
+      reason = whyUnknown({
+        limit: outcome,
+        after: `the refused compare-and-sets of ${done} of ${registers.length} keys`,
+      });
     else if (typeof outcome === 'string') reason ??= outcome;
     else if (outcome !== true)
       return verdictFrom(checker, {
@@ -91,7 +94,9 @@ function searchValues(register: Register, judge: Judge, isLate: () => boolean): 
 
 function explainRefusals({ operations, comparisons }: Register, conflict: ReadonlySet<number>): Anomaly {
   const refusal = comparisons.find(({ id, isRefused }) => isRefused && conflict.has(id));
-  const found = refusal ? `${describeComparison(refusal)}, although it cannot have found another value` : 'A read was stale';
+  const found = refusal
+    ? `${describeComparison(refusal)}, although it cannot have found another value`
+    : 'A read was stale';
   return anomaly(
     'stale read',
     operations.filter(({ id }) => conflict.has(id)),
@@ -135,6 +140,8 @@ function historyOf(rows: readonly Operation[]): History {
     const end = { ...call, index: row.return, time: row.returnTime, type: outcome, value: output, error };
     return (row.return === Infinity ? [call] : [call, end]) as HistoryEvent[];
   });
-  const { history } = tabulate(events.toSorted((a, b) => a.index - b.index).map((event, index) => ({ ...event, index })));
+  const { history } = tabulate(
+    events.toSorted((a, b) => a.index - b.index).map((event, index) => ({ ...event, index })),
+  );
   return historyWith({ ...dataOf(history), process: Int32Array.from(rows, ({ process }) => process) });
 }

@@ -166,7 +166,8 @@ function extentsOfReads({ wrong, outdated, judged }: JudgedReads): Extent[] {
 
 function missingEvidence(name: Condition, checked: JudgedReads, hasComparisons: boolean): string | undefined {
   const { reads, values, overlapping } = checked;
-  if (reads === 0 && !hasComparisons) return 'no read succeeded, so no violation could be observed; read during writes';
+  if (reads === 0 && !hasComparisons)
+    return 'no read succeeded, so no violation could be observed; read during writes';
   if (checked.judged === 0 && !hasComparisons)
     return 'every read overlapped a write, in which case a safe register may return any value; also read while no write is in progress';
   if (name === 'strongly regular' && overlapping.some((overlaps, key) => overlaps && !values.distinct[key]))

@@ -72,7 +72,8 @@ export class VisibleWrites {
   /** All values that an operation may have seen: first those of completed writes, the latest first. A value may come again. */
   *values(look: Look): Generator<unknown> {
     const hidden = hiddenBefore(this.hiding(look));
-    for (const write of this.#endingAfter(hidden, look)) if (write.return < look.call) yield valueWrittenBy(write);
+    for (const write of this.#endingAfter(hidden, look))
+      if (write.return < look.call) yield valueWrittenBy(write);
     if (hidden < 0) yield this.#initial;
     for (const write of this.overlapping(look)) yield valueWrittenBy(write);
   }

@@ -3,7 +3,11 @@ import { extent } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { judgeComparisons, registersOf } from '../regular/compare-and-sets.ts';
-import { linearizableVerdict, withRefusalsAsReads, withSuccessesAsReads } from '../regular/comparisons-as-reads.ts';
+import {
+  linearizableVerdict,
+  withRefusalsAsReads,
+  withSuccessesAsReads,
+} from '../regular/comparisons-as-reads.ts';
 import { unexplainedRead } from '../regular/explain.ts';
 import { select } from '../../history/table.ts';
 import { Evidence } from './evidence.ts';
@@ -82,14 +86,26 @@ function checkWithComparisons(history: History, limits: StalenessLimits, context
       anomalies: [...verdict.anomalies, ...wrong],
       disproves,
       extents: [...(verdict.extents ?? []), ...extents],
-    }, );
+    });
   }
   const verdict = withSuccessesAsReads(registers, judge);
   if (verdict.valid === false || !hasLimit(limits)) return verdict;
-  const { valid, anomalies: found, extents: affected, reason } = linearizableVerdict(history, limits.initial, context);
+  const {
+    valid,
+    anomalies: found,
+    extents: affected,
+    reason,
+  } = linearizableVerdict(history, limits.initial, context);
   if (valid === true || limits.k === 1 || limits.deltaMs === 0) {
     const { facts, histograms } = verdict;
-    return verdictFrom(checker, { anomalies: found, reason, disproves, extents: affected, facts, histograms });
+    return verdictFrom(checker, {
+      anomalies: found,
+      reason,
+      disproves,
+      extents: affected,
+      facts,
+      histograms,
+    });
   }
   return verdict.valid === true ? withRefusalsAsReads(registers, verdict, judge, context) : verdict;
 }
@@ -98,7 +114,12 @@ function hasLimit({ k, deltaMs }: StalenessLimits): boolean {
   return k < Infinity || deltaMs < Infinity;
 }
 
-function check(history: History, limits: StalenessLimits, context: CheckContext, hasComparisons: boolean): Verdict {
+function check(
+  history: History,
+  limits: StalenessLimits,
+  context: CheckContext,
+  hasComparisons: boolean,
+): Verdict {
   const budget = new Budget(context);
   const measurements = measure(history, limits, budget);
   const checker = nameOf(limits);
@@ -165,7 +186,8 @@ function missingEvidence(
   { k }: StalenessLimits,
   hasComparisons: boolean,
 ): string | undefined {
-  if (versions.reads === 0 && !hasComparisons) return 'no read succeeded, so no violation could be observed; read during writes';
+  if (versions.reads === 0 && !hasComparisons)
+    return 'no read succeeded, so no violation could be observed; read during writes';
   const [key] = undecided;
   if (key === undefined) return undefined;
   if (!versions.exact[key])

@@ -5,6 +5,8 @@ import { readHistory } from '../../history/format/read-history.ts';
 import type { Operation } from '../../history.ts';
 import { suggestChecker } from '../../named-checkers.ts';
 import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
+import { tabulate } from '../../history/tabulate.ts';
+import { eventsOf } from '../../testing/events.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import type { TransactionVerdict } from '../verdict.ts';
 import { predicates } from './predicates.ts';
@@ -87,6 +89,31 @@ test.each([
   );
   expect(seen).toEqual(expect.arrayContaining(['true', 'false', 'phantom']));
   expect(seen.filter((answer) => answer === 'unknown').length).toBeLessThan(seen.length / 20);
+});
+
+test('several tables with updates and deletes agree with brute force on each', () => {
+  const tables = fc.tuple(...[0, 1].map(() => historiesOf(transactions(['insert', 'w', 'delete']))));
+  fc.assert(
+    fc.property(tables, (histories) => {
+      const events = histories.flatMap((history, key) =>
+        eventsOf(history).map((event) => ({
+          ...event,
+          key,
+          index: undefined,
+          process: 2 * event.process + key,
+        })),
+      );
+      const { valid } = verdictOn(predicates(), tabulate(events).history);
+      if (valid !== 'unknown')
+        expect(valid).toBe(histories.every((history) => hasLegalOrder([...history], {}, step, false)));
+    }),
+    { numRuns: runs(60) },
+  );
+});
+
+test('a result with other steps than the call makes the verdict unknown', () => {
+  const history = historyFromPicture('A |─ txn [["w","a",1]] → [["w","a",{}]] ─|');
+  expect(verdictOn(predicates(), history).reason).toContain('operation 0 has an unknown meaning');
 });
 
 test('write skew by inserts is allowed by repeatable read and snapshot isolation, but not by serializable', () => {

@@ -1,6 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Precedence, Verdict } from '../../checker.ts';
 import { UNKNOWN_CALL_TIME } from '../../history/format/missing-calls.ts';
-import type { History, Operation } from '../../history.ts';
+import type { History } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { EXTRA_MS, extraBudget, tooLarge, whyUnknown } from '../../tools/budget.ts';
@@ -9,7 +9,9 @@ import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { extentOfExamples } from '../../extent.ts';
 import { TransactionsBuilder } from '../builder.ts';
 import { FAIL, INFO, OK, type Transactions } from '../columns.ts';
-import { implies, LEVELS, type Consistency, type Level } from '../levels.ts';
+import { combineTables, provenOnly } from './by-table.ts';
+import { goneBy, likelySources, type Sources } from './likely-sources.ts';
+import { implies, LEVELS, requirementOf, type Consistency, type Level } from '../levels.ts';
 import type { TransactionOptions } from '../lists/list-append.ts';
 import { checkRwRegister } from '../registers/rw-register.ts';
 import { NO_READS, summary, type TransactionVerdict } from '../verdict.ts';
@@ -20,7 +22,7 @@ import {
   rowStepsOf,
   type Predicate,
   type Rows,
-  type RowStep,
+  type RowTransaction,
 } from './steps.ts';
 import { strongestLevel } from '../supported-steps.ts';
 import { decode } from '../../history/values.ts';
@@ -38,6 +40,9 @@ import { decode } from '../../history/values.ts';
  * `closed-predicate`). Both kinds of facts become reads of registers, which {@link checkRwRegister} judges. Repeatable read, and the
  * levels below parallel snapshot isolation, allow phantoms, so only the returned rows count for them. The default level is
  * serializable. The number of reads is that of the selects times that of the rows in their table.
+ *
+ * If rows are updated or deleted, a select may miss a row because it is not there yet, or no longer. The likely reasons are tried
+ * first (see {@link likelySources}). If they do not explain the history, each table is judged by itself, by a search for the others.
  */
 export function predicates({ level = 'serializable' }: TransactionOptions = {}): Checker {
   const name = `predicates ${level}`;
@@ -53,13 +58,10 @@ export function predicates({ level = 'serializable' }: TransactionOptions = {}):
   });
 }
 
-interface RowTransaction {
-  readonly operation: Operation;
-  readonly steps: readonly RowStep[];
-}
-
 /** The memory for one read of a register. */
 const READ_BYTES = 100;
+/** After this many tables with a violation, the others are not judged. */
+const VIOLATED_TABLES_MAX = 5;
 
 function check(history: History, level: Level, context: CheckContext): Verdict {
   const all: RowTransaction[] = [];
@@ -92,8 +94,49 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
       reason: whyUnknown({ limit, after: `0 of ${all.length} transactions`, advice }),
     });
   }
+  const together = (some: readonly RowTransaction[]): TransactionVerdict =>
+    judgeTogether(some, all, tables, level, context);
+  const facts = { transactions: all.length, tables: tables.size };
+  // Unless rows change, the source of each read is known.
+  const changesRows = all.some(({ steps }) => steps.some(([f]) => f === 'w' || f === 'delete'));
+  if (!changesRows) return withFacts(together(all), facts);
+  const guessed = (some: readonly RowTransaction[]): TransactionVerdict | undefined => {
+    const withMissing = forbidsPhantoms(level);
+    const { valid, levels } = checkRwRegister(
+      asRegisters(some, tables, withMissing, likelySources(some)),
+      { level },
+      context,
+    );
+    return valid === true ? provenOnly(levels, (each) => withMissing || !forbidsPhantoms(each)) : undefined;
+  };
+  const proof = guessed(all);
+  if (proof) return withFacts(proof, facts);
+  const verdicts: TransactionVerdict[] = [];
+  let violated = 0;
+  for (const users of groupBy(all, ({ operation }) => operation.key).values()) {
+    verdicts.push(guessed(users) ?? together(users));
+    if (verdicts.at(-1)?.valid === false && ++violated === VIOLATED_TABLES_MAX) break;
+  }
+  const verdict = combineTables(verdicts, tables.size, level, all.length);
+  const needsSessions =
+    verdict.valid === 'unknown' && tables.size > 1 && requirementOf(level).family === 'process';
+  return withFacts(needsSessions ? together(all) : verdict, facts);
+}
+
+function withFacts(verdict: TransactionVerdict, facts: Verdict['facts']): TransactionVerdict {
+  return { ...verdict, facts: { ...facts, ...summary(verdict.levels) } };
+}
+
+/** The verdict on `some` of the transactions, which include all that use their tables. */
+function judgeTogether(
+  some: readonly RowTransaction[],
+  all: readonly RowTransaction[],
+  tables: ReadonlyMap<unknown, Table>,
+  level: Level,
+  context: CheckContext,
+): TransactionVerdict {
   const judge = (withMissing: boolean, limits: CheckContext): TransactionVerdict =>
-    checkRwRegister(asRegisters(all, tables, withMissing), { level }, limits);
+    checkRwRegister(asRegisters(some, tables, withMissing), { level }, limits);
   // The reads that decide the requested level come first. The others only name an anomaly and complete the map.
   const began = context.now();
   const first = judge(forbidsPhantoms(level), context);
@@ -124,7 +167,6 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
     reason: levels[level] === 'unknown' ? reason : undefined,
     disproves: LEVELS.filter((each) => levels[each] === 'refuted'),
     extents: isPhantom ? extents?.map((each) => ({ ...each, kinds: ['phantom'] })) : extents,
-    facts: { transactions: all.length, tables: tables.size, ...summary(levels) },
   });
   return { ...verdict, levels } as TransactionVerdict;
 }
@@ -179,14 +221,19 @@ function tableOf(users: readonly RowTransaction[]): Table {
  * - If only one of the row's values does not match, the select has read that one.
  * - Otherwise it has read `null` from a view of the row: a further register that is written together with the row, with its value if
  *   that matches, and with `null` if not.
+ *
+ * With `sources`, each write that leaves a row missing has a value of its own, and `sources` says which one was read. Then a valid
+ * result is a proof, and a violation is none.
  */
 function asRegisters(
   all: readonly RowTransaction[],
   tables: ReadonlyMap<unknown, Table>,
   withMissing: boolean,
+  sources?: Sources,
 ): Transactions {
   const builder = new TransactionsBuilder();
-  for (const { operation, steps } of all) {
+  for (const transaction of all) {
+    const { operation, steps } = transaction;
     const { id, session, f: kind, key, outcome, call, callTime } = operation;
     const table = tables.get(key) as Table;
     const register = (row: unknown): string => (key === undefined ? String(row) : `${key}.${String(row)}`);
@@ -198,19 +245,25 @@ function asRegisters(
       // It tells nothing that a row is missing which never matches.
       return others.length < values.length ? others : undefined;
     };
-    const select = (predicate: Predicate, found: Rows): void => {
+    const source = (row: unknown, predicate: Predicate, step: number): unknown =>
+      sources?.(transaction, step, String(row), predicate) ?? null;
+    const select = (predicate: Predicate, found: Rows, step: number): void => {
       for (const [row, value] of Object.entries(found)) builder.read(register(row), value);
       for (const row of withMissing ? table.values.keys() : []) {
         const others = Object.hasOwn(found, row) ? undefined : unmatched(row, predicate);
-        if (others && others.length > 1) builder.read(view(row, predicate), null);
-        else if (others) builder.read(register(row), others[0] ?? null);
+        if (others && others.length > 1) builder.read(view(row, predicate), source(row, predicate, step));
+        else if (others) builder.read(register(row), others[0] ?? source(row, true, step));
       }
     };
-    const write = (row: unknown, value: unknown): void => {
-      builder.write(register(row), value);
+    const write = (row: unknown, value: unknown, isInsert: boolean): void => {
+      const gone = sources ? goneBy(id) : null;
+      builder.write(register(row), value ?? gone);
       for (const predicate of withMissing ? table.predicates.values() : [])
-        if ((unmatched(row, predicate)?.length ?? 0) > 1)
-          builder.write(view(row, predicate), matches(predicate, value) ? value : null);
+        if ((unmatched(row, predicate)?.length ?? 0) > 1) {
+          if (matches(predicate, value)) builder.write(view(row, predicate), value);
+          // Mostly the row was missing before its insert as well.
+          else if (!sources || !isInsert) builder.write(view(row, predicate), gone);
+        }
     };
     builder.begin(
       id,
@@ -222,11 +275,11 @@ function asRegisters(
     // Every transaction reads from `init`, so that it comes later at every level.
     if (table.hasInit && kind === 'init' && outcome === 'ok') builder.write(register('(table)'), 'created');
     else if (table.hasInit && outcome === 'ok') builder.read(register('(table)'), 'created');
-    for (const [f, subject, value = null] of steps) {
-      if (f !== 'r' && f !== 'rp') write(subject, value);
+    for (const [step, [f, subject, value = null]] of steps.entries()) {
+      if (f !== 'r' && f !== 'rp') write(subject, value, f === 'insert');
       else if (outcome !== 'ok') continue;
-      else if (f === 'rp') select(subject, value as Rows);
-      else builder.read(register(subject), value);
+      else if (f === 'rp') select(subject, value as Rows, step);
+      else builder.read(register(subject), value ?? source(subject, true, step));
     }
   }
   return builder.finish();

@@ -16,12 +16,25 @@ export type RowStep =
   | readonly [f: 'delete', row: Key]
   | readonly [f: 'rp', predicate: Predicate, found: Rows | null];
 
-/** The steps of an operation, with the results of reads if it succeeded. `undefined` if it has another form. */
+export interface RowTransaction {
+  readonly operation: Operation;
+  readonly steps: readonly RowStep[];
+}
+
+/** The steps of an operation, with the results of reads if it succeeded. `undefined` if it has another form, or the result has other steps. */
 export function rowStepsOf({ f, input, output, outcome }: Operation): readonly RowStep[] | undefined {
   if (f === 'init')
     return isRows(input) ? Object.entries(input).map(([row, value]) => ['insert', row, value]) : undefined;
   const steps = outcome === 'ok' ? output : input;
-  return Array.isArray(steps) && steps.every((step) => isStep(step, outcome === 'ok')) ? steps : undefined;
+  if (!Array.isArray(steps) || !steps.every((step) => isStep(step, outcome === 'ok'))) return undefined;
+  return !Array.isArray(input) || print(steps.map(requestOf)) === print(input.map(requestOf))
+    ? steps
+    : undefined;
+}
+
+/** A step without its result. */
+function requestOf(step: unknown): unknown {
+  return Array.isArray(step) ? step.slice(0, step[0] === 'insert' || step[0] === 'w' ? 3 : 2) : step;
 }
 
 function isStep(step: unknown, hasResult: boolean): boolean {

@@ -35,6 +35,16 @@ export function postgresqlConformance(
     expect(await client.txn(invocation('t1', inserts))).toEqual(inserts);
     expect(await selectFrom('t1')).toEqual([['rp', even, { b: 4 }]]);
     expect(await selectFrom('t2')).toEqual([['rp', even, {}]]);
+    await client.txn(
+      invocation('t1', [
+        ['w', 'a', 6],
+        ['delete', 'b'],
+      ] as const),
+    );
+    expect(await selectFrom('t1')).toEqual([['rp', even, { a: 6 }]]);
+    await expect(client.txn(invocation('t1', [['delete', 'b']] as const))).rejects.toThrow(
+      'the row is not there',
+    );
   });
 
   test('a statement does not become part of a concurrent transaction of its session', async () => {

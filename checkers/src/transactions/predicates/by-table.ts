@@ -1,0 +1,64 @@
+import { atLeast } from '../../extent.ts';
+import { groupBy } from '../../tools/groups.ts';
+import { examplesOf, verdictFrom } from '../../verdict-from.ts';
+import { implies, LEVELS, requirementOf, type Consistency, type Level } from '../levels.ts';
+import { NO_READS, type TransactionVerdict } from '../verdict.ts';
+
+/** A pass with those of the proven levels that count. All others are unknown. */
+export function provenOnly(found: Consistency, counts: (level: Level) => boolean): TransactionVerdict {
+  const levels = LEVELS.map((each) => [
+    each,
+    found[each] === 'proven' && counts(each) ? 'proven' : 'unknown',
+  ]);
+  return { ...verdictFrom('', {}), levels: Object.fromEntries(levels) as Consistency };
+}
+
+/**
+ * The verdicts on single tables as one. No transaction uses two tables, so a level holds if it does for each. Sessions
+ * are the exception, because they order transactions of different tables; their levels follow from those of real time.
+ */
+export function combineTables(
+  all: readonly TransactionVerdict[],
+  tables: number,
+  level: Level,
+  transactions: number,
+): TransactionVerdict {
+  const verdicts = all.some(({ reason }) => reason !== NO_READS)
+    ? all.filter(({ reason }) => reason !== NO_READS)
+    : all;
+  const proven = LEVELS.filter(
+    (each) =>
+      all.length === tables &&
+      (tables === 1 || requirementOf(each).family !== 'process') &&
+      verdicts.every(({ levels }) => levels[each] === 'proven'),
+  );
+  const proofOf = (each: Level): Consistency[Level] => {
+    if (verdicts.some(({ levels }) => levels[each] === 'refuted')) return 'refuted';
+    const follows = (strong: Level): boolean =>
+      requirementOf(strong).family === 'realtime' && implies(strong, each);
+    return proven.includes(each) || (requirementOf(each).family === 'process' && proven.some(follows))
+      ? 'proven'
+      : 'unknown';
+  };
+  const levels = Object.fromEntries(LEVELS.map((each) => [each, proofOf(each)])) as Consistency;
+  const extents = groupBy(
+    verdicts.flatMap((verdict) => verdict.extents ?? []),
+    ({ effect }) => effect,
+  );
+  const verdict = verdictFrom('', {
+    anomalies: examplesOf(verdicts.flatMap(({ anomalies }) => anomalies)),
+    reason:
+      levels[level] === 'unknown'
+        ? (verdicts.find(({ reason }) => reason !== undefined)?.reason ?? 'sessions use several tables')
+        : undefined,
+    disproves: LEVELS.filter((each) => levels[each] === 'refuted'),
+    extents: atLeast(
+      Array.from(extents.values(), (alike) => ({
+        ...alike[0],
+        affected: alike.reduce((sum, { affected }) => sum + affected, 0),
+        total: transactions,
+      })),
+    ),
+  });
+  return { ...verdict, levels };
+}

@@ -1,0 +1,160 @@
+import type { Key, Operations } from 'knossos-js';
+import atomicCommit, { type TransactionState } from '../../../workloads/atomic-commit.ts';
+import broadcast from '../../../workloads/broadcast.ts';
+import consensus from '../../../workloads/consensus.ts';
+import hashSlots from '../../../workloads/hash-slots.ts';
+import listAppend from '../../../workloads/list-append.ts';
+import lock from '../../../workloads/lock.ts';
+import map from '../../../workloads/map.ts';
+import orders, { type OrderStatus } from '../../../workloads/orders.ts';
+import queue from '../../../workloads/queue.ts';
+import register from '../../../workloads/register.ts';
+import sessions from '../../../workloads/sessions.ts';
+import set from '../../../workloads/set.ts';
+import { NotApplied, type Call, type Client, type ClientBinding } from '../../client.ts';
+import { StateMachine } from '../../kit/state-machine.ts';
+import { stateMachineClient } from '../../kit/state-machine-client.ts';
+import { askOneNode, kitSystem } from '../../kit/system.ts';
+import type { Time } from '../../time.ts';
+import inMemory, { objectFor } from './in-memory.ts';
+import protocol from './lives.ts';
+
+/** The state machine of the replicated logs, without a log. */
+function machine(time: Time) {
+  const state = new StateMachine();
+  const methods = stateMachineClient({
+    propose: async (command) => state.apply(command),
+    stateForRead: async () => state,
+    state: () => state,
+    now: () => time.now() / 1e6,
+  });
+  return <F extends keyof typeof methods>(f: F) =>
+    ({ key, value }: Call<unknown>) =>
+      methods[f](value as never, key) as ReturnType<(typeof methods)[F]>;
+}
+
+function registers() {
+  const values = new Map<Key, number>();
+  return {
+    values,
+    read: async ({ key }: Call) => values.get(key) ?? null,
+    write: async ({ key, value }: Call<number>) => void values.set(key, value),
+    delete: async ({ key }: Call) => void values.delete(key),
+    cas: async ({ key, value: [from, to] }: Call<readonly [number, number]>) =>
+      values.get(key) === from && Boolean(values.set(key, to)),
+  };
+}
+
+/** Correct objects for the workloads that protocols implement. */
+const OBJECTS: readonly ClientBinding[] = [
+  objectFor(register, registers),
+  objectFor(sessions, registers),
+  objectFor(map, registers),
+  objectFor(set, (time) => {
+    const of = machine(time);
+    return { add: of('add'), read: of('set.read') };
+  }),
+  objectFor(broadcast, (time) => {
+    const of = machine(time);
+    return { broadcast: of('add'), read: of('set.read') };
+  }),
+  objectFor(queue, (time) => {
+    const of = machine(time);
+    return { enqueue: of('enqueue'), dequeue: of('dequeue') };
+  }),
+  objectFor(lock, (time) => {
+    const of = machine(time);
+    return { acquire: of('acquire'), use: of('use'), release: of('release') };
+  }),
+  objectFor(listAppend, (time) => ({ txn: machine(time)('txn') })),
+  objectFor(consensus, () => {
+    const { values, read } = registers();
+    return {
+      propose: async ({ key, value }) => values.get(key) ?? (values.set(key, value), value),
+      learned: read,
+    };
+  }),
+  objectFor(atomicCommit, () => {
+    const states = new Map<Key, TransactionState>();
+    const outcome = async ({ key }: Call): Promise<TransactionState> => states.get(key) ?? ['unknown', null];
+    return {
+      async transact({ key, value: [value, noVoter] }) {
+        states.set(key, noVoter === null ? ['commit', value] : ['abort', null]);
+        return noVoter === null ? 'commit' : 'abort';
+      },
+      outcome,
+      settled: outcome,
+    };
+  }),
+  objectFor(orders, () => {
+    const placed = new Map<Key, OrderStatus>();
+    const status = async ({ key }: Call): Promise<OrderStatus> => placed.get(key) ?? ['unknown', 0, 0, 0];
+    return {
+      async order({ key, value: [customer, item, quantity] }) {
+        placed.set(
+          key,
+          customer * item === 0 ? ['cancelled', 0, 0, 0] : ['confirmed', quantity, quantity, 0],
+        );
+      },
+      status,
+      settled: status,
+    };
+  }),
+  objectFor(hashSlots, () => {
+    const { values, read, write } = registers();
+    let epoch = 0;
+    return {
+      read,
+      write,
+      resize: async ({ value }) => [
+        ...(value === 'join' ? ([2, 3] as const) : ([3, 2] as const)),
+        0,
+        values.size,
+      ],
+      // Answers of different epochs cannot contradict each other.
+      owned: async () => [++epoch, ['n1', 'n2', 'n3'], []],
+    };
+  }),
+];
+
+const timesOfRuns = new WeakMap<Time, Map<unknown, Time>>();
+
+/** Clients reach the object only while their node runs. With a bug, each node has an object of its own, or each of its lives. */
+function atNodes(binding: ClientBinding): ClientBinding {
+  return {
+    ...binding,
+    async open(connection) {
+      const { node, time, settings } = connection;
+      const times = timesOfRuns.get(time) ?? new Map<unknown, Time>();
+      timesOfRuns.set(time, times);
+      const perform = async (f: string, call: Call): Promise<unknown> => {
+        const life = await askOneNode(node, 'life', null, call.signal).catch((cause: unknown) => {
+          throw new NotApplied('the node is down', { cause });
+        });
+        const owner =
+          settings.bug === 'never-replicates' ? node.name : settings.bug === 'forgets' ? life : '';
+        // `objectFor` keeps one object for each `Time`.
+        if (!times.has(owner)) times.set(owner, { ...time, now: () => time.now() });
+        const object = await binding.open({ ...connection, time: times.get(owner) as Time });
+        return await object[f]?.(call);
+      };
+      const names = Object.keys(await binding.open(connection));
+      return Object.fromEntries(
+        names.map((f) => [f, (call: Call) => perform(f, call)]),
+      ) as Client<Operations>;
+    },
+  };
+}
+
+export default kitSystem({
+  name: 'unreliable',
+  module: new URL('./lives.ts', import.meta.url),
+  protocol,
+  // So that sessions move without tokens.
+  promises: ['linearizable'],
+  bugs: {
+    'never-replicates': 'each node keeps what it is told to itself',
+    forgets: 'a node begins without any data after a kill',
+  },
+  clients: [...inMemory.clients, ...OBJECTS].map(atNodes),
+});

@@ -1,0 +1,48 @@
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import type { Trial } from '../kit/testing/bug-catalog.ts';
+import { simulatedTrial } from '../kit/testing/simulated-trial.ts';
+import { loadWorkload, namesOfWorkloads } from '../plan/plugins.ts';
+
+const system = fileURLToPath(new URL('testing/unreliable.ts', import.meta.url));
+
+/** Their answers depend on nothing that a node must keep. */
+const WITHOUT_DATA = new Set(['echo', 'membership']);
+
+/** The options with which a workload asks for less. */
+const WEAKER: Readonly<Record<string, readonly Trial['with'][]>> = {
+  counter: [{ mayBeStale: true }],
+  lock: [{ promise: 'fencing' }],
+  log: [{ mayBeStale: true }],
+  queue: [{ promise: 'total' }],
+  set: [{ mayBeStale: true }],
+};
+
+const workloads = await Promise.all(
+  namesOfWorkloads()
+    .filter((name) => !WITHOUT_DATA.has(name))
+    .map((name) => loadWorkload(name)),
+);
+const trials = workloads.flatMap(({ name: workload, models }): Trial[] => [
+  ...(models?.refutes.map((model) => ({ workload, model })) ?? [{ workload }]),
+  ...(WEAKER[workload] ?? []).map((options) => ({ workload, with: options })),
+]);
+
+test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
+  'nodes that never replicate or that forget at a kill do not pass, but correct ones do: %s',
+  async (_, trial) => {
+    const run = async (nodes: number, bug?: string) => {
+      const faults = bug === 'never-replicates' ? {} : { nemesis: 'kill' };
+      const { result } = await simulatedTrial(
+        system,
+        { ...trial, ...faults, nodes, time: '8s', rate: trial.workload === 'register' ? 100 : 30 },
+        1,
+        bug,
+      );
+      return `${result.verdict}: ${result.sentence}`;
+    };
+    expect.soft(await run(3, 'never-replicates')).toMatch(/^(violation|undecided)/);
+    expect.soft(await run(1, 'forgets')).toMatch(/^(violation|undecided)/);
+    expect.soft(await run(3)).toMatch(/^pass/);
+  },
+);
