@@ -12,15 +12,15 @@ export function skippedWrite({ watches, initial, events }: Watcher, updates: Upd
     watches[0].return,
   );
   // Nor one that began after the write of the key's entry, or after all deletes that can explain its absence.
-  const starts = new Map(initial.map(({ key, write }) => [key, (write as Operation).return]));
-  const startOf = (key: Key): number => {
-    if (!starts.has(key)) starts.set(key, lastReturn(updates.deletesOf(key), start));
-    return Math.min(start, starts.get(key) as number);
-  };
+  const entries = new Map(initial.map(({ key, write }) => [key, write?.return]));
   const end = latestCalls(events).at(-1) ?? -1;
-  const skipped = updates.acknowledged.find(
-    (write) => write.return < end && write.call > startOf(write.key as Key) && !received.has(write),
-  );
+  const skipped = [...updates.acknowledged]
+    .flatMap(([key, writes]) => {
+      const from = Math.min(start, entries.get(key) ?? lastReturn(updates.deletesOf(key), start));
+      return between(writes, from, end).filter((write) => !received.has(write));
+    })
+    .toSorted((a, b) => a.call - b.call)
+    .at(0);
   return skipped && skip(skipped, events, []);
 }
 
@@ -38,7 +38,7 @@ export function skippedDelete({ initial, events }: Watcher, updates: Updates): A
         if (oldest === undefined || write.return < oldest.return) oldest = write;
         continue;
       }
-      const skipped = oldest && firstBetween(deletes, oldest.return, latest[i - 1]);
+      const skipped = oldest && between(deletes, oldest.return, latest[i - 1]).at(0);
       if (skipped) return skip(skipped, all, [oldest as Operation]);
       oldest = undefined;
     }
@@ -56,11 +56,11 @@ function lastReturn(operations: readonly Operation[], invokedBefore: number): nu
   return operations.reduce((last, one) => (one.call < invokedBefore ? Math.max(last, one.return) : last), -1);
 }
 
-function firstBetween(operations: readonly Operation[], from: number, to: number): Operation | undefined {
-  const first = firstWhere(0, operations.length, (i) => operations[i].call > from);
-  for (let i = first; i < operations.length && operations[i].call < to; i++)
-    if (operations[i].return < to) return operations[i];
-  return undefined;
+/** Those that began after `from` and returned before `to`. */
+function between(operations: readonly Operation[], from: number, to: number): readonly Operation[] {
+  const firstAfter = (index: number): number =>
+    firstWhere(0, operations.length, (i) => operations[i].call > index);
+  return operations.slice(firstAfter(from), firstAfter(to)).filter((one) => one.return < to);
 }
 
 function skip(update: Operation, events: readonly Received[], others: readonly Operation[]): Anomaly {

@@ -4,8 +4,8 @@ import type { History, Key, Operation } from 'knossos-js';
 /** The writes and deletes of a history, in the order of their calls. */
 export class Updates {
   readonly all: readonly Operation[];
-  /** The successful writes. */
-  readonly acknowledged: readonly Operation[];
+  /** The successful writes of each key. */
+  readonly acknowledged: ReadonlyMap<Key, readonly Operation[]>;
   /** The first write that repeats the key and value of another. */
   readonly ambiguous: Operation | undefined;
   readonly #writes = new Map<Key | undefined, Map<unknown, Operation>>();
@@ -14,7 +14,10 @@ export class Updates {
   constructor(history: History) {
     this.all = [...history].filter(({ f }) => f === 'write' || f === 'delete');
     const writes = this.all.filter(({ f }) => f === 'write');
-    this.acknowledged = writes.filter(({ outcome }) => outcome === 'ok');
+    this.acknowledged = groupBy(
+      writes.filter(({ outcome }) => outcome === 'ok'),
+      ({ key }) => key as Key,
+    );
     this.#deletes = groupBy(
       this.all.filter(({ f, outcome }) => f === 'delete' && outcome !== 'fail'),
       ({ key }) => key,

@@ -34,8 +34,8 @@ export interface WatchesOptions {
  * | in the end, a watcher's copy equals its reads | yes | yes | yes |
  *
  * The deletion of an absent key may have any number of events. Only a watcher's first anomaly is reported, because others follow
- * from it. The rules follow the watch guarantees of etcd's robustness tests, but need no revisions. O(e log u + w u) for e received events,
- * u updates and w watchers.
+ * from it. The rules follow the watch guarantees of etcd's robustness tests, but need no revisions. Almost linear in the number of received
+ * events, plus the number of keys for each watcher.
  */
 export function watches<Ops extends Operations = Operations>({
   events = 'all',
