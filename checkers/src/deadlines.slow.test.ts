@@ -61,19 +61,18 @@ test.each(checkerCases.filter(({ ignoresMemory }) => !ignoresMemory))(
   },
 );
 
-test.each(MODEL_NAMES)(
-  '--model %s: if it gives up, it says which limit it met and what to try',
-  async (model) => {
-    const history = (
-      checkerCases.find(({ checker }) => checker.name === 'sequential') as CheckerCase
-    ).history(2000);
-    const [checker] = checkersOf([model]);
-    const unlimited = { deadline: Infinity, now: () => 1, memoryBytes: 2 ** 31 };
+test('every model of --model that gives up says which limit it met, and what to try', async () => {
+  const { history: make } = checkerCases.find(({ checker }) => checker.name === 'sequential') as CheckerCase;
+  const history = make(OPERATIONS / 50);
+  const unlimited = { deadline: Infinity, now: () => 1, memoryBytes: 2 ** 31 };
+  const givenUp: Verdict[] = [];
+  for (const checker of MODEL_NAMES.flatMap((model) => checkersOf([model]))) {
     const { valid } = await checker.check(history, unlimited);
     for (const limit of [{ deadline: 0 }, { memoryBytes: 100 }]) {
       const limited = await checker.check(history, { ...unlimited, ...limit });
-      if (limited.valid !== valid)
-        expect([limited.valid, limited.reason]).toEqual(['unknown', expect.stringMatching(REASON)]);
+      if (limited.valid !== valid) givenUp.push(limited);
     }
-  },
-);
+  }
+  expect(givenUp.length).toBeGreaterThan(10);
+  expect(givenUp.filter(({ valid, reason = '' }) => valid !== 'unknown' || !REASON.test(reason))).toEqual([]);
+});

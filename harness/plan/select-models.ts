@@ -60,11 +60,11 @@ export function promisesOf(
   const words = typeof promises === 'function' ? promises(options, workload) : promises;
   if (!Array.isArray(words))
     throw new UsageError(`${name}: promises should return a list, such as ['causal']`);
-  return words.flatMap((word: string) => {
-    const named = modelsNamed(String(word));
+  return words.map(String).flatMap((word) => {
+    const named = modelsNamed(word);
     if (named) return named;
-    throw new UsageError(`${name} promises ${JSON.stringify(word)}: ${unknownModel(String(word))}`, {
-      hint: `${didYouMean(String(word), MODEL_NAMES)}\`labrys list models\` shows the names.`,
+    throw new UsageError(`${name} promises ${JSON.stringify(word)}: ${unknownModel(word)}`, {
+      hint: `${didYouMean(word, MODEL_NAMES)}\`labrys list models\` shows the names.`,
     });
   });
 }
