@@ -11,7 +11,12 @@ export function describeAnomaly(
   countedIn: string = 'events',
 ): string {
   const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
-  if (chain) return `${title}${indented(describeChain(chain, impossible, history, countedIn))}`;
+  if (chain) {
+    const others = operations
+      .filter((id) => !chain.some(({ operation }) => operation === id))
+      .map((id) => `needed to rule out other writes: ${describeOperation(history.operation(id), countedIn)}`);
+    return `${title}${indented([...describeChain(chain, impossible, history, countedIn), ...others])}`;
+  }
   const states = ({ states: listed, count }: PossibleStates): string =>
     `${subject === undefined ? '' : `${subject} `}can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
   const lines = operations.slice(0, 40).flatMap((id) => {

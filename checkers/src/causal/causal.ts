@@ -16,7 +16,7 @@ import { arbitrate, arbitrateByClocks } from './arbitration/arbitration.ts';
 import { IncrementalOrder } from './arbitration/incremental-order.ts';
 import { causalBase, topologicalOrder, type CausalBase } from './base.ts';
 import { orderCycle, type CausalStep } from './commit-order.ts';
-import { describeCycle, describeStale, describeWeak } from './explain.ts';
+import { describeCycle, describeStale, describeWeak, withSessionNames } from './explain.ts';
 import { memoryViolations } from './memory.ts';
 import { RankedHistory } from './ranked-history.ts';
 import { smallest } from './smallest.ts';
@@ -127,7 +127,9 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
   );
   if (forbidden.length > 0)
     return verdict(
-      findingsAsAnomalies(txns, { found: forbidden }).map((each) => ({ ...each, forbiddenBy: undefined })),
+      findingsAsAnomalies(txns, { found: forbidden }).map(({ forbiddenBy: _, ...each }) =>
+        level === 'read committed' || level === 'read atomic' ? each : withSessionNames(txns, each),
+      ),
       undefined,
       extentsOfTransactions(txns, findings, level === 'read committed' ? level : 'serializable'),
     );

@@ -118,3 +118,22 @@ test('a write without an answer is shown with that', async () => {
     B                  |─ x: read → 1 ─| |─ x: read → ∅ ─|`);
   expect(chain[0].text).toBe('Session 0 wrote 1 to x. It got no answer, but the write took effect.');
 });
+
+test.each([
+  [
+    'A |─ x: append 1 ─| |─ x: append 2 ─|\nB                                     |─ x: read → [2] ─|',
+    'Session 1 found no 1 in x, although it also found 2 in x, which session 0 appended after appending 1 to x.',
+  ],
+  [
+    'A |─ x: write 1 ─| |─ x: write 2 ─| |─ x: cas [2,3] → false ─|',
+    'Session 0 found its compare-and-set from 2 refused, as if x held 1, although it had written 2 to x.',
+  ],
+  [
+    'A |─ x: append 1 ─| |─ x: append 2 ─| |─ x: read → [2,1] ─|',
+    'Session 0 found 1 after 2 in x, although 2 was appended after 1.',
+  ],
+  ['A |─ x: read → 7 ─|', 'Operation 0 of session 0 read 7 from x, which no operation wrote.'],
+])('lists, refusals and unwritten values are told in their own words: %s', async (picture, sentence) => {
+  const { summary, explanation } = await anomalyOf(picture);
+  expect(summary ?? explanation).toBe(sentence);
+});

@@ -1,5 +1,5 @@
 import type { Anomaly } from '../checker.ts';
-import { transactionOf } from '../transactions/columns.ts';
+import { transactionOf, type Transactions } from '../transactions/columns.ts';
 import type { CausalBase } from './base.ts';
 import { linksOf, readerOf, readFrom, type Contradiction, type MissedWrite } from './chain/contradiction.ts';
 import { causalPath, isLaterInSession, withoutPassed } from './chain/paths.ts';
@@ -134,6 +134,19 @@ function missedWrites(
       paths.push(missed[0].path);
     }
   return missed;
+}
+
+/** An anomaly that is no chain, such as a read of a value that was never written, without the names of transactions. */
+export function withSessionNames(txns: Transactions, anomaly: Anomaly): Anomaly {
+  const named = anomaly.operations.reduce(
+    (text, id) =>
+      text.replaceAll(
+        new RegExp(`(?<=^|\\s)T${id}(?=[ :])`, 'g'),
+        `operation ${id} of session ${txns.processes[txns.process[txns.operation.indexOf(id)]]}`,
+      ),
+    anomaly.explanation.replace('no transaction wrote', 'no operation wrote'),
+  );
+  return { ...anomaly, explanation: named.replaceAll(/(?<=^|\. )operation/g, 'Operation') };
 }
 
 const isCausalModel = (model: ChainModel): boolean => model === 'CC' || model === 'CCv' || model === 'CM';

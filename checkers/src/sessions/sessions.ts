@@ -1,4 +1,5 @@
 import { causalBase, type CausalBase } from '../causal/base.ts';
+import { withSessionNames } from '../causal/explain.ts';
 import { pramViolation } from '../causal/pram.ts';
 import { smallest } from '../causal/smallest.ts';
 import { combine, type Anomaly, type CheckContext, type Checker, type Verdict } from '../checker.ts';
@@ -135,9 +136,9 @@ function checkUnique(
 
 /** How a read violates each guarantee. */
 const EFFECTS: Readonly<Record<SessionGuarantee, string>> = {
-  'read your writes': 'missed a write of the same client',
-  'monotonic reads': 'returned older values than the client had already read',
-  'monotonic writes': 'showed the writes of a client in the wrong order',
+  'read your writes': 'missed a write of the same session',
+  'monotonic reads': 'returned older values than the session had already read',
+  'monotonic writes': 'showed the writes of a session in the wrong order',
   'writes follow reads': 'missed a write that an earlier read depended on',
 };
 
@@ -187,7 +188,7 @@ function readsOfNothingWritten(txns: Transactions, findings: Findings, reads: nu
   const count = Object.values(facts).reduce((sum, n) => sum + n, 0);
   return verdictFrom(WRITTEN, {
     extents: extent(count, reads, 'reads', 'returned values that had not been written'),
-    anomalies: findingsAsAnomalies(txns, { found }).map(({ forbiddenBy: _, ...anomaly }) => anomaly),
+    anomalies: findingsAsAnomalies(txns, { found }).map(({ forbiddenBy: _, ...anomaly }) => withSessionNames(txns, anomaly)),
     facts,
   });
 }

@@ -81,11 +81,11 @@ function judgeLists(
 ): Verdict {
   return withinBudget(
     () => {
-      const { txns, listOf, hasRepetitions } = listsAsRegisters(lists, new Budget(context));
+      const { txns, hasRepetitions } = listsAsRegisters(lists, new Budget(context));
       const verdict = judgeSources(txns, model, context);
       const anomalies = verdict.anomalies.map(({ key, ...anomaly }) => ({
         ...anomaly,
-        ...(key !== undefined && { key: listOf.get(key) ?? key }),
+        ...(key !== undefined && { key: txns.listParts?.get(key)?.list ?? key }),
       }));
       const repeated =
         'an element was appended twice to one list, so its place is unknown; make elements unique';

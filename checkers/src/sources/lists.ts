@@ -3,7 +3,7 @@ import { grouped, membersOf } from '../tools/groups.ts';
 import type { Budget } from '../tools/budget.ts';
 import { PairMap } from '../tools/pair-map.ts';
 import { keyName, valueName } from '../transactions/anomaly-phrases.ts';
-import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE, type Transactions } from '../transactions/columns.ts';
+import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE, type ListPart, type Transactions } from '../transactions/columns.ts';
 import { writersOf } from '../transactions/writers.ts';
 
 /**
@@ -16,8 +16,6 @@ import { writersOf } from '../transactions/writers.ts';
  */
 export interface ListRegisters {
   readonly txns: Transactions;
-  /** The list to which each of the new keys belongs. */
-  readonly listOf: ReadonlyMap<Key, Key>;
   /** Whether an element was appended twice to one list. Its number and position are then ignored, so nothing can be proved. */
   readonly hasRepetitions: boolean;
 }
@@ -95,8 +93,8 @@ export function listsAsRegisters(txns: Transactions, budget: Budget): ListRegist
       versions: registers.versionKey.length,
       versionKey: Int32Array.from(registers.versionKey),
       versionValue: registers.versionValue,
+      listParts: registers.listParts,
     },
-    listOf: registers.listOf,
     hasRepetitions: appended.members.some((v) => registers.isRepeated[v]),
   };
 }
@@ -106,7 +104,7 @@ class Registers {
   readonly keys: Key[];
   readonly versionKey: number[];
   readonly versionValue: unknown[];
-  readonly listOf = new Map<Key, Key>();
+  readonly listParts = new Map<Key, ListPart>();
   readonly isRepeated: Uint8Array;
   readonly #txns: Transactions;
   readonly #isAppended: (v: number) => boolean;
@@ -144,7 +142,7 @@ class Registers {
     const next = this.versionKey.length;
     const version = this.#pairs.add(first, second, next);
     if (version !== next) return version;
-    const k = this.#key(first, `the later of ${this.#name(first)} and ${this.#name(second)}`);
+    const k = this.#key(first, `the later of ${this.#name(first)} and ${this.#name(second)}`, second);
     const [later, earlier] = [this.#version(k, second), this.#version(k, first)];
     this.writtenBy(first).push(earlier);
     this.writtenBy(second).push(later);
@@ -155,10 +153,11 @@ class Registers {
     return valueName(this.#txns, v);
   }
 
-  #key(v: number, part: string): number {
+  #key(v: number, part: string, next?: number): number {
     const list = this.#txns.versionKey[v];
     const name = `${keyName(this.#txns, list)} (${part})`;
-    this.listOf.set(name, this.#txns.keys[list]);
+    const elements = (next === undefined ? [v] : [v, next]).map((each) => this.#name(each));
+    this.listParts.set(name, { list: this.#txns.keys[list], elements });
     return this.keys.push(name) - 1;
   }
 

@@ -1,4 +1,5 @@
 import { numberIn } from '../tools/groups.ts';
+import { valueName } from '../transactions/anomaly-phrases.ts';
 import { densePositions } from '../transactions/builder.ts';
 import {
   FAIL,
@@ -43,7 +44,9 @@ export function partOf(open: OpenReads, members: Int32Array, sources: Int32Array
     kind[step] = txns.kind[m] === WRITE ? WRITE : UNREAD;
     if (kind[step] === WRITE) versionOf.set(m, (value[step] = newVersion(step, contentOf(m))));
   });
+  const refusals = new Map<number, string>();
   forEachStep((step, m, i) => {
+    if (isRefusal(txns, m)) refusals.set(txns.operation[members[i]], valueName(txns, txns.value[m]));
     const source = sources[m];
     let version = source === INITIAL ? INITIAL : versionOf.get(source);
     if (source === NO_EFFECT) outcome[i] = FAIL;
@@ -68,6 +71,7 @@ export function partOf(open: OpenReads, members: Int32Array, sources: Int32Array
     call,
     return: returned,
     operation: members.map((t) => txns.operation[t]),
+    refusals,
     start,
     kind,
     key,

@@ -38,6 +38,10 @@ export interface Transactions {
   readonly callTime?: Float64Array;
   /** The node that answered each operation of the original history, by id. See {@link nodeOf}. */
   readonly node?: Int32Array;
+  /** For explanations, if lists are checked as registers: what each of these keys stands for. */
+  readonly listParts?: ReadonlyMap<Key, ListPart>;
+  /** For explanations, if refused compare-and-sets are checked as reads: the expected value of each, by operation. */
+  readonly refusals?: ReadonlyMap<number, string>;
   readonly start: Int32Array;
   readonly kind: Uint8Array;
   readonly key: Int32Array;
@@ -61,6 +65,12 @@ export interface Transactions {
   readonly versions: number;
   readonly versionKey: Int32Array;
   readonly versionValue: readonly unknown[];
+}
+
+/** An element of a list, or two of which the second follows the first. */
+export interface ListPart {
+  readonly list: Key;
+  readonly elements: readonly string[];
 }
 
 /** A register read that returned one value. */

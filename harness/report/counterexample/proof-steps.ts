@@ -3,7 +3,7 @@ import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { html, type Html } from '../markup/html.ts';
 import { ruleOf, sessionOf } from './chain.ts';
-import { replyOf, type Proof } from './proof.ts';
+import { linkOf, replyOf, type Proof } from './proof.ts';
 import { surroundings, type ProofStep } from './surroundings.ts';
 import {
   formatInvocation,
@@ -29,7 +29,15 @@ export function proofSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
 
 /** The steps keep the order of their numbers. Faults and moves are between them. */
 function chainSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
-  const events = surroundings(proof, marks).map((step) => ({ ...step, isAside: true }));
+  const others = proof.operations
+    .filter((operation) => linkOf(proof, operation) === undefined)
+    .map((operation) => ({
+      at: operation.call,
+      text: html`Needed to rule out other writes: session ${sessionOf(operation)} got ${replyOf(proof, operation)} for ${invocation(operation)}.`,
+    }));
+  const events = [...surroundings(proof, marks), ...others]
+    .toSorted((a, b) => a.at - b.at)
+    .map((step) => ({ ...step, isAside: true }));
   const until = (time: number): ProofStep[] => events.splice(0, events.filter(({ at }) => at <= time).length);
   const steps = proof.chain.flatMap(({ operation, text, move }): ProofStep[] => {
     const { call: at, node, outcome } = operation;

@@ -87,7 +87,7 @@ function rowsOf(proof: Proof): Row[] {
   for (const operation of operations) {
     const style: TextStyle =
       operation === impossible ? 'bad' : operation.outcome === 'info' ? 'fault' : 'operation';
-    const invocation = `${invocationOf(proof, operation)}${hasOneNode(proof, operation) ? '' : atNode(operation)}`;
+    const invocation = `${invocationOf(proof, operation)}${proof.chain.length === 0 && hasOneNode(proof, operation) ? '' : atNode(operation)}`;
     const reply = replyOf(proof, operation);
     const statesAfter = (edge: 'call' | 'return') =>
       proof.stateChanges.find(({ cause }) => cause?.operation === operation && cause.edge === edge);

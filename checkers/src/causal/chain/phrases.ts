@@ -1,38 +1,58 @@
-import { keyName, valueName } from '../../transactions/anomaly-phrases.ts';
-import { INITIAL, type Transactions } from '../../transactions/columns.ts';
+import { valueName } from '../../transactions/anomaly-phrases.ts';
+import { INITIAL, transactionOf, type ListPart, type Transactions } from '../../transactions/columns.ts';
 
 /** Longer values are cut off. */
 const LONGEST_VALUE = 60;
 
-/** The key of a micro-operation: `x`, or `key 5`, which could be mistaken for a value. */
+const shortened = (text: string): string =>
+  text.length > LONGEST_VALUE ? `${text.slice(0, LONGEST_VALUE)}…` : text;
+
+const listPartOf = (txns: Transactions, m: number): ListPart | undefined =>
+  txns.listParts?.get(txns.keys[txns.key[m]]);
+
+/** For a read of the order of two elements of a list: the elements, in that order. */
+export function pairOf(txns: Transactions, m: number): readonly string[] | undefined {
+  const elements = listPartOf(txns, m)?.elements;
+  return elements?.length === 2 ? elements.map(shortened) : undefined;
+}
+
+/** The key or list of a micro-operation: `x`, or `key 5`, which could be mistaken for a value. */
 export function keyOf(txns: Transactions, m: number): string {
-  const name = keyName(txns, txns.key[m]);
+  const name = String(listPartOf(txns, m)?.list ?? txns.keys[txns.key[m]]);
   return /^-?\d/.test(name) ? `key ${name}` : name;
 }
 
-export function valueOf(txns: Transactions, m: number): string {
-  const name = valueName(txns, txns.value[m]);
-  return name.length > LONGEST_VALUE ? `${name.slice(0, LONGEST_VALUE)}…` : name;
-}
+const valueOf = (txns: Transactions, m: number): string => shortened(valueName(txns, txns.value[m]));
 
 /** Whether a write is a delete, or a read found nothing. */
 export function isNothing(txns: Transactions, m: number): boolean {
   return valueName(txns, txns.value[m]) === valueName(txns, INITIAL);
 }
 
-/** `wrote 1 to x`, `deleted x`. After `had` or `after`, the verb has another form. */
-export function writePhrase(
-  txns: Transactions,
-  m: number,
-  form: 'wrote' | 'written' | 'writing' = 'wrote',
-): string {
-  if (isNothing(txns, m)) return `${form === 'writing' ? 'deleting' : 'deleted'} ${keyOf(txns, m)}`;
-  return `${form} ${valueOf(txns, m)} to ${keyOf(txns, m)}`;
+type Form = 'wrote' | 'written' | 'writing';
+
+/** What a write did, or the write that a read returned, in the form that `write` has here. */
+export function verbOf(txns: Transactions, m: number, form: Form): string {
+  const stem = listPartOf(txns, m) ? 'append' : isNothing(txns, m) ? 'delet' : undefined;
+  return stem === undefined ? form : `${stem}${form === 'writing' ? 'ing' : 'ed'}`;
 }
 
-/** `read 1 from x`, `found nothing in x`. */
-export function readPhrase(txns: Transactions, m: number): string {
-  return isNothing(txns, m)
-    ? `found nothing in ${keyOf(txns, m)}`
-    : `read ${valueOf(txns, m)} from ${keyOf(txns, m)}`;
+/** `wrote 1 to x`, `appended 1 to x`, `deleted x`. */
+export function writePhrase(txns: Transactions, m: number, form: Form = 'wrote'): string {
+  return `${verbOf(txns, m, form)} ${isNothing(txns, m) ? '' : `${valueOf(txns, m)} to `}${keyOf(txns, m)}`;
+}
+
+/**
+ * `read 1 from x`, `found nothing in x`, `found 1 after 2 in x`. All of them can also follow `had`. `article` goes before a plain
+ * value.
+ */
+export function readPhrase(txns: Transactions, m: number, article = ''): string {
+  const [key, value] = [keyOf(txns, m), valueOf(txns, m)];
+  const [pair, part] = [pairOf(txns, m), listPartOf(txns, m)];
+  if (pair) return `found ${pair[1]} after ${pair[0]} in ${key}`;
+  if (part) return `found ${isNothing(txns, m) ? 'no ' : ''}${shortened(part.elements[0])} in ${key}`;
+  const expected = txns.refusals?.get(txns.operation[transactionOf(txns, m)]);
+  if (expected !== undefined)
+    return `found its compare-and-set from ${shortened(expected)} refused, as if ${key} held ${value}`;
+  return isNothing(txns, m) ? `found nothing in ${key}` : `read ${article}${value} from ${key}`;
 }

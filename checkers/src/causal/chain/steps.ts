@@ -12,7 +12,7 @@ import {
   type MissedWrite,
 } from './contradiction.ts';
 import { isLaterInSession } from './paths.ts';
-import { isNothing, keyOf, readPhrase, writePhrase } from './phrases.ts';
+import { keyOf, readPhrase, verbOf, writePhrase } from './phrases.ts';
 
 /** A contradiction with what its steps need. */
 interface Chain extends Contradiction {
@@ -64,10 +64,10 @@ function stepOf(chain: Chain, t: number, micros: readonly number[]): ChainStep {
   const { base, members, missed } = chain;
   const { txns, source } = base;
   const follows = members.slice(0, members.indexOf(t)).some((other) => isLaterInSession(base, other, t));
-  const did = joinNames(micros.map((m) => clause(chain, m))) || 'went on';
+  const clauses = [...new Set(micros.map((m) => clause(chain, m)))];
   const own = missed.filter((each) => readerOf(each) === t);
   const sentences = [
-    `${follows ? 'Then session' : 'Session'} ${sessionOf(base, t)} ${did}${micros.length > 1 ? ', in one operation' : ''}.`,
+    `${follows ? 'Then session' : 'Session'} ${sessionOf(base, t)} ${joinNames(clauses) || 'went on'}${clauses.length > 1 ? ', in one operation' : ''}.`,
     ...(txns.outcome[t] === OK ? [] : ['It got no answer, but the write took effect.']),
     ...own.map((each) => consequence(chain, each, micros)),
     ...(missed.length === 0 && t === members.at(-1)
@@ -89,7 +89,7 @@ function clause(chain: Chain, m: number): string {
   const { txns, source } = chain.base;
   if (txns.kind[m] === WRITE) return writePhrase(txns, m);
   if (source[m] < 0) return readPhrase(txns, m);
-  return `${readPhrase(txns, m)} (${isNothing(txns, m) ? 'deleted' : 'written'} in ${steps(chain, [source[m]])})`;
+  return `${readPhrase(txns, m)} (${verbOf(txns, m, 'written')} in ${steps(chain, [source[m]])})`;
 }
 
 /** What follows from a missed write. */
@@ -98,7 +98,7 @@ function consequence(chain: Chain, each: MissedWrite, micros: readonly number[])
   const { micro, path } = each;
   const skipped = steps(chain, [path[0]]);
   const isOwn = path.length === 2 && isLaterInSession(base, path[0], path[1]);
-  const it = micros.length > 1 ? `for ${keyOf(base.txns, micro)}, it` : 'it';
+  const it = micros.some((m) => keyOf(base.txns, m) !== keyOf(base.txns, micro)) ? `for ${keyOf(base.txns, micro)}, it` : 'it';
   const knew = `${it} knew of ${skipped}${isOwn ? ' (its own)' : through(chain, path)}`;
   if (base.source[micro] < 0) return `But ${knew}.`;
   const returned = steps(chain, [base.source[micro]]);

@@ -11,27 +11,25 @@ import {
   type MissedWrite,
 } from './contradiction.ts';
 import { isLaterInSession } from './paths.ts';
-import { isNothing, keyOf, readPhrase, valueOf, writePhrase } from './phrases.ts';
+import { isNothing, pairOf, readPhrase, verbOf, writePhrase } from './phrases.ts';
 
 /** The number of reads that a summary names. */
 const MOST_READS = 3;
 
 /** A contradiction in one sentence. */
 export function summaryOf(base: CausalBase, { missed, earlier }: Contradiction): string {
-  const { txns, source } = base;
+  const { txns } = base;
   const [first] = missed;
   if (first === undefined) {
     const [reader, writer] = [earlier[0], earlier.at(-1) as number];
     const m = readFrom(base, writer, reader);
-    return `Session ${sessionOf(base, reader)} ${readPhrase(txns, m)}, but session ${sessionOf(base, writer)} ${isNothing(txns, m) ? 'deleted' : 'wrote'} it only after that read.`;
+    return `Session ${sessionOf(base, reader)} ${readPhrase(txns, m)}, but session ${sessionOf(base, writer)} ${verbOf(txns, m, 'wrote')} it only after that read.`;
   }
   if (missed.length === 1) {
-    const { micro } = first;
-    const read =
-      source[micro] < 0 || isNothing(txns, micro)
-        ? readPhrase(txns, micro)
-        : `read the older value ${valueOf(txns, micro)} from ${keyOf(txns, micro)}`;
-    return `Session ${sessionOf(base, readerOf(first))} ${read}, although ${knowledge(base, first)}.`;
+    const read = readPhrase(txns, first.micro, 'the older value ');
+    const pair = pairOf(txns, first.micro);
+    const reason = pair ? `${pair[0]} was appended after ${pair[1]}` : knowledge(base, first);
+    return `Session ${sessionOf(base, readerOf(first))} ${read}, although ${reason}.`;
   }
   const reads = missed
     .toSorted((a, b) => a.micro - b.micro)
@@ -61,7 +59,9 @@ function knowledge(base: CausalBase, missed: MissedWrite): string {
   const had = `it ${seenBy === reader ? 'also' : 'had already'} ${readPhrase(txns, seen)}`;
   if (through === writer && txns.key[seen] === txns.key[micro])
     return isNothing(txns, seen) ? `it had already seen that ${written}` : had;
-  const which = `${had}, which ${isOwn(through) ? 'it' : `session ${sessionOf(base, through)}`} ${isNothing(txns, seen) ? 'deleted' : 'wrote'}`;
+  const which = `${had}, which ${isOwn(through) ? 'it' : `session ${sessionOf(base, through)}`} ${verbOf(txns, seen, 'wrote')}`;
+  // The append of an element writes several registers.
+  if (through === writer && writePhrase(txns, lastWriteTo(txns, writer, txns.key[seen])) === writePhrase(txns, write)) return had;
   if (through === writer) return `${which} while ${writePhrase(txns, write, 'writing')}`;
   return sessionOf(base, through) === sessionOf(base, writer)
     ? `${which} after ${writePhrase(txns, write, 'writing')}`

@@ -41,7 +41,8 @@ export function bar(operation: ShownOperation, proof: Proof, frame: Frame): Html
           frame,
         ),
     link && stepNumber(link.number, x + 13, y + frame.bar / 2),
-    link &&
+    frame.size === 'wide' &&
+      proof.chain.length > 0 &&
       operation.node !== undefined &&
       text(
         x + width / 2,
