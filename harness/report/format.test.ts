@@ -107,3 +107,7 @@ test('of many events of a watch, those are shown that the anomaly is about', () 
   ).toBe('x = 1, y deleted');
   expect(format([...many, ['y', null]], 'x = 7', 'y')).toBe('…, x = 7, …, y deleted');
 });
+
+test('a delete is only acknowledged', () => {
+  expect(formatResponse({ f: 'delete', outcome: 'ok', output: null })).toBe('ok');
+});

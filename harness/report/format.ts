@@ -280,10 +280,10 @@ function readOf(
   return `${formatKey(key as string)} = ${Array.isArray(content) ? list(content, 32, key) : formatValue(content, 32)}`;
 }
 
-/** Whether the response reveals the object's state. A `null` in response to an input is only an acknowledgement. */
-export function revealsState({ input, outcome, output, foundNothing }: Completion): boolean {
+/** Whether the response reveals the object's state. A `null` in response to an input or to a delete is only an acknowledgement. */
+export function revealsState({ f, input, outcome, output, foundNothing }: Completion): boolean {
   const isAcknowledgement =
-    output === undefined || (output === null && input !== undefined && input !== null);
+    output === undefined || (output === null && (f === 'delete' || (input !== undefined && input !== null)));
   return outcome === 'ok' && (foundNothing === true || !isAcknowledgement);
 }
 

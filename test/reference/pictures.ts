@@ -4,52 +4,59 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { chromium, type Page } from 'playwright-core';
+import { chromium, type Locator, type Page } from 'playwright-core';
 import { executablePath } from '../../harness/report/testing/chromium.ts';
 
 /**
- * `npm run docs:pictures` takes the screenshots in the documentation again. They show a simulated run, so
+ * `npm run docs:pictures` takes the screenshots in the documentation again. They show simulated runs, so
  * they are reproducible. It needs Chromium and the fonts Inter and JetBrains Mono.
  */
-const pictures: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
-  // The verdict with the counterexample.
-  report: () => Promise.resolve(),
-  // The same operations in the complete history, with the nodes' messages.
-  history: async (page) => {
-    await page.getByText('See it in the history').click();
-    await page.getByRole('button', { name: 'messages', exact: true }).click();
-    await page.getByRole('button', { name: 'hide empty lanes' }).click();
-    await page.mouse.move(0, 0);
+const runs: Readonly<Record<string, Readonly<Record<string, (page: Page) => Promise<Page | Locator>>>>> = {
+  'raft --bug stale-read --nemesis partition:leader --time 10s --seed 1': {
+    // The verdict with the counterexample.
+    report: (page) => Promise.resolve(page),
+    // The same operations in the complete history, with the nodes' messages.
+    history: async (page) => {
+      await page.getByText('See it in the history').click();
+      await page.getByRole('button', { name: 'messages', exact: true }).click();
+      await page.getByRole('button', { name: 'hide empty lanes' }).click();
+      await page.mouse.move(0, 0);
+      return page;
+    },
+  },
+  'causal --bug writes-before-seen-writes --nemesis partition:one --time 4s --seed 1': {
+    causal: (page) => Promise.resolve(page.locator('#why')),
   },
 };
 
-const run = 'test raft --bug stale-read --nemesis partition:leader --runtime sim --time 10s --seed 1 --quiet';
-
-async function take(): Promise<void> {
-  await using temporary = await mkdtempDisposable(join(tmpdir(), 'labrys-pictures-'));
+/** Runs a test in a folder, and returns the path of its report. */
+async function reportOf(run: string, folder: string): Promise<string> {
   const labrys = fileURLToPath(import.meta.resolve('../../harness/cli/bin.js'));
+  const words = ['test', ...run.split(' '), '--runtime', 'sim', '--quiet'];
   // The run finds a violation, so it exits with 1.
-  await promisify(execFile)(process.execPath, [labrys, ...run.split(' ')], { cwd: temporary.path }).catch(
+  await promisify(execFile)(process.execPath, [labrys, ...words], { cwd: folder }).catch(
     (error: { readonly code?: number }) => {
       if (error.code !== 1) throw error;
     },
   );
-  const results = join(temporary.path, 'results');
-  const [folder] = (await readdir(results)).filter((name) => name.includes('raft'));
-  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
-  try {
+  const results = join(folder, 'results');
+  const name = (await readdir(results)).find((each) => each.includes(words[1] as string));
+  return join(results, name ?? '', 'index.html');
+}
+
+async function take(): Promise<void> {
+  await using temporary = await mkdtempDisposable(join(tmpdir(), 'labrys-pictures-'));
+  await using browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
+  for (const [run, pictures] of Object.entries(runs)) {
+    const report = await reportOf(run, temporary.path);
     for (const [name, go] of Object.entries(pictures)) {
       const page = await browser.newPage({ viewport: { width: 1280, height: 920 }, reducedMotion: 'reduce' });
-      await page.goto(`file://${join(results, folder ?? '', 'index.html')}`);
+      await page.goto(`file://${report}`);
       await page.waitForSelector('run-explorer[data-ready]');
-      await go(page);
+      const shown = await go(page);
       await page.waitForTimeout(500);
-      await page.screenshot({
-        path: fileURLToPath(new URL(`../../docs/images/${name}.png`, import.meta.url)),
-      });
+      await shown.screenshot({ path: fileURLToPath(new URL(`../../docs/images/${name}.png`, import.meta.url)) });
     }
-  } finally {
-    await browser.close();
   }
 }
 

@@ -137,13 +137,36 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
   const found = judge(base, reads.reads, level, options.clockBytes ?? 256e6, budget);
   const inPart = (part: CausalBase): Anomaly | undefined =>
     judge(part, reads.reads, level, Infinity, new Budget())?.anomaly;
-  if (found) return verdict([smallest(base, found.anomaly, inPart)], undefined, found.extents);
+  if (found) {
+    const first = smallest(base, found.anomaly, inPart);
+    const simpler = simplerThan(first, base, level, budget);
+    return verdict([simpler ? smallest(base, simpler, inPart) : first], undefined, found.extents);
+  }
   if (reads.ambiguous > 0)
     return verdict(
       [],
       `${reads.ambiguous} reads returned values that more than one operation wrote, so their source is unknown; make written values unique`,
     );
   return verdict([]);
+}
+
+/** Conflicting orders of up to this number of operations are easy to follow. */
+const SHORT_CONFLICT = 6;
+
+/** The first violation may be a long cycle of orders, although a single read contradicts its own causal past. */
+function simplerThan(
+  { kind, operations }: Anomaly,
+  base: CausalBase,
+  level: CausalLevel,
+  budget: Budget,
+): Anomaly | undefined {
+  if (level === 'CC' || kind !== 'conflicting orders' || operations.length <= SHORT_CONFLICT) return undefined;
+  const found = withinBudget(
+    () => weakViolations(new RankedHistory(base, new IncrementalOrder(base)), budget),
+    () => undefined,
+  );
+  const anomaly = found && describeWeak(base, found.first);
+  return anomaly && anomaly.operations.length < operations.length ? anomaly : undefined;
 }
 
 /** The first violation of a level, and how much is affected, if that can be counted. */
@@ -197,7 +220,7 @@ function memory(history: RankedHistory, budget: Budget): Violation | undefined {
   const affected = extent(
     found.clients,
     new Set(history.base.txns.processes).size,
-    'clients',
+    'sessions',
     'read values that no single order explains',
   );
   return { anomaly: found.first, extents: found.isComplete ? affected : atLeast(affected) };
