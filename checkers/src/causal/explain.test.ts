@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { check } from '../check.ts';
 import type { Anomaly } from '../checker.ts';
 import { runs } from '../linearizable/testing/reference-comparison.ts';
+import { checkSessions, GUARANTEES } from '../sessions/sessions.ts';
 import { historyFromPicture } from '../testing/history-from-picture.ts';
 import { fractions, fromSimulation, type SimulatedTransaction } from '../testing/transaction-history.ts';
 import { causal, checkCausal } from './causal.ts';
@@ -55,6 +56,26 @@ test('the operations of a chain violate the model, and each of them is needed fo
         causalByForce(fromSimulation(partOf(rows, ids)))[level];
       expect(holds(operations)).toBe(false);
       for (const id of operations) expect(holds(operations.filter((other) => other !== id))).toBe(true);
+    }),
+    { numRuns: runs(100) },
+  );
+});
+
+test('so is each operation that shows the violation of a session guarantee or of PRAM', () => {
+  const ofGuarantees = fc
+    .tuple(fc.nat(), fc.constantFrom(...GUARANTEES))
+    .map(([seed, guarantee]) => {
+      const rows = drawn(seed, 1);
+      const judge = (part: readonly SimulatedTransaction[]) => checkSessions(fromSimulation(part), { guarantees: [guarantee] });
+      return { rows, judge, anomaly: judge(rows).anomalies[0] };
+    })
+    .filter(({ anomaly }) => anomaly !== undefined);
+  fc.assert(
+    fc.property(ofGuarantees, ({ rows, judge, anomaly: { operations, chain } }) => {
+      expect(chain).toHaveLength(operations.length);
+      expect(judge(partOf(rows, operations)).valid).toBe(false);
+      for (const id of operations)
+        expect(judge(partOf(rows, operations.filter((other) => other !== id))).valid).not.toBe(false);
     }),
     { numRuns: runs(100) },
   );
