@@ -65,7 +65,7 @@ test.each([
   ['queue', 'rejected, and taken', ['enqueue 1 failed', 'dequeue → 1 ✗']],
   ['queue', 'not empty', ['enqueue 1 ok', 'dequeue → nothing ✗', 'dequeue → 1']],
   ['stack', 'out of order', ['push 1 ok', 'push 2 ok', 'pop → 1 ✗', 'pop → 2']],
-  ['sessions', 'monotonic writes', ['x: write 1 ok', 'y: write 2 ok', 'y: read → 2', 'x: read → nothing ✗']],
+  ['sessions', 'monotonic writes', ['x: write 1', 'y: write 2', 'y: read → 2', 'x: read → nothing ✗']],
   [
     'atomic-commit',
     'effect of an aborted transaction',

@@ -28,7 +28,8 @@ export function extentOfExamples(examples: readonly Anomaly[], total: number, of
     for (const id of operations) included.add(id);
     disjoint++;
   }
-  return atLeast(extent(disjoint, total, of, 'contradicted others'));
+  const areMissed = examples.every(({ chain = [] }) => chain.flatMap(({ missed }) => missed).length === 1);
+  return atLeast(extent(disjoint, total, of, areMissed ? 'missed an earlier write' : 'contradicted others'));
 }
 
 /**

@@ -55,7 +55,9 @@ async function take(): Promise<void> {
       await page.waitForSelector('run-explorer[data-ready]');
       const shown = await go(page);
       await page.waitForTimeout(500);
-      await shown.screenshot({ path: fileURLToPath(new URL(`../../docs/images/${name}.png`, import.meta.url)) });
+      await shown.screenshot({
+        path: fileURLToPath(new URL(`../../docs/images/${name}.png`, import.meta.url)),
+      });
     }
   }
 }

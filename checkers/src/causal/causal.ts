@@ -160,7 +160,8 @@ function simplerThan(
   level: CausalLevel,
   budget: Budget,
 ): Anomaly | undefined {
-  if (level === 'CC' || kind !== 'conflicting orders' || operations.length <= SHORT_CONFLICT) return undefined;
+  if (level === 'CC' || kind !== 'conflicting orders' || operations.length <= SHORT_CONFLICT)
+    return undefined;
   const found = withinBudget(
     () => weakViolations(new RankedHistory(base, new IncrementalOrder(base)), budget),
     () => undefined,

@@ -66,7 +66,8 @@ test('so is each operation that shows the violation of a session guarantee or of
     .tuple(fc.nat(), fc.constantFrom(...GUARANTEES))
     .map(([seed, guarantee]) => {
       const rows = drawn(seed, 1);
-      const judge = (part: readonly SimulatedTransaction[]) => checkSessions(fromSimulation(part), { guarantees: [guarantee] });
+      const judge = (part: readonly SimulatedTransaction[]) =>
+        checkSessions(fromSimulation(part), { guarantees: [guarantee] });
       return { rows, judge, anomaly: judge(rows).anomalies[0] };
     })
     .filter(({ anomaly }) => anomaly !== undefined);
@@ -75,7 +76,14 @@ test('so is each operation that shows the violation of a session guarantee or of
       expect(chain).toHaveLength(operations.length);
       expect(judge(partOf(rows, operations)).valid).toBe(false);
       for (const id of operations)
-        expect(judge(partOf(rows, operations.filter((other) => other !== id))).valid).not.toBe(false);
+        expect(
+          judge(
+            partOf(
+              rows,
+              operations.filter((other) => other !== id),
+            ),
+          ).valid,
+        ).not.toBe(false);
     }),
     { numRuns: runs(100) },
   );

@@ -3,7 +3,16 @@ import { grouped, membersOf } from '../tools/groups.ts';
 import type { Budget } from '../tools/budget.ts';
 import { PairMap } from '../tools/pair-map.ts';
 import { keyName, valueName } from '../transactions/anomaly-phrases.ts';
-import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE, type ListPart, type Transactions } from '../transactions/columns.ts';
+import {
+  APPEND,
+  INITIAL,
+  LIST,
+  READ,
+  UNREAD,
+  WRITE,
+  type ListPart,
+  type Transactions,
+} from '../transactions/columns.ts';
 import { writersOf } from '../transactions/writers.ts';
 
 /**

@@ -30,7 +30,7 @@ test('the terminal has a column for each session, with keys and moves, and then 
     .toMatchInlineSnapshot(`
     "  Session 2 found nothing in x, although it had already read 2 from y, which session 1 wrote after learning
       that session 0 wrote 1 to x. n3 answered, 45 ms into partition n3 | n1 n2. The session had moved there
-      from n2. 1 of 3 reads missed a write that an earlier read depended on.
+      from n2. At least 1 of 6 operations missed an earlier write.
 
           time    session 0 → n1    session 1 → n2              session 2 → n2
          0.000    1. x: write 1

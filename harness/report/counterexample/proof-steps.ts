@@ -33,7 +33,8 @@ function chainSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
     .filter((operation) => linkOf(proof, operation) === undefined)
     .map((operation) => ({
       at: operation.call,
-      text: html`Needed to rule out other writes: session ${sessionOf(operation)} got ${replyOf(proof, operation)} for ${invocation(operation)}.`,
+      text: html`Needed to rule out other writes: session ${sessionOf(operation)} got
+      ${replyOf(proof, operation)} for ${invocation(operation)}.`,
     }));
   const events = [...surroundings(proof, marks), ...others]
     .toSorted((a, b) => a.at - b.at)

@@ -98,7 +98,9 @@ function consequence(chain: Chain, each: MissedWrite, micros: readonly number[])
   const { micro, path } = each;
   const skipped = steps(chain, [path[0]]);
   const isOwn = path.length === 2 && isLaterInSession(base, path[0], path[1]);
-  const it = micros.some((m) => keyOf(base.txns, m) !== keyOf(base.txns, micro)) ? `for ${keyOf(base.txns, micro)}, it` : 'it';
+  const it = micros.some((m) => keyOf(base.txns, m) !== keyOf(base.txns, micro))
+    ? `for ${keyOf(base.txns, micro)}, it`
+    : 'it';
   const knew = `${it} knew of ${skipped}${isOwn ? ' (its own)' : through(chain, path)}`;
   if (base.source[micro] < 0) return `But ${knew}.`;
   const returned = steps(chain, [base.source[micro]]);

@@ -61,7 +61,11 @@ function knowledge(base: CausalBase, missed: MissedWrite): string {
     return isNothing(txns, seen) ? `it had already seen that ${written}` : had;
   const which = `${had}, which ${isOwn(through) ? 'it' : `session ${sessionOf(base, through)}`} ${verbOf(txns, seen, 'wrote')}`;
   // The append of an element writes several registers.
-  if (through === writer && writePhrase(txns, lastWriteTo(txns, writer, txns.key[seen])) === writePhrase(txns, write)) return had;
+  if (
+    through === writer &&
+    writePhrase(txns, lastWriteTo(txns, writer, txns.key[seen])) === writePhrase(txns, write)
+  )
+    return had;
   if (through === writer) return `${which} while ${writePhrase(txns, write, 'writing')}`;
   return sessionOf(base, through) === sessionOf(base, writer)
     ? `${which} after ${writePhrase(txns, write, 'writing')}`
