@@ -63,7 +63,7 @@ test.each(checkerCases.filter(({ ignoresMemory }) => !ignoresMemory))(
 
 test('every model of --model that gives up says which limit it met, and what to try', async () => {
   const { history: make } = checkerCases.find(({ checker }) => checker.name === 'sequential') as CheckerCase;
-  const history = make(OPERATIONS / 50);
+  const history = make(OPERATIONS / 10);
   const unlimited = { deadline: Infinity, now: () => 1, memoryBytes: 2 ** 31 };
   const givenUp: Verdict[] = [];
   for (const checker of MODEL_NAMES.flatMap((model) => checkersOf([model]))) {
