@@ -37,5 +37,7 @@ test('a pass names its models, and says how often sessions moved and read the wr
 });
 
 test('processes are not counted as sessions', () => {
-  expect(sessionMetrics(tabulate(events.map(({ session: _, ...event }) => event)).history)).toBeUndefined();
+  expect(
+    sessionMetrics(tabulate(events.map((event) => ({ ...event, session: undefined }))).history),
+  ).toBeUndefined();
 });

@@ -127,9 +127,10 @@ export function checkWithin(txns: Transactions, options: CausalOptions, budget: 
   );
   if (forbidden.length > 0)
     return verdict(
-      findingsAsAnomalies(txns, { found: forbidden }).map(({ forbiddenBy: _, ...each }) =>
-        level === 'read committed' || level === 'read atomic' ? each : withSessionNames(txns, each),
-      ),
+      findingsAsAnomalies(txns, { found: forbidden }).map((each) => ({
+        ...(level === 'read committed' || level === 'read atomic' ? each : withSessionNames(txns, each)),
+        forbiddenBy: undefined,
+      })),
       undefined,
       extentsOfTransactions(txns, findings, level === 'read committed' ? level : 'serializable'),
     );

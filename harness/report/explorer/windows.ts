@@ -25,7 +25,7 @@ export function windowsOf(
   return widest(others, widest(violations, [], most / 2), most);
 }
 
-export const sizeOf = (windows: readonly Rows[]): number =>
+const sizeOf = (windows: readonly Rows[]): number =>
   windows.reduce((sum, [first, end]) => sum + end - first, 0);
 
 function merged(ranges: readonly Rows[]): Rows[] {
