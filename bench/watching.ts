@@ -1,0 +1,56 @@
+/**
+ * Measures what the checks during a run cost: the processor time of the harness and its threads for a run on real nodes, with and without
+ * them. The nodes' own time is not counted. Then it measures the memory of the excerpts over a million operations and more.
+ *
+ * node bench/watching.ts [seconds]
+ */
+import { strict as assert } from 'node:assert';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { Excerpts } from '../harness/judge/excerpt.ts';
+import { prepare } from '../harness/plan/prepare.ts';
+import { enterNamespace } from '../harness/provision/local/enter-namespace.ts';
+import type { Recorder } from '../harness/record/recorder.ts';
+import { runTest } from '../harness/run/run-test.ts';
+
+enterNamespace();
+const seconds = Number(process.argv[2] ?? 30);
+using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+
+/** In ms for each 1,000 operations. */
+async function processorTime(system: string, isWatched: boolean, time = seconds * 1000): Promise<number> {
+  const prepared = await prepare(system, { time, seed: 1 });
+  const workload = isWatched ? prepared.workload : { ...prepared.workload, hasRegisters: undefined };
+  const before = process.cpuUsage();
+  const { result, history } = await runTest({ ...prepared, workload }, { results: results.path });
+  assert.equal(result.verdict, 'pass', result.sentence);
+  const { user, system: kernel } = process.cpuUsage(before);
+  return (user + kernel) / history.length;
+}
+
+for (const system of ['raft', 'causal']) {
+  await processorTime(system, true, 5000);
+  const [without, watched] = [await processorTime(system, false), await processorTime(system, true)];
+  const ratio = (watched / without).toFixed(2);
+  console.log(`${system}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`);
+}
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+const excerpts = new Excerpts();
+let index = 0;
+const counting = { invoke: () => index++, end: () => index++ } as unknown as Recorder;
+const recorder = excerpts.observe(counting, { now: () => index });
+for (let operation = 1; operation <= 3e6; operation++) {
+  const key = `x${Math.floor(operation / 2500) * 10 + (operation % 10)}`;
+  recorder.invoke(0, 'n1', 'write', key, operation);
+  recorder.end(0, 'ok', 'write', key, undefined);
+  if (operation % 5000 === 0) excerpts.next();
+  if (operation % 1e6 !== 0) continue;
+  collectGarbage();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  console.log(`after ${operation / 1e6} million operations: ${Math.round((heapUsed + arrayBuffers) / 1e6)} MB`);
+}
