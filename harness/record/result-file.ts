@@ -1,5 +1,5 @@
 import { printJson } from 'knossos-js/results';
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EnvironmentError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
@@ -14,7 +14,7 @@ export function writeResult(folder: string, result: Result): void {
   const path = join(folder, 'result.json');
   const temporary = `${path}.${process.pid}.tmp`;
   try {
-    withSync(temporary, 'w', (fd) => writeSync(fd, `${printJson(result, 2)}\n`));
+    withSync(temporary, 'w', (fd) => writeFileSync(fd, `${printJson(result, 2)}\n`));
     renameSync(temporary, path);
     withSync(folder, 'r', () => {});
   } catch (cause) {

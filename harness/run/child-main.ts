@@ -35,6 +35,10 @@ const functions: ChildFunctions = {
         {
           print,
           onStart: ({ run }) => void parent.$callOptional('onStart', run),
+          onVerdict: ({ result: { verdict } }) => {
+            // The parent may have been killed.
+            if (verdict === 'violation') parent.$callOptional('onViolation').catch(() => {});
+          },
           beforeLoad: waitsForParent ? waitForParent : undefined,
         },
         { night, needsMap },

@@ -27,6 +27,8 @@ export interface ChildFunctions {
 export interface ParentFunctions {
   /** The test has a folder of this name in its `results`. */
   onStart(run: string): void;
+  /** The test has recorded a violation. Its cluster is still to be removed, and its report to be written. */
+  onViolation(): void;
   /** All nodes are ready. The load begins when this has resolved. */
   beforeLoad(nodes: readonly ReadyNode[]): Promise<void>;
 }

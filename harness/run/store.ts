@@ -1,4 +1,5 @@
 /** Where a run is recorded: in a folder, or in memory. The engine is the same for both. */
+import { rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ReadHistory } from 'knossos-js';
 import type { HistorySource } from '../judge/read-history.ts';
@@ -21,6 +22,7 @@ import { renderRun } from '../report/report.ts';
 import { recordVerdict, TREND, trendLine } from '../report/trend/trend.ts';
 import { command } from '../support/hints.ts';
 import { writeFailure } from '../support/inspect-error.ts';
+import { removeMessagesIfFull } from '../record/full-disk.ts';
 import { needsLogs } from './check-logs.ts';
 
 export type Print = (line: string) => void;
@@ -137,16 +139,38 @@ export class ResultFiles {
     this.#print = print;
   }
 
-  /** Write `result.json`, and add the verdict to the trend. An error of the trend is printed: the verdict is on disk already. */
+  /**
+   * Add the verdict to the trend, and write `result.json`. Throws an {@link EnvironmentError} if that cannot be written, unless the
+   * verdict is a violation: then the error is printed, so that the violation is still told and determines the exit code.
+   */
   keep(plan: Plan, result: Result, tookSeconds?: number): void {
-    writeResult(this.#folder, result);
-    if (this.#isInTrend) return;
+    const isViolation = result.verdict === 'violation';
+    // Room for the verdict.
+    if (isViolation) removeMessagesIfFull(this.#folder);
+    else writeResult(this.#folder, result);
+    if (!this.#isInTrend) this.#addToTrend(plan, result, tookSeconds);
+    if (!isViolation) return;
+    try {
+      writeResult(this.#folder, result);
+    } catch (error) {
+      this.#print((error as Error).message);
+    }
+  }
+
+  /** An error is printed, and does not affect the verdict. */
+  #addToTrend(plan: Plan, result: Result, tookSeconds: number | undefined): void {
     this.#isInTrend = true;
     const results = dirname(this.#folder);
+    // The night writes them again. If it is killed before that, no report may remain that denies the violation.
+    const outdated = plan.night && tookSeconds !== undefined && result.verdict === 'violation' ? ['index.html', 'junit.xml'] : [];
+    const removeOutdated = (): void => outdated.forEach((name) => rmSync(join(results, name), { force: true }));
     try {
       // `labrys merge` may have renamed the folder.
       const line = { ...trendLine(plan, result), run: basename(this.#folder) };
+      removeOutdated();
       recordVerdict(results, tookSeconds === undefined ? line : { ...line, tookSeconds });
+      // The night may have written them in between, for another test.
+      removeOutdated();
     } catch (error) {
       this.#print(`${join(results, TREND)} cannot be written: ${writeFailure(error)}`);
     }

@@ -1,15 +1,20 @@
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { renameSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
 import { requireRegularFile } from './regular-files.ts';
 
-/** Writes a file atomically: readers see the old content or the new one, and a full disk leaves the old one. */
-export async function replaceFile(path: string, content: string): Promise<void> {
+/**
+ * Writes a file atomically: readers see the old content or the new one, and a full disk leaves the old one. Returns false,
+ * and changes nothing, if `isCurrent` says at the last moment that the content is outdated.
+ */
+export async function replaceFile(path: string, content: string, isCurrent = () => true): Promise<boolean> {
   const part = `${path}.${process.pid}.part`;
   for (const each of [path, part]) requireRegularFile(each);
   try {
     await writeFile(part, content);
-    await rename(part, path);
-  } catch (error) {
+    if (!isCurrent()) return false;
+    renameSync(part, path);
+    return true;
+  } finally {
     await rm(part, { force: true });
-    throw error;
   }
 }

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { seeded } from '../../harness/random.ts';
 import { ownTemporaryFolder } from '../../harness/support/testing/test-folder.ts';
 import { bin, footprint, scratch, start, unless } from './labrys.ts';
 
@@ -110,6 +111,35 @@ function killAll(pid: number): void {
 }
 const killNight = (pid: number): void => void process.kill(pid, 'SIGKILL');
 
+/** A process and all its descendants, parents first. */
+function familyOf(pid: string): readonly string[] {
+  try {
+    return [pid, ...read(`/proc/${pid}/task/${pid}/children`).split(' ').filter(Boolean).flatMap(familyOf)];
+  } catch {
+    // It has just ended.
+    return [];
+  }
+}
+
+/** Stops a night and its tests, and looks at their files. These are the files that a SIGKILL at this moment would have left. */
+function whileStopped<T>(pid: number, look: () => T): T {
+  const family = familyOf(String(pid));
+  const signal = (name: NodeJS.Signals): void => {
+    for (const member of family)
+      try {
+        process.kill(Number(member), name);
+      } catch {
+        // It has just ended.
+      }
+  };
+  signal('SIGSTOP');
+  try {
+    return look();
+  } finally {
+    signal('SIGCONT');
+  }
+}
+
 const setUp = (path: string): void => writeFileSync(join(path, 'lonely.mjs'), LONELY);
 
 describe('a night never loses a violation', () => {
@@ -146,6 +176,31 @@ describe('a night never loses a violation', () => {
     expect(found['result.json']).toEqual(expect.arrayContaining([102, 103, 104]));
     expect(found, last.stderr).toEqual(all(found['result.json'] ?? []));
     expect(last.code).toBe(1);
+  }, 300_000);
+
+  test('at a hundred random moments and more, every report that exists has every recorded violation', async () => {
+    using folder = scratch();
+    const { path } = folder;
+    setUp(path);
+    const tests = [101, 102].map((number) => `${lonely(path, number)} --seed 1`);
+    const night = start(['nightly', correct, ...tests, ...options(path)]);
+    const random = seeded(1);
+    const exists = (name: string): boolean => existsSync(join(path, 'results', name));
+    let [moments, isOver] = [0, false];
+    void night.finished.then(() => (isOver = true));
+    for (; !isOver; moments++) {
+      const { found, hasPage, hasJunit } = whileStopped(night.process.pid as number, () => ({
+        found: violations(path),
+        hasPage: exists('index.html'),
+        hasJunit: exists('junit.xml'),
+      }));
+      const recorded = found['trend.jsonl'] ?? [];
+      expect(recorded).toEqual(expect.arrayContaining([...(found['result.json'] ?? [])]));
+      if (hasJunit) expect(found['junit.xml']).toEqual(recorded);
+      if (hasPage) expect(found['page']).toEqual([recorded.length]);
+      await new Promise((resolve) => setTimeout(resolve, random.below(40)));
+    }
+    expect([moments >= 100, violations(path)['junit.xml']]).toEqual([true, [101, 102]]);
   }, 300_000);
 
   test('a test that hangs while it loads its system ends when its night is killed', async () => {
@@ -229,3 +284,19 @@ describe('a night never loses a violation', () => {
     300_000,
   );
 });
+
+test.skipIf(noTmpfs).each(['40k', '160k', '400k'])(
+  unless(noTmpfs, 'a test with a violation exits with 1, although a disk of %s fills'),
+  (size) => {
+    using folder = scratch();
+    setUp(folder.path);
+    const results = join(folder.path, 'results');
+    mkdirSync(results);
+    const command = [bin, 'test', join(folder.path, 'lonely.mjs'), '--runtime', 'sim', '--time', '3s'];
+    const script = `mount -t tmpfs -o size=${size} tmpfs "$0" && "$@" --results "$0"`;
+    const argv = ['-rm', 'sh', '-c', script, results, process.execPath, ...command];
+    const { status, stdout, stderr } = spawnSync('unshare', argv, { encoding: 'utf8' });
+    expect([status, stdout], stderr).toEqual([1, expect.stringContaining('✗ lonely')]);
+  },
+  120_000,
+);

@@ -127,7 +127,7 @@ export class NightRecord {
    */
   async takeOver(): Promise<void> {
     const [lines, plans] = [this.read(), await readNightPlans(this.results)];
-    const running = new Set([this.plan, ...plans.filter(isRunning)].map(({ night }) => night));
+    const running = await this.runningNights();
     const nights = new Set([...lines, ...plans].map(({ night }) => night));
     const listed = new Set(lines.map(({ run }) => run));
     const orphans = lines.filter(({ unreported, night }) => unreported && !running.has(night));
@@ -140,6 +140,12 @@ export class NightRecord {
         orphans.push(trendLine(run.plan, run.result));
     }
     if (orphans.length > 0) this.add(...orphans.map((line) => ({ ...line, night: this.plan.night })));
+  }
+
+  /** The names of this night and of those that run at the same time. */
+  async runningNights(): Promise<ReadonlySet<string>> {
+    const plans = await readNightPlans(this.results);
+    return new Set([this.plan, ...plans.filter(isRunning)].map(({ night }) => night));
   }
 
   /** Note that the violations of this night have been reported. */

@@ -11,6 +11,8 @@ import { renderResults } from '../overview/overview.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { jobSummary } from './github.ts';
 
+const UNFINISHED = '**This night has not ended.** Later runs, and their violations, are only in its results folder.\n\n';
+
 /**
  * Writes the reports of a night: `junit.xml` and `index.html`, which also have the results of nights that run at the same time,
  * and on GitHub the job's summary.
@@ -32,12 +34,12 @@ export class NightReports {
   }
 
   /** Write them again, after a test has ended. Calls are executed one after another. Returns the results of this night alone. */
-  write(): Promise<Campaign> {
-    this.#last = this.#last.then(() => this.#write());
+  write({ hasEnded = false } = {}): Promise<Campaign> {
+    this.#last = this.#last.then(() => this.#write(hasEnded));
     return this.#last;
   }
 
-  async #write(): Promise<Campaign> {
+  async #write(hasEnded: boolean): Promise<Campaign> {
     const { plan, results } = this.#record;
     const others = (await readNightPlans(results)).filter(({ night }) => night !== plan.night);
     const campaign = await this.#record.campaign();
@@ -50,7 +52,7 @@ export class NightReports {
     const summary = this.#summary;
     if (summary)
       await this.#try(summary.path, () =>
-        writeFile(summary.path, `${summary.before}${jobSummary(campaign, results)}\n`),
+        writeFile(summary.path, `${summary.before}${hasEnded ? '' : UNFINISHED}${jobSummary(campaign, results)}\n`),
       );
     return campaign;
   }

@@ -16,9 +16,9 @@ export async function writeFromTrend(
 ): Promise<string> {
   const path = join(results, name);
   const size = (): number | undefined => statSync(join(results, TREND), { throwIfNoEntry: false })?.size;
-  for (let read: number | undefined; ;) {
-    read = size();
-    await replaceFile(path, await make());
-    if (size() === read) return path;
+  for (;;) {
+    const read = size();
+    const isCurrent = (): boolean => size() === read;
+    if ((await replaceFile(path, await make(), isCurrent)) && isCurrent()) return path;
   }
 }

@@ -21,8 +21,8 @@ import { investigate } from '../origin/investigate.ts';
 import { removeRun, type KeptRuns } from '../keep/kept-runs.ts';
 import { NightReports } from '../reports/night-reports.ts';
 import type { NightTest } from './read-tests.ts';
-import { removeIfFull } from '../keep/full-disk.ts';
-import { runGuarded, type Ended, type TestRequest } from './run-guarded.ts';
+import { removeIfFull } from '../../record/full-disk.ts';
+import { checkInterruptedRuns, runGuarded, type Ended, type TestRequest } from './run-guarded.ts';
 import { Search, type Searchers } from './search-seeds.ts';
 import { sideBySide } from './side-by-side.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
@@ -121,13 +121,15 @@ export class NightRun {
 
   /** Write the last reports, with what killed nights have found until now. */
   async end(): Promise<Campaign> {
-    const { record } = this.#request;
+    const { record, interrupted } = this.#request;
+    const running = await record.runningNights();
+    await checkInterruptedRuns(record.results, (night) => running.has(night), interrupted);
     await record.takeOver();
     await this.#makeRoom();
     record.release();
     // What could not be written before.
     record.add();
-    return this.#reports.write();
+    return this.#reports.write({ hasEnded: true });
   }
 
   /** All tests once, and then in turn those that fit into the budget. `undefined` while none does. */
@@ -283,9 +285,10 @@ export class NightRun {
         ...this.#requestOf(job),
         results,
         night: { name: plan.night, test: test.test, seed },
+        onViolation: () => void this.#reports.write(),
       });
       if (ended.run !== undefined) this.#runs.add(ended.run);
-      if (ended.run !== undefined && couldNotRun(ended)) removeIfFull(results, ended.run);
+      if (ended.run !== undefined && couldNotRun(ended)) removeIfFull(join(results, ended.run));
       return ended;
     };
     let ended = await attempt();

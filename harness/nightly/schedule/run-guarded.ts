@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LabrysError, UsageError } from '../../errors.ts';
 import type { Test } from '../../plan/command-line.ts';
@@ -9,12 +9,14 @@ import { workloadOf } from '../../run/check-run.ts';
 import { Child } from '../../run/child.ts';
 import { removeLeftovers } from '../../run/clean.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
-import { removeMessagesIfFull } from '../keep/full-disk.ts';
+import { removeMessagesIfFull } from '../../record/full-disk.ts';
 
 export interface TestRequest extends Test {
   readonly results: string;
   /** The night that the run is part of. */
   readonly night?: Plan['night'];
+  /** Called as soon as a violation is in the trend. */
+  readonly onViolation?: () => void;
   readonly interrupts: Pick<Interrupts, 'stop' | 'abandon'>;
 }
 
@@ -38,20 +40,41 @@ export async function runGuarded({
   options,
   results,
   night,
+  onViolation,
   interrupts,
 }: TestRequest): Promise<Ended> {
   let run: string | undefined;
   try {
-    await using child = new Child({ runtime: options.runtime, interrupts, onStart: (name) => (run = name) });
+    await using child = new Child({ runtime: options.runtime, interrupts, onViolation, onStart: (name) => (run = name) });
     return (await child.call.test({ system, options: { ...options, results }, night })).result;
   } catch (error) {
     if (!(error instanceof LabrysError)) throw error;
     const sentence = asOneLine(error.message, error.hint);
     if (run === undefined) return { sentence, isWrong: error instanceof UsageError };
-    removeMessagesIfFull(results, run);
+    removeMessagesIfFull(join(results, run));
     await removeLeftovers(run, { results, config: options.config });
     const result = await checkHistory(join(results, run), interrupts).catch(() => undefined);
     return result?.verdict === 'violation' ? result : { run, sentence };
+  }
+}
+
+/** Give a verdict to the runs of killed nights that had seen a violation while they went on, and have no result. */
+export async function checkInterruptedRuns(
+  results: string,
+  isRunning: (night: string) => boolean,
+  interrupts: TestRequest['interrupts'],
+): Promise<void> {
+  for (const run of readdirSync(results)) {
+    const folder = join(results, run);
+    const log = join(folder, 'run.log');
+    if (existsSync(join(folder, 'result.json')) || !existsSync(log)) continue;
+    try {
+      const { night } = readPlan(folder);
+      if (night && !isRunning(night.name) && readFileSync(log, 'utf8').includes('"message":"violation"'))
+        await checkHistory(folder, interrupts);
+    } catch {
+      // The folder stays as it is, and `labrys check` says what is wrong with it.
+    }
   }
 }
 

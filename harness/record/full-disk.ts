@@ -1,0 +1,26 @@
+import { rmSync, statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { MESSAGE_FILES } from './message-log.ts';
+
+/** With less free space, not even a short simulated run can be recorded. */
+const FULL_BYTES = 2 ** 20;
+
+/** If the disk is full, remove the folder of a run that could not run. Otherwise no later one could run either. */
+export function removeIfFull(folder: string): void {
+  if (isFull(folder)) rmSync(folder, { recursive: true, force: true });
+}
+
+/** If the disk is full, remove what a run's verdict does not need, so that there is room for the verdict. */
+export function removeMessagesIfFull(folder: string): void {
+  if (isFull(folder)) for (const file of MESSAGE_FILES) rmSync(join(folder, file), { force: true });
+}
+
+function isFull(folder: string): boolean {
+  try {
+    const { bavail, bsize } = statfsSync(folder);
+    return bavail * bsize < FULL_BYTES;
+  } catch {
+    // The folder is gone.
+    return false;
+  }
+}
