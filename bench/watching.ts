@@ -35,7 +35,9 @@ for (const system of ['raft', 'causal']) {
   await processorTime(system, true, 5000);
   const [without, watched] = [await processorTime(system, false), await processorTime(system, true)];
   const ratio = (watched / without).toFixed(2);
-  console.log(`${system}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`);
+  console.log(
+    `${system}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`,
+  );
 }
 
 setFlagsFromString('--expose-gc');
@@ -52,5 +54,7 @@ for (let operation = 1; operation <= 3e6; operation++) {
   if (operation % 1e6 !== 0) continue;
   collectGarbage();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
-  console.log(`after ${operation / 1e6} million operations: ${Math.round((heapUsed + arrayBuffers) / 1e6)} MB`);
+  console.log(
+    `after ${operation / 1e6} million operations: ${Math.round((heapUsed + arrayBuffers) / 1e6)} MB`,
+  );
 }

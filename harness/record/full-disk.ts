@@ -5,6 +5,11 @@ import { MESSAGE_FILES } from './message-log.ts';
 /** With less free space, not even a short simulated run can be recorded. */
 const FULL_BYTES = 2 ** 20;
 
+/** Whether a write failed for lack of space. */
+export function isDiskFullError(error: unknown): boolean {
+  return ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException | undefined)?.code ?? '');
+}
+
 /** If the disk is full, remove the folder of a run that could not run. Otherwise no later one could run either. */
 export function removeIfFull(folder: string): void {
   if (isFull(folder)) rmSync(folder, { recursive: true, force: true });

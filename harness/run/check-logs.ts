@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TraceEvent, Verdict } from 'knossos-js';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
+import { isDiskFullError } from '../record/full-disk.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { readLogLines, type RawLogs } from '../report/nodes/logs.ts';
 import { eventIn, judgeEvents } from '../judge/judge-trace.ts';
@@ -53,7 +54,15 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
       return event ? { at, event: { time: at * 1000, ...event, node } as TraceEvent } : [];
     });
     const events = logged.map(({ event }) => event);
-    writeFileSync(join(folder, 'trace.jsonl'), events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+    try {
+      writeFileSync(
+        join(folder, 'trace.jsonl'),
+        events.map((event) => `${JSON.stringify(event)}\n`).join(''),
+      );
+    } catch (error) {
+      // The violation is still recorded.
+      if (!isDiskFullError(error)) throw error;
+    }
     const { valid, reason, facts, anomalies } = judgeEvents(events, specification, plan);
     const [first] = anomalies;
     if (first === undefined) return { valid, facts, reason };

@@ -1,5 +1,6 @@
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError } from '../errors.ts';
+import { isDiskFullError } from '../record/full-disk.ts';
 import { firstError } from '../support/inspect-error.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Cluster } from '../runtime.ts';
@@ -51,6 +52,9 @@ export class ClusterTeardown implements AsyncDisposable {
       await cluster?.[Symbol.asyncDispose]();
     } catch (thrown) {
       const error = firstError(thrown);
+      // Simulated nodes write their logs now.
+      if (isDiskFullError(error))
+        return this.#report('The nodes’ logs could not be written: the disk is full.');
       if (!(error instanceof LabrysError)) throw error;
       this.#report(`The cluster could not be removed: ${error.message}`);
       this.#report(`\`${command('clean')}\` removes the rest of it.`);

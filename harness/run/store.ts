@@ -162,8 +162,12 @@ export class ResultFiles {
     this.#isInTrend = true;
     const results = dirname(this.#folder);
     // The night writes them again. If it is killed before that, no report may remain that denies the violation.
-    const outdated = plan.night && tookSeconds !== undefined && result.verdict === 'violation' ? ['index.html', 'junit.xml'] : [];
-    const removeOutdated = (): void => outdated.forEach((name) => rmSync(join(results, name), { force: true }));
+    const outdated =
+      plan.night && tookSeconds !== undefined && result.verdict === 'violation'
+        ? ['index.html', 'junit.xml']
+        : [];
+    const removeOutdated = (): void =>
+      outdated.forEach((name) => rmSync(join(results, name), { force: true }));
     try {
       // `labrys merge` may have renamed the folder.
       const line = { ...trendLine(plan, result), run: basename(this.#folder) };

@@ -11,7 +11,8 @@ import { renderResults } from '../overview/overview.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { jobSummary } from './github.ts';
 
-const UNFINISHED = '**This night has not ended.** Later runs, and their violations, are only in its results folder.\n\n';
+const UNFINISHED =
+  '**This night has not ended.** Later runs, and their violations, are only in its results folder.\n\n';
 
 /**
  * Writes the reports of a night: `junit.xml` and `index.html`, which also have the results of nights that run at the same time,
@@ -52,7 +53,10 @@ export class NightReports {
     const summary = this.#summary;
     if (summary)
       await this.#try(summary.path, () =>
-        writeFile(summary.path, `${summary.before}${hasEnded ? '' : UNFINISHED}${jobSummary(campaign, results)}\n`),
+        writeFile(
+          summary.path,
+          `${summary.before}${hasEnded ? '' : UNFINISHED}${jobSummary(campaign, results)}\n`,
+        ),
       );
     return campaign;
   }

@@ -45,7 +45,12 @@ export async function runGuarded({
 }: TestRequest): Promise<Ended> {
   let run: string | undefined;
   try {
-    await using child = new Child({ runtime: options.runtime, interrupts, onViolation, onStart: (name) => (run = name) });
+    await using child = new Child({
+      runtime: options.runtime,
+      interrupts,
+      onViolation,
+      onStart: (name) => (run = name),
+    });
     return (await child.call.test({ system, options: { ...options, results }, night })).result;
   } catch (error) {
     if (!(error instanceof LabrysError)) throw error;
