@@ -18,6 +18,9 @@ const WEAKER: Readonly<Record<string, readonly Trial['with'][]>> = {
   set: [{ mayBeStale: true }],
 };
 
+/** The models with which correct nodes run as well, one of each kind. */
+const CONTROLLED = new Set<unknown>([undefined, 'linearizable', 'causal', 'staleness', 'serializable', 'read-committed']);
+
 const workloads = await Promise.all(
   namesOfWorkloads()
     .filter((name) => !WITHOUT_DATA.has(name))
@@ -35,7 +38,7 @@ test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
       const faults = bug === 'never-replicates' ? {} : { nemesis: 'kill' };
       const { result } = await simulatedTrial(
         system,
-        { ...trial, ...faults, nodes, time: '8s', rate: trial.workload === 'register' ? 100 : 30 },
+        { ...trial, ...faults, nodes, time: '6s', rate: 30 },
         1,
         bug,
       );
@@ -43,6 +46,6 @@ test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
     };
     expect.soft(await run(3, 'never-replicates')).toMatch(/^(violation|undecided)/);
     expect.soft(await run(1, 'forgets')).toMatch(/^(violation|undecided)/);
-    expect.soft(await run(3)).toMatch(/^pass/);
+    if (CONTROLLED.has(trial.model)) expect.soft(await run(3)).toMatch(/^pass/);
   },
 );

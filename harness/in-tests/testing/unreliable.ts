@@ -136,7 +136,10 @@ function atNodes(binding: ClientBinding): ClientBinding {
         // `objectFor` keeps one object for each `Time`.
         if (!times.has(owner)) times.set(owner, { ...time, now: () => time.now() });
         const object = await binding.open({ ...connection, time: times.get(owner) as Time });
-        return await object[f]?.(call);
+        const result = await object[f]?.(call);
+        // So that operations overlap, even at a low rate.
+        await new Promise<void>((resolve) => void time.after(40, resolve));
+        return result;
       };
       const names = Object.keys(await binding.open(connection));
       return Object.fromEntries(
