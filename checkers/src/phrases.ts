@@ -26,6 +26,7 @@ export function keyPhrase(
 
 /** An update by the value that it wrote: `write of 15`, `compare-and-set to 15`. */
 export function writeOf({ f }: Pick<Operation, 'f'>, value: string | undefined): string {
+  if (f === 'delete') return f;
   return f === 'cas' ? `compare-and-set to ${value}` : `${f} of ${value}`;
 }
 

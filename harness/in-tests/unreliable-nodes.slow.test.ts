@@ -19,7 +19,14 @@ const WEAKER: Readonly<Record<string, readonly Trial['with'][]>> = {
 };
 
 /** The models with which correct nodes run as well, one of each kind. */
-const CONTROLLED = new Set<unknown>([undefined, 'linearizable', 'causal', 'staleness', 'serializable', 'read-committed']);
+const CONTROLLED = new Set<unknown>([
+  undefined,
+  'linearizable',
+  'causal',
+  'staleness',
+  'serializable',
+  'read-committed',
+]);
 
 const workloads = await Promise.all(
   namesOfWorkloads()

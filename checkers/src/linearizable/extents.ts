@@ -3,7 +3,7 @@ import { counterBounds } from '../invariants/counter-bounds/counter-bounds.ts';
 import { extent, withExampleOfLoss } from '../extent.ts';
 import type { History, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
-import { regularRegister } from '../registers/regular/regular.ts';
+import { checkReads } from '../registers/regular/check-reads.ts';
 import { setFull } from '../invariants/set-full/set-full.ts';
 import { totalQueue } from '../invariants/total-queue/total-queue.ts';
 
@@ -45,7 +45,7 @@ function countingChecker<Ops extends Operations>({
   switch (name) {
     case 'register':
     case 'cas-register':
-      return regularRegister({ initial });
+      return { name: 'regular', check: (history) => checkReads('regular', history, initial, false) };
     case 'set':
     case 'append-list':
       return setFull();

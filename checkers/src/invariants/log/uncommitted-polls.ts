@@ -79,7 +79,7 @@ function cyclesOf(operations: number, deliveries: readonly Delivery[]): Preceden
     const cycle = shortestCycle(graph, of, members, WR, budget, search).cycle?.nodes ?? [];
     return cycle.map((from, i) => {
       const to = cycle[(i + 1) % cycle.length];
-      const { key, value } = deliveriesTo.get(to)?.find((each) => each.from === from) as Delivery;
+      const { key, value } = (deliveriesTo.get(to) ?? []).find((each) => each.from === from) as Delivery;
       return {
         from,
         to,

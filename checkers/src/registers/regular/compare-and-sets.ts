@@ -9,7 +9,7 @@ import type { Anomaly, Extent } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { atTime, clientName, keyPhrase, subject } from '../../phrases.ts';
+import { atTime, clientName, keyPhrase, subject, writeOf } from '../../phrases.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { valueWrittenBy, VisibleWrites, type Look, type Tolerance } from './visible-writes.ts';
@@ -117,7 +117,7 @@ function explain(writes: VisibleWrites, comparison: Comparison): Anomaly {
     .writersOf(expected)
     .filter(({ id, call }) => id !== operation.id && call < comparison.return);
   const wrote = hiding
-    .map((write) => `${clientName(write)}’s ${write.f} of ${print(valueWrittenBy(write))}`)
+    .map((write) => `${clientName(write)}’s ${writeOf(write, print(valueWrittenBy(write)))}`)
     .join(' and ');
   const proof =
     shownBy.length > 0 ? ` (${clientName(shownBy[0])}’s ${shownBy[0].f} depends on its write)` : '';

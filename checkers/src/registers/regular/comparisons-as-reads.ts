@@ -12,7 +12,7 @@ import { anomaly, verdictFrom } from '../../verdict-from.ts';
 import { describeComparison, otherValues, type Comparison, type Register } from './compare-and-sets.ts';
 
 /** A checker that takes a successful compare-and-set for a write, and ignores a refused one. */
-export type Judge = (history: History) => Verdict;
+type Judge = (history: History) => Verdict;
 
 /** The value that each compare-and-set found, where that is known or assumed. */
 type Found = ReadonlyMap<Comparison, unknown>;

@@ -104,8 +104,8 @@ test('several tables with updates and deletes agree with brute force on each', (
         })),
       );
       const { valid } = verdictOn(predicates(), tabulate(events).history);
-      if (valid !== 'unknown')
-        expect(valid).toBe(histories.every((history) => hasLegalOrder([...history], {}, step, false)));
+      const isValid = histories.every((history) => hasLegalOrder([...history], {}, step, false));
+      expect([isValid, 'unknown']).toContain(valid);
     }),
     { numRuns: runs(60) },
   );
