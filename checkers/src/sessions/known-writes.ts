@@ -3,6 +3,7 @@ import { firstWhere } from '../tools/binary-search.ts';
 import type { Budget } from '../tools/budget.ts';
 import { grouped, type Groups } from '../tools/groups.ts';
 import { WRITE } from '../transactions/columns.ts';
+import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
 import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
 import { hasDependencies, type SessionGuarantee } from './guarantees.ts';
 import { externalReads, type View } from './views.ts';
@@ -94,7 +95,9 @@ export class KnownWrites {
     const first = firstWhere(start[k], start[k + 1], (i) => rank[members[i]] >= lowestRank);
     for (let i = first; i < start[k + 1] && rank[members[i]] <= this.#newest[k]; i++) {
       const w = members[i];
-      const counts = this.#wasRead[w] === stamp && (isDependency || this.#lastReader[w] === reader);
+      // A write that was never acknowledged may have been rolled back since.
+      const isKept = isDependency && precedesLaterOnes(base.txns, w);
+      const counts = this.#wasRead[w] === stamp && (isKept || this.#lastReader[w] === reader);
       if ((counts || this.#isKnown[w] === stamp) && w !== source && w !== reader) skipped.push(w);
       budget.step(1);
     }

@@ -9,7 +9,7 @@ import { SESSION_GUARANTEES } from './guarantees.ts';
 import { checkSessions, GUARANTEES, sessions, type Guarantee } from './sessions.ts';
 import { bayouHistory } from './testing/bayou.ts';
 
-/** Operations such as `A w x 1 n2`, one after the other: the session, read or write, the key, the value or `-`, and the node. */
+/** Operations such as `A w x 1 n2`, one after the other: the session, read or write (`w?` gets no answer), the key, the value or `-`, and the node. */
 function verdictOn(text: string, guarantees: readonly Guarantee[] = SESSION_GUARANTEES): Verdict {
   const events = text.split(', ').flatMap((operation, i): HistoryEvent[] => {
     const [session, action, key, shown, node] = operation.split(' ');
@@ -21,8 +21,8 @@ function verdictOn(text: string, guarantees: readonly Guarantee[] = SESSION_GUAR
       time: i,
     };
     return [
-      { ...common, index: 2 * i, type: 'invoke', node, value: action === 'w' ? value : undefined },
-      { ...common, index: 2 * i + 1, type: 'ok', value: action === 'r' ? value : undefined },
+      { ...common, index: 2 * i, type: 'invoke', node, value: action === 'r' ? undefined : value },
+      { ...common, index: 2 * i + 1, type: action === 'w?' ? 'info' : 'ok', value: action === 'r' ? value : undefined },
     ];
   });
   return sessions({ guarantees }).check(tabulate(events).history, unlimited()) as Verdict;
@@ -41,6 +41,8 @@ test.for<readonly [string, ...string[]]>([
   ['A w x 1, B w x -, D w x -, C r x 1, C r x -, C r x 1', 'monotonic reads', 'PRAM'],
   ['A w x 1 n1, A w x 2 n1, B r x 2 n1, B r x 1 n2', 'monotonic reads', 'PRAM'],
   ['A w x 1 n1, A w x 2 n2, B r x 2 n1, B r x 1 n1', 'monotonic writes', 'PRAM'],
+  // A rollback, as in MongoDB with the read concern `local`.
+  ['A w x 1, A w? x 2, B r x 2, B r x 1', 'monotonic reads', 'PRAM'],
   ['A w x 1, A w y 2, B r y 2, B r x -', 'monotonic writes', 'PRAM'],
   ['A w x 1, B r x 1, B w y 2, C r y 2, C r x -', 'writes follow reads'],
   ['A r x 1, A w y 2, B r y 2, B w x 1', 'writes follow reads'],
