@@ -62,7 +62,8 @@ function lineOf(row: Row, runs: readonly SessionsRun[]): string {
 
 function cellOf(model: Column, { guaranteed }: Row, runs: readonly SessionsRun[]): string {
   const { held = [], violated = [] } = Object.groupBy(runs, ({ verdicts }) => verdicts[model]);
-  if (violated.length > 0) return `**violated** in ${violated.length} of ${runs.length} runs`;
+  if (violated.length > 0)
+    return `**violated** in ${violated.length} of ${violated.length + held.length} runs`;
   if (held.length === 0) return runs.length === 0 ? 'not run' : 'undecided';
   const operations = held.reduce((sum, run) => sum + run.operations, 0);
   return `held in ${formatCount(operations)} operations${guaranteed.includes(model) ? '' : ' †'}`;

@@ -27,13 +27,13 @@ const ONE_ORDER: readonly Column[] = ['monotonic-writes', 'writes-follow-reads']
 
 /** A short deadline, so that sessions soon leave a node that is cut off. */
 const LOAD = '--clients 9 --rate 150 --deadline 1s';
-/** For violations that need a session to return to a lost write. Besides, a write may take 2 s after a failover of MongoDB. */
+/** For violations that are rare, since they need a short lag or a return to a lost write. Besides, a write may take 2 s after a failover of MongoDB. */
 const MORE_LOAD = '--clients 15 --rate 300';
 const DOCKER = '--runtime docker';
 
 /** A row with tokens and one without, under faults that lose no write. */
-function lagging(system: string, faults: string, ...options: readonly string[]): readonly Row[] {
-  const row = { system, faults: 'lag', test: `${faults} --time 15s ${LOAD}` } as const;
+function lagging(system: string, test: string, ...options: readonly string[]): readonly Row[] {
+  const row = { system, faults: 'lag', test } as const;
   return [
     { ...row, options: [...options, 'tokens=on'], guaranteed: MODELS },
     { ...row, options: [...options, 'tokens=off'], guaranteed: ONE_ORDER },
@@ -53,7 +53,7 @@ function failingOver(
 function mongodb(read: string, write: string, documented: readonly Column[]): readonly Row[] {
   const concerns = [`read-concern=${read}`, `write-concern=${write}`];
   return [
-    ...lagging('mongodb', '--nemesis partition:@secondary --quorum never', ...concerns),
+    ...lagging('mongodb', `--nemesis partition:@secondary --quorum never --time 15s ${LOAD}`, ...concerns),
     failingOver(
       'mongodb',
       `--nemesis partition:leader --quorum never --time 30s ${MORE_LOAD}`,
@@ -64,21 +64,21 @@ function mongodb(read: string, write: string, documented: readonly Column[]): re
 }
 
 export const ROWS: readonly Row[] = [
-  ...lagging('etcd', '--nemesis slow:one', 'reads=serializable'),
+  ...lagging('etcd', `--nemesis slow:@follower --time 25s ${MORE_LOAD}`, 'reads=serializable'),
   failingOver('etcd', `--nemesis partition:leader --time 20s ${LOAD}`, MODELS, 'reads=serializable'),
-  ...lagging('zookeeper', '--nemesis slow:one', 'reads=local'),
+  ...lagging('zookeeper', `--nemesis slow:@follower --time 25s ${MORE_LOAD}`, 'reads=local'),
   failingOver('zookeeper', `--nemesis partition:leader --time 20s ${LOAD}`, MODELS, 'reads=local'),
   ...mongodb('majority', 'majority', MODELS),
   ...mongodb('majority', '1', ['monotonic-reads', 'writes-follow-reads']),
   ...mongodb('local', 'majority', ['monotonic-writes']),
   ...mongodb('local', '1', []),
-  ...lagging('postgresql', '--nemesis partition:one'),
+  ...lagging('postgresql', `--nemesis partition:one --time 15s ${LOAD}`),
   failingOver('patroni', `--nemesis partition:leader --time 40s ${LOAD}`, [], 'replication=asynchronous'),
-  ...lagging('mysql-replicas', '--nemesis partition:one'),
+  ...lagging('mysql-replicas', `--nemesis partition:one --time 15s ${LOAD}`),
   failingOver('mysql-replicas', `--nemesis admin:failover --time 25s ${LOAD}`, MODELS),
-  ...lagging('mariadb-replicas', `${DOCKER} --nemesis partition:one`),
+  ...lagging('mariadb-replicas', `${DOCKER} --nemesis partition:one --time 15s ${LOAD}`),
   failingOver('mariadb-replicas', `${DOCKER} --nemesis admin:failover --time 40s ${MORE_LOAD}`, []),
-  ...lagging('valkey', `${DOCKER} --nemesis partition:@replica --quorum never`),
+  ...lagging('valkey', `${DOCKER} --nemesis partition:@replica --quorum never --time 15s ${LOAD}`),
   failingOver('valkey', `${DOCKER} --nemesis partition:leader --time 25s ${LOAD}`, []),
 ];
 

@@ -3,7 +3,7 @@
  * of these words, N times each (default 3). The runs replace the row's earlier ones, or with `--add` join them. Fails if a guarantee is
  * violated, or a run has no verdict. It needs the products' programs and Docker, and about a minute for each run.
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
@@ -58,6 +58,10 @@ async function runOnce(row: Row): Promise<SessionsRun | undefined> {
   const result = JSON.parse(stdout) as Result;
   console.log(`${wordsOf(row).join(' ')}: ${result.run}: ${result.sentence}`);
   if (result.verdict === 'could-not-run' || result.checks === undefined) return undefined;
+  if (hadFailover(result) !== (row.faults === 'failover')) {
+    console.log(`  not counted: the primary was ${row.faults === 'lag' ? '' : 'not '}replaced`);
+    return undefined;
+  }
   const verdicts = Object.fromEntries(
     MODELS.map((model) => [model, verdictOn(model, result)]),
   ) as SessionsRun['verdicts'];
@@ -71,6 +75,12 @@ async function runOnce(row: Row): Promise<SessionsRun | undefined> {
   if (wrong.length > 0) process.exitCode = 1;
   const seed = Number(/--seed (\d+)/.exec(result.reproduce)?.[1]);
   return { test, seed, version: result.environment['system'] ?? '', operations: result.metrics.ok, verdicts };
+}
+
+/** On a busy machine, an election may happen without a fault, or not happen in time. */
+function hadFailover({ run }: Result): boolean {
+  const history = readFileSync(join(values.results, run, 'history.jsonl'), 'utf8');
+  return new Set(history.match(/(?<="what":")\S+(?= leads)/g)).size > 1;
 }
 
 /** A model has held only in a run that has the evidence for a pass. */

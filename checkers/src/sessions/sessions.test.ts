@@ -22,7 +22,12 @@ function verdictOn(text: string, guarantees: readonly Guarantee[] = SESSION_GUAR
     };
     return [
       { ...common, index: 2 * i, type: 'invoke', node, value: action === 'r' ? undefined : value },
-      { ...common, index: 2 * i + 1, type: action === 'w?' ? 'info' : 'ok', value: action === 'r' ? value : undefined },
+      {
+        ...common,
+        index: 2 * i + 1,
+        type: action === 'w?' ? 'info' : 'ok',
+        value: action === 'r' ? value : undefined,
+      },
     ];
   });
   return sessions({ guarantees }).check(tabulate(events).history, unlimited()) as Verdict;

@@ -151,7 +151,8 @@ export const guaranteesByForce =
       return (write, sources) =>
         sources.includes(write) ||
         mustKnow(write) ||
-        (seen.includes(write) && (isReadBy(write, reader) || (write.outcome === 'ok' && sources.some(mustKnow))));
+        (seen.includes(write) &&
+          (isReadBy(write, reader) || (write.outcome === 'ok' && sources.some(mustKnow))));
     };
     if (events.some((a) => events.some((b) => inSession(a, b) && isReadBy(b, a)))) return false;
     return (monotonicReads ? sessionsOf(events) : events.map((event) => [event])).every((readers) => {
