@@ -4,8 +4,10 @@ import { consulConformance } from './consul/testing/conformance.ts';
 import { etcdConformance } from './etcd/testing/conformance.ts';
 import { PROVIDER } from './galera/start.ts';
 import { galeraConformance } from './galera/testing/conformance.ts';
+import { libraryConformance } from './local-first/testing/conformance.ts';
 import { locksConformance } from './locks/testing/conformance.ts';
 import mariadbReplicas from './mariadb-replicas/system.ts';
+import loro from './loro/system.ts';
 import { memcachedConformance } from './memcached/testing/conformance.ts';
 import { mongodbConformance } from './mongodb/testing/conformance.ts';
 import { replicasConformance } from './mysql-replicas/testing/conformance.ts';
@@ -40,6 +42,8 @@ describeProducts(dockerRuntime, (await findTestEnvironment()).unless, [
   ['mongodb', (on) => mongodbConformance(on, { thorough }), needs('mongod')],
   ['ovsdb', (on) => ovsdbConformance(on, { thorough })],
   ['serf', serfConformance],
+  // Its image needs a file of WebAssembly.
+  ['loro', libraryConformance(loro)],
   ['memcached', memcachedConformance],
   // These come late, so that the images of PostgreSQL, MariaDB and Redis, which they share, are built only once.
   ['patroni', (on) => patroniConformance(on, { thorough })],

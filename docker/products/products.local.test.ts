@@ -1,5 +1,6 @@
 import { localRuntime } from '../../harness/provision/local/local.ts';
 import { unlessInside } from '../../harness/provision/local/testing/test-environment.ts';
+import automerge from './automerge/system.ts';
 import { consulConformance } from './consul/testing/conformance.ts';
 import { couchdbConformance } from './couchdb/testing/conformance.ts';
 import { etcdConformance } from './etcd/testing/conformance.ts';
@@ -8,7 +9,9 @@ import { PROVIDER } from './galera/start.ts';
 import { galeraConformance } from './galera/testing/conformance.ts';
 import { garageConformance } from './garage/testing/conformance.ts';
 import { kubernetesConformance } from './kubernetes/testing/conformance.ts';
+import { libraryConformance } from './local-first/testing/conformance.ts';
 import { locksConformance } from './locks/testing/conformance.ts';
+import loro from './loro/system.ts';
 import { memcachedConformance } from './memcached/testing/conformance.ts';
 import { mongodbConformance } from './mongodb/testing/conformance.ts';
 import { mysqlConformance } from './mysql/testing/conformance.ts';
@@ -30,6 +33,7 @@ import { temporalConformance } from './temporal/testing/conformance.ts';
 import { describeProducts, needs, type Suite } from './testing/suites.ts';
 import valkey from './valkey/system.ts';
 import { vaultConformance } from './vault/testing/conformance.ts';
+import yjs from './yjs/system.ts';
 import { ZOOKEEPER_JAR } from './zookeeper/system.ts';
 import { zookeeperConformance } from './zookeeper/testing/conformance.ts';
 
@@ -61,6 +65,7 @@ const suites: readonly Suite[] = [
   ['garage', garageConformance, needs('garage')],
   ['temporal', temporalConformance, needs('temporal')],
   ['serf', serfConformance, needs('serf')],
+  ...[yjs, automerge, loro].map((system): Suite => [system.name, libraryConformance(system)]),
   ['memcached', memcachedConformance, needs('memcached')],
   ['locks by unique-index', (on) => locksConformance(on, 'unique-index')],
   ['locks by setnx', (on) => locksConformance(on, 'setnx'), needs('redis-server')],
