@@ -4,7 +4,7 @@ const catalog: ProductCatalog = {
   flaws: {
     'early deletions': {
       workload: 'map',
-      nemesis: 'partition',
+      nemesis: 'partition:bridge',
       time: '10s',
       about:
         'an overwritten value is deleted at once, although its successor waits for an update of a third node',
