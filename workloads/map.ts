@@ -3,6 +3,7 @@ import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { mapReads } from './rules/map-reads.ts';
 import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
+import { writesWereKept } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName, RotatingKeys } from './shared/rotating-keys.ts';
 
@@ -59,9 +60,11 @@ const map: Workload<MapOps, MapOptions> = {
   finalWaitMs: ({ within }) => within,
   models: { refutes: ['convergence'], usual: ['convergence'] },
   checkers: ({ within, mayVanish }) => [convergence({ withinMs: within }), mapReads({ mayVanish })],
-  sometimes: (options, { nodes, clients }) => ({
-    ...(nodes > 1 &&
-      clients > 1 && { 'a node returned a value that another one had acknowledged': readFromAnother }),
+  sometimes: (options, size) => ({
+    ...writesWereKept<MapOps>(size, {
+      written: ({ f, input }) => (f === 'write' ? [input] : []),
+      seen: ({ f, output }) => (f === 'read' ? [output] : []),
+    }),
     ...(options.delete > 0 && { 'a key was deleted after a write': deletedAfterWrite }),
   }),
 };
@@ -119,15 +122,6 @@ class Bursts implements OperationGenerator<MapOps> {
     const number = Number(this.#keys.next(random).key.slice(1)) % MAX_KEYS;
     return { key: keyName(number), mayDelete: number % 3 !== 2, left: 1 + random.below(this.#options.burst) };
   }
-}
-
-function readFromAnother(history: History<MapOps>): boolean {
-  const writtenAt = new Map<unknown, string | undefined>();
-  for (const { f, outcome, input, node } of history)
-    if (f === 'write' && outcome === 'ok') writtenAt.set(input, node);
-  for (const { f, output, node } of history)
-    if (f === 'read' && (writtenAt.get(output) ?? node) !== node) return true;
-  return false;
 }
 
 function deletedAfterWrite(history: History<MapOps>): boolean {
