@@ -39,6 +39,8 @@ const MAX_KEYS = 1000;
 const BURST_NS = 10e6;
 /** A client whose turn comes this soon after an update writes the same key, because timestamps and ids may then be equal. */
 const RACE_NS = 1e6;
+/** The share of updates that may get such a rival. At a high rate, all of them do, and a delete must sometimes be the last one. */
+const RACED = 0.4;
 
 const map: Workload<MapOps, MapOptions> = {
   name: 'map',
@@ -108,7 +110,7 @@ class Bursts implements OperationGenerator<MapOps> {
     else this.#bursts.delete(process);
     const { key, mayDelete } = burst;
     if (readOnly || random.fraction() < this.#options.read) return { f: 'read', key };
-    this.#raced = { key, time };
+    if (random.fraction() < RACED) this.#raced = { key, time };
     if (mayDelete && random.fraction() < this.#options.delete) return { f: 'delete', key };
     return { f: 'write', key, value: ++this.#values };
   }
