@@ -4,7 +4,7 @@ const catalog: ProductCatalog = {
   flaws: {
     'wrong value after a merge': {
       workload: 'map',
-      time: '20s',
+      time: '10s',
       about:
         'if one merge deletes a value and brings a concurrent one, the document keeps the deleted value, or joins both strings',
       shows: ['diverged', 'unexpected', 'never written'],
@@ -12,13 +12,21 @@ const catalog: ProductCatalog = {
     'refused patch': {
       workload: 'watch',
       time: '3s',
+      rate: 150,
       about: 'applyPatch refuses the patch for a deleted key',
       shows: ['wrong copy', 'event without cause'],
     },
   },
   // Its flaws need deletes.
   clean: [
-    { workload: 'sessions', with: { deletes: 0 }, model: 'causal', nemesis: 'partition,kill', time: '15s' },
+    {
+      workload: 'sessions',
+      with: { deletes: 0 },
+      model: 'causal',
+      rate: 150,
+      nemesis: 'partition,kill',
+      time: '15s',
+    },
   ],
 };
 

@@ -8,6 +8,8 @@ export default librarySystem({
   module: new URL('./automerge.ts', import.meta.url),
   protocol,
   send: 'all',
+  // Its mistakes in merging need many concurrent updates of one key.
+  rate: 400,
   // A value that lost against a concurrent one returns when that one is deleted, so no single order of all writes explains the reads.
   promises: ['weak-causal', 'convergence'],
   options: {

@@ -13,10 +13,11 @@ interface Library extends Omit<KitSystem<SyncMessages, SyncOperations>, 'clients
   readonly npm: readonly [name: string, major: number];
   /** The default of the option `send`. */
   readonly send: 'own' | 'all';
+  readonly rate?: number;
 }
 
 /** The system for a library whose nodes are made by `syncProtocol`. */
-export function librarySystem({ npm: [name, major], send, options, ...kit }: Library): System {
+export function librarySystem({ npm: [name, major], send, rate = 150, options, ...kit }: Library): System {
   const system = kitSystem({
     nodePackages: [name],
     // With more nodes, more concurrent updates meet in one merge.
@@ -40,7 +41,7 @@ export function librarySystem({ npm: [name, major], send, options, ...kit }: Lib
     ...system,
     // A running simulation forbids what a library does while it is loaded.
     simulation: (seed, settings) => (library(name), system.simulation?.(seed, settings) as Simulation),
-    rate: 150,
+    rate,
     packages: () => [`${name}@${major}`],
     version: async () => versionOf(name),
   };

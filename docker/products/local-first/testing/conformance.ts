@@ -4,25 +4,30 @@ import { invocation, testCluster, until } from '../../../../harness/provision/te
 import sessions from '../../../../workloads/sessions.ts';
 
 /** Tests one of the libraries on a runtime. */
-export const libraryConformance = (system: System) => (runtime: Runtime): void => {
-  const product = testCluster(system, runtime, { size: 2 });
+export const libraryConformance =
+  (system: System) =>
+  (runtime: Runtime): void => {
+    const product = testCluster(system, runtime, { size: 2 });
 
-  test('a session finds its write and its delete at another node, also after a restart', async () => {
-    const session = { id: 0, token: undefined };
-    const call = <Value = undefined>(key: string, value?: Value) => ({ ...invocation(key, value), session });
-    const first = await product.openClient(sessions, 'n1');
-    for (const key of ['kept', 'deleted']) await first.write(call(key, 7));
-    await first.delete(call('deleted'));
-    const readBoth = async () => {
-      const other = await product.openClient(sessions, 'n2');
-      const read = async () => [await other.read(call('kept')), await other.read(call('deleted'))];
-      // It refuses reads while it is behind the session.
-      return until(() => read().catch(() => undefined));
-    };
-    expect(await readBoth()).toEqual([7, null]);
-    for (const node of product.nodes) await node.kill();
-    await product.node('n2').start();
-    await product.waitUntilReady(product.node('n2'));
-    expect(await readBoth()).toEqual([7, null]);
-  });
-};
+    test('a session finds its write and its delete at another node, also after a restart', async () => {
+      const session = { id: 0, token: undefined };
+      const call = <Value = undefined>(key: string, value?: Value) => ({
+        ...invocation(key, value),
+        session,
+      });
+      const first = await product.openClient(sessions, 'n1');
+      for (const key of ['kept', 'deleted']) await first.write(call(key, 7));
+      await first.delete(call('deleted'));
+      const readBoth = async () => {
+        const other = await product.openClient(sessions, 'n2');
+        const read = async () => [await other.read(call('kept')), await other.read(call('deleted'))];
+        // It refuses reads while it is behind the session.
+        return until(() => read().catch(() => undefined));
+      };
+      expect(await readBoth()).toEqual([7, null]);
+      for (const node of product.nodes) await node.kill();
+      await product.node('n2').start();
+      await product.waitUntilReady(product.node('n2'));
+      expect(await readBoth()).toEqual([7, null]);
+    });
+  };
