@@ -2,7 +2,7 @@ import { createRequire, findPackageJSON } from 'node:module';
 import type { Host, ProtocolSettings } from 'labrys/kit';
 
 /** One copy of a map in a library. An absent key has the value null. */
-export interface Replica<Version> {
+interface Replica<Version> {
   get(key: string): number | null;
   /** Changes a key, or deletes one that is present. Returns the library's update. */
   set(key: string, value: number | null): Uint8Array;
@@ -13,7 +13,7 @@ export interface Replica<Version> {
   includes(version: Version): boolean;
 }
 
-export interface ReplicaContext extends Pick<Host, 'log'> {
+interface ReplicaContext extends Pick<Host, 'log'> {
   /** A new random number for each start of a node, as the libraries require. */
   readonly id: number;
   readonly options: ProtocolSettings['options'];
