@@ -9,6 +9,9 @@ const system = fileURLToPath(new URL('testing/unreliable.ts', import.meta.url));
 /** Their answers depend on nothing that a node must keep. */
 const WITHOUT_DATA = new Set(['echo', 'membership']);
 
+/** The options that a short run needs. */
+const OPTIONS: Readonly<Record<string, Trial['with']>> = { 'hash-slots': { every: 0.2 } };
+
 /** The options with which a workload asks for less. */
 const WEAKER: Readonly<Record<string, readonly Trial['with'][]>> = {
   counter: [{ mayBeStale: true }],
@@ -34,7 +37,7 @@ const workloads = await Promise.all(
     .map((name) => loadWorkload(name)),
 );
 const trials = workloads.flatMap(({ name: workload, models }): Trial[] => [
-  ...(models?.refutes.map((model) => ({ workload, model })) ?? [{ workload }]),
+  ...(models?.refutes.map((model) => ({ workload, model })) ?? [{ workload, with: OPTIONS[workload] }]),
   ...(WEAKER[workload] ?? []).map((options) => ({ workload, with: options })),
 ]);
 

@@ -37,7 +37,7 @@ test('a history survives the round trip through EDN', () => {
     fc.property(fc.array(request, { maxLength: 20 }), (requests) => {
       const events = requests.flatMap(({ process, f, key, value: input, type }, i): HistoryEvent[] => {
         const common = { process: process + 4 * i, f, key };
-        const invocation = f === 'read' ? {} : { value: input };
+        const invocation = f === 'read' ? {} : { value: f === 'cas' ? [i, input] : input };
         const response = type !== 'ok' || f === 'write' ? {} : { value: f === 'cas' ? i % 2 === 0 : input };
         return [
           { ...common, ...invocation, index: 2 * i, time: i, type: 'invoke' },
