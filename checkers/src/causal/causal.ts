@@ -4,7 +4,7 @@ import { extentsOfSessions } from '../sessions/sessions.ts';
 import { READ, WRITE, type Transactions } from '../transactions/columns.ts';
 import { extentsOfTransactions } from '../transactions/extents.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
-import { transactionsOf } from '../transactions/from-history.ts';
+import { unlessLinearizable } from '../sources/linearizable.ts';
 import { SO, WR, WW } from '../transactions/graph/graph.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
 import { judgeSources } from '../sources/judge-sources.ts';
@@ -68,7 +68,7 @@ export function causal(options: CausalOptions = {}): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => checkCausal(transactionsOf(history), options, context),
+    check: (history, context) => unlessLinearizable(history, context, { name: CAUSAL_NAMES[options.level ?? 'CCv'] }, (txns) => checkCausal(txns, options, context)),
   });
 }
 

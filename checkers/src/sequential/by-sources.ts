@@ -1,3 +1,4 @@
+import { checkCausal } from '../causal/causal.ts';
 import type { CheckContext, Verdict } from '../checker.ts';
 import { judgeSources, withCertainSources } from '../sources/judge-sources.ts';
 import { byTime } from '../sources/likely-sources.ts';
@@ -22,6 +23,7 @@ const REQUIREMENT = { family: 'process', snapshot: false } as const;
 /**
  * Decides sequential consistency of registers if several writes explain some reads. It first looks for the orders that most stores
  * have, because they leave fewer choices: one in real time, and one in which the writes of each key respect real time.
+ * Most violations are violations of causal convergence, which are easier to prove.
  */
 export function bySources(txns: Transactions, context: CheckContext | undefined): WithOrder {
   const order = withinBudget(
@@ -34,8 +36,11 @@ export function bySources(txns: Transactions, context: CheckContext | undefined)
       checkUnique(unique, hasTimelyWrites, new Budget(limits));
     return judgeSources(txns, { name: NAME, check, isCausal: true, guesser: byTime }, limits);
   };
-  const half = context && { ...context, deadline: (context.now() + context.deadline) / 2 };
-  const timely = txns.timed ? judge(true, half) : undefined;
+  const part = (): CheckContext | undefined =>
+    context && { ...context, deadline: context.now() + (context.deadline - context.now()) / 3 };
+  const causal = checkCausal(txns, {}, part());
+  if (causal.valid === false) return causal;
+  const timely = txns.timed ? judge(true, part()) : undefined;
   return timely?.valid === true ? timely : judge(false, context);
 }
 

@@ -2,7 +2,7 @@ import { asRegisters } from '../transactions/registers/initial-writes.ts';
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { extentsOfSessions } from '../sessions/sessions.ts';
 import type { Transactions } from '../transactions/columns.ts';
-import { transactionsOf } from '../transactions/from-history.ts';
+import { unlessLinearizable } from '../sources/linearizable.ts';
 import { checkListAppend } from '../transactions/lists/list-append.ts';
 import { checkRwRegister } from '../transactions/registers/rw-register.ts';
 import { hasLists } from '../transactions/verdict.ts';
@@ -34,7 +34,7 @@ export function sequential(): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => checkSequential(transactionsOf(history), context),
+    check: (history, context) => unlessLinearizable(history, context, { name: 'sequential' }, (txns) => checkSequential(txns, context)),
   });
 }
 

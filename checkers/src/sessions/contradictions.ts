@@ -1,6 +1,6 @@
 import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
 import { KnownWrites, type Problem } from './known-writes.ts';
-import { externalReads, viewsOf, type View } from './views.ts';
+import { externalReads, type View } from './views.ts';
 import { transactionAt, writeOf, type WriteOrder } from './write-order.ts';
 
 /** A read that had to know a write, and returned another one. That one must be the later of the two. */
@@ -23,11 +23,12 @@ export interface Contradiction {
  */
 export function* contradictions(
   problem: Problem,
+  views: Iterable<View>,
   orderSeenBy: (session: number) => WriteOrder,
 ): Generator<Contradiction> {
   const known = new KnownWrites(problem);
   const search = new CycleSearch(problem);
-  for (const view of viewsOf(problem.base, problem.guarantees)) {
+  for (const view of views) {
     const order = orderSeenBy(view.session);
     let ofSession: readonly Demand[] | undefined;
     if (problem.guarantees.includes('monotonic reads')) {

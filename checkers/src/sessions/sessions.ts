@@ -10,7 +10,7 @@ import { judgeSources, withCertainSources } from '../sources/judge-sources.ts';
 import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
-import { transactionsOf } from '../transactions/from-history.ts';
+import { unlessLinearizable } from '../sources/linearizable.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
 import { registerReads } from '../transactions/registers/register-reads.ts';
 import { OF_SESSIONS } from '../transactions/supported-steps.ts';
@@ -44,7 +44,7 @@ export function sessions(options: SessionOptions = {}): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => checkSessions(transactionsOf(history), options, context),
+    check: (history, context) => unlessLinearizable(history, context, { name: nameOf(options), parts: options.guarantees ?? SESSION_GUARANTEES }, (txns) => checkSessions(txns, options, context)),
   });
 }
 

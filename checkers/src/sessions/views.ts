@@ -14,15 +14,15 @@ export interface View {
   readonly readers: readonly number[];
 }
 
-/** A view for each session that reads. If only a node vouches for what a session saw, a view for each session and node. */
-export function* viewsOf(base: CausalBase, guarantees: readonly SessionGuarantee[]): Generator<View> {
+/** A view for each session that reads and is not explained otherwise. If only a node vouches for what a session saw, a view for each session and node. */
+export function* viewsOf(base: CausalBase, guarantees: readonly SessionGuarantee[], isExplained: (session: number) => boolean): Generator<View> {
   const { txns, members, sessionStart } = base;
   const isByNode = hasDependencies(guarantees) && !guarantees.includes('monotonic reads');
   const placeOf = (t: number): number => (isByNode ? nodeOf(txns, t) : -1);
   for (let chain = 0; chain < base.sessions; chain++) {
     const own = Array.from(members.subarray(sessionStart[chain], sessionStart[chain + 1]));
     const readers = own.filter((t) => readsOthers(base, t));
-    if (readers.length === 0) continue;
+    if (readers.length === 0 || isExplained(chain)) continue;
     const earlier: number[] = [];
     for (let t = predecessor(base, own[0]); t >= 0; t = predecessor(base, t)) earlier.push(t);
     const transactions = earlier.reverse().concat(own);

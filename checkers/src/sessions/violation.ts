@@ -3,6 +3,8 @@ import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
 import { rootOf, type CausalBase } from '../causal/base.ts';
 import { orderCycle, type CausalStep } from '../causal/commit-order.ts';
 import { describeCycle, type ChainModel } from '../causal/explain.ts';
+import { RankedHistory } from '../causal/ranked-history.ts';
+import { SessionOrder } from '../causal/session-order.ts';
 import type { Anomaly } from '../checker.ts';
 import { withinBudget, type Budget } from '../tools/budget.ts';
 import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
@@ -10,6 +12,7 @@ import { WR } from '../transactions/graph/graph.ts';
 import { contradictions } from './contradictions.ts';
 import { anomalyOf } from './evidence.ts';
 import { hasDependencies, type SessionGuarantee } from './guarantees.ts';
+import { viewsOf } from './views.ts';
 import { writeOrders } from './write-order.ts';
 
 export interface Violation {
@@ -40,7 +43,9 @@ export function findViolation(
   else if (hasDependencies(guarantees) && arbitrate(base, ordering, budget).holds === true) return undefined;
   const orders = writeOrders(base, guarantees);
   const problem = { base, guarantees, dependencies: orders.dependencies, rank, budget };
-  const found = contradictions(problem, (session) => orders.seenBy(session));
+  const isExplained = !isCyclic && hasDependencies(guarantees) ? byCausalMemory(base, budget) : () => false;
+  const views = viewsOf(base, guarantees, isExplained);
+  const found = contradictions(problem, views, (session) => orders.seenBy(session));
   const first = found.next();
   if (first.done) return undefined;
   return {
@@ -59,6 +64,12 @@ export function findViolation(
       return { readers, isComplete };
     },
   };
+}
+
+/** Returns whether causal memory holds for a session, which implies all guarantees and takes less time. */
+function byCausalMemory(base: CausalBase, budget: Budget): (session: number) => boolean {
+  const order = new SessionOrder(new RankedHistory(base, new IncrementalOrder(base)), 'CM');
+  return (session) => order.explains(order.readersOf(session), budget);
 }
 
 /** A read that returned a later write of its own session. */

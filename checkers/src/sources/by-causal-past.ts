@@ -19,6 +19,8 @@ const LOOK_BACK = 30_000;
 /** The number of unknown writes that are compared, of the oldest and of the latest, and that of their causes that are counted. */
 const MOST_COMPARED = 6;
 const MOST_COUNTED = 400;
+/** The extra cost of a write that began before a known one, which mostly wins. */
+const OF_OLDER = MOST_COUNTED / 2;
 
 /** The states of a transaction in the reader's past. A later read of the key has passed it, or a later write has replaced it. */
 const KNOWN = 0;
@@ -55,12 +57,14 @@ class Past {
     this.#begin(read);
     const alternatives: Alternative[] = [];
     const unknown: number[] = [];
+    const older = new Set<number>();
     let knowsWrite = false;
     for (const source of open.writesBefore(read)) {
       const writer = open.transactionOf[source];
       const isOld = this.#place[writer] < this.#place[reader] - LOOK_BACK;
       if (!isOld) this.#walkTo(writer, key);
       const state = isOld ? KNOWN : this.#mark[writer] - this.#zero;
+      if (knowsWrite) older.add(source);
       knowsWrite ||= state >= KNOWN;
       if (open.explains(source, read) && state < REPLACED) {
         if (state < KNOWN) unknown.push(source);
@@ -75,7 +79,7 @@ class Past {
     if (!knowsWrite && open.explains(INITIAL, read)) alternatives.push({ source: INITIAL, cost: 0 });
     for (const source of new Set([...unknown.slice(-MOST_COMPARED), ...unknown.slice(0, MOST_COMPARED)]))
       alternatives.push({ source, cost: this.#unknownCauses(open.transactionOf[source]) });
-    return alternatives.sort((a, b) => a.cost - b.cost);
+    return alternatives.map(({ source, cost }) => ({ source, cost: cost + (older.has(source) ? OF_OLDER : 0) })).sort((a, b) => a.cost - b.cost);
   }
 
   #begin(read: number): void {

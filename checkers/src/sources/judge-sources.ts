@@ -133,7 +133,7 @@ class Search {
     this.#budget = budget;
     this.#sources = open.certain.slice();
     const guess = (model.guesser ?? byCausalPast)(open, this.#sources);
-    guessAll(open, this.#sources, guess);
+    guessAll(open, this.#sources, guess, budget);
     let causal: ReturnType<typeof causalSources> | undefined;
     this.#choices = new Choices(this.#sources, {
       likely: guess,

@@ -1,3 +1,4 @@
+import type { Budget } from '../tools/budget.ts';
 import { INITIAL, isRequirement, OPEN, WRITE } from '../transactions/columns.ts';
 import type { Alternative } from './choices.ts';
 import { NO_EFFECT, type OpenReads } from './open-reads.ts';
@@ -9,9 +10,10 @@ export type Guess = (read: number) => readonly Alternative[];
 export type Guesser = (open: OpenReads, sources: Int32Array) => Guess;
 
 /** Gives each open read its most likely source. A compare-and-set of unknown outcome takes effect only if a read needs it. */
-export function guessAll(open: OpenReads, sources: Int32Array, guess: Guess): void {
+export function guessAll(open: OpenReads, sources: Int32Array, guess: Guess, budget: Budget): void {
   const { txns, transactionOf } = open;
   const choose = (read: number): void => {
+    budget.step(1000);
     const [first, second] = open.sourcesOf(read);
     sources[read] = guess(read).at(0)?.source ?? (first === NO_EFFECT ? second : first);
   };

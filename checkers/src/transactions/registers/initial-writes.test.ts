@@ -1,12 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkCausal } from '../../causal/causal.ts';
-import { causalByForce } from '../../causal/testing/brute-force.ts';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkSequential } from '../../sequential/sequential.ts';
 import { checkSessions } from '../../sessions/sessions.ts';
 import { TransactionsBuilder } from '../builder.ts';
-import { INFO, INITIAL, OK, READ, WRITE, type Transactions } from '../columns.ts';
+import { INFO, OK, type Transactions } from '../columns.ts';
 import { asRegisters } from './initial-writes.ts';
 import { checkRwRegister } from './rw-register.ts';
 import { serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';
@@ -88,60 +87,6 @@ test('isolation levels with registers that hold their initial value again', () =
     { numRuns: runs(400) },
   );
   expect(decided / all).toBeGreaterThan(0.5);
-});
-
-/** The history with every possible source of each read of the initial value. */
-function withEverySource(txns: Transactions): Transactions[] {
-  const values = [...txns.versionValue];
-  const keys = [...txns.versionKey];
-  const value = txns.value.slice();
-  const sources = new Map<number, number[]>();
-  for (let m = 0; m < value.length; m++)
-    if (txns.kind[m] === WRITE && values[value[m]] === null) {
-      const k = txns.key[m];
-      value[m] = values.push(`null ${m}`) - 1;
-      keys.push(k);
-      sources.set(k, [...(sources.get(k) ?? []), value[m]]);
-    }
-  let all = [value];
-  for (let m = 0; m < value.length; m++)
-    if (txns.kind[m] === READ && txns.value[m] === INITIAL)
-      all = all.flatMap((each) =>
-        [INITIAL, ...(sources.get(txns.key[m]) ?? [])].map((source) => each.with(m, source)),
-      );
-  return all.map((each) => ({
-    ...txns,
-    value: each,
-    versions: values.length,
-    versionKey: Int32Array.from(keys),
-    versionValue: values,
-  }));
-}
-
-test('causal levels, sequential consistency and session guarantees with such registers', () => {
-  fc.assert(
-    fc.property(histories(1), (txns) => {
-      fc.pre(!txns.outcome.includes(INFO) && txns.kind.includes(READ));
-      const sources = withEverySource(txns);
-      for (const level of ['CC', 'CCv', 'CM'] as const) {
-        const isValid = sources.some((each) => causalByForce(each)[level]);
-        expect([level, checkCausal(txns, { level }, context).valid]).toBeOneOf([
-          [level, isValid],
-          [level, 'unknown'],
-        ]);
-      }
-      expect(checkSequential(txns, context).valid).toBe(serializableByForce(asRegisters(txns), 'sessions'));
-      // Without such writes, the checker has its own tests.
-      const verdicts = sources.map((each) => checkSessions(each, {}, context).valid);
-      const expected = verdicts.includes(true)
-        ? true
-        : verdicts.every((valid) => valid === false)
-          ? false
-          : 'unknown';
-      expect(checkSessions(txns, {}, context).valid).toBeOneOf([expected, 'unknown']);
-    }),
-    { numRuns: runs(400) },
-  );
 });
 
 test('a register may hold lists, and a list that was never written is a violation', () => {

@@ -48,7 +48,7 @@ export function judgeRegisters<V extends Verdict>(
     }
     const verdict = judge(withSources(history, reads, attempt.sources));
     if (verdict.valid === true) return certainPart(verdict, conflictOf);
-    const evidence = verdict.valid === false ? evidenceOf(verdict) : [];
+    const evidence = verdict.valid === false ? verdict.anomalies : [];
     const [anomaly] = evidence.toSorted((a, b) => conflictOf(a).length - conflictOf(b).length);
     if (!anomaly) {
       undecided ??= verdict;
@@ -186,12 +186,6 @@ function withSources(
   const value = txns.value.slice();
   for (const [i, { step, sources }] of reads.entries()) value[step] = sources[chosen[i]];
   return { ...txns, value };
-}
-
-/** The anomalies that make a verdict `false`. */
-function evidenceOf({ parts = [], anomalies }: Verdict): readonly Anomaly[] {
-  const violated = parts.filter(({ valid }) => valid === false);
-  return violated.length > 0 ? violated.flatMap((part) => part.anomalies) : anomalies;
 }
 
 /** Removes from a verdict what depends on the assumed sources of reads. */

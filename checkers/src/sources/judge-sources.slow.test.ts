@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { checkCausal } from '../causal/causal.ts';
+import type { Verdict } from '../checker.ts';
+import { checkSequential } from '../sequential/sequential.ts';
+import { checkSessions } from '../sessions/sessions.ts';
+import { replicatedHistory, type ReplicatedLoad } from '../testing/replicated-history.ts';
+import { fromSimulation, type SimulatedTransaction } from '../testing/transaction-history.ts';
+import type { Transactions } from '../transactions/columns.ts';
+
+const MODELS: readonly (readonly [string, ReplicatedLoad['store'], (txns: Transactions) => Verdict])[] = [
+  ['sequential', 'serializable', (txns) => checkSequential(txns)],
+  ['causal', 'CCv', (txns) => checkCausal(txns, { level: 'CCv' })],
+  ['causal memory', 'CM', (txns) => checkCausal(txns, { level: 'CM' })],
+  ['weak causal', 'CC', (txns) => checkCausal(txns, { level: 'CC' })],
+  ['PRAM', 'CM', (txns) => checkSessions(txns, { guarantees: ['PRAM'] })],
+  ['session guarantees', 'CCv', (txns) => checkSessions(txns)],
+  ['session guarantees', 'CM', (txns) => checkSessions(txns)],
+];
+
+/** Every tenth write deletes. */
+function withDeletes(store: ReplicatedLoad['store']): SimulatedTransaction[] {
+  const rows = replicatedHistory({ store, transactions: 3000, keys: 10, timeouts: 0.02, seed: 1 });
+  for (const step of rows.flatMap(({ ops }) => ops)) if (Number(step[2]) % 10 === 0) step[2] = null;
+  return rows;
+}
+
+test.for(MODELS)('%s is proven for a store of %s with deletes and timeouts', ([, store, check]) => {
+  expect(check(fromSimulation(withDeletes(store))).valid).toBe(true);
+});
+
+test.for(MODELS.filter(([name]) => name !== 'weak causal'))(
+  '%s is refuted if a value comes back in a store of %s, whichever delete was read',
+  ([, store, check]) => {
+    const rows = withDeletes(store);
+    const steps = [['w', 0, -1], ['r', 0, -1], ['r', 0, null], ['r', 0, -1]] as const;
+    const added = steps.map((step, i): SimulatedTransaction => ({
+      p: i === 0 ? 1e6 : 1e6 + 1,
+      t: 'ok',
+      i: 1e4 + 2 * i,
+      e: 1e4 + 2 * i + 1,
+      ops: [[...step]],
+    }));
+    const { valid, anomalies } = check(fromSimulation([...rows, ...added]));
+    expect(valid).toBe(false);
+    expect(anomalies[0].operations).toEqual(expect.arrayContaining([3000, 3001, 3002]));
+    expect(anomalies[0].operations.length).toBeLessThanOrEqual(12);
+  },
+);

@@ -1,0 +1,34 @@
+import { combine, type CheckContext, type Verdict } from '../checker.ts';
+import type { History } from '../history.ts';
+import { linearizable } from '../linearizable/linearizable.ts';
+import { casRegister } from '../linearizable/models/register.ts';
+import { isRefusal, type Transactions } from '../transactions/columns.ts';
+import { transactionsOf } from '../transactions/from-history.ts';
+import { writersOf } from '../transactions/writers.ts';
+import { verdictFrom } from '../verdict-from.ts';
+
+/**
+ * Calls `check` unless the history is linearizable, which implies every model of sessions. With few values that is much easier to
+ * prove, key by key, than the source of each read is to find. It is tried only then, for a quarter of the time. `parts` are the names of
+ * the verdict's parts.
+ */
+export function unlessLinearizable(
+  history: History,
+  context: CheckContext,
+  { name, parts }: { readonly name: string; readonly parts?: readonly string[] },
+  check: (txns: Transactions) => Verdict,
+): Verdict {
+  const txns = transactionsOf(history);
+  if (!txns.timed || !hasFewValues(txns)) return check(txns);
+  const deadline = context.now() + (context.deadline - context.now()) / 4;
+  const { valid } = linearizable(casRegister, { proof: false }).check(history, { ...context, deadline }) as Verdict;
+  if (valid !== true) return check(txns);
+  const verdict = parts ? combine(name, parts.map((part) => verdictFrom(part, {}))) : verdictFrom(name, {});
+  return { ...verdict, facts: { operations: txns.length, algorithm: 'it is linearizable' } };
+}
+
+function hasFewValues(txns: Transactions): boolean {
+  for (let m = 0; m < txns.kind.length; m++) if (isRefusal(txns, m)) return true;
+  const { ambiguous, ambiguities } = writersOf(txns);
+  return ambiguities > 0 && ambiguous.some((isRepeated, v) => isRepeated && txns.versionValue[v] !== null);
+}
