@@ -68,7 +68,10 @@ export function causal(options: CausalOptions = {}): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => unlessLinearizable(history, context, { name: CAUSAL_NAMES[options.level ?? 'CCv'] }, (txns) => checkCausal(txns, options, context)),
+    check: (history, context) =>
+      unlessLinearizable(history, context, { name: CAUSAL_NAMES[options.level ?? 'CCv'] }, (txns) =>
+        checkCausal(txns, options, context),
+      ),
   });
 }
 

@@ -34,7 +34,8 @@ export function sequential(): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => unlessLinearizable(history, context, { name: 'sequential' }, (txns) => checkSequential(txns, context)),
+    check: (history, context) =>
+      unlessLinearizable(history, context, { name: 'sequential' }, (txns) => checkSequential(txns, context)),
   });
 }
 

@@ -44,7 +44,13 @@ export function sessions(options: SessionOptions = {}): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => unlessLinearizable(history, context, { name: nameOf(options), parts: options.guarantees ?? SESSION_GUARANTEES }, (txns) => checkSessions(txns, options, context)),
+    check: (history, context) =>
+      unlessLinearizable(
+        history,
+        context,
+        { name: nameOf(options), parts: options.guarantees ?? SESSION_GUARANTEES },
+        (txns) => checkSessions(txns, options, context),
+      ),
   });
 }
 

@@ -15,7 +15,11 @@ export interface View {
 }
 
 /** A view for each session that reads and is not explained otherwise. If only a node vouches for what a session saw, a view for each session and node. */
-export function* viewsOf(base: CausalBase, guarantees: readonly SessionGuarantee[], isExplained: (session: number) => boolean): Generator<View> {
+export function* viewsOf(
+  base: CausalBase,
+  guarantees: readonly SessionGuarantee[],
+  isExplained: (session: number) => boolean,
+): Generator<View> {
   const { txns, members, sessionStart } = base;
   const isByNode = hasDependencies(guarantees) && !guarantees.includes('monotonic reads');
   const placeOf = (t: number): number => (isByNode ? nodeOf(txns, t) : -1);

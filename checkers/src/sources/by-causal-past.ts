@@ -79,7 +79,9 @@ class Past {
     if (!knowsWrite && open.explains(INITIAL, read)) alternatives.push({ source: INITIAL, cost: 0 });
     for (const source of new Set([...unknown.slice(-MOST_COMPARED), ...unknown.slice(0, MOST_COMPARED)]))
       alternatives.push({ source, cost: this.#unknownCauses(open.transactionOf[source]) });
-    return alternatives.map(({ source, cost }) => ({ source, cost: cost + (older.has(source) ? OF_OLDER : 0) })).sort((a, b) => a.cost - b.cost);
+    return alternatives
+      .map(({ source, cost }) => ({ source, cost: cost + (older.has(source) ? OF_OLDER : 0) }))
+      .sort((a, b) => a.cost - b.cost);
   }
 
   #begin(read: number): void {

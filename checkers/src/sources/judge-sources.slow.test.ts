@@ -32,7 +32,12 @@ test.for(MODELS.filter(([name]) => name !== 'weak causal'))(
   '%s is refuted if a value comes back in a store of %s, whichever delete was read',
   ([, store, check]) => {
     const rows = withDeletes(store);
-    const steps = [['w', 0, -1], ['r', 0, -1], ['r', 0, null], ['r', 0, -1]] as const;
+    const steps = [
+      ['w', 0, -1],
+      ['r', 0, -1],
+      ['r', 0, null],
+      ['r', 0, -1],
+    ] as const;
     const added = steps.map((step, i): SimulatedTransaction => ({
       p: i === 0 ? 1e6 : 1e6 + 1,
       t: 'ok',

@@ -1,5 +1,5 @@
 import { combine, type CheckContext, type Verdict } from '../checker.ts';
-import type { History } from '../history.ts';
+import type { History, UntypedOperations } from '../history.ts';
 import { linearizable } from '../linearizable/linearizable.ts';
 import { casRegister } from '../linearizable/models/register.ts';
 import { isRefusal, type Transactions } from '../transactions/columns.ts';
@@ -13,7 +13,7 @@ import { verdictFrom } from '../verdict-from.ts';
  * the verdict's parts.
  */
 export function unlessLinearizable(
-  history: History,
+  history: History<UntypedOperations>,
   context: CheckContext,
   { name, parts }: { readonly name: string; readonly parts?: readonly string[] },
   check: (txns: Transactions) => Verdict,
@@ -21,9 +21,17 @@ export function unlessLinearizable(
   const txns = transactionsOf(history);
   if (!txns.timed || !hasFewValues(txns)) return check(txns);
   const deadline = context.now() + (context.deadline - context.now()) / 4;
-  const { valid } = linearizable(casRegister, { proof: false }).check(history, { ...context, deadline }) as Verdict;
+  const { valid } = linearizable(casRegister, { proof: false }).check(history, {
+    ...context,
+    deadline,
+  }) as Verdict;
   if (valid !== true) return check(txns);
-  const verdict = parts ? combine(name, parts.map((part) => verdictFrom(part, {}))) : verdictFrom(name, {});
+  const verdict = parts
+    ? combine(
+        name,
+        parts.map((part) => verdictFrom(part, {})),
+      )
+    : verdictFrom(name, {});
   return { ...verdict, facts: { operations: txns.length, algorithm: 'it is linearizable' } };
 }
 
