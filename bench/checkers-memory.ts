@@ -1,7 +1,6 @@
 /**
  * Measures the peak memory of transaction checkers, in a child process that receives a million transactions as columns. The
  * result includes the runtime (about 60 MB) and the transactions.
- * it ever held, the runtime (some 60 MB) and the transactions included.
  *
  *     node bench/checkers-memory.ts
  */

@@ -170,6 +170,20 @@ function* linesOf(history: readonly SimulatedTransaction[], isSingle: boolean): 
   }
 }
 
+/** Transactions as the events of `history.jsonl`, which earlier commits read too. */
+function eventLinesOf(history: readonly SimulatedTransaction[]): string[] {
+  const lines: string[] = [];
+  for (const { p: process, t, i, e, ops } of history) {
+    const event = (index: number, type: string): string => {
+      const value = ops.map(([f, key, result]) => [f, key, f === 'r' && type !== 'ok' ? null : result]);
+      return JSON.stringify({ index, time: index, process, type, f: 'txn', value });
+    };
+    lines[i] = event(i, 'invoke');
+    if (e !== null) lines[e] = event(e, t);
+  }
+  return lines;
+}
+
 /** Plume's format has no unknown outcomes. Such a transaction counts as committed, with its writes only. */
 function* plumeLinesOf(history: readonly SimulatedTransaction[]): Generator<string> {
   for (const [id, { p, t, ops }] of history.entries())
@@ -213,7 +227,10 @@ async function measureSize(transactions: number, folder: string): Promise<void> 
       parts.push(
         `${(ours.checking / other.checking).toFixed(1)} × the time and ${(ours.megabytes / other.megabytes).toFixed(1)} × the memory of ${row.beside}`,
       );
-    if (values.against !== undefined) parts.push(`other checkout ${describe(inCheckout(values.against))}`);
+    if (values.against !== undefined) {
+      if ((load.steps ?? 1) > 1) await writeLines(file, eventLinesOf(history));
+      parts.push(`other checkout ${describe(inCheckout(values.against))}`);
+    }
     if (values.awdit !== undefined && row.awdit !== undefined) {
       await writeLines(file, plumeLinesOf(history));
       parts.push(measureAwdit(values.awdit, row.awdit, file, valid));
