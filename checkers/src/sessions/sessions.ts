@@ -194,8 +194,8 @@ function readsOfNothingWritten(txns: Transactions, findings: Findings, reads: nu
   const count = Object.values(facts).reduce((sum, n) => sum + n, 0);
   return verdictFrom(WRITTEN, {
     extents: extent(count, reads, 'reads', 'returned values that had not been written'),
-    anomalies: findingsAsAnomalies(txns, { found }).map(({ forbiddenBy: _, ...anomaly }) =>
-      withSessionNames(txns, anomaly),
+    anomalies: findingsAsAnomalies(txns, { found }).map((anomaly) =>
+      withSessionNames(txns, { ...anomaly, forbiddenBy: undefined }),
     ),
     facts,
   });

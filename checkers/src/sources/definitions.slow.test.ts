@@ -60,7 +60,14 @@ const verdictOf = (checker: Checker, operations: readonly SmallOperation[]): Ver
 const observes = (operations: readonly SmallOperation[]): boolean =>
   operations.some(({ outcome, reads }) => outcome === 'ok' && reads.length > 0);
 
-function agrees(histories: typeof registers, models: fc.Arbitrary<Model>, cases: number): void {
+const BOTH = new Set([true, false]);
+
+/** Asserts that checkers agree with their definitions, and returns the verdicts that occurred. */
+function agreedVerdicts(
+  histories: typeof registers,
+  models: fc.Arbitrary<Model>,
+  cases: number,
+): ReadonlySet<boolean> {
   const answers = new Set<boolean>();
   fc.assert(
     fc.property(histories.filter(observes), models, (operations, [checker, ...definitions]) => {
@@ -72,24 +79,28 @@ function agrees(histories: typeof registers, models: fc.Arbitrary<Model>, cases:
     }),
     { numRuns: Math.max(runs(cases), 300) },
   );
-  expect(answers.size).toBe(2);
+  return answers;
 }
 
 describe('with deletes, repeated values, compare-and-sets, unknown outcomes and transactions, the verdict is that of the definition:', () => {
-  test.for(Object.entries(MODELS))('%s', ([, model]) => agrees(registers, fc.constant(model), 600));
+  test.for(Object.entries(MODELS))('%s', ([, model]) =>
+    expect(agreedVerdicts(registers, fc.constant(model), 600)).toEqual(BOTH),
+  );
   test('any guarantees together', () => {
     const several = fc.subarray([...SESSION_GUARANTEES], { minLength: 2 });
-    agrees(
-      registers,
-      several.map((guarantees) => ofGuarantees(...guarantees)),
-      1500,
-    );
+    expect(
+      agreedVerdicts(
+        registers,
+        several.map((guarantees) => ofGuarantees(...guarantees)),
+        1500,
+      ),
+    ).toEqual(BOTH);
   });
 });
 
 describe('with lists, the verdict is that of the definition:', () => {
   test.for(['causal', 'causal memory', 'weak causal'] as const)('%s', (name) =>
-    agrees(lists, fc.constant(MODELS[name]), 400),
+    expect(agreedVerdicts(lists, fc.constant(MODELS[name]), 400)).toEqual(BOTH),
   );
 });
 
