@@ -34,7 +34,7 @@ export async function printRun(run: Judged, options: PrintOptions): Promise<void
 /** Prints a run in two steps: its verdict as soon as that is known, and the rest after the consistency map and the report. */
 export class RunPrinter {
   readonly #options: PrintOptions;
-  #hasPrintedVerdict = false;
+  #printed: Result | undefined;
 
   constructor(options: PrintOptions) {
     this.#options = options;
@@ -43,14 +43,14 @@ export class RunPrinter {
   verdict({ plan, result }: Pick<Judged, 'plan' | 'result'>): void {
     if (this.#options.json) return;
     printOut(`${verdictPart(plan, result, blockOptions())}\n`);
-    this.#hasPrintedVerdict = true;
+    this.#printed = result;
   }
 
   async finish(run: Judged): Promise<void> {
-    if (!this.#hasPrintedVerdict) return printRun(run, this.#options);
+    if (!this.#printed) return printRun(run, this.#options);
     await refreshOverview(run);
     printOut(
-      `${closingPart(run.plan, run.result, { ...blockOptions(), folder: displayPath(run.folder) })}\n`,
+      `${closingPart(run.plan, run.result, { ...blockOptions(), folder: displayPath(run.folder) }, this.#printed)}\n`,
     );
   }
 }

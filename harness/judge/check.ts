@@ -1,5 +1,6 @@
 /** The one place in which the checkers of a workload are called. */
 import type { Mark, ModelName, ReadHistory } from 'knossos-js';
+import { processorTime } from 'knossos-js/results';
 import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
@@ -16,6 +17,10 @@ export interface Budget {
   /** When to stop, in ms since the epoch. */
   readonly deadline: number;
   readonly memoryBytes: number;
+  /** Whether a proven isolation level is returned before the others are decided. */
+  readonly defersMap?: boolean;
+  /** A limit of processor time in ms, which replaces the deadline. */
+  readonly processorMs?: number;
 }
 
 type Recorded = Pick<ReadHistory, 'history' | 'marks'>;
@@ -25,15 +30,16 @@ export async function check(
   { workload, options, models, nodes }: Subject,
   checker: number,
   { history, marks }: Recorded,
-  { deadline, memoryBytes }: Budget,
+  { deadline, memoryBytes, defersMap, processorMs }: Budget,
 ): Promise<Checked> {
   const selected = workload.checkers(options, models)[checker];
   if (selected === undefined) throw new RangeError(`${workload.name} has no checker ${checker}`);
-  const now = (): number => performance.now();
+  const now = processorMs === undefined ? (): number => performance.now() : processorTime;
   const context = {
-    deadline: now() + deadline - Date.now(),
+    deadline: now() + (processorMs ?? deadline - Date.now()),
     now,
     memoryBytes,
+    defersMap,
     nodes,
     healedAt: healedAt(marks),
   };

@@ -12,6 +12,8 @@ import { recordedFaults } from '../record/recorded-faults.ts';
 export interface Checked {
   readonly verdict: Verdict;
   readonly shown?: Omit<Counterexample, 'checker' | 'faults'>;
+  /** See {@link Verdict.isMapDeferred}. */
+  readonly isMapDeferred?: boolean;
 }
 
 /** The most anomalies per check in `result.json`. The history has the others. */
@@ -27,7 +29,13 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
       : undefined;
   const anomaly = chosen && withRejectedWrite(withDecisiveAppends(chosen, history), history);
   // The order that proves a valid history is as long as the history, and can be computed again.
-  const { proof: _, order: __, anomalies, ...rest } = verdict as Verdict & { readonly order?: unknown };
+  const {
+    proof: _,
+    order: __,
+    isMapDeferred,
+    anomalies,
+    ...rest
+  } = verdict as Verdict & { readonly order?: unknown };
   const kept = anomalies.slice(0, MAX_ANOMALIES).map(({ longestOrder: ___, canBe: ____, ...brief }) => brief);
   return {
     verdict: {
@@ -36,6 +44,7 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
       ...(rest.allowed && { allowed: rest.allowed.slice(0, MAX_ANOMALIES) }),
       ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
+    ...(isMapDeferred && verdict.valid === true && { isMapDeferred }),
     ...(anomaly && { shown: shownOf(anomaly, history) }),
   };
 }

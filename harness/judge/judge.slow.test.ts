@@ -14,13 +14,15 @@ import { simulate } from '../../workloads/testing/simulate.ts';
 import counter from '../../workloads/counter.ts';
 import lock from '../../workloads/lock.ts';
 import register, { type RegisterOps } from '../../workloads/register.ts';
+import rwRegister from '../../workloads/rw-register.ts';
 import set from '../../workloads/set.ts';
 import { seeded } from '../random.ts';
 import type { Plan } from '../record/plan.ts';
 import type { Limits } from '../system.ts';
-import type { ShownOperation } from '../record/result.ts';
+import type { Result, ShownOperation } from '../record/result.ts';
 import { readPlan } from '../record/plan-file.ts';
 import type { AnyWorkload } from '../workload.ts';
+import { closingPart } from '../report/terminal.ts';
 import { judge, type JudgeOptions } from './judge.ts';
 import { readHistory } from './read-history.ts';
 import { writeResult } from '../record/result-file.ts';
@@ -88,6 +90,35 @@ async function judged(
   expect((await readdir(folder)).filter((name) => name.endsWith('.tmp'))).toEqual([]);
   return result;
 }
+
+test('a pass is announced before the other isolation levels are decided', async () => {
+  const events = [0, 1, 2].flatMap((i): UnnumberedEvent[] => {
+    const write = ['w', 'x', i + 1];
+    return [
+      { time: 2 * i, process: 0, f: 'txn', type: 'invoke', value: [['r', 'x', null], write] },
+      { time: 2 * i + 1, process: 0, f: 'txn', type: 'ok', value: [['r', 'x', i || null], write] },
+    ];
+  });
+  const early: Result[] = [];
+  const late = await judged(events, {
+    workload: { name: 'rw-register', options: {} },
+    models: ['read-committed'],
+    requires: { ...plan.requires, allowLittleEvidence: true },
+    how: {
+      workload: any(rwRegister),
+      file: join(root, 'workloads/rw-register.ts'),
+      onVerdict: (known) => early.push(known),
+    },
+  });
+  const serializable = ({ map }: Result) => map?.find(({ promise }) => promise === 'serializable')?.proof;
+  expect([...early, late].map((result) => [result.verdict, serializable(result)])).toEqual([
+    ['pass', 'unknown'],
+    ['pass', 'proven'],
+  ]);
+  expect(closingPart(plan, late, { colour: false, width: 100 }, early[0])).toContain(
+    'The history also satisfies: strict serializable.',
+  );
+});
 
 test('a violation that was found during the run decides the verdict, although the history is linearizable', async () => {
   const mark = {

@@ -76,10 +76,11 @@ export async function judge(
   const checkers = read.history.length === 0 ? [] : workload.checkers(subject.options, subject.models);
   const concurrency = Math.max(1, Math.min(checkers.length, availableParallelism()));
   const budget = { deadline, memoryBytes: Math.floor(memoryBytes / concurrency) };
+  const task = { kind: 'check', ...subject, ...budget, history, marks } as const;
   const checks = await pMap(
     checkers,
     async ({ name }, checker): Promise<Checked> => {
-      const reply = await inThread({ kind: 'check', ...subject, ...budget, checker, history, marks }, limits);
+      const reply = await inThread({ ...task, checker, defersMap: needsMap !== false }, limits);
       if ('answer' in reply) return reply.answer;
       return { verdict: { checker: name, valid: 'unknown', reason: reply.failed, anomalies: [], facts: {} } };
     },
@@ -87,12 +88,24 @@ export async function judge(
   );
   const surveyed = surveyRun(test, subject, read, folder);
   const checkMs = Math.round(performance.now() - began);
-  const result = resultOf({ folder, plan, ...surveyed, checks, cutShort, checkMs });
+  const run = { folder, plan, ...surveyed, cutShort, checkMs };
+  let result = resultOf({ ...run, checks });
   onResult?.(result);
   options.onVerdict?.(result);
 
-  if (!needsMap || !inferredMap(result.checks)?.some(({ proof }) => proof === 'unknown')) return result;
-  const ms = Math.min(deadline - Date.now(), needsMap === 'complete' ? Infinity : mapMsAfter(checkMs));
+  if (!needsMap) return result;
+  const deferred = checks.flatMap(({ isMapDeferred }, checker) => (isMapDeferred ? checker : []));
+  const hasOpenModels = inferredMap(result.checks)?.some(({ proof }) => proof === 'unknown') === true;
+  const mapMs = Math.min(deadline - Date.now(), needsMap === 'complete' ? Infinity : mapMsAfter(checkMs));
+  const ms = mapMs / (deferred.length + Number(hasOpenModels));
+  for (const checker of deferred) {
+    const again = await inThread({ ...task, checker, processorMs: ms }, limits);
+    if ('failed' in again || again.answer.verdict.valid !== true) continue;
+    checks[checker] = again.answer;
+    result = resultOf({ ...run, checks });
+    onResult?.(result);
+  }
+  if (!hasOpenModels) return result;
   const mapped = await inThread({ kind: 'map', history, known: result.checks, ms, memoryBytes }, limits);
   if ('failed' in mapped) return result;
   const withMap = { ...result, map: mapped.answer };

@@ -88,6 +88,7 @@ export const Verdict: Schema<knossos.Verdict> = recordOf<knossos.Verdict>({
   disproves: v.optional(list(string)),
   anomalies: list(Anomaly),
   allowed: v.optional(list(Anomaly)),
+  isMapDeferred: v.optional(flag),
   extents: v.optional(list(Extent)),
   unseen: v.optional(Extent),
   facts: mapOf(v.union([string, figure], 'text or a number')),

@@ -38,12 +38,18 @@ export const verdictBlock = (plan: Plan, result: Result, options: BlockOptions):
 
 const widthOf = ({ width }: BlockOptions): number => Math.max(40, Math.min(width, 110));
 
-/** The end of {@link verdictBlock}, which waits for the consistency map and the report. */
-export function closingPart(plan: Plan, result: Result, options: BlockOptions): string {
+/** The end of {@link verdictBlock}, which waits for the consistency map and the report. `printed` is the result that {@link verdictPart} showed. */
+export function closingPart(
+  plan: Plan,
+  result: Result,
+  options: BlockOptions,
+  printed: Result = result,
+): string {
   const paint = painter(options.colour);
   const folder = options.folder ?? `results/${result.run}`;
   return [
     ...stillSatisfied(result, paint, widthOf(options)),
+    ...alsoSatisfied(result, printed, paint, widthOf(options)),
     '',
     ...commands(plan, result, paint, folder),
   ].join('\n');
@@ -237,6 +243,24 @@ function stillSatisfied({ verdict, map = [] }: Result, paint: Paint, width: numb
     return [];
   return wrapped(
     [{ text: `The history still satisfies: ${models.join(', ')}.`, kind: 'plain' }],
+    paint,
+    width,
+  );
+}
+
+/** The strongest isolation levels that were proven after a pass was printed. */
+function alsoSatisfied(
+  { verdict, map = [] }: Result,
+  printed: Result,
+  paint: Paint,
+  width: number,
+): string[] {
+  const hasLevels = printed.checks.some((check) => 'levels' in check);
+  const known = strongestSatisfied(printed.map ?? []);
+  const models = strongestSatisfied(map).filter((model) => !known.includes(model));
+  if (verdict !== 'pass' || !hasLevels || models.length === 0) return [];
+  return wrapped(
+    [{ text: `The history also satisfies: ${models.join(', ')}.`, kind: 'plain' }],
     paint,
     width,
   );

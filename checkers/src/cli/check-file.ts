@@ -115,10 +115,13 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     place,
   );
   const verdicts: Verdict[] = [];
+  const deferred: number[] = [];
   for (const [i, checker] of checkers.entries()) {
     // Each gets an equal share of the time that is left.
     const { seconds = 0, ...others } = remaining(context);
-    const found = await check(history, checker, { ...others, seconds: seconds / (checkers.length - i) });
+    const share = { ...others, seconds: seconds / (checkers.length - i), defersMap: true };
+    const { isMapDeferred, ...found } = await check(history, checker, share);
+    if (isMapDeferred && found.valid === true) deferred.push(i);
     const description = descriptionOf(checker);
     if (found.valid !== true && unsupportedOperations(history, description).length === 0) {
       if (found.valid === 'unknown') rejectMalformed(history, description, contents, place);
@@ -128,7 +131,7 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     }
     verdicts.push(found);
   }
-  const verdict = verdicts.length === 1 ? verdicts[0] : combineAll(verdicts);
+  const verdict = combineAll(verdicts);
   const checker =
     checkers[
       Math.max(
@@ -145,30 +148,36 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
     FORMATS[format].takesInitial
       ? await findInitialValue(contents, read, checker, history, extra)
       : undefined;
-  const report = {
+  const reportOf = (known: Verdict): FileReport => ({
     verdict: VERDICTS[`${verdict.valid}`],
     file,
     format,
     model,
     torn,
-    ...verdict,
+    ...known,
     facts: {
-      ...verdict.facts,
+      ...known.facts,
       ...(initial !== undefined && {
         'valid if registers began with': `${print(initial)} (--initial ${print(initial)})`,
       }),
       ...(clients && verdict.anomalies.length > 0 && { clients: namesOf(clients, verdict, history) }),
     },
-  };
-  const result = { report, history: recorded.history, marks, countedIn };
+  });
+  const result = { report: reportOf(verdict), history: recorded.history, marks, countedIn };
   options.onVerdict?.(result);
   const { seconds = 0, ...others } = remaining(context);
-  const map = await mapOf(history, verdict, {
+  const forMap = contextOf({
     ...others,
     now: processorTime,
     seconds: Math.min(seconds, mapMsAfter(checkMs) / 1000),
   });
-  return map?.some(({ proof }) => proof !== 'unknown') ? { ...result, report: { ...report, map } } : result;
+  for (const i of deferred) {
+    const again = await check(history, checkers[i], remaining(forMap));
+    if (again.valid === true) verdicts[i] = again;
+  }
+  const report = reportOf(combineAll(verdicts));
+  const map = await mapOf(history, verdict, remaining(forMap));
+  return { ...result, report: map?.some(({ proof }) => proof !== 'unknown') ? { ...report, map } : report };
 }
 
 /** The consistency map, if the verdict is about registers. */
@@ -224,6 +233,7 @@ function choose(
 
 /** The verdicts on several models as one. Each anomaly is shown once, and an isolation level is known if any of them knows it. */
 function combineAll(verdicts: readonly MappedVerdict[]): MappedVerdict {
+  if (verdicts.length === 1) return verdicts[0];
   const combined = combine(verdicts.map(({ checker }) => checker).join(', '), verdicts);
   const distinct = new Map(combined.anomalies.map((one) => [`${one.kind} ${one.operations.join()}`, one]));
   const levels = verdicts.flatMap((verdict) => Object.entries(verdict.levels ?? {}));

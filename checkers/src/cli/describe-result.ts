@@ -1,4 +1,4 @@
-import type { Histogram, Verdict } from '../checker.ts';
+import type { Anomaly, Histogram, Verdict } from '../checker.ts';
 import { describeAnomaly } from '../describe-anomaly.ts';
 import { escapeControls } from '../escape-controls.ts';
 import { describeExtent } from '../extent.ts';
@@ -10,25 +10,51 @@ import type { FileReport, FileResult } from './check-file.ts';
  * file cannot control the terminal or add lines.
  */
 export function describeResult({ report, history, countedIn }: FileResult): string {
-  const allowed = (report.allowed ?? []).map((each) => ({ ...each, kind: `${each.kind} (allowed)` }));
   const anomalies = report.anomalies.map((each) => withDecisiveAppends(each, history));
   return [
     describeReport(report),
-    ...[...anomalies, ...allowed].map((anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`),
+    ...[...anomalies, ...allowedOf(report)].map(
+      (anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`,
+    ),
   ].join('');
+}
+
+/** A result without what it says about other isolation levels, if that can still change. */
+export function withoutOtherLevels(result: FileResult): FileResult {
+  const { report } = result;
+  if (report.verdict !== 'pass' || !report.levels) return result;
+  const { proven: _, refuted: __, ...facts } = report.facts;
+  return { ...result, report: { ...report, facts, allowed: undefined } };
+}
+
+/** The facts and allowed anomalies of a result that were not in the report that is already printed. */
+export function describeAdditions({ report, history, countedIn }: FileResult, printed: FileReport): string {
+  const facts = Object.entries(report.facts).filter(([name, value]) => printed.facts[name] !== value);
+  const allowed = printed.allowed ? [] : allowedOf(report);
+  return [
+    ...describeFacts(facts),
+    ...allowed.map((anomaly) => `\n${describeAnomaly(anomaly, history, countedIn)}`),
+  ].join('');
+}
+
+function allowedOf({ allowed = [] }: FileReport): readonly Anomaly[] {
+  return allowed.map((each) => ({ ...each, kind: `${each.kind} (allowed)` }));
+}
+
+function describeFacts(facts: readonly (readonly [string, number | string])[]): readonly string[] {
+  return facts
+    .filter(([name, value]) => name !== 'model' && value !== 0)
+    .map(([name, value]) => `  ${name}: ${escapeControls(String(value))}\n`);
 }
 
 function describeReport(report: FileReport): string {
   const { file, verdict, checker, model, format, reason, histograms = [], extents = [] } = report;
-  const facts = Object.entries(report.facts)
-    .filter(([name, value]) => name !== 'model' && value !== 0)
-    .map(([name, value]) => `  ${name}: ${escapeControls(String(value))}\n`);
   return [
     `${escapeControls(file)}: ${verdict}\n`,
     ...extents.flatMap((extent) => describeExtent(extent) ?? []).map((phrase) => `  ${phrase}\n`),
     `  ${checker}, as ${model}, read as ${format}\n`,
     ...(report.parts ? describeParts(report.parts) : []),
-    ...facts,
+    ...describeFacts(Object.entries(report.facts)),
     ...(reason === undefined ? [] : [`  because: ${escapeControls(reason)}\n`]),
     ...histograms.map(describeHistogram),
   ].join('');

@@ -1,7 +1,7 @@
 import { printJson } from '../exact-json.ts';
 import type { CheckFileOptions, FileReport, FileResult } from './check-file.ts';
 import { describeMap } from './describe-map.ts';
-import { describeResult } from './describe-result.ts';
+import { describeAdditions, describeResult, withoutOtherLevels } from './describe-result.ts';
 import type { OptionValues } from './options.ts';
 
 export const EXIT_CODES: Readonly<Record<FileReport['verdict'], number>> = {
@@ -19,8 +19,18 @@ export async function printCheck(
   { json }: OptionValues,
   check: (options: Pick<CheckFileOptions, 'onVerdict'>) => Promise<FileResult>,
 ): Promise<FileResult> {
-  const result = await check(json ? {} : { onVerdict: (known) => out(describeResult(known)) });
-  out(json ? `${printJson({ schema: 'labrys/check@1', ...result.report })}\n` : describeMap(result.report));
+  let printed: FileResult | undefined;
+  const onVerdict = (known: FileResult): void => {
+    printed = withoutOtherLevels(known);
+    out(describeResult(printed));
+  };
+  const result = await check(json ? {} : { onVerdict });
+  const additions = printed ? describeAdditions(result, printed.report) : '';
+  out(
+    json
+      ? `${printJson({ schema: 'labrys/check@1', ...result.report })}\n`
+      : additions + describeMap(result.report),
+  );
   return result;
 }
 

@@ -29,7 +29,9 @@ export function linearizableKeys(options: TransactionOptions = {}): Checker {
     ...OF_TRANSACTIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) => checkLinearizableKeys(transactionsOf(history), options, context),
+    // The verdict depends on whether strict serializability holds as well.
+    check: (history, context) =>
+      checkLinearizableKeys(transactionsOf(history), options, { ...context, defersMap: false }),
   });
 }
 

@@ -20,6 +20,7 @@ export interface TransactionResults {
   /** Why the remaining levels are unknown. */
   readonly reason: string;
   readonly order?: Int32Array | undefined;
+  readonly isMapDeferred?: boolean | undefined;
 }
 
 export function verdictOf(
@@ -28,7 +29,7 @@ export function verdictOf(
   level: Level,
   findings: TransactionResults,
 ): TransactionVerdict {
-  const { levels, facts, reason, order } = findings;
+  const { levels, facts, reason, order, isMapDeferred } = findings;
   const forbids = ({ forbiddenBy }: Anomaly): boolean =>
     forbiddenBy === undefined || implies(level, forbiddenBy as Level);
   const anomalies = findings.anomalies.filter(forbids);
@@ -47,6 +48,7 @@ export function verdictOf(
     ...(proof === 'refuted' && extents.length > 0 && { extents }),
     facts: { transactions: txns.length, ...facts, ...summary(levels) },
     levels,
+    ...(isMapDeferred && { isMapDeferred }),
     ...(order && { order: [...gather(txns.operation, order)] }),
   };
 }

@@ -76,7 +76,7 @@ export function checkListAppend(
 ): TransactionVerdict {
   const txns = readNilAsEmpty(transactions);
   const level = options.level ?? 'strict serializable';
-  if (readsAnything(txns)) return judge(txns, level, new Budget(context));
+  if (readsAnything(txns)) return judge(txns, level, new Budget(context), context?.defersMap);
   return verdictOf(`list-append ${level}`, txns, level, {
     levels: consistencyMap([], []),
     anomalies: [],
@@ -86,7 +86,7 @@ export function checkListAppend(
   });
 }
 
-function judge(txns: Transactions, level: Level, budget: Budget): TransactionVerdict {
+function judge(txns: Transactions, level: Level, budget: Budget, defersMap = false): TransactionVerdict {
   const findings = new Findings();
   const writers = writersOf(txns);
   const order = listOrderOf(txns, writers);
@@ -115,8 +115,9 @@ function judge(txns: Transactions, level: Level, budget: Budget): TransactionVer
     incompatible: hasIncompatibleOrders(findings),
   };
   const proven = provenLevels(report, known);
-  if (known.partial && report.count > 0 && !known.ambiguous && !known.incompatible)
-    proven.push(...provenByOrders(txns, writers, order, dependencies, { violated, proven, level }, budget));
+  const triesOrders = known.partial && report.count > 0 && !known.ambiguous && !known.incompatible;
+  const goal = { violated, proven, level, defersMap };
+  if (triesOrders) proven.push(...provenByOrders(txns, writers, order, dependencies, goal, budget));
   const levels = consistencyMap(violated, proven);
   return verdictOf(`list-append ${level}`, txns, level, {
     levels,
@@ -139,6 +140,7 @@ function judge(txns: Transactions, level: Level, budget: Budget): TransactionVer
             advice: 'more time, or read every key at the end, so that no order of appends must be guessed',
           }),
     order: replayError === undefined ? witness : undefined,
+    isMapDeferred: defersMap && triesOrders && levels[level] === 'proven' && !isWholeMap(txns, levels),
   });
 }
 
@@ -162,6 +164,11 @@ function dependenciesOf(txns: Transactions, writers: Writers, order: ListOrder):
 /** The number of transactions above which orders are tried only for the requested level. */
 const MAX_FOR_WHOLE_MAP = 100_000;
 
+/** Whether no orders are tried for the levels that were not requested. */
+function isWholeMap(txns: Transactions, levels: Consistency): boolean {
+  return txns.length > MAX_FOR_WHOLE_MAP || !Object.values(levels).includes('unknown');
+}
+
 /**
  * Levels that are proven by an order of the appends that no transaction read. Tries orders until no level is
  * unknown, or until a limit is exceeded.
@@ -171,7 +178,12 @@ function provenByOrders(
   writers: Writers,
   order: ListOrder,
   dependencies: ListDependencies,
-  { violated, proven, level }: { violated: Requirement[]; proven: readonly Level[]; level: Level },
+  {
+    violated,
+    proven,
+    level,
+    defersMap,
+  }: { violated: Requirement[]; proven: readonly Level[]; level: Level; defersMap: boolean },
   budget: Budget,
 ): Level[] {
   const found: Level[] = [];
@@ -179,7 +191,7 @@ function provenByOrders(
     const levels = consistencyMap(violated, [...proven, ...found]);
     if (levels[level] === 'unknown') return false;
     budget.startExtraBudget();
-    return txns.length > MAX_FOR_WHOLE_MAP || !Object.values(levels).includes('unknown');
+    return (defersMap && levels[level] === 'proven') || isWholeMap(txns, levels);
   };
   if (isDone()) return found;
   return withinBudget(

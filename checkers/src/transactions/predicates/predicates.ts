@@ -94,20 +94,23 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
       reason: whyUnknown({ limit, after: `0 of ${all.length} transactions`, advice }),
     });
   }
+  // The verdict on all tables follows from the whole map of each.
+  const contextFor = (some: readonly RowTransaction[]): CheckContext =>
+    some === all ? context : { ...context, defersMap: false };
   const together = (some: readonly RowTransaction[]): TransactionVerdict =>
-    judgeTogether(some, all, tables, level, context);
+    judgeTogether(some, all, tables, level, contextFor(some));
   const facts = { transactions: all.length, tables: tables.size };
   // Unless rows change, the source of each read is known.
   const changesRows = all.some(({ steps }) => steps.some(([f]) => f === 'w' || f === 'delete'));
   if (!changesRows) return withFacts(together(all), facts);
   const guessed = (some: readonly RowTransaction[]): TransactionVerdict | undefined => {
     const withMissing = forbidsPhantoms(level);
-    const { valid, levels } = checkRwRegister(
+    const { valid, levels, isMapDeferred } = checkRwRegister(
       asRegisters(some, tables, withMissing, likelySources(some)),
       { level },
-      context,
+      contextFor(some),
     );
-    return valid === true ? provenOnly(levels, (each) => withMissing || !forbidsPhantoms(each)) : undefined;
+    return valid === true ? { ...passAt(level, levels), ...(isMapDeferred && { isMapDeferred }) } : undefined;
   };
   const proof = guessed(all);
   if (proof) return withFacts(proof, facts);
@@ -121,6 +124,11 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
   const needsSessions =
     verdict.valid === 'unknown' && tables.size > 1 && requirementOf(level).family === 'process';
   return withFacts(needsSessions ? together(all) : verdict, facts);
+}
+
+/** A pass with the levels that the reads for `level` prove. Those without the missing rows tell nothing about phantoms. */
+function passAt(level: Level, levels: Consistency): TransactionVerdict {
+  return provenOnly(levels, (each) => forbidsPhantoms(level) || !forbidsPhantoms(each));
 }
 
 function withFacts(verdict: TransactionVerdict, facts: Verdict['facts']): TransactionVerdict {
@@ -140,10 +148,10 @@ function judgeTogether(
   // The reads that decide the requested level come first. The others only name an anomaly and complete the map.
   const began = context.now();
   const first = judge(forbidsPhantoms(level), context);
-  const second = judge(
-    !forbidsPhantoms(level),
-    first.valid === 'unknown' ? context : extraBudget(context, began, EXTRA_MS),
-  );
+  if (context.defersMap && first.valid === true)
+    return { ...passAt(level, first.levels), isMapDeferred: true };
+  const limits = first.valid === 'unknown' ? context : extraBudget(context, began, EXTRA_MS);
+  const second = judge(!forbidsPhantoms(level), { ...limits, defersMap: false });
   const [returned, complete] = forbidsPhantoms(level) ? [second, first] : [first, second];
   const levels = Object.fromEntries(
     LEVELS.map((each) => {

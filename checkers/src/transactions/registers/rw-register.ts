@@ -99,7 +99,7 @@ function checkLevel(
   const results: Results = { refuted: [], proven: [], anomalies: [], facts: {}, cycles: {} };
   const levels = (): Consistency => levelsOf(findings, results);
   const reason = withinBudget(
-    () => judge(txns, level, findings, results, new Budget(context)),
+    () => judge(txns, level, findings, results, new Budget(context), context?.defersMap),
     (reached) => whyUnknown({ ...reached, proven: describeKnown(levels()) }),
   );
   const requirement = requirementOf(level);
@@ -111,6 +111,7 @@ function checkLevel(
     extents: extentsOfTransactions(txns, findings, level, cycles?.countDisjoint(requirement)),
     reason: reason ?? 'the history has no times, so real-time order cannot be checked',
     order: results.order,
+    isMapDeferred: results.isMapDeferred,
   });
 }
 
@@ -123,6 +124,7 @@ interface Results {
   /** The cycles that exist in every order of versions: those of reads, and those that allow no snapshots. */
   readonly cycles: { reads?: CycleReport; snapshots?: CycleReport };
   order?: Int32Array;
+  isMapDeferred?: boolean;
 }
 
 function levelsOf(findings: Findings, { refuted, proven }: Results): Consistency {
@@ -142,6 +144,7 @@ function judge(
   findings: Findings,
   results: Results,
   budget: Budget,
+  defersMap = false,
 ): string | undefined {
   if (hasLists(txns)) return HAS_LISTS;
   internalAnomalies(txns, findings);
@@ -152,7 +155,7 @@ function judge(
     findCertainCycles(analysis, results);
     return judgeRepeatedValues(analysis, level, findings, results, budget);
   }
-  return judgeUniqueValues(analysis, level, findings, results, budget);
+  return judgeUniqueValues(analysis, level, findings, results, budget, defersMap);
 }
 
 /** The number of transactions above which a level that holds is not followed by all others. */
@@ -167,6 +170,7 @@ function judgeUniqueValues(
   findings: Findings,
   results: Results,
   budget: Budget,
+  defersMap: boolean,
 ): string | undefined {
   const { txns } = analysis;
   const proofOf = (each: Level): Proof => levelsOf(findings, results)[each];
@@ -217,9 +221,13 @@ function judgeUniqueValues(
     if (isOpen(level)) atomicReads();
   }
 
+  const isLong = txns.length > MAX_FOR_WHOLE_MAP;
+  if (defersMap && proofOf(level) === 'proven') {
+    results.isMapDeferred = proofOf(searches[0].level) !== 'proven' && !(isLong && searches[0].result);
+    return undefined;
+  }
   if (!isOpen(level)) budget.startExtraBudget();
   if (!searches[0].result) attempt(searches[0], FIRST_UNDOS);
-  const isLong = txns.length > MAX_FOR_WHOLE_MAP;
   if (proofOf(searches[0].level) === 'proven' || (isLong && proofOf(level) === 'proven')) return undefined;
   readCommitted();
   certainCycles();
