@@ -4,7 +4,7 @@ import { externalReads, type View } from './views.ts';
 import { transactionAt, writeOf, type WriteOrder } from './write-order.ts';
 
 /** A read that had to know a write, and returned another one. That one must be the later of the two. */
-export interface Demand {
+interface Demand {
   readonly micro: number;
   readonly skipped: number;
 }

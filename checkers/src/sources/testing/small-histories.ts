@@ -3,7 +3,7 @@ import type { History, HistoryEvent } from '../../history.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 
-export type Value = number | null;
+type Value = number | null;
 
 /** An operation as the definitions see it. It reads first, and then writes. */
 export interface SmallOperation {

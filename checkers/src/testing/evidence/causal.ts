@@ -72,7 +72,7 @@ function hasOrderPerOperation(
   return all;
 }
 
-export function withoutReads(row: Row): Row {
+function withoutReads(row: Row): Row {
   return { ...row, steps: row.steps.filter(({ f }) => f === 'write' || f === 'append') };
 }
 
