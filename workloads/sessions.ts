@@ -36,7 +36,7 @@ export interface SessionsOptions {
   readonly keys: number;
   /** Average number of updates of a key before a new one replaces it. */
   readonly perKey: number;
-  /** The share of keys that are also deleted. A delete can explain a read of `null`, so these keys show less. */
+  /** How much is deleted, from 0 to 1: the share of shared keys that are also deleted, and twice that of the chains that end with a delete. */
   readonly deletes: number;
   /** Sessions stay at their node, for stores that promise nothing to a client that moves, such as COPS. */
   readonly sticky: boolean;
@@ -46,13 +46,19 @@ export interface SessionsOptions {
   readonly within: number;
 }
 
-type Step = { readonly f: keyof SessionOps; readonly key: Key; readonly afterwards?: Afterwards };
+interface Step {
+  readonly f: keyof SessionOps;
+  readonly key: Key;
+  readonly afterwards?: Afterwards;
+  /** Of a delete: a key that was written after the deleted one. To a session that has seen it, `null` can only be the delete. */
+  readonly witness?: Key;
+}
 
-/** An update at a node, and a key that its session had just written or read. A session that sees the update must see that, too. */
-interface Dependency {
+/** An update at a node, and keys that its session had just written or read. A session that sees the update must see these, too. */
+interface Dependency extends Pick<Step, 'witness'> {
   readonly node: string;
   readonly effect: Key;
-  readonly cause: Key | undefined;
+  readonly causes: readonly Key[];
 }
 
 /** What the generator knows of a client and its current session. */
@@ -62,6 +68,8 @@ interface User {
   session: number;
   node: string;
   script: Step[];
+  /** The step that was invoked last. */
+  step?: Step;
   /** The keys that the session has written or seen, the latest last. */
   used: Key[];
 }
@@ -163,7 +171,7 @@ class Chains implements OperationGenerator<SessionOps> {
       script.push(
         ...(random.fraction() < 0.5 ? this.#writerScript(user, random) : this.#readerScript(user, random)),
       );
-    const step = script.shift() as Step;
+    const step = (user.step = script.shift() as Step);
     return this.#invocation(user.isBrief && script.length === 0 ? { ...step, afterwards: 'end' } : step);
   }
 
@@ -171,8 +179,9 @@ class Chains implements OperationGenerator<SessionOps> {
     const user = this.#byProcess.get(process);
     if (type !== 'ok' || key === undefined || user === undefined || (f === 'read' && value === null)) return;
     const { node, used } = user;
-    const cause = used.findLast((other) => other !== key);
-    if (f !== 'read') remember(this.#dependencies, { node, effect: key, cause }, REMEMBERED.dependencies);
+    const witness = user.step?.witness;
+    const causes = used.filter((other) => other !== key && other !== witness).slice(witness === undefined ? -2 : -1);
+    if (f !== 'read') remember(this.#dependencies, { node, effect: key, causes, witness }, REMEMBERED.dependencies);
     if (used.at(-1) !== key) remember(used, key, REMEMBERED.keys);
   }
 
@@ -197,15 +206,19 @@ class Chains implements OperationGenerator<SessionOps> {
    */
   #writerScript({ node }: User, random: Random): Step[] {
     const afterwards = random.pick(['move', 'move', 'stay'] as const);
+    if (random.fraction() < this.#options.deletes / 2) {
+      const [key, witness, cause] = [this.#unusedKey(), this.#unusedKey(), this.#unusedKey()];
+      return [write(key, 'stay'), write(witness), write(cause, afterwards), { f: 'delete', key, witness }];
+    }
     const update = this.#update(random);
     const latest = this.#latestUnused.get(node);
-    // Writes follow reads.
-    if (latest !== undefined && random.fraction() < 0.4) return [read(latest, afterwards), update];
+    // Writes follow reads, also those before the last one.
+    if (latest !== undefined && random.fraction() < 0.4) {
+      const others = random.fraction() < 0.4 ? [read(random.pick([...this.#latestUnused.values()]))] : [];
+      return [read(latest, afterwards), ...others, update];
+    }
     const isBlind = random.fraction() < 0.5;
-    const first = {
-      ...(isBlind ? ({ f: 'write', key: this.#unusedKey() } as const) : this.#update(random)),
-      afterwards,
-    };
+    const first = isBlind ? write(this.#unusedKey(), afterwards) : { ...this.#update(random), afterwards };
     if (isBlind) this.#latestUnused.set(node, first.key);
     // Read your writes, or monotonic writes.
     const second = random.fraction() < 0.4 ? read(first.key) : update;
@@ -216,18 +229,16 @@ class Chains implements OperationGenerator<SessionOps> {
     // A write may be lost long after it was seen, as in a failover.
     if (used.length > 0 && random.fraction() < 0.3) return [read(random.pick(used))];
     if (this.#dependencies.length === 0) return [read(keyName(0))];
-    const here = random.fraction() < 0.7 ? this.#latestAt(node) : undefined;
-    const { effect, cause } = here ?? random.pick(this.#dependencies);
+    // Its own node may lack the cause of an update, and another node may get the update first.
+    const isHere = random.fraction() < 0.5;
+    const latest = this.#dependencies.findLast((one) => (one.node === node) === isHere && one.causes.length > 0);
+    const { effect, causes, witness } = latest && random.fraction() < 0.8 ? latest : random.pick(this.#dependencies);
+    const first = witness === undefined ? [] : [read(witness, 'stay')];
     // Monotonic reads.
-    if (cause === undefined || random.fraction() < 0.15) return [read(effect, 'move'), read(effect)];
-    return [read(effect, random.pick(['stay', 'stay', 'move'] as const)), read(cause)];
-  }
-
-  /** The node is least likely to have its cause, and other nodes to have its effect. */
-  #latestAt(node: string): Dependency | undefined {
-    return this.#dependencies.findLast(
-      (dependency) => dependency.node === node && dependency.cause !== undefined,
-    );
+    if (causes.length === 0 || random.fraction() < (witness === undefined ? 0.15 : 0.5))
+      return [...first, read(effect, 'move'), read(effect)];
+    const afterwards = random.pick(['stay', 'stay', 'move'] as const);
+    return [...first, read(effect, afterwards), ...causes.map((cause) => read(cause, 'stay'))];
   }
 
   #update(random: Random): Step {
@@ -239,12 +250,13 @@ class Chains implements OperationGenerator<SessionOps> {
     return keyName(this.#usedKeys++ % MAX_KEYS);
   }
 
-  #invocation({ f, ...rest }: Step): Invocation<SessionOps> {
-    return f === 'write' ? { f, ...rest, value: ++this.#values } : { f, ...rest };
+  #invocation({ f, key, afterwards }: Step): Invocation<SessionOps> {
+    return f === 'write' ? { f, key, afterwards, value: ++this.#values } : { f, key, afterwards };
   }
 }
 
 const read = (key: Key, afterwards?: Afterwards): Step => ({ f: 'read', key, afterwards });
+const write = (key: Key, afterwards?: Afterwards): Step => ({ f: 'write', key, afterwards });
 const ownKey = (session: number): string => `s${session}`;
 
 function remember<T>(latest: T[], item: T, limit: number): void {

@@ -1231,11 +1231,11 @@ test('a scenario can run clients at full speed', async () => {
 describe('sessions', () => {
   /** A run with moving sessions, in which `around` gets each call and the function that performs it. */
   async function withSessions(around: (call: Call, perform: () => Promise<unknown>) => Promise<unknown>) {
-    let world: System | undefined;
+    const world = {} as { system: System };
     const binding: ClientBinding = {
       workload: 'register',
       async open(connection) {
-        const client = await (world?.clients[0] as ClientBinding).open(connection);
+        const client = await (world.system.clients[0] as ClientBinding).open(connection);
         const method = (f: string) => (call: Call) =>
           around(call, () => client[f]?.(call) as Promise<unknown>);
         return { read: method('read'), write: method('write') };
@@ -1246,7 +1246,7 @@ describe('sessions', () => {
       {
         workload: { ...anyRegisters, movesSessions: () => true, ignoreLateAnswers: ['read', 'write'] },
         misbehaviour: { lossyPercent: 2 },
-        systemFrom: (system) => ({ ...(world = system), clients: [binding] }),
+        systemFrom: (system) => ({ ...(world.system = system), clients: [binding] }),
       },
     );
     const operations = [...history];

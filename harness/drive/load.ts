@@ -89,6 +89,7 @@ export class Load {
   readonly #mistakes: ClientMistakes;
   readonly #clientNodes: ClientNodes;
   readonly #sessions: Sessions | undefined;
+  readonly #nodesWithoutClient: Node[];
   /** The operations that were skipped because the client lacks them. */
   readonly #leftOut = new Set<string>();
   readonly #suspectRandom: Random;
@@ -133,6 +134,7 @@ export class Load {
           this.#phase?.name === 'main' ? nodes.filter((node) => !this.clients.isRedirected(node)) : [],
         isSuspect: (node) => request.suspects.has(node.name),
       });
+    this.#nodesWithoutClient = nodes.slice(request.clients);
     this.#lateAnswers = new LateAnswers(request.time, (operation) => {
       const ms = request.deadlineMs + Math.round((this.#time.now() - operation.deadline) / 1e6);
       this.#onLateEnd(operation, 'info', undefined, `no answer in ${ms} ms`);
@@ -383,6 +385,7 @@ export class Load {
       const next = this.#nextFor(client, source, written === undefined ? turn : { ...turn, written });
       if (next === 'wait') return false;
       if (next === 'done') {
+        if (this.#visitAnotherNode(worker, phase)) return true;
         worker.done = true;
         if (this.#workers.every(({ done }) => done)) phase.stop();
         return false;
@@ -413,6 +416,15 @@ export class Load {
       this.#failRun(error);
       return false;
     }
+  }
+
+  /** With fewer clients than nodes, a worker that has done its final reads repeats them at a node without a client. */
+  #visitAnotherNode(worker: ClientWorker, { name }: RunningPhase): boolean {
+    const node = name === 'final' && this.#sessions ? this.#nodesWithoutClient.shift() : undefined;
+    if (node === undefined) return false;
+    worker.targetNode = node;
+    this.#time.after(0, () => this.#onIdle(worker));
+    return true;
   }
 
   /** The next operation that the client has a method for. To the source, the others fail at once. */

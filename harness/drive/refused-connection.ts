@@ -28,6 +28,8 @@ export async function whyRefused(
   const isExpected = (one: string): boolean =>
     whileStarting?.some((other) => other !== port && one.endsWith(`:${other}`)) === true;
   if (whileStarting && (listens ?? []).every(isExpected)) return undefined;
+  // The server has begun to listen meanwhile.
+  if (listens?.includes(`${address}:${port}`)) return undefined;
   const refused = `Nothing listens at ${address}:${port}.`;
   if (listens?.length === 0) return `${refused} ${node.name} listens at no other address either.`;
   const others = listens

@@ -19,6 +19,8 @@ const catalog: BugCatalog<Bug> = {
     { workload: 'map', nemesis: 'partition,kill,pause', time: '30s' },
     { workload, nemesis: 'partition,kill,pause,clock', time: '30s' },
     { ...guarantees, nemesis: 'partition,kill,pause', time: '30s' },
+    // The final reads must also reach the node without a client.
+    { workload, nemesis: 'partition', clients: 2, time: '30s' },
   ],
 };
 export default catalog;

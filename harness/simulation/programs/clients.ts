@@ -143,7 +143,7 @@ async function invoke(
     value: call.value,
     process: call.process,
     session: call.session,
-    answeredBy: (node: string) => send('answeredBy', id, String(node)),
+    answeredBy: (node: unknown) => send('answeredBy', id, String(node)),
     get signal() {
       return signalOf(id);
     },
