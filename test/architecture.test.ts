@@ -105,6 +105,7 @@ test('the engine is the only caller of `drive`, and only it and `labrys check` a
   expect(importersOf('harness/judge/judge.ts')).toEqual([
     'harness/run/check-run.ts',
     'harness/run/run-test.ts',
+    'harness/run/watch-history.ts',
   ]);
 });
 

@@ -180,8 +180,11 @@ class Chains implements OperationGenerator<SessionOps> {
     if (type !== 'ok' || key === undefined || user === undefined || (f === 'read' && value === null)) return;
     const { node, used } = user;
     const witness = user.step?.witness;
-    const causes = used.filter((other) => other !== key && other !== witness).slice(witness === undefined ? -2 : -1);
-    if (f !== 'read') remember(this.#dependencies, { node, effect: key, causes, witness }, REMEMBERED.dependencies);
+    const causes = used
+      .filter((other) => other !== key && other !== witness)
+      .slice(witness === undefined ? -2 : -1);
+    if (f !== 'read')
+      remember(this.#dependencies, { node, effect: key, causes, witness }, REMEMBERED.dependencies);
     if (used.at(-1) !== key) remember(used, key, REMEMBERED.keys);
   }
 
@@ -231,8 +234,11 @@ class Chains implements OperationGenerator<SessionOps> {
     if (this.#dependencies.length === 0) return [read(keyName(0))];
     // Its own node may lack the cause of an update, and another node may get the update first.
     const isHere = random.fraction() < 0.5;
-    const latest = this.#dependencies.findLast((one) => (one.node === node) === isHere && one.causes.length > 0);
-    const { effect, causes, witness } = latest && random.fraction() < 0.8 ? latest : random.pick(this.#dependencies);
+    const latest = this.#dependencies.findLast(
+      (one) => (one.node === node) === isHere && one.causes.length > 0,
+    );
+    const { effect, causes, witness } =
+      latest && random.fraction() < 0.8 ? latest : random.pick(this.#dependencies);
     const first = witness === undefined ? [] : [read(witness, 'stay')];
     // Monotonic reads.
     if (causes.length === 0 || random.fraction() < (witness === undefined ? 0.15 : 0.5))

@@ -24,7 +24,7 @@ const runs: Readonly<Record<string, Readonly<Record<string, (page: Page) => Prom
       return page;
     },
   },
-  'causal --bug writes-before-seen-writes --nemesis partition:one --time 4s --seed 2': {
+  'causal --bug writes-before-seen-writes --nemesis partition:one --time 4s --seed 1': {
     causal: (page) => Promise.resolve(page.locator('#why')),
   },
 };
