@@ -82,8 +82,8 @@ const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
 test.each([
   ['galera', {}, ['bank']],
   ['galera', { isolation: 'serializable' }, ['bank']],
-  ['postgresql', {}, ['bank', 'list-append', 'predicates']],
-  ['postgresql', { isolation: 'repeatable-read' }, ['bank']],
+  ['postgresql', {}, ['bank', 'list-append', 'predicates', 'sessions']],
+  ['postgresql', { isolation: 'repeatable-read' }, ['bank', 'sessions']],
   ['patroni', { isolation: 'read-committed' }, []],
 ])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, options, more) => {
   const system = await loadSystem(name);

@@ -25,6 +25,8 @@ test('etcd supports all workloads for data types', () => {
     'queue',
     'unique-ids',
     'lease',
+    'watch',
+    'sessions',
   ]);
 });
 

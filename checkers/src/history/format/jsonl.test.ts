@@ -26,6 +26,7 @@ test('printed operations and marks are read back', () => {
   expect(history.operation(0)).toEqual({
     id: 0,
     process: 0,
+    session: 0,
     node: 'n1',
     f: 'write',
     key: 'x',
