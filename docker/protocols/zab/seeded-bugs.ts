@@ -6,10 +6,13 @@ const nemesis = 'partition,kill,pause';
 const local = { workload, options: { reads: 'local' } };
 
 /**
- * The kinds of anomaly for registers that are not sequentially consistent, mostly cycles with the order of
- * one process.
+ * The kinds of anomaly for registers that are not sequentially consistent, violations of causal consistency, and
+ * cycles with the order of one process.
  */
 const notSequential = [
+  'missed write',
+  'overwritten value',
+  'conflicting orders',
   'G-single-item-process',
   'G-nonadjacent-item-process',
   'G2-item-process',
