@@ -43,8 +43,12 @@ has reached the session's token, and fails if that takes 200 ms. [The models](..
 |---|---|---|${'---|'.repeat(MODELS.length)}---|
 ${rows.join('\n')}
 
+MongoDB's rows with failover equal [the table in its manual](https://www.mongodb.com/docs/manual/core/causal-consistency-read-write-concerns/), except that
+the manual does not promise what is marked with †. Without tokens, every server still applies the writes in one order, so two guarantees hold.
+
 \`npm run docs:sessions\` runs every row and writes this page. \`npm run docs:sessions -- valkey failover\` runs only the rows with these words.
-[session-guarantees.jsonl](session-guarantees.jsonl) has each run.
+[session-guarantees.jsonl](session-guarantees.jsonl) has each run. A run does not count if it is undecided, or if the primary was
+replaced in a row with lag, or was not replaced in a row with failover.
 `;
 }
 
