@@ -34,7 +34,7 @@ export function sessionsPage(runs: readonly SessionsRun[]): string {
 Sessions move between three nodes, read at the node where they are, and write at the primary. With \`tokens=on\`, a read waits until its server
 has reached the session's token, and fails if that takes 200 ms. [The models](../consistency.md) are explained elsewhere, and the token of each system in its README.
 
-- **lag**: links are cut or slow, so that replicas fall behind. **failover**: the primary is replaced.
+- **lag**: links are cut, so that replicas fall behind. **failover**: the primary is replaced.
 - *held in N operations* counts the successful operations of all runs. † means that nothing guarantees it: a longer run may violate it.
 - To see a cell yourself, put the name of its column in place of \`MODEL\`. A seed does not repeat a run on real nodes, so *violated* says in how many runs it showed.
 - A failover may also lose acknowledged writes. That fails the run's check \`convergence\`, even if the check of the model holds.

@@ -63,13 +63,22 @@ function mongodb(read: string, write: string, documented: readonly Column[]): re
   ];
 }
 
-const ETCD = failingOver('etcd', `--nemesis partition:leader --time 20s ${LOAD}`, MODELS, 'reads=serializable');
+const ETCD = failingOver(
+  'etcd',
+  `--nemesis partition:leader --time 20s ${LOAD}`,
+  MODELS,
+  'reads=serializable',
+);
 
 export const ROWS: readonly Row[] = [
   // A member that returns from any partition may cause an election.
   ETCD,
   { ...ETCD, options: ['reads=serializable', 'tokens=off'], guaranteed: ONE_ORDER },
-  ...lagging('zookeeper', `--nemesis partition:@follower --quorum never --time 25s ${MORE_LOAD} --deadline 1s`, 'reads=local'),
+  ...lagging(
+    'zookeeper',
+    `--nemesis partition:@follower --quorum never --time 25s ${MORE_LOAD} --deadline 1s`,
+    'reads=local',
+  ),
   failingOver('zookeeper', `--nemesis partition:leader --time 20s ${LOAD}`, MODELS, 'reads=local'),
   ...mongodb('majority', 'majority', MODELS),
   ...mongodb('majority', '1', ['monotonic-reads', 'writes-follow-reads']),

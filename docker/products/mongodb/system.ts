@@ -105,6 +105,8 @@ export default defineSystem({
           ))
       )
         await context.time.sleep(50, context.signal);
+    // An elected primary does not accept writes at once.
+    while ((await findPrimaries(nodes, context)).length === 0) await context.time.sleep(50, context.signal);
   },
   leaders: findPrimaries,
   roles: {
