@@ -9,7 +9,7 @@ import './vitest.ts'; // oxlint-disable-line import/no-unassigned-import
 const results = join(tmpdir(), `labrys-property-${process.pid}`);
 afterAll(() => rmSync(results, { recursive: true, force: true }));
 const example = new URL('../kit/example/system.ts', import.meta.url);
-const options = { with: { keys: 1 }, operations: 100, faults: 2, results } as const;
+const options = { with: { keys: 1, delete: 0 }, operations: 100, faults: 2, results } as const;
 
 test('a violation shrinks to a few operations, and has a report', async () => {
   const { scenarios, run } = await simulation('raft', {
