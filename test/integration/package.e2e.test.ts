@@ -211,7 +211,7 @@ test('it adds the classes that Node 22 lacks', () => {
   const older = 'data:text/javascript,delete globalThis.AsyncDisposableStack';
   const last = 'process.on("exit", () => process.stdout.write(typeof AsyncDisposableStack))';
   const bin = 'node_modules/labrys/harness/cli/bin.js';
-  expect(succeed('node', ['--import', `${older}; ${last}`, bin, '--version'])).toMatch(/\nfunction$/);
+  expect(succeed('node', ['--import', `${older}; ${last}`, bin, 'list'])).toMatch(/\nfunction$/);
 });
 
 test('what the nodes of protocols import needs no other package, because they run without any on other machines', () => {
