@@ -73,3 +73,16 @@ test.each([1, 2, 3])(
     expect(found.indexOf(true)).toBeGreaterThan(0.85 * found.length);
   },
 );
+
+test('after the last excerpt, operations are recorded but not kept', () => {
+  const time = realTime();
+  const excerpts = new Excerpts();
+  const recorder = excerpts.observe(memoryRecorder(time), time);
+  recorder.invoke(0, 'n1', 'write', 'x', 1);
+  expect(excerpts.size).toBe(1);
+  excerpts.close();
+  recorder.end(0, 'ok', 'write', 'x', undefined);
+  recorder.invoke(0, 'n1', 'read', 'x', undefined);
+  expect(recorder.end(0, 'ok', 'read', 'x', 1)).toBe(3);
+  expect(excerpts.size).toBe(0);
+});

@@ -61,6 +61,7 @@ export class Excerpts {
   readonly #open = new Map<number, Operation>();
   readonly #changed = new Set<Key>();
   readonly #forgotten: Uint8Array;
+  #isClosed = false;
 
   constructor(limits: Partial<ExcerptLimits> = {}) {
     this.#limits = { ...LIMITS, ...limits };
@@ -73,6 +74,7 @@ export class Excerpts {
       ...recorder,
       invoke: (process, node, f, key, input, session) => {
         const index = recorder.invoke(process, node, f, key, input, session);
+        if (this.#isClosed) return index;
         const operation = {
           call: { index, time: time.now() },
           process,
@@ -114,6 +116,12 @@ export class Excerpts {
       .toSorted(([a], [b]) => a - b)
       .map(([, line]) => line)
       .join('');
+  }
+
+  /** Keep no more operations. Only {@link next} forgets old ones, so call this when no further excerpt will be taken. */
+  close(): void {
+    this.#isClosed = true;
+    for (const kept of [this.#registers, this.#open, this.#changed]) kept.clear();
   }
 
   /** The number of operations that are kept. */

@@ -36,10 +36,14 @@ export function watchHistory(
   return {
     recorder: excerpts?.observe(recorder, environment.time) ?? recorder,
     async firstViolation(signal) {
-      for (;;) {
-        await environment.time.sleep(WATCH_MS, signal);
-        const sentence = await environment.outside(() => violationSoFar(prepared, history(), signal));
-        if (sentence !== undefined) return sentence;
+      try {
+        for (;;) {
+          await environment.time.sleep(WATCH_MS, signal);
+          const sentence = await environment.outside(() => violationSoFar(prepared, history(), signal));
+          if (sentence !== undefined) return sentence;
+        }
+      } finally {
+        excerpts?.close();
       }
     },
   };
