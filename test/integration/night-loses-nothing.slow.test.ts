@@ -203,6 +203,41 @@ describe('a night never loses a violation', () => {
     expect([moments >= 100, violations(path)['junit.xml']]).toEqual([true, [101, 102]]);
   }, 300_000);
 
+  /** Leave the run of a night that was killed after its violation was announced, and before it was judged. Returns its folder. */
+  async function interruptedRun(path: string, workload?: object): Promise<string> {
+    setUp(path);
+    await start(['nightly', lonely(path, 101), ...options(path)]).finished;
+    const results = join(path, 'results');
+    const [planFile] = globSync(join(results, '*/plan.json')).toSorted();
+    const run = dirname(planFile as string);
+    for (const other of globSync(join(results, '*'))) if (other !== run) rmSync(other, { recursive: true });
+    rmSync(join(run, 'result.json'));
+    writeFileSync(join(run, 'run.log'), '{"message":"violation"}\n');
+    const plan = JSON.parse(read(planFile as string)) as { readonly workload: object };
+    writeFileSync(
+      planFile as string,
+      JSON.stringify({ ...plan, workload: { ...plan.workload, ...workload } }),
+    );
+    return run;
+  }
+
+  test('the next night judges a run that had announced a violation', async () => {
+    using folder = scratch();
+    const run = await interruptedRun(folder.path);
+    const { code } = await start(['nightly', correct, ...options(folder.path)]).finished;
+    expect(read(join(run, 'result.json'))).toContain('"verdict": "violation"');
+    expect(code).toBe(1);
+  });
+
+  test('it loads no workload from outside of the project for a run that had announced one', async () => {
+    using folder = scratch();
+    const [name, trace] = [join(folder.path, 'foreign.mjs'), join(folder.path, 'loaded')];
+    writeFileSync(name, `(await import('node:fs')).writeFileSync(${JSON.stringify(trace)}, '');`);
+    await interruptedRun(folder.path, { name });
+    await start(['nightly', correct, ...options(folder.path)]).finished;
+    expect(existsSync(trace)).toBe(false);
+  });
+
   test('a test that hangs while it loads its system ends when its night is killed', async () => {
     using folder = scratch();
     const [system, loading] = [join(folder.path, 'hangs.mjs'), join(folder.path, 'loading')];

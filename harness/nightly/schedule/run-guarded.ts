@@ -58,7 +58,7 @@ export async function runGuarded({
     if (run === undefined) return { sentence, isWrong: error instanceof UsageError };
     removeMessagesIfFull(join(results, run));
     await removeLeftovers(run, { results, config: options.config });
-    const result = await checkHistory(join(results, run), interrupts).catch(() => undefined);
+    const result = await checkHistory(join(results, run), interrupts, { isOwn: true }).catch(() => undefined);
     return result?.verdict === 'violation' ? result : { run, sentence };
   }
 }
@@ -76,21 +76,26 @@ export async function checkInterruptedRuns(
     try {
       const { night } = readPlan(folder);
       if (night && !isRunning(night.name) && readFileSync(log, 'utf8').includes('"message":"violation"'))
-        await checkHistory(folder, interrupts);
+        await checkHistory(folder, interrupts, { isOwn: false });
     } catch {
       // The folder stays as it is, and `labrys check` says what is wrong with it.
     }
   }
 }
 
+/**
+ * @param isOwn this process started the test, so its workload may be loaded from anywhere. Any other run may have arrived from elsewhere,
+ * and its workload must be part of the project.
+ */
 async function checkHistory(
   folder: string,
   interrupts: TestRequest['interrupts'],
+  { isOwn }: { readonly isOwn: boolean },
 ): Promise<Result | undefined> {
   if (!existsSync(join(folder, 'history.jsonl'))) return undefined;
   await using child = new Child({ runtime: 'sim', interrupts });
-  // The test was started from here, so its workload may be loaded from anywhere.
-  return (await child.call.check({ folder, workload: workloadOf(readPlan(folder)) })).result;
+  const workload = isOwn ? workloadOf(readPlan(folder)) : undefined;
+  return (await child.call.check({ folder, workload })).result;
 }
 
 /** `no bug called "typo". Available: stale-read` */
