@@ -62,7 +62,7 @@ export function createPlan(request: PlanRequest): Plan {
     models: request.models,
     promisesLinearizability: request.promisesLinearizability,
     runtime: request.runtime,
-    nodes: Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
+    nodes: system.nodeNames?.(nodes) ?? Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
     clients: request.clients ?? defaults.clients,
     phases: phases(rate, ms, schedule.length > 0, workload.finalWaitMs, request.onlyOperations),
     // The seed decides for each fault whether it may take down a majority.

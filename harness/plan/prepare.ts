@@ -137,6 +137,7 @@ export async function prepare(
       specifier,
       name: system.name,
       size: system.size,
+      nodeNames: (count) => system.nodeNames?.(count, settings),
       rate: system.rate ?? (environment.system && SIMULATED_PROGRAM_RATE),
       // Protocols on the kit have short timeouts.
       ...(system.simulation === undefined && { electionMs: maxElectionMs(system) }),

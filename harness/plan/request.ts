@@ -17,6 +17,8 @@ export interface PlanRequest extends Omit<TestOptions, keyof Resolved | 'workloa
     readonly name: string;
     /** See {@link System.size}. */
     readonly size?: number | undefined;
+    /** See {@link System.nodeNames}. */
+    readonly nodeNames?: (count: number) => readonly string[] | undefined;
     /** See {@link System.rate}. */
     readonly rate?: number | undefined;
     /** How long it may take to replace a leader that fails. Default: it does so within 200 ms. */

@@ -1,4 +1,5 @@
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import { basename } from 'node:path';
 import { commandPath } from './command-path.ts';
 import { EnvironmentError } from '../errors.ts';
 
@@ -45,17 +46,35 @@ export function missingCommand(name: string): EnvironmentError {
  * only say that there is no such file.
  */
 export function checkInterpreter(program: string): void {
-  const [, path = '', argument] = /^#! *(\S+)(?: +(\S+))?/.exec(firstBytes(program)) ?? [];
-  const interpreter = path.endsWith('/env') ? argument : path;
-  if (interpreter === undefined || interpreter === '' || interpreter.startsWith('-')) return;
-  if (commandPath(interpreter) !== undefined) return;
+  const [interpreter] = interpreterOf(program) ?? [];
+  if (interpreter === undefined || /^-|=/.test(interpreter) || commandPath(interpreter) !== undefined) return;
   throw new EnvironmentError(`${program} needs ${interpreter}, which is not installed`, {
     hint: `${install(interpreter)}, or correct the script's first line.`,
   });
 }
 
+/**
+ * The interpreter and its arguments in the first line of a script, without `env`. Undefined for other files. Windows has no `/usr/bin`,
+ * and Python is often only called `python` there.
+ */
+export function interpreterOf(program: string): readonly string[] | undefined {
+  const [, line] = /^#!\s*?(\S.*)/.exec(firstBytes(program)) ?? [];
+  const [path, ...words] =
+    line
+      ?.replace(/^\S*\/env +(-S +)?/, '')
+      .trim()
+      .split(/\s+/) ?? [];
+  if (!path) return undefined;
+  if (process.platform !== 'win32') return [path, ...words];
+  const name = basename(path);
+  if (name === 'node') return [process.execPath, ...words];
+  return [commandPath(name) ?? commandPath(name.replace(/3$/, '')) ?? name, ...words];
+}
+
 const install = (name: string): string =>
-  packages[name] === undefined ? 'Install it' : `Install it (apt-get install ${packages[name]})`;
+  packages[name] === undefined || process.platform !== 'linux'
+    ? 'Install it'
+    : `Install it (apt-get install ${packages[name]})`;
 
 function firstBytes(file: string): string {
   const fd = openSync(file, 'r');
