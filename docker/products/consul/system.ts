@@ -37,7 +37,10 @@ export default defineSystem({
     },
     ...debianImage('consul', import.meta.dirname),
   }),
-  /** A consistent read succeeds only if there is a leader with a majority. */
+  /**
+   * A consistent read succeeds only if there is a leader with a majority. Autopilot removes a server that did not answer for some seconds.
+   * When that returns, it answers clients at once, but cannot vote for at least 10 s, and so the cluster survives no further fault.
+   */
   async ready(node, context) {
     using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
     const api = new ConsulApi({ node, settings: { ...context.settings, options: {} } });
@@ -46,6 +49,9 @@ export default defineSystem({
     } finally {
       api.close();
     }
+    const { Servers } = await get<RaftConfiguration>(node, 'operator/raft/configuration', context);
+    if (!Servers.some((server) => server.Node === node.name && server.Voter))
+      throw new Error('Autopilot has not made it a voter yet');
   },
   version: async (node, context) => (await agentAt(node, context)).Config.Version,
   async leaders(nodes, context) {
@@ -88,10 +94,16 @@ interface Agent {
   readonly Stats: { readonly raft?: { readonly state: string; readonly term: string } };
 }
 
+interface RaftConfiguration {
+  readonly Servers: readonly { readonly Node: string; readonly Voter: boolean }[];
+}
+
 /** What the agent on this node tells about itself. */
-async function agentAt(node: Node, context: SystemContext): Promise<Agent> {
+const agentAt = (node: Node, context: SystemContext): Promise<Agent> => get(node, 'agent/self', context);
+
+async function get<T>(node: Node, path: string, context: SystemContext): Promise<T> {
   using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
-  const reply = await fetch(`http://${node.address('http')}/v1/agent/self`, { signal: limit.signal });
+  const reply = await fetch(`http://${node.address('http')}/v1/${path}`, { signal: limit.signal });
   if (!reply.ok) throw new Error(`Consul answered ${reply.status}`);
-  return (await reply.json()) as Agent;
+  return (await reply.json()) as T;
 }
