@@ -4,6 +4,7 @@ import type { Link } from './link.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { Address, SocketCall, SocketEvent } from './programs/protocol.ts';
 import type { PacketOutcome } from './shaped-path.ts';
+import { beginsTls, TlsRecords, type TlsRecord } from './tls-records.ts';
 
 /** The first retransmission timeout, which then doubles, and the number of retransmissions. */
 const RETRIES = { data: { firstMs: 200, count: 15 }, connect: { firstMs: 1000, count: 6 } } as const;
@@ -11,7 +12,7 @@ const MAX_RETRY_MS = 120_000;
 const HEADER_BYTES = 52;
 /** The most that Node reads at once. */
 const SEGMENT_BYTES = 2 ** 16;
-const LOOPBACK_MS = 0.05;
+export const LOOPBACK_MS = 0.05;
 
 /** A process with sockets. */
 export interface SocketOwner {
@@ -95,6 +96,8 @@ interface Endpoint {
   /** Whether its process has not closed it, and it has not broken. */
   isOpen: boolean;
   hasEnded: boolean;
+  /** Set when it has begun to write TLS. */
+  records?: TlsRecords;
 }
 
 interface Listener extends Address {
@@ -106,7 +109,7 @@ export class Tcp {
   readonly #network: SimulatedNetwork;
   /** The names of the machines, by address. */
   readonly #machines: ReadonlyMap<string, string>;
-  readonly #trace: (text: string, bytes?: Uint8Array) => void;
+  readonly #trace: (text: string, data?: Uint8Array | string) => void;
   readonly #endpoints = new Map<SocketOwner, Map<number, Endpoint>>();
   #listeners: readonly Listener[] = [];
   #accepted = 0;
@@ -114,7 +117,7 @@ export class Tcp {
   constructor(
     network: SimulatedNetwork,
     hosts: Readonly<Record<string, string>>,
-    trace: (text: string, bytes?: Uint8Array) => void,
+    trace: (text: string, data?: Uint8Array | string) => void,
   ) {
     this.#network = network;
     this.#machines = new Map(Object.entries(hosts).map(([name, address]) => [address, name]));
@@ -135,6 +138,8 @@ export class Tcp {
     }
     switch (call[0]) {
       case 'write':
+        if (beginsTls(call[2])) endpoint.records ??= new TlsRecords();
+        if (endpoint.records) return this.#writeRecords(endpoint, endpoint.records.add(call[2]));
         for (let at = 0; at < call[2].length; at += SEGMENT_BYTES)
           this.#write(endpoint, call[2].subarray(at, at + SEGMENT_BYTES));
         return;
@@ -195,19 +200,29 @@ export class Tcp {
     client.toPeer.send(0, onRequest, RETRIES.connect);
   }
 
-  #write(from: Endpoint, bytes: Uint8Array): void {
+  #writeRecords(from: Endpoint, records: readonly TlsRecord[]): void {
+    for (const { bytes, size } of records) this.#write(from, bytes, size, 'a record of TLS');
+  }
+
+  /** @param shown what stands for the bytes in the trace, and gives their kind */
+  #write(from: Endpoint, bytes: Uint8Array, size = bytes.length, shown?: string): void {
     const to = from.peer as Endpoint;
     const [sender, receiver] = [from.owner.name, to.owner.name];
     const kind =
-      sender === receiver || sender === CLIENTS || receiver === CLIENTS ? undefined : kindOf(bytes);
+      sender === receiver || sender === CLIENTS || receiver === CLIENTS
+        ? undefined
+        : (shown ?? kindOf(bytes));
     const lateMs = kind === undefined ? 0 : this.#network.delays.ofMessage(kind, sender, receiver);
     const arrive = (): void => {
       if (kind !== undefined) this.#network.onMessage?.(kind, sender, receiver);
-      this.#trace(`${to.owner.name} receives from ${from.owner.name}`, bytes);
+      this.#trace(
+        `${to.owner.name} receives from ${from.owner.name}`,
+        shown ? `${shown} of ${size} bytes` : bytes,
+      );
       if (to.isOpen) to.owner.deliver(['data', to.socket, bytes]);
       else this.#reset(to);
     };
-    from.toPeer.send(bytes.length, arrive, RETRIES.data, lateMs);
+    from.toPeer.send(size, arrive, RETRIES.data, lateMs);
   }
 
   #notify({ peer, toPeer }: Endpoint, what: 'ended' | 'window-probe' | 'window-open'): void {
@@ -243,7 +258,7 @@ export class Tcp {
 }
 
 /** The kind of a message is guessed from its first words: `POST /vote`, `type:append`. Binary messages are all of one kind. */
-function kindOf(bytes: Uint8Array): string {
+export function kindOf(bytes: Uint8Array): string {
   const text = String.fromCharCode(...bytes.subarray(0, 40)).replaceAll(/["{[]/g, '');
   return /^(?:[A-Z]+ \/[a-zA-Z-]*|[a-zA-Z_]+(?:: ?[a-zA-Z_]+)?)/.exec(text)?.[0] ?? 'a message';
 }

@@ -4,7 +4,7 @@ import type { LinkContext } from '../context.ts';
 import type { Disk } from '../disk.ts';
 import type { Printed } from '../output.ts';
 import type { Tcp } from '../tcp.ts';
-import type { Launch } from './protocol.ts';
+import type { Datagram, Launch } from './protocol.ts';
 import type { Reuse } from './threads.ts';
 
 /** What a machine uses of the world that it is part of. */
@@ -12,6 +12,7 @@ export interface MachineContext extends LinkContext {
   readonly tcp: Tcp;
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
   readonly reuse: Reuse | undefined;
+  sendDatagram(sender: string, datagram: Datagram): void;
   nextPid(): number;
   trace(text: string, data?: Uint8Array | string): void;
   withoutFolders(text: string): string;

@@ -138,6 +138,8 @@ export class SimulatedProcess implements SocketOwner {
         );
       case 'file':
         return this.#accessFile(call[1], call.slice(2) as unknown as FileOperation);
+      case 'datagram':
+        return machine.world.sendDatagram(this.name, call);
       case 'output':
         return machine.print(call[1], call[2]);
       case 'message':

@@ -137,11 +137,8 @@ describe('what would leave the simulation ends the run, even if the program catc
     ['require("child_process").execSync("true")', 'child processes'],
     ['new (require("worker_threads").Worker)("", { eval: true })', 'worker threads'],
     ['new MessageChannel().port1.postMessage(1)', 'message ports'],
-    ['require("dgram").createSocket("udp4")', 'UDP'],
-    ['require("tls").connect(443, "n1")', 'TLS'],
-    ['require("http2").connect("http://n1"); require("net").createServer().listen(80)', 'HTTP/2'],
     ['require("net").connect("/tmp/socket")', 'Unix sockets'],
-    ['require("dns").resolve4("example.org", () => {})', 'DNS queries'],
+    ['require("dns").reverse("10.0.0.1", () => {})', 'DNS queries'],
     ['require("fs").watch(".")', 'fs.watch'],
     ['require("fs").openAsBlob(process.execPath)', 'fs.openAsBlob'],
     [

@@ -39,6 +39,7 @@ export type Event =
   | readonly ['signal', name: string]
   | readonly ['done', request: number, errorCode: string | null, result?: unknown]
   | SocketEvent
+  | Datagram
   | readonly ['message', ...content: unknown[]];
 
 export type SocketEvent =
@@ -47,12 +48,15 @@ export type SocketEvent =
   | readonly ['data', socket: number, bytes: Uint8Array]
   | readonly ['broken', socket: number, errorCode: string];
 
+export type Datagram = readonly ['datagram', from: Address, to: Address, bytes: Uint8Array];
+
 /** From a program to the simulation. Each turn ends with a {@link LastCall}. */
 export type Call =
   | readonly ['output', stream: 'stdout' | 'stderr', text: string]
   | readonly ['sleep', request: number, ms: number]
   | readonly ['file', request: number, ...FileOperation]
   | SocketCall
+  | Datagram
   | readonly ['message', ...content: unknown[]]
   | LastCall;
 

@@ -4,8 +4,9 @@ import { pathToFileURL } from 'node:url';
 import { SimulatedNetwork } from '../network.ts';
 import { Tcp } from '../tcp.ts';
 import type { Timeline } from '../timeline.ts';
+import { sendDatagram } from '../udp.ts';
 import { ProgramMachine, type Program } from './machine.ts';
-import type { Launch } from './protocol.ts';
+import type { Datagram, Launch } from './protocol.ts';
 import type { Reuse } from './threads.ts';
 import type { Trace } from './trace.ts';
 
@@ -48,6 +49,13 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
     const machine = new ProgramMachine(this, name, program);
     this.machines.push(machine);
     return machine;
+  }
+
+  sendDatagram(sender: string, datagram: Datagram): void {
+    sendDatagram(this, this.launchSettings.hosts, sender, datagram, (receiver) => {
+      this.trace(`${receiver} receives a datagram from ${sender}`, datagram[3]);
+      this.machines.find(({ name }) => name === receiver)?.process?.deliver(datagram);
+    });
   }
 
   /** Process ids are never used again, so that a lock file does not seem to belong to the next life. */

@@ -29,7 +29,11 @@ export interface TestCluster<Name extends string> extends Readonly<Pick<NetworkC
 export async function withPrograms<Name extends string, T>(
   programs: Readonly<Record<Name, string | readonly string[]>>,
   script: (cluster: TestCluster<Name>) => Promise<T>,
-  { seed = 1, ...options }: { seed?: number } & Pick<WorldOptions, 'replacedPackages' | 'reuse'> = {},
+  {
+    seed = 1,
+    env,
+    ...options
+  }: { seed?: number; env?: Record<string, string> } & Pick<WorldOptions, 'replacedPackages' | 'reuse'> = {},
 ): Promise<T> {
   const timeline = new Timeline();
   const trace = new Trace();
@@ -44,10 +48,10 @@ export async function withPrograms<Name extends string, T>(
   });
   const nodes = names.map((name): [Name, TestNode] => {
     const program: string | readonly string[] = programs[name];
-    const machine = world.addMachine(
-      name,
-      nodeCommand({ command: ['node', ...(typeof program === 'string' ? ['-e', program] : program)] }),
-    );
+    const machine = world.addMachine(name, {
+      ...nodeCommand({ command: ['node', ...(typeof program === 'string' ? ['-e', program] : program)] }),
+      env,
+    });
     machine.start();
     return [
       name,

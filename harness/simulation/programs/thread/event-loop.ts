@@ -10,7 +10,9 @@ const BUSY_MS = 1;
 /** Virtual times are sums of fractions, so a turn may begin the smallest fraction before it is due. */
 const ROUNDING_MS = 1e-6;
 
-const { immediateInfo, timeoutInfo, timerInfo } = internalBinding('timers');
+const binding = internalBinding('timers');
+/** With the native functions, which are replaced later. */
+const { immediateInfo, timeoutInfo, timerInfo, setupTimers, toggleImmediateRef } = binding;
 const { getTimerCallbacks, immediateQueue, timerListMap, TIMEOUT_MAX } = builtin('internal/timers');
 const { clearImmediate, clearTimeout } = builtin('timers');
 const { processImmediate, processTimers } = getTimerCallbacks((process as Internal)._tickCallback);
@@ -30,12 +32,47 @@ export const timers: Replacements = {
   }),
 };
 
+/** Work that yields whenever the thread's real event loop must run one iteration. */
+export type RealIterations<T> = Generator<void, T, void>;
+
 /**
- * Run the program until it has nothing left to wait for, or has been killed. The thread never returns to its real event loop.
+ * Run `work`. It continues where the real loop would run the immediates, which is after those of Node's C++ code. The real loop has
+ * no timers and no sockets, so nothing else happens in it.
+ */
+export function drive(work: RealIterations<void>): void {
+  const proceed = (): void => {
+    builtin('internal/async_hooks').clearAsyncIdStack();
+    work.next();
+    immediateInfo[COUNT]++;
+    immediateInfo[REFERENCED]++;
+    toggleImmediateRef.call(binding, true);
+  };
+  const onImmediates = (): void => {
+    immediateInfo[COUNT]--;
+    immediateInfo[REFERENCED]--;
+    proceed();
+  };
+  setupTimers.call(binding, onImmediates, () => 0);
+  proceed();
+}
+
+/** Whether Node's C++ code has scheduled work, such as the writes of HTTP/2. It is counted with the referenced immediates. */
+function hasNativeImmediates(): boolean {
+  let count = immediateInfo[REFERENCED] as number;
+  for (let next = immediateQueue.head; next !== null && count > 0; next = next._idleNext)
+    if (next.hasRef()) count--;
+  return count > 0;
+}
+
+/**
+ * Run the program until it has nothing left to wait for, or has been killed.
  *
  * @param hasHandles whether an open handle keeps the program running
  */
-export function runEventLoop(onEvent: (event: Event) => void, hasHandles: () => boolean): 'ended' | 'killed' {
+export function* runEventLoop(
+  onEvent: (event: Event) => void,
+  hasHandles: () => boolean,
+): RealIterations<'ended' | 'killed'> {
   const hasCallbacks = (): boolean => queued.completed.length + queued.closed.length > 0;
   const isAlive = (): boolean =>
     (timeoutInfo ?? timerInfo)[0] > 0 ||
@@ -49,13 +86,14 @@ export function runEventLoop(onEvent: (event: Event) => void, hasHandles: () => 
     for (const event of events) onEvent(event);
     events = [];
     for (const callback of queued.completed.splice(0)) callback();
+    if (hasNativeImmediates()) yield;
     if (immediateInfo[COUNT] > 0)
       do run(processImmediate);
       while (immediateInfo[OUTSTANDING]);
     for (const callback of queued.closed.splice(0)) callback();
     if (!isAlive()) run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
     if (!isAlive()) return 'ended';
-    const isBusy = immediateInfo[COUNT] > 0 || hasCallbacks();
+    const isBusy = immediateInfo[COUNT] + immediateInfo[REFERENCED] > 0 || hasCallbacks();
     if (isBusy && iterations < MAX_ITERATIONS) continue;
     events = waitUntil(isBusy ? Math.min(timerDue, clock.monotonic + BUSY_MS) : timerDue);
     if (events[0]?.[0] === 'forget') return 'killed';
@@ -77,7 +115,7 @@ export function dropTimers(): boolean {
     runTimers();
   }
   while (immediateQueue.head !== null) clearImmediate(immediateQueue.head);
-  return timerDue === Infinity;
+  return timerDue === Infinity && !hasNativeImmediates();
 }
 
 function runTimers(): void {

@@ -15,11 +15,13 @@ import {
   type Replacements,
 } from './bindings.ts';
 import { clocks, dateNow, replaceClocks, startClocks } from './clocks.ts';
-import { runEventLoop, timers } from './event-loop.ts';
+import { datagrams, hasActiveDatagramSockets, onDatagram } from './datagrams.ts';
+import { drive, runEventLoop, timers, type RealIterations } from './event-loop.ts';
 import { files, reloadFs } from './files.ts';
 import { builtin, define, type Internal } from './internals.ts';
 import { awaitLaunch, call, halt, launch, refuse, requests, run } from './kernel.ts';
 import { IdleRegistry, machine, replaceEngine, StrongRef } from './machine.ts';
+import { nativeStreams } from './native-streams.ts';
 import { loadProgram, onSignal, processFunctions, replaceOutput, startProcess } from './process.ts';
 import { fraction, seedRandom } from './random.ts';
 import { reset, watchForReuse } from './reuse.ts';
@@ -47,7 +49,19 @@ function combined(parts: readonly Replacements[]): Replacements {
 }
 
 function replaceOperatingSystem(): void {
-  reviewBindings(combined([timers, clocks, threadPool, files, network, machine, processFunctions()]));
+  reviewBindings(
+    combined([
+      timers,
+      clocks,
+      threadPool,
+      files,
+      network,
+      datagrams,
+      nativeStreams,
+      machine,
+      processFunctions(),
+    ]),
+  );
   replaceClocks();
   replacePrimordials({
     Date,
@@ -73,14 +87,16 @@ function replaceOperatingSystem(): void {
 }
 
 /** Run the program. Returns only if it has been killed. */
-function live(): void {
+function* live(): RealIterations<void> {
   onMessage = undefined;
   earlyMessages.length = 0;
   seedRandom(launch.seed);
   startClocks();
   startProcess();
   run(loadProgram);
-  if (runEventLoop(onEvent, () => onMessage !== undefined || hasActiveSockets()) === 'killed') return;
+  const hasHandles = (): boolean =>
+    onMessage !== undefined || hasActiveSockets() || hasActiveDatagramSockets();
+  if ((yield* runEventLoop(onEvent, hasHandles)) === 'killed') return;
   run(() => process.exit());
   (process as Internal).reallyExit(0);
 }
@@ -92,6 +108,8 @@ function onEvent(event: Event): void {
       requests.delete(event[1]);
       return onDone?.([event[2], event[3]]);
     }
+    case 'datagram':
+      return onDatagram(event);
     case 'signal':
       return run(() => onSignal(event[1]));
     case 'message': {
@@ -107,14 +125,13 @@ function onEvent(event: Event): void {
   }
 }
 
-function main(): void {
+function* main(): RealIterations<void> {
   try {
-    builtin('internal/async_hooks').clearAsyncIdStack();
     awaitLaunch(true);
     replaceOperatingSystem();
     if (launch.reusesThread) watchForReuse();
     for (; ; awaitLaunch(false)) {
-      live();
+      yield* live();
       if (!reset()) halt('exit', null, null);
     }
   } catch (error) {
@@ -124,5 +141,5 @@ function main(): void {
 
 // This module is evaluated in a microtask, in which no others can be run. A message calls `main` with nothing else on the stack.
 const { port1, port2 } = new MessageChannel();
-port1.once('message', main);
+port1.once('message', () => drive(main()));
 port2.postMessage(null);

@@ -4,6 +4,8 @@
  */
 
 const ZLIB_METHODS = '(writeSync close params reset)';
+const STREAM_METHODS = `readStart readStop shutdown useUserBuffer writev writeBuffer writeAsciiString writeLatin1String writeUcs2String
+  writeUtf8String`;
 
 /**
  * Functions that only compute, or load the program's code, by binding. The methods of a class follow it in parentheses. `process`
@@ -37,20 +39,26 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
     createNativeKeyObjectClass createCryptoKeyClass getCryptoKeySlots isCryptoKey getKeyObjectSlots isKeyObject getPqcKeyTypes
     Sign() Verify(init update verify) certVerifySpkac certExportPublicKey certExportChallenge timingSafeEqual getFipsCrypto
     getFipsCryptoGeneration setupFipsIndicatorChannel secureBuffer getOpenSSLSecLevelCrypto parseX509 parsePKCS12
-    createX509CertificateClass isX509Certificate getBundledRootCertificates getCertificateCompressionAlgorithms`,
+    createX509CertificateClass isX509Certificate getBundledRootCertificates getCertificateCompressionAlgorithms
+    SecureContext(init close addCACert addCRL enableTicketKeyCallback getCertificate getIssuer getMaxProto getMinProto getTicketKeys
+    loadPKCS12 setAllowPartialTrustChain setCert setCertificateCompression setCipherSuites setCiphers setDHParam setECDHCurve setKey
+    setMaxProto setMinProto setOptions setSessionIdContext setSessionTimeout setSigalgs setTicketKeys)`,
   diagnostics_channel: 'getOrCreateChannelIndex linkNativeChannel notifyChannelActive notifyChannelInactive',
   encoding_binding: 'encodeInto encodeUtf8String decodeUTF8 decodeLatin1 toASCII toUnicode decodeWindows1252',
   errors: `setPrepareStackTraceCallback setGetSourceMapErrorSource setSourceMapsEnabled setMaybeCacheGeneratedSourceMap
     setEnhanceStackForFatalException noSideEffectsToString triggerUncaughtException getErrorSourcePositions`,
   fs: 'FSReqCallback(cancel) getFormatOfExtensionlessFile legacyMainResolve',
-  http2: 'nghttp2ErrorString refreshDefaultSettings packSettings setCallbackFunctions',
+  http2: `nghttp2ErrorString refreshDefaultSettings packSettings setCallbackFunctions Http2Session(altsvc destroy goaway hasPendingData
+    localSettings origin receive refreshState remoteSettings request setGracefulClose setLocalWindowSize setNextStreamID
+    updateChunksSent) Http2Stream(${STREAM_METHODS} destroy id info priority pushPromise refreshState respond rstStream trailers)`,
   http_parser:
-    'HTTPParser(close free remove execute finish initialize pause resume getCurrentBuffer) ConnectionsList()',
+    'HTTPParser(close free remove execute finish initialize pause resume getCurrentBuffer consume unconsume) ConnectionsList()',
   icu: 'getStringWidth icuErrName transcode getConverter decode hasConverter',
   // A debugger that is attached to the harness needs these.
   inspector: `consoleCall setConsoleExtensionInstaller callAndPauseOnStart url asyncTaskScheduled asyncTaskCanceled asyncTaskStarted
     asyncTaskFinished registerAsyncHook isEnabled emitProtocolEvent setupNetworkTracking putNetworkResource`,
   ipc_serdes: 'serialize deserialize',
+  js_stream: `JSStream(${STREAM_METHODS} emitEOF finishShutdown finishWrite readBuffer)`,
   messaging: `MessageChannel MessagePort(start) stopMessagePort exposeLazyDOMExceptionProperty setDeserializerCreateObjectFunction
     structuredClone DOMException QuotaExceededError`,
   module_wrap: `ModuleWrap(link getModuleRequests instantiateSync evaluateSync getNamespaceSync instantiate evaluate setExport
@@ -80,12 +88,19 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
   string_decoder: 'decode flush',
   task_queue: 'enqueueMicrotask setTickCallback runMicrotasks setPromiseRejectCallback',
   tcp_wrap: 'TCPConnectWrap',
+  tls_wrap: `TLSWrap(${STREAM_METHODS} certCbDone clientHelloDone destroySSL enableALPNCb enableCertCb enableKeylogCallback
+    enablePskCallback enableSessionCallbacks endParser exportKeyingMaterial getALPNNegotiatedProtocol getCertificate getCipher
+    getEphemeralKeyInfo getFinished getPeerCertificate getPeerFinished getPeerX509Certificate getProtocol getServername getSession
+    getSharedSigalgs getTLSTicket getX509Certificate hasPeerCertificate isSessionReused loadSession newSessionDone receive renegotiate
+    requestOCSP setALPNProtocols setKeyCert setMaxSendFragment setOCSPResponse setPskIdentityHint setServername setSession
+    setVerifyMode start verifyError writesIssuedByPrevListenerDone)`,
   trace_events: `getEnabledCategories setTraceCategoryStateUpdateHandler getCategoryEnabledBuffer isTraceCategoryEnabled trace
     hasAgent`,
   types: `isArgumentsObject isArrayBuffer isAsyncFunction isBigIntObject isBooleanObject isDataView isDate isExternal
     isGeneratorFunction isGeneratorObject isMap isMapIterator isModuleNamespaceObject isNativeError isNumberObject isPromise isProxy
     isRegExp isSet isSetIterator isSharedArrayBuffer isStringObject isSymbolObject isWeakMap isWeakSet isAnyArrayBuffer
     isBoxedPrimitive isEventTarget`,
+  udp_wrap: 'SendWrap',
   url: 'domainToASCII domainToUnicode format getOrigin parse pathToFileURL update canParse',
   url_pattern: 'URLPattern(exec test)',
   util: `isInsideNodeModules defineLazyProperties getPromiseDetails getProxyDetails getCallerLocation previewEntries
@@ -105,12 +120,11 @@ export const PURPOSES: readonly (readonly [RegExp, string])[] = [
   [/^(process_wrap|spawn_sync)\.|\.execve$/, 'child processes'],
   [/^worker\./, 'worker threads'],
   [/^messaging\./, 'message ports'],
-  [/^udp_wrap\./, 'UDP'],
-  [/^tls_wrap\.|^crypto\.(SecureContext|\w+(Certificates|CertStore))/, 'TLS'],
-  [/^(http2|js_stream|stream_pipe)\./, 'HTTP/2'],
+  [/^crypto\.(getUserRootCertificates|resetRootCertStore)/, 'tls.setDefaultCACertificates'],
+  [/^stream_pipe\./, 'respondWithFile and respondWithFD of HTTP/2'],
   [/^quic\./, 'QUIC'],
   [/^pipe_wrap\./, 'Unix sockets and pipes'],
-  [/^cares_wrap\./, 'DNS queries other than dns.lookup'],
+  [/^cares_wrap\./, 'reverse DNS queries'],
   [/^fs_event_wrap\.|^fs\.StatWatcher/, 'fs.watch and fs.watchFile'],
   [/^blob\./, 'fs.openAsBlob'],
   [/^fs\.cp/i, 'fs.cp'],
@@ -121,7 +135,10 @@ export const PURPOSES: readonly (readonly [RegExp, string])[] = [
     /^crypto\.(\w+GenJob|\w+PrimeJob|DiffieHellman|ECDH\.|publicEncrypt|RSACipherJob|KEM)/,
     'keys and paddings that OpenSSL draws at random',
   ],
-  [/^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed)/, 'the configuration of OpenSSL'],
+  [
+    /^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed|SecureContext\.\w+Engine)|TLSWrap\.enableTrace/,
+    'the configuration of OpenSSL',
+  ],
   [/^credentials\.|^process\.(set\w*id|\w+groups)$|^os\.setPriority/, 'changes of privileges'],
   [/^(tty_wrap|signal_wrap|watchdog)\.|[wW]atchdog/, 'the terminal'],
   [
@@ -130,8 +147,5 @@ export const PURPOSES: readonly (readonly [RegExp, string])[] = [
   ],
   [/^performance\./, 'histograms of real time'],
   [/^sea\./, 'single executable applications'],
-  [
-    /^(process_methods|timers|fs_dir)\.|^fs\.FileHandle|HTTPParser\.(un)?consume/,
-    'private functions of Node',
-  ],
+  [/^(process_methods|timers|fs_dir)\.|^fs\.FileHandle/, 'private functions of Node'],
 ];

@@ -9,9 +9,9 @@ import { call, clock, launch, ownAddress, refuse, resets, run, soon } from './ke
 const BUFFER_BYTES = 4 * 2 ** 20;
 const [FIRST_PORT, LAST_PORT] = [32_768, 60_999];
 
-const errorNumber = (code: string): number => internalBinding('uv')[`UV_${code}`] as number;
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
-const isAny = (address: string): boolean => address === '0.0.0.0' || address === '::';
+export const errorNumber = (code: string): number => internalBinding('uv')[`UV_${code}`] as number;
+export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
+export const isAny = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
 /** The sockets that listen, connect or are connected. Those that were accepted have negative numbers. */
 const sockets = new Map<number, TCP>();
@@ -26,7 +26,7 @@ resets.push(() => {
 /** The binding through which handles tell Node's streams the results of reads and writes. */
 let streams: Internal;
 
-function freePort(): number {
+export function freePort(): number {
   do lastPort = lastPort === LAST_PORT ? FIRST_PORT : lastPort + 1;
   while ([...listeners].some(({ local }) => local?.port === lastPort));
   return lastPort;
@@ -282,7 +282,7 @@ Object.assign(TCP.prototype, {
   getTypeOfService: ignoreOption,
 });
 
-function describe(known: Address | undefined, result: object): number {
+export function describe(known: Address | undefined, result: object): number {
   if (known === undefined) return errorNumber('ENOTCONN');
   const { address, port } = known;
   Object.assign(result, { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port });
@@ -328,17 +328,35 @@ function replaceConnectionLists({ ConnectionsList: { prototype } }: Internal): R
   };
 }
 
+const addressOf = (name: string): string | undefined =>
+  new Map(Object.entries({ ...launch.hosts, localhost: '127.0.0.1' })).get(name.toLowerCase());
+
+/** A query of DNS. Each machine has an A record and no other. gRPC asks for a TXT record. */
+const query = (isForAddress: boolean) => (request: Internal, name: string) => {
+  const address = addressOf(name);
+  soon(() =>
+    address && isForAddress
+      ? request.oncomplete(0, [address], [0])
+      : request.oncomplete(address ? 'ENODATA' : 'ENOTFOUND'),
+  );
+  return 0;
+};
+
 export const network: Replacements = {
   tcp_wrap() {
     streams = internalBinding('stream_wrap');
     return { TCP };
   },
   http_parser: replaceConnectionLists,
-  cares_wrap: () => ({
+  cares_wrap: ({ ChannelWrap }) => ({
+    ...Object.fromEntries(
+      Object.getOwnPropertyNames(ChannelWrap.prototype)
+        .filter((method) => method.startsWith('query'))
+        .map((method) => [`ChannelWrap.${method}`, query(method === 'queryA')]),
+    ),
     'ChannelWrap.getServers': () => [],
     getaddrinfo(request: Internal, name: string) {
-      const addresses = new Map(Object.entries({ ...launch.hosts, localhost: '127.0.0.1' }));
-      const address = addresses.get(name.toLowerCase());
+      const address = addressOf(name);
       soon(() =>
         address ? request.oncomplete(0, [address]) : request.oncomplete(errorNumber('EAI_NONAME'), null),
       );
