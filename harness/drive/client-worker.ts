@@ -4,6 +4,7 @@ import type { Node } from '../runtime.ts';
 import type { Settings } from '../system.ts';
 import type { Time } from '../time.ts';
 import type { ClientNodes } from './client-nodes.ts';
+import type { ClientPrograms } from './client-programs.ts';
 import { ClientSession } from './sessions.ts';
 import { withTimeout } from './timeout.ts';
 
@@ -13,6 +14,8 @@ export interface ClientOptions {
   readonly settings: Settings;
   readonly time: Time;
   readonly openTimeoutMs: number;
+  /** Only if the clients are programs. */
+  readonly programs?: ClientPrograms | undefined;
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
 }
 
@@ -63,14 +66,15 @@ export class ClientWorker {
   open(onOpen: () => void, onError: (error: unknown) => void): void {
     const { signal } = this.#closing;
     if (signal.aborted) return;
-    const { binding, clientNodes, settings, time, openTimeoutMs: limitMs } = this.#options;
+    const { binding, clientNodes, settings, time, programs, openTimeoutMs: limitMs } = this.#options;
     const { targetNode: node, process } = this;
     this.node = node;
     this.client = this.#otherClients.get(node);
     if (this.#otherClients.delete(node)) return onOpen();
     const nodes = clientNodes.seenFrom(node);
     withTimeout(time, limitMs, signal, async (limit) => {
-      const client = await binding.open({ node, nodes, process, settings, time });
+      const connection = { node, nodes, process, settings, time };
+      const client = await (programs?.open(binding, connection, limit) ?? binding.open(connection));
       if (limit.aborted) void this.#dispose(client);
       return client;
     }).then(

@@ -334,10 +334,12 @@ export class Load {
   #connect(worker: ClientWorker): void {
     const onOpen = (): void => {
       this.#errors.connected();
+      this.#request.programs?.started(worker);
       this.#onIdle(worker);
     };
     worker.open(onOpen, (error) => {
       this.#countError('connect', error);
+      this.#request.programs?.started(worker, error);
       this.#sessions?.mayMove(worker, 'failure');
     });
   }
@@ -505,7 +507,7 @@ export class Load {
     if (reason !== undefined)
       this.#failRun(
         new EnvironmentError(reason, {
-          hint: 'Check the client that `clientFor` opens, and the nodes’ output.',
+          hint: `Check ${this.#request.programs ? 'the program of --client' : 'the client that `clientFor` opens'}, and the nodes’ output.`,
         }),
       );
   }
@@ -533,6 +535,12 @@ export class Load {
   /** The worker continues with a new process and client. The old client stays open for a late answer. */
   #onDeadline(operation: Operation): void {
     const reason = `no answer in ${this.#request.deadlineMs} ms`;
+    // Otherwise a fault is the likely reason.
+    if (!this.#request.hadFaults() || this.#phase?.name === 'final')
+      this.#request.programs?.hangs(
+        operation.worker.client,
+        `gave no answer to ${operation.f} in ${this.#request.deadlineMs} ms`,
+      );
     this.#countError(operation.f, reason);
     if (!this.#expectsLateAnswer(operation.f)) return this.#abandon(operation, reason);
     const { worker } = operation;

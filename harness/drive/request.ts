@@ -30,6 +30,8 @@ export interface DriveRequest {
    */
   readonly messageLog?: MessageLog;
   readonly log: Log;
+  /** Keeps a line of the output of a client program. */
+  readonly clientLog?: (line: string) => void;
   /**
    * Ends the run early: no more operations are invoked, all faults are healed, and the summary is returned.
    */

@@ -9,6 +9,7 @@ import { noJournal } from '../record/heal-journal.ts';
 import type { Node } from '../runtime.ts';
 import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
+import { ClientPrograms } from './client-programs.ts';
 import { Load } from './load.ts';
 import { sessionRulesOf } from './sessions.ts';
 import { restoreMembers } from './members.ts';
@@ -65,6 +66,7 @@ export class Run {
   readonly #monitor: NodeMonitor;
   readonly #nemesis: Nemesis;
   readonly #load: Load;
+  readonly #programs: ClientPrograms | undefined;
   readonly #recovery: RecoveryCheck;
   readonly #readiness: Readiness;
   /** For each node that is not ready after a fault, the reason. */
@@ -129,12 +131,14 @@ export class Run {
       clients: () => this.#load.clients,
       features: featuresOf(request, cluster.nodes),
     });
+    this.#programs = binding.isProgram && new ClientPrograms(request);
     this.#load = new Load(
       {
         ...request,
         binding,
         nodes: cluster.nodes,
-        openTimeoutMs: Math.min(plan.deadlineMs, maxOpenTimeoutMs),
+        programs: this.#programs,
+        openTimeoutMs: this.#programs?.startMs ?? Math.min(plan.deadlineMs, maxOpenTimeoutMs),
         clients: plan.clients,
         deadlineMs: plan.deadlineMs,
         reads: new Set(workload.reads),
@@ -196,6 +200,7 @@ export class Run {
     const { plan, workload, recorder, signal, log } = this.#request;
     let main: { readonly phase: Phase; readonly source: OperationGenerator<Operations> } | undefined;
     try {
+      if (this.#programs) await this.#programs.untilStarted(signal);
       for (const phase of plan.phases) {
         // The main generator goes on during the recovery, and the final one must know all that it has done.
         if (phase.name === 'final' && !signal.aborted) await this.#recover(main);

@@ -153,6 +153,7 @@ function filesOf(folder: string): Record<string, string> {
     faults: 'heal.jsonl',
     trace: 'trace.jsonl',
     nodes: 'nodes',
+    clients: 'clients.log',
   };
   const existing = Object.entries(possible).filter(([, file]) => existsSync(join(folder, file)));
   return { ...Object.fromEntries(existing), result: 'result.json', report: 'index.html' };

@@ -11,6 +11,7 @@ import type { PossibleFault } from './fault-schedule.ts';
 import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
+import { selectClient } from './select-client.ts';
 import { selectFaults } from './select-faults.ts';
 import {
   combinations,
@@ -67,7 +68,7 @@ export async function prepare(
   { checkMachine = true } = {},
 ): Promise<PreparedTest> {
   const runtime = given.runtime ?? 'local';
-  const system = await loadSystem(specifier);
+  const system = await selectClient(await loadSystem(specifier), given);
   const seed = seedOf(given);
   const refutable = await refutableBy(system);
   const asked = given.model && parseModels(given.model, combinations(refutable));

@@ -129,6 +129,11 @@ export const OPTIONS = {
     text,
     'operations to invoke (default: one that can refute the model, or else register or the system’s first)',
   ),
+  client: row(
+    '--client <command>',
+    text,
+    'a program in any language that performs the operations, with its arguments: ./client.py (default: the system’s own clients)',
+  ),
   model: row(
     '--model <names>',
     models,

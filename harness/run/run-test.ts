@@ -299,7 +299,7 @@ function provision(prepared: PreparedTest, folder: string, log: Log, signal: Abo
 function driveCluster(
   { plan, system, settings, workload, faults, environment }: PreparedTest,
   cluster: Cluster,
-  { recorder, messageLog, journal }: Recording,
+  { recorder, messageLog, journal, clientLog }: Recording,
   control: Pick<DriveRequest, 'log' | 'signal' | 'onReady' | 'onProgress' | 'beforeLoad'>,
 ): Promise<DriveSummary> {
   return drive({
@@ -313,6 +313,7 @@ function driveCluster(
     recorder,
     messageLog,
     journal,
+    clientLog,
     ...control,
   });
 }

@@ -9,6 +9,7 @@ import type { Plan } from '../record/plan.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { logLimit, shortenLogs } from '../provision/log-limit.ts';
 import { registerRun } from '../provision/run-registry.ts';
+import { openClientLog } from '../record/client-log.ts';
 import { openHealJournal, type HealJournal } from '../record/heal-journal.ts';
 import { followLogs } from '../record/log-times.ts';
 import { openMessageLog, type MessageLog } from '../record/message-log.ts';
@@ -51,6 +52,7 @@ export interface Recording extends Disposable {
   /** Only for real nodes. The simulation records messages itself, and leaves no faults behind. */
   readonly messageLog?: MessageLog;
   readonly journal?: HealJournal;
+  readonly clientLog?: (line: string) => void;
 }
 
 /**
@@ -108,7 +110,8 @@ export function folderStore(prepared: PreparedTest, results: string, print: Prin
       const messageLog = opened.use(openMessageLog(folder));
       opened.use(followLogs(folder, plan.nodes, time));
       const journal = opened.use(openHealJournal(folder));
-      return Object.assign(opened.move(), { recorder, messageLog, journal });
+      const { write: clientLog } = opened.use(openClientLog(folder));
+      return Object.assign(opened.move(), { recorder, messageLog, journal, clientLog });
     },
     history: () => memory?.bytes() ?? folder,
     begin(version) {

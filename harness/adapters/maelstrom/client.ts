@@ -52,13 +52,18 @@ export async function openClient({ node, process }: Connection, setup?: Body): P
         if (!bridge.open) return settle(new Error('the node closed the connection'));
         bridge.send({ src: name, dest: node.name, body: { ...body, msg_id: id } });
       }).finally(() => pending.delete(id));
-      if (reply.type === 'error') throw errorOf(reply);
-      if (reply.type !== `${body.type}_ok`)
-        throw new Error(`the reply to ${body.type} has the type ${reply.type}, not ${body.type}_ok`);
-      return reply;
+      return checkedReply(body, reply);
     },
     close: () => bridge[Symbol.dispose](),
   };
+}
+
+/** Returns the reply if it says that the request has succeeded. Throws as {@link NodeClient.rpc} does otherwise. */
+export function checkedReply({ type }: Body, reply: Body): Body {
+  if (reply.type === 'error') throw errorOf(reply);
+  if (reply.type !== `${type}_ok`)
+    throw new Error(`the reply to ${type} has the type ${reply.type}, not ${type}_ok`);
+  return reply;
 }
 
 function errorOf({ code, text }: Body): Error {

@@ -7,19 +7,50 @@ import counter from '../../../workloads/counter.ts';
 import echo from '../../../workloads/echo.ts';
 import listAppend from '../../../workloads/list-append.ts';
 import log from '../../../workloads/log.ts';
-import register from '../../../workloads/register.ts';
+import register, { type RegisterOps } from '../../../workloads/register.ts';
 import rwRegister from '../../../workloads/rw-register.ts';
 import set from '../../../workloads/set.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
-import { openClient, DefiniteError, type NodeClient } from './client.ts';
+import { DefiniteError, type NodeClient } from './client.ts';
 import type { Body } from './bridge-connection.ts';
 import { neighbours } from './topology.ts';
 
-const on = clientsOn((connection) => openClient(connection));
+/** Opens a client. `setup` is a request that the program receives once, before all others. */
+type Open = (connection: Connection, setup?: Body) => Promise<NodeClient>;
 
 /** The clients of all workloads. They send the messages that Maelstrom's doc/workloads.md specifies. */
-export const clients: readonly ClientBinding[] = [
-  on(register, ({ rpc }) => ({
+export function clientsOver(open: Open): readonly ClientBinding[] {
+  const on = clientsOn((connection) => open(connection));
+  return [
+    on(register, registerClient),
+    clientsOn((connection) => open(connection, topologyMessage(connection)))(broadcast, ({ rpc }) => ({
+      broadcast: async ({ value, signal }) => void (await rpc({ type: 'broadcast', message: value }, signal)),
+      read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'messages'),
+    })),
+    on(set, ({ rpc }) => ({
+      add: async ({ value, signal }) => void (await rpc({ type: 'add', element: value }, signal)),
+      read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'value'),
+    })),
+    on(counter, ({ rpc }) => ({
+      add: async ({ value, signal }) => void (await rpc({ type: 'add', delta: value }, signal)),
+      read: async ({ signal }) => field<number>(await rpc({ type: 'read' }, signal), 'value'),
+    })),
+    on(uniqueIds, ({ rpc }) => ({
+      generate: async ({ signal }) => field<number>(await rpc({ type: 'generate' }, signal), 'id'),
+    })),
+    on(echo, ({ rpc }) => ({
+      echo: async ({ value, signal }) =>
+        field<number>(await rpc({ type: 'echo', echo: value }, signal), 'echo'),
+    })),
+    on(log, logClient),
+    on(consumers, logClient),
+    on(listAppend, transactions),
+    on(rwRegister, transactions),
+  ];
+}
+
+export function registerClient({ rpc }: NodeClient): Client<Omit<RegisterOps, 'delete'>> {
+  return {
     read: async ({ key, signal }) => {
       try {
         return field<number | null>(await rpc({ type: 'read', key: numericKey(key) }, signal), 'value');
@@ -43,31 +74,8 @@ export const clients: readonly ClientBinding[] = [
         throw error;
       }
     },
-  })),
-  clientsOn((connection) => openClient(connection, topologyMessage(connection)))(broadcast, ({ rpc }) => ({
-    broadcast: async ({ value, signal }) => void (await rpc({ type: 'broadcast', message: value }, signal)),
-    read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'messages'),
-  })),
-  on(set, ({ rpc }) => ({
-    add: async ({ value, signal }) => void (await rpc({ type: 'add', element: value }, signal)),
-    read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'value'),
-  })),
-  on(counter, ({ rpc }) => ({
-    add: async ({ value, signal }) => void (await rpc({ type: 'add', delta: value }, signal)),
-    read: async ({ signal }) => field<number>(await rpc({ type: 'read' }, signal), 'value'),
-  })),
-  on(uniqueIds, ({ rpc }) => ({
-    generate: async ({ signal }) => field<number>(await rpc({ type: 'generate' }, signal), 'id'),
-  })),
-  on(echo, ({ rpc }) => ({
-    echo: async ({ value, signal }) =>
-      field<number>(await rpc({ type: 'echo', echo: value }, signal), 'echo'),
-  })),
-  on(log, logClient),
-  on(consumers, logClient),
-  on(listAppend, transactions),
-  on(rwRegister, transactions),
-];
+  };
+}
 
 /** Beyond 2⁵³, as of programs that use times in nanoseconds, it is a `bigint`. */
 type Offset = number | bigint;
@@ -139,8 +147,11 @@ function transactions({ rpc }: NodeClient) {
   };
 }
 
-/** Converts the key `x12` to 12, because Maelstrom's keys are numbers. */
-const numericKey = (key: Key): number => Number(String(key).replace(/^\D+/, ''));
+/** Converts the key `x12` to 12, because Maelstrom's keys are numbers. Keys of another form are not changed. */
+export function numericKey(key: Key): Key {
+  const [, digits] = /^\D*(\d+)$/.exec(String(key)) ?? [];
+  return digits === undefined ? key : Number(digits);
+}
 
 function field<T>(reply: Body, name: string): T {
   if (reply[name] === undefined) throw new Error(`the ${reply.type} has no field ${name}`);

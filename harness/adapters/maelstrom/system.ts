@@ -11,9 +11,11 @@ import {
   type Settings,
   type System,
 } from '../../index.ts';
-import { clients } from './clients.ts';
+import { openClient } from './client.ts';
+import { clientsOver } from './clients.ts';
 import { serviceConnections } from './service-connections.ts';
 import { TOPOLOGIES } from './topology.ts';
+import { WORKLOADS } from './workloads.ts';
 
 const BRIDGE = fileURLToPath(new URL('./bridge.pl', import.meta.url));
 const IMAGE = fileURLToPath(new URL('./image', import.meta.url));
@@ -47,21 +49,8 @@ export function maelstromSystem(path: string): System {
         default: 'debian:bookworm-slim',
       },
     },
-    // Maelstrom's workload names, with its guarantees. Its set, counter and broadcast messages have no key,
-    // so there is one object.
-    workloads: {
-      'lin-kv': { workload: 'register' },
-      'txn-list-append': { workload: 'list-append' },
-      'txn-rw-register': { workload: 'rw-register' },
-      kafka: { workload: 'consumers' },
-      'g-set': { workload: 'set', with: EVENTUALLY_CONSISTENT.set },
-      'g-counter': { workload: 'counter', with: EVENTUALLY_CONSISTENT.counter },
-      'pn-counter': { workload: 'counter', with: { ...EVENTUALLY_CONSISTENT.counter, lowers: 'true' } },
-      set: { workload: 'set', with: { sets: '1' } },
-      counter: { workload: 'counter', with: { counters: '1' } },
-      broadcast: { workload: 'broadcast', with: { topics: '1' } },
-    },
-    clients,
+    workloads: WORKLOADS,
+    clients: clientsOver(openClient),
     // The program may support only one of them.
     swarmWorkloads: [],
 
@@ -85,11 +74,6 @@ export function maelstromSystem(path: string): System {
     },
   };
 }
-
-const EVENTUALLY_CONSISTENT = {
-  set: { sets: '1', mayBeStale: 'true', within: '10000' },
-  counter: { counters: '1', mayBeStale: 'true', within: '10000' },
-} as const;
 
 /** The paths of the bridge and the program on a node, and how they get there. */
 function programPaths(

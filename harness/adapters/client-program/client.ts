@@ -1,0 +1,88 @@
+import type { Call, Connection } from '../../client.ts';
+import { parseAddress } from '../../support/sockets.ts';
+import type { Body } from '../maelstrom/bridge-connection.ts';
+import { checkedReply, type NodeClient } from '../maelstrom/client.ts';
+import { numericKey } from '../maelstrom/clients.ts';
+import { ClientProcess } from './process.ts';
+import { problemOf } from './replies.ts';
+
+/** What the processes of a client program have in common. */
+export interface Program {
+  readonly command: readonly string[];
+  /** The names of the system's ports. */
+  readonly ports: readonly string[];
+  /** Whether a reply has had a `token`. Until then, the program may keep tokens in its connections, and sessions must not move. */
+  usesTokens: boolean;
+}
+
+/** A process of the program that has answered `init`. */
+export class ProgramClient implements NodeClient {
+  /** The operation to which the next requests belong. */
+  call: Call | undefined;
+  readonly #program: Program;
+  readonly #process: ClientProcess;
+
+  static async open(program: Program, workload: string, connection: Connection): Promise<ProgramClient> {
+    const init = initFor(program, workload, connection);
+    const client = new ProgramClient(program, workload, connection);
+    try {
+      checkedReply(init, await client.#process.ask(init, connection.monitor?.signal));
+    } catch (error) {
+      client.close();
+      throw error;
+    }
+    return client;
+  }
+
+  private constructor(program: Program, workload: string, { node, process, monitor }: Connection) {
+    this.#program = program;
+    this.#process = new ClientProcess({
+      command: program.command,
+      envelope: { src: `c${process}`, dest: node.name },
+      monitor,
+      problemOf: (request, reply) => problemOf(workload, request, reply),
+    });
+  }
+
+  readonly rpc = async (body: Body, signal: AbortSignal): Promise<Body> => {
+    const { key, session, answeredBy } = this.call as Call;
+    const token = this.#program.usesTokens ? session.token : undefined;
+    const request = {
+      ...body,
+      ...(key !== undefined && !('key' in body) && { key: numericKey(key) }),
+      ...(token !== undefined && { token }),
+    };
+    const reply = await this.#process.ask(request, signal);
+    if (reply['token_lost'] === true) session.token = undefined;
+    else if (reply['token'] !== undefined) {
+      this.#program.usesTokens = true;
+      // Some languages write null for a field that was not set. That must not replace a token.
+      session.token = reply['token'] ?? session.token ?? null;
+    }
+    if (typeof reply['answered_by'] === 'string') answeredBy(reply['answered_by']);
+    return checkedReply(request, reply);
+  };
+
+  close(): void {
+    this.#process.close();
+  }
+}
+
+function initFor({ ports }: Program, workload: string, { node, nodes, settings }: Connection): Body {
+  const endpoints = nodes.map((one) => Object.fromEntries(ports.map((port) => [port, one.address(port)])));
+  const hosts = endpoints.map((byPort, i) => {
+    const [first] = Object.values(byPort);
+    return first === undefined ? nodes[i]?.member?.host : parseAddress(first).host;
+  });
+  const byName = (values: readonly unknown[]) =>
+    Object.fromEntries(nodes.map(({ name }, i) => [name, values[i]]));
+  return {
+    type: 'init',
+    node_id: node.name,
+    node_ids: nodes.map(({ name }) => name),
+    addresses: byName(hosts),
+    endpoints: byName(endpoints),
+    workload,
+    options: settings.options,
+  };
+}

@@ -1,0 +1,122 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { parseJsonForPrinting, printJson } from 'knossos-js/results';
+import type { ProgramMonitor } from '../../client.ts';
+import { ExpectedError } from '../../errors.ts';
+import { exitDescription } from '../../support/last-output.ts';
+import { onLines } from '../../support/sockets.ts';
+import type { Body } from '../maelstrom/bridge-connection.ts';
+
+/** How long after the end of a process its last output may arrive. Its children may keep the pipes open. */
+const OUTPUT_TIMEOUT_MS = 200;
+const MAX_QUOTE = 200;
+
+export interface ProcessRequest {
+  readonly command: readonly string[];
+  /** The `src` and `dest` of each request. */
+  readonly envelope: { readonly src: string; readonly dest: string };
+  readonly monitor: ProgramMonitor | undefined;
+  /** What is wrong with a reply, if anything. */
+  readonly problemOf: (request: Body, reply: Body) => string | undefined;
+}
+
+/** One process of a client program. It gets one request at a time. If it writes anything but the reply, it is ended. */
+export class ClientProcess {
+  readonly #request: ProcessRequest;
+  readonly #child: ChildProcessWithoutNullStreams;
+  #pending: { readonly request: Body; readonly settle: (reply: Body | Error) => void } | undefined;
+  #lastId = 0;
+  #ended: Error | undefined;
+
+  constructor(request: ProcessRequest) {
+    this.#request = request;
+    const [program = '', ...args] = request.command;
+    const child = (this.#child = spawn(program, args, { detached: true }));
+    child.on('error', (error) => this.#fail(`could not be started: ${error.message}`));
+    child.on('exit', (code, signal) => {
+      const fail = (): void =>
+        this.#fail(`ended${exitDescription({ code: code ?? undefined, signal: signal ?? undefined })}`);
+      child.once('close', fail);
+      setTimeout(fail, OUTPUT_TIMEOUT_MS).unref();
+    });
+    // A process that has closed its stdin ends, or misses its deadline.
+    child.stdin.on('error', () => {});
+    const tooLong = (): void => this.#fail('printed a line of more than 32 MiB');
+    onLines(child.stdout, (line) => this.#onLine(line), tooLong);
+    onLines(child.stderr, (line) => this.#output(line), tooLong);
+  }
+
+  /** Send a request, and resolve with the body of its reply, which may be an error. Rejects if the process fails. */
+  ask(request: Body, signal: AbortSignal | undefined): Promise<Body> {
+    return new Promise((resolve, reject) => {
+      if (this.#ended) return reject(this.#ended);
+      signal?.throwIfAborted();
+      const onAbort = (): void => this.#end(signal?.reason as Error);
+      signal?.addEventListener('abort', onAbort, { once: true });
+      const settle = (reply: Body | Error): void => {
+        this.#pending = undefined;
+        signal?.removeEventListener('abort', onAbort);
+        if (reply instanceof Error) reject(reply);
+        else resolve(reply);
+      };
+      this.#pending = { request, settle };
+      const body = { ...request, msg_id: ++this.#lastId };
+      this.#child.stdin.write(`${printJson({ ...this.#request.envelope, body })}\n`);
+    });
+  }
+
+  /** Kill it and its children, so that none of them repeats a request later. */
+  close(): void {
+    this.#end(new ExpectedError('the client was closed'));
+  }
+
+  #onLine(line: string): void {
+    if (this.#ended || line.trim() === '') return;
+    const reply = bodyOf(line);
+    const pending = this.#pending;
+    const quote = line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : line;
+    if (reply === undefined)
+      return this.#fail(
+        `printed something on stdout that is not a message (logs belong on stderr): ${quote}`,
+      );
+    if (pending === undefined) return this.#fail(`replied without a request: ${quote}`);
+    const problem =
+      reply['in_reply_to'] === this.#lastId
+        ? this.#request.problemOf(pending.request, reply)
+        : `its in_reply_to should be ${this.#lastId}`;
+    if (problem === undefined) pending.settle(reply);
+    else this.#fail(`gave a wrong reply to ${pending.request.type} (${problem}): ${quote}`);
+  }
+
+  #output(line: string): void {
+    if (!this.#ended) this.#request.monitor?.output(line);
+  }
+
+  #fail(what: string): void {
+    if (this.#ended) return;
+    this.#request.monitor?.failed(what);
+    this.#end(new ExpectedError(`the client ${what}`));
+  }
+
+  #end(reason: Error): void {
+    if (this.#ended) return;
+    this.#ended = reason;
+    const { pid, stdin, stdout, stderr } = this.#child;
+    try {
+      if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+    } catch {
+      // All its processes have ended.
+      this.#child.kill('SIGKILL');
+    }
+    for (const stream of [stdin, stdout, stderr]) stream.destroy();
+    this.#pending?.settle(reason);
+  }
+}
+
+function bodyOf(line: string): Body | undefined {
+  try {
+    const { body } = parseJsonForPrinting(line) as { readonly body: Body };
+    return typeof body.type === 'string' ? body : undefined;
+  } catch {
+    return undefined;
+  }
+}

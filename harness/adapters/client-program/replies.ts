@@ -1,0 +1,63 @@
+import * as v from 'valibot';
+import type { Body } from '../maelstrom/bridge-connection.ts';
+
+const integer = v.union([v.pipe(v.number(), v.integer()), v.bigint()]);
+const integers = v.array(integer);
+const steps = (found: v.GenericSchema) =>
+  v.array(
+    v.union([
+      v.tuple([v.literal('r'), v.unknown(), v.nullable(found)]),
+      v.tuple([v.picklist(['w', 'append'])]),
+    ]),
+  );
+
+/** The field that a reply must have, its schema, and the same in words. */
+type Field = readonly [name: string, schema: v.GenericSchema, words: string];
+
+const REGISTER: Readonly<Record<string, Field>> = {
+  read_ok: ['value', v.nullable(integer), 'an integer or null'],
+};
+const LOG: Readonly<Record<string, Field>> = {
+  poll_ok: ['msgs', v.record(v.string(), v.array(v.tuple([integer, integer]))), 'pairs of integers by key'],
+  list_committed_offsets_ok: ['offsets', v.record(v.string(), v.nullable(integer)), 'integers by key'],
+};
+
+/** By workload, and by the type of the reply. */
+const FIELDS: Readonly<Record<string, Readonly<Record<string, Field>>>> = {
+  register: REGISTER,
+  sessions: REGISTER,
+  set: { read_ok: ['value', integers, 'a list of integers'] },
+  broadcast: { read_ok: ['messages', integers, 'a list of integers'] },
+  counter: { read_ok: ['value', integer, 'an integer'] },
+  'unique-ids': {
+    generate_ok: ['id', v.union([v.number(), v.bigint(), v.string()]), 'a number or a string'],
+  },
+  log: LOG,
+  consumers: LOG,
+  'list-append': {
+    txn_ok: ['txn', steps(integers), 'the steps, with a list of integers or null in each read'],
+  },
+  'rw-register': { txn_ok: ['txn', steps(integer), 'the steps, with an integer or null in each read'] },
+};
+
+/**
+ * What is wrong with the form of a reply, if anything. A value of the wrong type would be recorded as the system's answer, and look like
+ * a violation.
+ */
+export function problemOf(workload: string, request: Body, reply: Body): string | undefined {
+  if (reply.type === 'error')
+    return Number.isInteger(reply['code']) ? undefined : 'its code should be an integer';
+  if (reply.type !== `${request.type}_ok`) return `its type should be ${request.type}_ok or error`;
+  const field = FIELDS[workload]?.[reply.type];
+  if (field === undefined) return undefined;
+  const [name, schema, words] = field;
+  const isValid = v.is(schema, reply[name]) && (name !== 'txn' || hasSameSteps(request, reply));
+  return isValid ? undefined : `its ${name} should be ${words}`;
+}
+
+function hasSameSteps(...messages: readonly Body[]): boolean {
+  const [asked, answered] = messages.map(({ txn }) =>
+    (txn as readonly unknown[][]).map(([f, key]) => `${String(f)} ${String(key)}`).join(),
+  );
+  return asked === answered;
+}

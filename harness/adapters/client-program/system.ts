@@ -1,0 +1,103 @@
+import { existsSync } from 'node:fs';
+import type { Operations } from 'knossos-js';
+import sessions from '../../../workloads/sessions.ts';
+import { clientsOn, type Call, type Client, type ClientBinding, type Connection } from '../../client.ts';
+import { UsageError } from '../../errors.ts';
+import { commandPath } from '../../support/command-path.ts';
+import { docs } from '../../support/hints.ts';
+import { checkInterpreter } from '../../support/missing-command.ts';
+import { argumentsOf, quoted } from '../../support/shell-words.ts';
+import type { System } from '../../system.ts';
+import { DefiniteError } from '../maelstrom/client.ts';
+import { clientsOver, registerClient } from '../maelstrom/clients.ts';
+import { WORKLOADS } from '../maelstrom/workloads.ts';
+import { ProgramClient, type Program } from './client.ts';
+
+const NOT_SUPPORTED = 10;
+/** The operations that a workload can do without. */
+const OPTIONAL: ReadonlySet<string> = new Set(['cas', 'delete']);
+
+/**
+ * The system with a program in place of its clients, see docs/how-to/a-client.md. Throws a {@link UsageError} if there is no such
+ * program.
+ *
+ * @param line the program and its arguments, quoted as for a shell
+ */
+export function withClientProgram(system: System, line: string): System {
+  const program: Program = { command: commandOf(line), ports: Object.keys(system.ports), usesTokens: false };
+  const clients = clientsOf(program);
+  const own = Object.entries(system.workloads ?? {}).filter(([, alias]) =>
+    clients.some(({ workload }) => workload === alias.workload),
+  );
+  return {
+    ...system,
+    clients,
+    workloads: { ...WORKLOADS, ...Object.fromEntries(own) },
+    // The program may support only one of them.
+    swarmWorkloads: [],
+  };
+}
+
+function clientsOf(program: Program): readonly ClientBinding[] {
+  const processes = new WeakMap<Connection, ProgramClient>();
+  const processOf = async (connection: Connection) => processes.get(connection) as ProgramClient;
+  const forSessions = clientsOn(processOf)(sessions, (client) => {
+    const { read, write } = registerClient(client);
+    return { read, write, delete: async ({ signal }) => void (await client.rpc({ type: 'delete' }, signal)) };
+  });
+  const unsupported = new Set<string>();
+  return [...clientsOver(processOf), forSessions].map((binding) => ({
+    ...binding,
+    isProgram: true,
+    async open(connection) {
+      const process = await ProgramClient.open(program, binding.workload, connection);
+      processes.set(connection, process);
+      return withCalls(await binding.open(connection), process, unsupported);
+    },
+  }));
+}
+
+/** The same client, which tells its process of each call. It loses the methods that the program does not support, so the driver omits them. */
+function withCalls(
+  methods: Client<Operations>,
+  process: ProgramClient,
+  unsupported: Set<string>,
+): Client<Operations> {
+  const client = { [Symbol.asyncDispose]: methods[Symbol.asyncDispose] };
+  for (const [f, method] of Object.entries(methods)) {
+    const invoke = async (call: Call): Promise<unknown> => {
+      process.call = call;
+      try {
+        return await method(call);
+      } catch (error) {
+        if (error instanceof DefiniteError && error.code === NOT_SUPPORTED && OPTIONAL.has(f))
+          unsupported.add(f);
+        throw error;
+      }
+    };
+    Object.defineProperty(client, f, {
+      enumerable: true,
+      get: () => (unsupported.has(f) ? undefined : invoke),
+    });
+  }
+  return client as Client<Operations>;
+}
+
+function commandOf(line: string): readonly string[] {
+  const command = existsSync(line) ? [line] : argumentsOf(line);
+  const [program = ''] = command;
+  const path = commandPath(program);
+  if (path !== undefined) {
+    checkInterpreter(path);
+    return command;
+  }
+  if (!existsSync(program))
+    throw new UsageError(`--client ${line}: no such program`, {
+      hint: `Give its path, such as ./client.py, or a command: 'java -jar client.jar'. See ${docs('how-to/a-client.md')}.`,
+    });
+  if (commandPath(`./${program}`) !== undefined)
+    return commandOf([`./${program}`, ...command.slice(1)].map(quoted).join(' '));
+  throw new UsageError(`--client ${line}: ${program} is not an executable file`, {
+    hint: `Run chmod +x ${quoted(program)}, or begin with its interpreter: --client 'python3 ${program}'. Compile a source file first.`,
+  });
+}

@@ -1,0 +1,18 @@
+const EVENTUALLY_CONSISTENT = {
+  set: { sets: '1', mayBeStale: 'true', within: '10000' },
+  counter: { counters: '1', mayBeStale: 'true', within: '10000' },
+} as const;
+
+/** Maelstrom's workload names, with its guarantees. Its set, counter and broadcast messages have no key, so there is one object. */
+export const WORKLOADS = {
+  'lin-kv': { workload: 'register' },
+  'txn-list-append': { workload: 'list-append' },
+  'txn-rw-register': { workload: 'rw-register' },
+  kafka: { workload: 'consumers' },
+  'g-set': { workload: 'set', with: EVENTUALLY_CONSISTENT.set },
+  'g-counter': { workload: 'counter', with: EVENTUALLY_CONSISTENT.counter },
+  'pn-counter': { workload: 'counter', with: { ...EVENTUALLY_CONSISTENT.counter, lowers: 'true' } },
+  set: { workload: 'set', with: { sets: '1' } },
+  counter: { workload: 'counter', with: { counters: '1' } },
+  broadcast: { workload: 'broadcast', with: { topics: '1' } },
+} as const;

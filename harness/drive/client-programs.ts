@@ -1,0 +1,108 @@
+import type { Operations } from 'knossos-js';
+import type { Client, ClientBinding, Connection } from '../client.ts';
+import { ClientError } from '../errors.ts';
+import type { Recorder } from '../record/recorder.ts';
+import type { Log } from '../record/run-log.ts';
+import type { Time } from '../time.ts';
+import { docs } from '../support/hints.ts';
+import { LAST_LINES, lastOutputLines, printableLine } from '../support/last-output.ts';
+import { extendedWhileBusy } from './ready.ts';
+import { messageOf } from './timeout.ts';
+
+/** Long enough for twenty virtual machines that start at once. */
+const START_MS = 15_000;
+/** The most kinds of failures that the history records. `clients.log` has all failures. */
+const MAX_KINDS = 5;
+
+interface Request {
+  readonly plan: { readonly clients: number };
+  readonly time: Time;
+  readonly recorder: Recorder;
+  readonly log: Log;
+  readonly clientLog?: (line: string) => void;
+}
+
+/** Observes the processes of a client program: keeps their output, and tells the user at once when one fails. */
+export class ClientPrograms {
+  /** How long a process may take to answer `init`. */
+  readonly startMs: number;
+  readonly #request: Request;
+  readonly #reporters = new WeakMap<object, (what: string) => void>();
+  readonly #reported = new Set<string>();
+  /** The workers whose first process has answered `init`, or has failed. */
+  readonly #started = new Set<object>();
+  readonly #allStarted = Promise.withResolvers<void>();
+  #hasWorked = false;
+  #firstError: unknown;
+
+  constructor(request: Request) {
+    this.#request = request;
+    this.startMs = Math.round(extendedWhileBusy(START_MS, request.time));
+  }
+
+  /** Start a process. `signal` gives that up. */
+  async open(
+    binding: ClientBinding,
+    connection: Connection,
+    signal: AbortSignal,
+  ): Promise<Client<Operations>> {
+    const { clientLog, time } = this.#request;
+    const name = `client ${connection.process} at ${connection.node.name}`;
+    const lastLines: string[] = [];
+    const keep = (text: string): void => clientLog?.(`${(time.now() / 1e9).toFixed(3)} ${name}${text}`);
+    const output = (line: string): void => {
+      keep(`: ${line}`);
+      if (line.trim() !== '' && lastLines.push(printableLine(line)) > LAST_LINES) lastLines.shift();
+    };
+    const failed = (what: string): void => {
+      keep(` ${what}`);
+      this.#report(name, what, lastLines);
+    };
+    const began = time.now();
+    const onAbort = (): void => {
+      if ((time.now() - began) / 1e6 >= this.startMs - 1)
+        failed(`gave no answer to init in ${this.startMs} ms`);
+    };
+    signal.addEventListener('abort', onAbort, { once: true });
+    const client = await binding.open({ ...connection, monitor: { signal, output, failed } });
+    this.#reporters.set(client, failed);
+    return client;
+  }
+
+  /** The process of this client is late. `what` completes the words "the client". */
+  hangs(client: object | undefined, what: string): void {
+    if (client) this.#reporters.get(client)?.(what);
+  }
+
+  /** A worker has got a process, or has failed to get one. */
+  started(worker: object, error?: unknown): void {
+    this.#hasWorked ||= error === undefined;
+    this.#firstError ??= error;
+    if (this.#started.add(worker).size === this.#request.plan.clients) this.#allStarted.resolve();
+  }
+
+  /** Resolves when each worker has tried to start a process. Rejects with a {@link ClientError} if none has succeeded. */
+  async untilStarted(signal: AbortSignal): Promise<void> {
+    signal.addEventListener('abort', () => this.#allStarted.resolve(), { once: true });
+    if (!signal.aborted) await this.#allStarted.promise;
+    if (this.#hasWorked || signal.aborted) return;
+    throw new ClientError(`no process of the client answered init: ${messageOf(this.#firstError)}`, {
+      hint: `It must write each reply as one line to stdout, and flush it. See ${docs('how-to/a-client.md')}.`,
+    });
+  }
+
+  #report(name: string, failure: string, lastLines: readonly string[]): void {
+    // Without the quoted reply, the operation and the numbers.
+    const kind = failure.replace(/:.*| to \w+/gs, '').replace(/\d+/g, '0');
+    if (this.#reported.has(kind) || this.#reported.size >= MAX_KINDS) return;
+    this.#reported.add(kind);
+    const { recorder, log } = this.#request;
+    const what = `${name} ${failure}`;
+    for (const progress of lastOutputLines(what, lastLines)) log({ progress });
+    try {
+      recorder.mark('client failure', what, { details: { lastLines: [...lastLines] } });
+    } catch {
+      // The history is no longer writable. The load generator gets the same error and stops the run.
+    }
+  }
+}
