@@ -112,10 +112,8 @@ const cases = {
 
   async http2() {
     const results = [];
-    for (const [scheme, server] of [
-      ['http', http2.createServer()],
-      ['https', http2.createSecureServer(identity)],
-    ]) {
+    const servers = { http: http2.createServer(), https: http2.createSecureServer(identity) };
+    for (const [scheme, server] of Object.entries(servers)) {
       server.on('stream', (stream, headers) => {
         stream.on('error', () => {});
         if (headers[':path'] === '/refuse') return stream.close(http2.constants.NGHTTP2_REFUSED_STREAM);
