@@ -1,33 +1,39 @@
-import { ILLEGAL, linearizable, type Model } from 'knossos-js';
-import { printJson } from 'knossos-js/results';
+import { anomaly, defineChecker, print, subject } from 'knossos-js/authoring';
 import type { Invocation, Workload } from '../harness/workload.ts';
+import { verdictOn } from './rules/verdict-on.ts';
 
 export type EchoOps = {
   echo: { in: number; out: number };
 };
 
-/** A stateless object: the output must equal the input. So nodes that never replicate, or forget everything, pass. */
-const echoModel: Model<EchoOps, null> = {
+const sameValues = defineChecker({
   name: 'echo',
-  initial: null,
-  readOnly: () => true,
-  step: (state, { outcome, input, output }) => (outcome !== 'ok' || output === input ? state : ILLEGAL),
-  explain: (_, { input, output }) => `${printJson(output)} is not ${input}`,
-};
+  operations: ['echo'],
+  isSafety: true,
+  check: (history) =>
+    verdictOn(
+      'echo',
+      [...history]
+        .filter(({ outcome, input, output }) => outcome === 'ok' && output !== input)
+        .map((one) =>
+          anomaly('wrong echo', [one], `${subject(one)} sent ${print(one.input)} and received ${print(one.output)}.`),
+        ),
+    ),
+});
 
 const echo: Workload<EchoOps> = {
   name: 'echo',
   about: 'sends a value and expects the same value back; a first test for a new client',
   defaults: {},
   reads: ['echo'],
+  storesNothing: true,
   main: () => echoes(1, Infinity),
   final: () => echoes(-50, 50),
-  checkers: () => [linearizable(echoModel)],
+  checkers: () => [sameValues],
 };
 
 export default echo;
 
-/** Uses 100 keys. Each is checked separately, which keeps counterexamples short. */
 function* echoes(from: number, count: number): Iterable<Invocation<EchoOps>> {
   for (let i = 0; i < count; i++) yield { f: 'echo', key: `e${i % 100}`, value: from + i };
 }

@@ -1,4 +1,4 @@
-import type { Key } from 'knossos-js';
+import { readJsonl, type Key } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { seeded } from '../harness/random.ts';
 import type { Source } from '../harness/workload.ts';
@@ -141,4 +141,23 @@ test('two holders of one lock both use it before any other process continues', (
   // A holder that never gets its turn does not block the others.
   acquire(2, 4);
   expect([next(3, 5), next(3, 500)]).toEqual(['wait', 'acquire']);
+});
+
+const PLAIN: Grant = [null, null];
+
+test.each([
+  ['it is refused to another process', PLAIN, [1, 'acquire', false], true],
+  ['its holder releases it', PLAIN, [0, 'release', true], true],
+  ['it has a token, which must increase', [1, null], [1, 'acquire', [2, null]], true],
+  ['it is granted to another process', PLAIN, [1, 'acquire', PLAIN], false],
+  ['its release is refused', PLAIN, [0, 'release', false], false],
+  ['only the resource is used', PLAIN, [0, 'use', true], false],
+] as const)('whether a lock has outlasted a kill if %s', (_, grant, afterwards, expected) => {
+  const events = [[0, 'acquire', grant], afterwards].flatMap(([process, f, value], i) => [
+    { process, f, key: 'x', type: 'invoke', time: 10 * i },
+    { process, f, key: 'x', type: 'ok', time: 10 * i + 1, value },
+  ]);
+  const { history } = readJsonl<LockOps>(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  const evidence = lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills: [[4, 6]] }, []);
+  expect(evidence?.['a lock or its fencing token outlasted a kill']?.(history)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 import type { History, Operation } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import type { Invocation, Observation, OperationGenerator, RunSize, Turn, Workload } from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { mutualExclusion } from './rules/mutual-exclusion/mutual-exclusion.ts';
@@ -119,13 +119,16 @@ const lock: Workload<LockOps, LockOptions> = {
   checkers: ({ promise, mayBeLost, recovery }) => [
     mutualExclusion({ promise, recoveryMs: mayBeLost ? Infinity : recovery }),
   ],
-  sometimes: ({ deaths, stalls, promise }, { clients }) => ({
+  sometimes: ({ deaths, stalls, promise }, { clients, kills = [] }) => ({
     ...(clients > 1 && {
       'a lock passed from one process to another': changedHands,
       'an acquire overlapped a hold by another process': acquireOverlappedHold,
     }),
     'a lock was used': (history) =>
       hasOperation(history, ({ f, outcome }) => f === 'use' && outcome === 'ok'),
+    ...(kills.length > 0 && {
+      'a lock or its fencing token outlasted a kill': (history) => outlastedKill(history, kills),
+    }),
     ...(deaths > 0 && { 'a lock was acquired again after its holder had died': recoveredFromDeath }),
     ...(promise === 'fencing' &&
       stalls > 0 && {
@@ -343,6 +346,24 @@ function acquireOverlappedHold(history: History<LockOps>): boolean {
     if (held && held.process !== process && operation.return > held.return) return true;
     if (granted(operation)) holder.set(key, operation);
     return false;
+  });
+}
+
+/**
+ * Whether a service that forgets everything at a kill would have been noticed: by a token that does not increase, or because a
+ * lock from before the kill could no longer be released, and was not refused to others.
+ */
+function outlastedKill(history: History<LockOps>, kills: NonNullable<RunSize['kills']>): boolean {
+  /** For each lock, the last acquire that may have taken it. */
+  const last = new Map<unknown, Op>();
+  return hasOperation(history, (operation) => {
+    const { f, key, process, outcome, output, callTime } = operation;
+    if (f === 'use' || outcome === 'fail') return false;
+    if (granted(operation) && (output as Grant)[0] !== null) return true;
+    if (f === 'acquire' && output !== false) return (last.set(key, operation), false);
+    const held = last.get(key);
+    const isHeld = f === 'acquire' || (output === true && held?.process === process);
+    return isHeld && kills.some(([before, after]) => (held?.returnTime ?? Infinity) < before && after < callTime);
   });
 }
 

@@ -15,7 +15,7 @@ test('nodes fall silent at the given interval, and are queried in between', () =
   expect(operations[0]).toEqual({ f: 'members' });
 });
 
-test('with fewer clients than nodes, a list of all members is recognised', () => {
+test('with fewer clients than nodes, a list of all members is recognised, and is not enough for a pass', () => {
   const list = (type: string, value?: readonly string[]): string =>
     JSON.stringify({ process: 0, type, f: 'members', node: 'n1', ...(value && { value }) });
   const { history } = readJsonl<MembershipOps>(`${list('invoke')}\n${list('ok', ['n1', 'n2', 'n3'])}\n`);
@@ -23,7 +23,7 @@ test('with fewer clients than nodes, a list of all members is recognised', () =>
     Object.values(membership.sometimes?.(membership.defaults, { nodes, clients: 1 }, []) ?? {}).map((event) =>
       event(history),
     );
-  expect([occurred(3), occurred(4)]).toEqual([[true], [false]]);
+  expect([occurred(3), occurred(4)]).toEqual([[false, true], [false, false]]);
 });
 
 test('the final phase queries all nodes before, during and after a silence', () => {

@@ -37,6 +37,7 @@ const workload: Workload<MembershipOps, MembershipOptions> = {
   defaults: { every: 5000, lasting: 3000, within: 5000, second: 0 },
   variations: { every: [2500, 5000, 12_000], lasting: [600, 3000, 8000], second: [0, 500, 900] },
   reads: ['members', 'settled'],
+  storesNothing: true,
   allowedValues: {
     every: milliseconds(1),
     lasting: milliseconds(1),
@@ -47,8 +48,8 @@ const workload: Workload<MembershipOps, MembershipOptions> = {
   final: finalSilence,
   finalWaitMs: ({ within, lasting }) => lasting + 3 * within,
   checkers: ({ within }) => [membership({ withinMs: within })],
-  sometimes: (_, { nodes, clients }) => ({
-    ...(nodes > 1 && clients > 1 && { 'a silence was detected': silenceDetected }),
+  sometimes: (_, { nodes }) => ({
+    ...(nodes > 1 && { 'a silence was detected': silenceDetected }),
     'a node listed all members': (history) => hasCompleteView(history, nodes),
   }),
 };

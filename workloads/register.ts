@@ -89,7 +89,7 @@ const register: Workload<RegisterOps, RegisterOptions> = {
     refutes: ['linearizable', ...SESSION_MODELS, 'strongly-regular', 'regular', 'safe', 'staleness'],
     usual: ['linearizable'],
   },
-  movesSessions: (_, models) => needMovingSessions(models),
+  sessions: (_, models) => (needMovingSessions(models) ? 'move' : undefined),
   checkers: (_, models) =>
     checkersOf(models).map((checker) => restrictTo(['read', 'write', 'cas', 'delete'], checker)),
   sometimes: ({ read, write, cas }, size, models) => ({

@@ -101,7 +101,7 @@ const workload: Workload<SessionOps, SessionsOptions> = {
     within: milliseconds(),
   },
   models: { refutes: ['linearizable', ...SESSION_MODELS], usual: ['causal'] },
-  movesSessions: ({ sticky }) => !sticky,
+  sessions: ({ sticky }) => (sticky ? 'stay' : 'move'),
   main: (options, random) => new ObservedRegisters(new Chains(options, random)),
   final: ({ ownKeys, within }, _, main) =>
     ownKeys

@@ -1,5 +1,5 @@
 import { timestamps, uniqueIds, type History } from 'knossos-js';
-import type { Workload } from '../harness/workload.ts';
+import type { RunSize, Workload } from '../harness/workload.ts';
 
 export type UniqueIdsOps = {
   /** Returns a new number each time. */
@@ -16,6 +16,7 @@ const workload: Workload<UniqueIdsOps, UniqueIdsOptions> = {
   about: 'generates ids; no two may be equal',
   defaults: { growing: false },
   reads: [],
+  storesNothing: true,
   *main() {
     for (;;) yield { f: 'generate', key: 'ids' };
   },
@@ -23,7 +24,12 @@ const workload: Workload<UniqueIdsOps, UniqueIdsOptions> = {
     for (let i = 0; i < 50; i++) yield { f: 'generate', key: 'ids' };
   },
   checkers: ({ growing }) => [growing ? timestamps() : uniqueIds()],
-  sometimes: (_, { clients }) => ({ ...(clients > 1 && { 'two processes received ids': twoProcesses }) }),
+  sometimes: (_, { clients, kills = [] }) => ({
+    ...(clients > 1 && { 'two processes received ids': twoProcesses }),
+    ...(kills.length > 0 && {
+      'ids were generated before a kill and after it': (history) => spansKill(history, kills),
+    }),
+  }),
 };
 
 export default workload;
@@ -32,4 +38,12 @@ function twoProcesses(history: History<UniqueIdsOps>): boolean {
   const processes = new Set<number>();
   for (const { process, outcome } of history) if (outcome === 'ok') processes.add(process);
   return processes.size > 1;
+}
+
+/** A node that forgets its counter repeats only ids that it has given out before. */
+function spansKill(history: History<UniqueIdsOps>, kills: NonNullable<RunSize['kills']>): boolean {
+  let [first, last] = [Infinity, -Infinity];
+  for (const { outcome, callTime, returnTime } of history)
+    if (outcome === 'ok') [first, last] = [Math.min(first, returnTime), Math.max(last, callTime)];
+  return kills.some(([before, after]) => first < before && after < last);
 }

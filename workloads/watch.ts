@@ -39,9 +39,8 @@ const watch: Workload<WatchOps, WatchOptions> = {
   reads: ['read', 'watch'],
   // A session that waits for a late answer is replaced, but watchers must go on across faults.
   ignoreLateAnswers: ['write', 'delete', 'watch'],
-  hasSessions: true,
   // Watches must also stay open while their node falls behind and catches up.
-  movesSessions: ({ events }) => events !== 'concurrent' && 'seldom',
+  sessions: ({ events }) => (events === 'concurrent' ? 'stay' : 'move seldom'),
   allowedValues: {
     events: oneOf('all', 'coalesced', 'concurrent'),
     keys: wholeNumber(2, 100),

@@ -1244,7 +1244,7 @@ describe('sessions', () => {
     const { history, summary } = await driven(
       { faults: severalFaults },
       {
-        workload: { ...anyRegisters, movesSessions: () => true, ignoreLateAnswers: ['read', 'write'] },
+        workload: { ...anyRegisters, sessions: () => 'move', ignoreLateAnswers: ['read', 'write'] },
         misbehaviour: { lossyPercent: 2 },
         systemFrom: (system) => ({ ...(world.system = system), clients: [binding] }),
       },

@@ -4,7 +4,7 @@ import type { Random } from '../random.ts';
 import type { Plan } from '../record/plan.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Node } from '../runtime.ts';
-import type { Afterwards, AnyWorkload } from '../workload.ts';
+import type { Afterwards, AnyWorkload, SessionMoves } from '../workload.ts';
 
 /** The probability of a move after each kind of result, or wish of the workload. After a write, other nodes are most likely to be behind. */
 const MOVES = { read: 0.2, write: 0.5, failure: 0.5, stay: 0, move: 1 } as const;
@@ -16,7 +16,7 @@ const TO_SUSPECT = 0.5;
 /** How a run treats sessions. */
 export interface SessionRules {
   /** Whether they move between the nodes. */
-  readonly moves: boolean | 'seldom';
+  readonly moves: SessionMoves;
   /** Whether a session needs its token on a new connection. A linearizable system keeps all guarantees without one. */
   readonly needToken: boolean;
 }
@@ -24,10 +24,9 @@ export interface SessionRules {
 /** `undefined` if neither the workload nor a model is about sessions. */
 export function sessionRulesOf(plan: Plan, workload: AnyWorkload): SessionRules | undefined {
   const models = modelsOf(plan, workload);
-  const moves = workload.movesSessions?.(plan.workload.options, models) ?? false;
-  return moves || workload.hasSessions || models.some(isAboutSessions)
-    ? { moves, needToken: !plan.promisesLinearizability }
-    : undefined;
+  const moves =
+    workload.sessions?.(plan.workload.options, models) ?? (models.some(isAboutSessions) ? 'stay' : undefined);
+  return moves && { moves, needToken: !plan.promisesLinearizability };
 }
 
 /** A session that notes what its clients do with the token. */
@@ -131,7 +130,7 @@ export class Sessions {
   mayMove(worker: Worker, after: keyof typeof MOVES): void {
     const { random, nodes, isSuspect } = this.#surroundings;
     const { moves } = this.#rules;
-    if (!moves || random.fraction() >= (moves === 'seldom' ? SELDOM : MOVES)[after]) return;
+    if (moves === 'stay' || random.fraction() >= (moves === 'move seldom' ? SELDOM : MOVES)[after]) return;
     const others = nodes().filter((node) => node !== worker.node);
     if (others.length === 0) return;
     if (!this.survivesConnection(worker)) return void (this.#hadToStay = true);

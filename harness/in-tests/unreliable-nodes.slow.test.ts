@@ -6,8 +6,11 @@ import { loadWorkload, namesOfWorkloads } from '../plan/plugins.ts';
 
 const system = fileURLToPath(new URL('testing/unreliable.ts', import.meta.url));
 
-/** Their answers depend on nothing that a node must keep. */
-const WITHOUT_DATA = new Set(['echo', 'membership']);
+/** Such nodes are right in these cases, because no answer depends on what they lack. The pass must say that this was not tested. */
+const NEEDS_NO_DATA: Readonly<Record<string, readonly string[]>> = {
+  echo: ['never-replicates', 'forgets'],
+  membership: ['forgets'],
+};
 
 /** The options that a short run needs. */
 const OPTIONS: Readonly<Record<string, Trial['with']>> = { 'hash-slots': { every: 0.2 } };
@@ -32,14 +35,13 @@ const CONTROLLED = new Set<unknown>([
 ]);
 
 const workloads = await Promise.all(
-  namesOfWorkloads()
-    .filter((name) => !WITHOUT_DATA.has(name))
-    .map((name) => loadWorkload(name)),
+  namesOfWorkloads().map((name) => loadWorkload(name)),
 );
 const trials = workloads.flatMap(({ name: workload, models }): Trial[] => [
   ...(models?.refutes.map((model) => ({ workload, model })) ?? [{ workload, with: OPTIONS[workload] }]),
   ...(WEAKER[workload] ?? []).map((options) => ({ workload, with: options })),
 ]);
+trials.push({ workload: 'lock', with: { deaths: 0, mayBeLost: true }, options: { locks: 'plain' } });
 
 test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
   'nodes that never replicate or that forget at a kill do not pass, but correct ones do: %s',
@@ -54,8 +56,12 @@ test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
       );
       return `${result.verdict}: ${result.sentence}`;
     };
-    expect.soft(await run(3, 'never-replicates')).toMatch(/^(violation|undecided)/);
-    expect.soft(await run(1, 'forgets')).toMatch(/^(violation|undecided)/);
+    const expected = (bug: string): RegExp =>
+      NEEDS_NO_DATA[trial.workload]?.includes(bug)
+        ? /^pass: (?!.*linearizable).* replication and durability were not tested/
+        : /^(violation|undecided)/;
+    expect.soft(await run(3, 'never-replicates')).toMatch(expected('never-replicates'));
+    expect.soft(await run(1, 'forgets')).toMatch(expected('forgets'));
     if (CONTROLLED.has(trial.model)) expect.soft(await run(3)).toMatch(/^pass/);
   },
 );

@@ -32,6 +32,8 @@ export interface SummaryInput {
 /** A run covers only some of the possible interleavings. */
 const CAVEAT = 'This run found no violation. It does not prove that none exists.';
 
+const NOTHING_STORED = ' The workload reads no data back, so replication and durability were not tested.';
+
 export function summarize(input: SummaryInput): Summary {
   switch (input.verdict) {
     case 'violation':
@@ -44,7 +46,7 @@ export function summarize(input: SummaryInput): Summary {
       return undecided(input);
     case 'pass':
       return {
-        sentence: `${passSentence(input)}${sessionSentence(input)}${skippedSentence(input)}${crashSentences(input)} ${CAVEAT}`,
+        sentence: `${passSentence(input)}${sessionSentence(input)}${input.survey.storesNothing ? NOTHING_STORED : ''}${skippedSentence(input)}${crashSentences(input)} ${CAVEAT}`,
       };
   }
 }
@@ -76,6 +78,7 @@ function passSentence({ checks, survey, areFaultsKnown = true }: SummaryInput): 
 
 /** The models whose names are adjectives or abbreviations. */
 const NOUNS: ReadonlyMap<string, string> = new Map([
+  ['echo', 'the echo check'],
   ['sequential', 'sequential consistency'],
   ['causal', 'causal consistency'],
   ['weak causal', 'weak causal consistency'],

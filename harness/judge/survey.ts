@@ -22,6 +22,8 @@ export interface Survey {
   readonly concurrency: number;
   readonly faults: readonly RecordedFault[];
   readonly sometimes: readonly Sometimes[];
+  /** See {@link Workload.storesNothing}. */
+  readonly storesNothing?: true | undefined;
   /** The position at which the history ends in the middle of a line, because the harness was killed. */
   readonly torn?: { readonly line: number; readonly bytes: number };
   /** Why the run did not complete, if it recorded a reason. */
@@ -75,7 +77,7 @@ export interface CutShort {
 export function survey<Options>(
   history: History,
   marks: readonly Mark[],
-  workload: Pick<Workload<Operations, Options>, 'sometimes' | 'optional' | 'reads' | 'checkers'>,
+  workload: Pick<Workload<Operations, Options>, 'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing'>,
   options: Options,
   { nodes, clients, requires, phases }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
   models: readonly ModelName[] = [],
@@ -97,6 +99,7 @@ export function survey<Options>(
       loadSeconds: phases?.[0]?.seconds,
     }),
     concurrency: concurrencyOf(history),
+    storesNothing: workload.storesNothing,
     sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) =>
       evaluate(what, () => seen(history)),
     ),

@@ -72,7 +72,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     final: ({ keys }, _, main) =>
       finalReads(keys, main instanceof Transactions ? main.keys.created : undefined),
     models: { refutes: ['linearizable', ...SESSION_MODELS, ...LEVEL_MODELS], usual: ['strict-serializable'] },
-    movesSessions: (_, models) => needMovingSessions(models),
+    sessions: (_, models) => (needMovingSessions(models) ? 'move' : undefined),
     checkers: (options, models) =>
       // Transactions are linearizable if they are strict serializable.
       checkersOf(

@@ -6,12 +6,13 @@ import hashSlots from '../../../workloads/hash-slots.ts';
 import listAppend from '../../../workloads/list-append.ts';
 import lock from '../../../workloads/lock.ts';
 import map from '../../../workloads/map.ts';
+import membership from '../../../workloads/membership.ts';
 import orders, { type OrderStatus } from '../../../workloads/orders.ts';
 import queue from '../../../workloads/queue.ts';
 import register from '../../../workloads/register.ts';
 import sessions from '../../../workloads/sessions.ts';
 import set from '../../../workloads/set.ts';
-import { NotApplied, type Call, type Client, type ClientBinding } from '../../client.ts';
+import { clientFor, NotApplied, type Call, type Client, type ClientBinding } from '../../client.ts';
 import { StateMachine } from '../../kit/state-machine.ts';
 import { stateMachineClient } from '../../kit/state-machine-client.ts';
 import { askOneNode, kitSystem } from '../../kit/system.ts';
@@ -45,6 +46,24 @@ function registers() {
   };
 }
 
+/** Locks without fencing tokens and leases, for a resource that accepts every use. */
+const plainLocks = objectFor(lock, () => {
+  const holders = new Map<Key, number>();
+  return {
+    acquire: async ({ key, process }) => !holders.has(key) && holders.set(key, process) && [null, null],
+    use: async () => true,
+    release: async ({ key, process }) => holders.get(key) === process && holders.delete(key),
+  };
+});
+
+const fencedLocks = objectFor(lock, (time) => {
+  const of = machine(time);
+  return { acquire: of('acquire'), use: of('use'), release: of('release') };
+});
+
+/** Until when each node is silent, in ns. */
+const silences = new WeakMap<Time, Map<string, number>>();
+
 /** Correct objects for the workloads that protocols implement. */
 const OBJECTS: readonly ClientBinding[] = [
   objectFor(register, registers),
@@ -62,9 +81,15 @@ const OBJECTS: readonly ClientBinding[] = [
     const of = machine(time);
     return { enqueue: of('enqueue'), dequeue: of('dequeue') };
   }),
-  objectFor(lock, (time) => {
-    const of = machine(time);
-    return { acquire: of('acquire'), use: of('use'), release: of('release') };
+  {
+    ...fencedLocks,
+    open: (connection) => (connection.settings.options['locks'] === 'plain' ? plainLocks : fencedLocks).open(connection),
+  },
+  clientFor(membership, ({ node, nodes, time }) => {
+    const until = silences.get(time) ?? new Map<string, number>();
+    silences.set(time, until);
+    const members = async () => nodes.map(({ name }) => name).filter((name) => (until.get(name) ?? 0) <= time.now());
+    return { members, settled: members, silence: async ({ value }) => void until.set(node.name, time.now() + value * 1e6) };
   }),
   objectFor(listAppend, (time) => ({ txn: machine(time)('txn') })),
   objectFor(consensus, () => {
@@ -155,6 +180,7 @@ export default kitSystem({
   protocol,
   // So that sessions move without tokens.
   promises: ['linearizable'],
+  options: { locks: { about: 'whether locks have fencing tokens', default: 'fenced', choices: ['fenced', 'plain'] } },
   bugs: {
     'never-replicates': 'each node keeps what it is told to itself',
     forgets: 'a node begins without any data after a kill',
