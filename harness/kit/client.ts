@@ -2,10 +2,9 @@ import type { Operations } from 'knossos-js';
 import { NotApplied, type Call, type Client, type ClientBinding, type Connection } from '../client.ts';
 import { HttpClient, type HttpRequest } from '../support/http.ts';
 import type { Node } from '../runtime.ts';
-import type { MessageBatch, NodeReport, ReportBatch } from '../system.ts';
+import type { MessageBatch, NodeReport, ReportBatch, Settings } from '../system.ts';
 import type { Workload } from '../workload.ts';
 import { NotApplied as Refused } from './kit.ts';
-import { UnknownOperation } from './method.ts';
 import { ConnectionRefused } from './sim/request.ts';
 
 /**
@@ -17,31 +16,28 @@ const MAX_REDIRECTS = 2;
  * A client for any protocol on the kit and any workload. It sends `workload.operation` to its node. If the
  * operation was not applied and the node names the leader, the client tries there. It passes on all other
  * errors. It carries the token of its session, which nodes may read and set. Operations for which the nodes
- * have no method are left out after the first attempt. Of the workload's optional ones, it sends only those that are named:
- * `kitClient(register, ['delete'])`.
+ * have no method are left out.
  */
-export function kitClient<Ops extends Operations, Options>(
-  workload: Workload<Ops, Options>,
-  optional: readonly (keyof Ops & string)[] = [],
-): ClientBinding {
-  const leftOut = (workload.optional ?? []).filter((f) => !optional.includes(f));
+export function kitClient<Ops extends Operations, Options>(workload: Workload<Ops, Options>): ClientBinding {
   return {
     workload: workload.name,
     definition: workload,
-    open: async (connection) => openClient(workload.name, leftOut, connection),
+    open: async (connection) => openClient(workload.name, connection),
   };
 }
 
-/** The operations that the nodes of each run have no method for. */
-const unknownOperations = new WeakMap<Connection['settings'], Set<string>>();
+/** The client methods that the nodes of each run have. */
+const methodsOfRuns = new WeakMap<Settings, ReadonlySet<string>>();
 
-function openClient(
-  workload: string,
-  leftOut: readonly string[],
-  { node, nodes, settings }: Connection,
-): Client<Operations> {
-  const unknown = unknownOperations.get(settings) ?? new Set();
-  unknownOperations.set(settings, unknown);
+/** Resolves if the node answers, and tells the clients of this run which methods it has. */
+export async function greet(node: Node, settings: Settings, signal: AbortSignal): Promise<void> {
+  const { methods = [] } = await statusOf(node, signal);
+  methodsOfRuns.set(settings, new Set([...(methodsOfRuns.get(settings) ?? []), ...methods]));
+}
+
+function openClient(workload: string, { node, nodes, settings }: Connection): Client<Operations> {
+  const known = methodsOfRuns.get(settings);
+  const isLeftOut = (f: string): boolean => known?.has(f) === false && !known.has(`${workload}.${f}`);
   const http = new HttpClient();
   const ask = async (f: string, call: Call): Promise<unknown> => {
     let at = node;
@@ -53,7 +49,6 @@ function openClient(
       } catch (error) {
         if (error instanceof ConnectionRefused) throw new NotApplied(error.message);
         if (!(error instanceof Refused)) throw error;
-        if (error instanceof UnknownOperation) unknown.add(f.slice(workload.length + 1));
         const leader = nodes.find(({ name }) => name === error.leader);
         if (!leader || leader === at || redirects === MAX_REDIRECTS) throw new NotApplied(error.message);
         at = leader;
@@ -64,7 +59,7 @@ function openClient(
   return new Proxy({} as Client<Operations>, {
     get: (_, f) => {
       if (f === Symbol.asyncDispose) return () => http[Symbol.asyncDispose]();
-      if (typeof f !== 'string' || f === 'then' || unknown.has(f) || leftOut.includes(f)) return undefined;
+      if (typeof f !== 'string' || f === 'then' || isLeftOut(f)) return undefined;
       if (!methods.has(f)) methods.set(f, ask.bind(undefined, `${workload}.${f}`));
       return methods.get(f);
     },
@@ -87,8 +82,7 @@ async function askByHttp(
   if (code === 200 && session) session.token = body['token'];
   if (code === 200) return body['value'];
   const error = `${node.name}: ${typeof body['error'] === 'string' ? body['error'] : `HTTP ${code}`}`;
-  if (code === 404) throw new UnknownOperation(error);
-  if (code === 409) throw new Refused(error, body['leader'] as string | undefined);
+  if (code === 404 || code === 409) throw new Refused(error, body['leader'] as string | undefined);
   throw new Error(error);
 }
 
@@ -97,11 +91,11 @@ export function askOneNode(node: Node, f: string, value: unknown, signal: AbortS
   return node.ask?.(-1, f, '', value, { signal }) ?? askByHttp(node, -1, f, { key: '', value, signal });
 }
 
-/** The role, term and leader that a node reports. */
+/** The role, term and leader that a node reports, and the names of its client methods. */
 export async function statusOf(
   node: Node,
   signal: AbortSignal,
-): Promise<{ readonly role?: string; readonly term?: number; readonly leader?: string }> {
+): Promise<{ readonly role?: string; readonly term?: number; readonly leader?: string; readonly methods?: readonly string[] }> {
   if (node.ask) return (await node.ask(-1, 'status', '', undefined, { signal })) as object;
   const { code, body } = await sendRequest(node, { path: '/status', signal });
   if (code !== 200) throw new Error(`${node.name} answered /status with ${code}`);

@@ -1,7 +1,4 @@
-import { NotApplied, type Key, type Messages, type Node, type Session } from './kit.ts';
-
-/** The node has no method for an operation. */
-export class UnknownOperation extends NotApplied {}
+import type { Key, Messages, Node, Session } from './kit.ts';
 
 /**
  * The client method for `workload.operation`: the one of that full name, or else the one named `operation`.

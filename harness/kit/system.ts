@@ -6,7 +6,7 @@ import type { Node } from '../runtime.ts';
 import type { SystemContext, Leader, Membership, Roles, Settings, System, SystemOption } from '../system.ts';
 import { usesImages } from '../settings.ts';
 import { deadline } from '../time.ts';
-import { messagesOf, reportsOf, statusOf } from './client.ts';
+import { greet, messagesOf, reportsOf, statusOf } from './client.ts';
 import { AT_MESSAGE, FAILPOINTS } from './failpoints.ts';
 import { bundleFor, imageFor } from './image.ts';
 import type { MakeNode, Messages, Protocol, ProtocolSettings } from './kit.ts';
@@ -109,9 +109,9 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
       return { command: [...command, json], image, build };
     },
 
-    async ready(node, { time, signal }) {
+    async ready(node, { settings, time, signal }) {
       using timeout = deadline(time, STATUS_MS, signal);
-      await statusOf(node, timeout.signal);
+      await greet(node, settings, timeout.signal);
     },
 
     // Simulated nodes have no message log of their own: the simulation records all messages.

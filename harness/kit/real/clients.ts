@@ -26,7 +26,7 @@ interface ClientEndpoints {
  *
  * - `POST /<operation>` with `{"key"?, "value", "process"?, "token"?}` returns 200 `{"value", "token"?}`, 409 `{"error", "leader"?}` if the
  *   operation was not applied and never will be, or 500 `{"error"}` if the outcome is unknown;
- * - `GET /status` returns `{"id", "role"?, "term"?, "leader"?}`;
+ * - `GET /status` returns `{"id", "methods", "role"?, "term"?, "leader"?}`;
  * - `GET /messages?<cursor>` returns `{"at", "next", "events"}`, the messages since then, see
  *   {@link MessageLog};
  * - `GET /reports?<cursor>` returns `{"at", "next", "events"}`, what the node tells about itself since then, see
@@ -36,7 +36,7 @@ export async function listenForClients(address: string, endpoints: ClientEndpoin
   const { id, node, messageLog, reports, status, logError } = endpoints;
   const respond = async (request: IncomingMessage): Promise<readonly [code: number, body: object]> => {
     const [operation = '', cursor = ''] = (request.url ?? '/').slice(1).split('?');
-    if (operation === 'status') return [200, { id, ...status() }];
+    if (operation === 'status') return [200, { id, methods: Object.keys(node.client), ...status() }];
     if (operation === 'messages') return [200, messageLog.collect(cursor)];
     if (operation === 'reports') return [200, reports.collect(cursor)];
     if (request.method !== 'POST') return [405, { error: `use POST /${operation}` }];

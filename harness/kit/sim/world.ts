@@ -11,7 +11,7 @@ import {
   type Session,
   type Status,
 } from '../kit.ts';
-import { clientMethod, UnknownOperation } from '../method.ts';
+import { clientMethod } from '../method.ts';
 import { ReportLog } from '../report-log.ts';
 import { hostOf, type SimCluster } from './host.ts';
 import { SimulatedNetwork } from '../../simulation/network.ts';
@@ -132,9 +132,9 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
         request(
           machine,
           (target) => {
-            if (f === 'status') return { id: node, ...machine.status };
+            if (f === 'status') return { id: node, methods: Object.keys(target.client), ...machine.status };
             const method = clientMethod(target, f);
-            if (!method) throw new UnknownOperation(`no operation ${f}`);
+            if (!method) throw new NotApplied(`no operation ${f}`);
             machine.handles = 'request';
             return method(argument, key, session);
           },
