@@ -16,7 +16,11 @@ const sameValues = defineChecker({
       [...history]
         .filter(({ outcome, input, output }) => outcome === 'ok' && output !== input)
         .map((one) =>
-          anomaly('wrong echo', [one], `${subject(one)} sent ${print(one.input)} and received ${print(one.output)}.`),
+          anomaly(
+            'wrong echo',
+            [one],
+            `${subject(one)} sent ${print(one.input)} and received ${print(one.output)}.`,
+          ),
         ),
     ),
 });

@@ -1,6 +1,13 @@
 import type { History, Operation } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Invocation, Observation, OperationGenerator, RunSize, Turn, Workload } from '../harness/workload.ts';
+import type {
+  Invocation,
+  Observation,
+  OperationGenerator,
+  RunSize,
+  Turn,
+  Workload,
+} from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { mutualExclusion } from './rules/mutual-exclusion/mutual-exclusion.ts';
@@ -363,7 +370,9 @@ function outlastedKill(history: History<LockOps>, kills: NonNullable<RunSize['ki
     if (f === 'acquire' && output !== false) return (last.set(key, operation), false);
     const held = last.get(key);
     const isHeld = f === 'acquire' || (output === true && held?.process === process);
-    return isHeld && kills.some(([before, after]) => (held?.returnTime ?? Infinity) < before && after < callTime);
+    return (
+      isHeld && kills.some(([before, after]) => (held?.returnTime ?? Infinity) < before && after < callTime)
+    );
   });
 }
 

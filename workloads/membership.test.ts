@@ -23,7 +23,10 @@ test('with fewer clients than nodes, a list of all members is recognised, and is
     Object.values(membership.sometimes?.(membership.defaults, { nodes, clients: 1 }, []) ?? {}).map((event) =>
       event(history),
     );
-  expect([occurred(3), occurred(4)]).toEqual([[false, true], [false, false]]);
+  expect([occurred(3), occurred(4)]).toEqual([
+    [false, true],
+    [false, false],
+  ]);
 });
 
 test('the final phase queries all nodes before, during and after a silence', () => {

@@ -16,7 +16,7 @@ test.each([
   { protocol: 'order-services', bug: 'skips-uncertain-step', options: { coordination: 'saga' } },
   { protocol: 'primary-backup', bug: 'ack-before-sync' },
   { protocol: 'raft', bug: 'votes-for-anyone' },
-  { protocol: 'sessions', bug: 'replicates-later' },
+  { protocol: 'session-store', bug: 'replicates-later' },
   { protocol: 'three-phase-commit', bug: 'commits-with-the-votes' },
   { protocol: 'ticket-lock', bug: 'ticket-before-sync' },
   { protocol: 'two-phase-commit', bug: 'majority-commits' },

@@ -26,7 +26,7 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
   orders: 'order-services',
   queue: 'raft',
   register: 'raft',
-  sessions: 'sessions',
+  sessions: 'session-store',
   set: 'raft',
 };
 

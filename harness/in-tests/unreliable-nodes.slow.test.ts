@@ -34,9 +34,7 @@ const CONTROLLED = new Set<unknown>([
   'read-committed',
 ]);
 
-const workloads = await Promise.all(
-  namesOfWorkloads().map((name) => loadWorkload(name)),
-);
+const workloads = await Promise.all(namesOfWorkloads().map((name) => loadWorkload(name)));
 const trials = workloads.flatMap(({ name: workload, models }): Trial[] => [
   ...(models?.refutes.map((model) => ({ workload, model })) ?? [{ workload, with: OPTIONS[workload] }]),
   ...(WEAKER[workload] ?? []).map((options) => ({ workload, with: options })),
@@ -57,7 +55,7 @@ test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
       return `${result.verdict}: ${result.sentence}`;
     };
     const expected = (bug: string): RegExp =>
-      NEEDS_NO_DATA[trial.workload]?.includes(bug)
+      NEEDS_NO_DATA[String(trial.workload)]?.includes(bug)
         ? /^pass: (?!.*linearizable).* replication and durability were not tested/
         : /^(violation|undecided)/;
     expect.soft(await run(3, 'never-replicates')).toMatch(expected('never-replicates'));

@@ -77,7 +77,10 @@ export interface CutShort {
 export function survey<Options>(
   history: History,
   marks: readonly Mark[],
-  workload: Pick<Workload<Operations, Options>, 'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing'>,
+  workload: Pick<
+    Workload<Operations, Options>,
+    'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing'
+  >,
   options: Options,
   { nodes, clients, requires, phases }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
   models: readonly ModelName[] = [],

@@ -95,7 +95,12 @@ export function askOneNode(node: Node, f: string, value: unknown, signal: AbortS
 export async function statusOf(
   node: Node,
   signal: AbortSignal,
-): Promise<{ readonly role?: string; readonly term?: number; readonly leader?: string; readonly methods?: readonly string[] }> {
+): Promise<{
+  readonly role?: string;
+  readonly term?: number;
+  readonly leader?: string;
+  readonly methods?: readonly string[];
+}> {
   if (node.ask) return (await node.ask(-1, 'status', '', undefined, { signal })) as object;
   const { code, body } = await sendRequest(node, { path: '/status', signal });
   if (code !== 200) throw new Error(`${node.name} answered /status with ${code}`);

@@ -83,13 +83,19 @@ const OBJECTS: readonly ClientBinding[] = [
   }),
   {
     ...fencedLocks,
-    open: (connection) => (connection.settings.options['locks'] === 'plain' ? plainLocks : fencedLocks).open(connection),
+    open: (connection) =>
+      (connection.settings.options['locks'] === 'plain' ? plainLocks : fencedLocks).open(connection),
   },
   clientFor(membership, ({ node, nodes, time }) => {
     const until = silences.get(time) ?? new Map<string, number>();
     silences.set(time, until);
-    const members = async () => nodes.map(({ name }) => name).filter((name) => (until.get(name) ?? 0) <= time.now());
-    return { members, settled: members, silence: async ({ value }) => void until.set(node.name, time.now() + value * 1e6) };
+    const members = async () =>
+      nodes.map(({ name }) => name).filter((name) => (until.get(name) ?? 0) <= time.now());
+    return {
+      members,
+      settled: members,
+      silence: async ({ value }) => void until.set(node.name, time.now() + value * 1e6),
+    };
   }),
   objectFor(listAppend, (time) => ({ txn: machine(time)('txn') })),
   objectFor(consensus, () => {
@@ -180,7 +186,9 @@ export default kitSystem({
   protocol,
   // So that sessions move without tokens.
   promises: ['linearizable'],
-  options: { locks: { about: 'whether locks have fencing tokens', default: 'fenced', choices: ['fenced', 'plain'] } },
+  options: {
+    locks: { about: 'whether locks have fencing tokens', default: 'fenced', choices: ['fenced', 'plain'] },
+  },
   bugs: {
     'never-replicates': 'each node keeps what it is told to itself',
     forgets: 'a node begins without any data after a kill',

@@ -75,7 +75,13 @@ describe.skipIf(!linux)('a node as a process (on Linux, where all of 127.0.0.0/8
   });
 
   test('reports its role in /status and in its log', async () => {
-    expect(await nodes.ask('n1', 'status')).toEqual({ code: 200, id: 'n1', methods: expect.arrayContaining(['call']), role: 'tester', term: 0 });
+    expect(await nodes.ask('n1', 'status')).toEqual({
+      code: 200,
+      id: 'n1',
+      methods: expect.arrayContaining(['call']),
+      role: 'tester',
+      term: 0,
+    });
     expect(nodes.log('n1')[0]).toMatchObject({
       node: 'n1',
       role: 'tester',

@@ -4,7 +4,7 @@ import { bugs } from './bugs.ts';
 import protocol from './sessions.ts';
 
 export default kitSystem({
-  name: 'sessions',
+  name: 'session-store',
   about: 'sessions of a web application: sticky, replicated, in a central store, or in a signed cookie',
   module: new URL('./sessions.ts', import.meta.url),
   protocol,
