@@ -17,8 +17,8 @@ export interface MemoryViolations {
 /**
  * Causal memory (CM): for each session, one order of its causal past explains all of its reads (Ahamad et al. 1995).
  *
- * The memory is linear. Each session takes a time that is linear in the part of the history during which it ran, or from which it
- * read: see {@link SessionOrder}. So the time grows with the number of concurrent sessions, not with that of all.
+ * The memory is linear. A session mostly takes a time that is linear in the parts of the history between its stale reads and their
+ * sources, and at worst in the part during which it ran, or from which it read: see {@link SessionOrder}.
  */
 export function memoryViolations(history: RankedHistory, budget: Budget): MemoryViolations | undefined {
   const { sessions, txns } = history.base;

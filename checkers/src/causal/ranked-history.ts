@@ -20,6 +20,8 @@ export class RankedHistory {
   /** The keys that each rank wrote, in the same form. */
   readonly written: Int32Array;
   readonly writtenStart: Int32Array;
+  /** For each entry of {@link written}, the previous rank that wrote its key, or −1. */
+  readonly #previousWriter: Int32Array;
   /** The first rank that wrote a key, and the next one that wrote the key of a version. The length of the order if there is none. */
   readonly #firstWriter: Int32Array;
   readonly #nextWriter: Int32Array;
@@ -55,6 +57,13 @@ export class RankedHistory {
       this.sourcesStart[p] = sources;
       this.writtenStart[p] = written;
       for (let w = written; w < this.writtenStart[p + 1]; w++) this.#firstWriter[this.written[w]] = p;
+    }
+    this.#previousWriter = new Int32Array(kind.length);
+    const lastWriter = new Int32Array(txns.keys.length).fill(-1);
+    for (let p = 0; p < n; p++) {
+      const [from, to] = [this.writtenStart[p], this.writtenStart[p + 1]];
+      for (let w = from; w < to; w++) this.#previousWriter[w] = lastWriter[this.written[w]];
+      for (let w = from; w < to; w++) lastWriter[this.written[w]] = p;
     }
   }
 
@@ -93,6 +102,16 @@ export class RankedHistory {
   /** The ranks that directly precede one. */
   predecessorsOf(p: number): number[] {
     return [this.previous[p], ...this.sources.subarray(this.sourcesStart[p], this.sourcesStart[p + 1])];
+  }
+
+  /** Calls `visit` with the ranks from `low` on that wrote a key before `p` did, once for each key. */
+  forEachEarlierWriter(p: number, low: number, visit: (q: number) => void): void {
+    const { written, writtenStart } = this;
+    for (let own = writtenStart[p]; own < writtenStart[p + 1]; own++)
+      for (let w = own, q = this.#previousWriter[w]; q >= low; q = this.#previousWriter[w]) {
+        visit(q);
+        w = written.indexOf(written[own], writtenStart[q]);
+      }
   }
 
   writes(p: number, key: number): boolean {

@@ -13,7 +13,8 @@ const FREE = -2;
  * that it sees as little as possible. No placement excludes an order that was possible before, so there is one exactly if all
  * transactions get placed.
  *
- * Linear in the ranks from the oldest source that was overwritten to the last read.
+ * The ranks themselves explain most reads. So it first tries to change their order only between each stale read and its source. Only
+ * if that fails, it takes time linear in the ranks from the oldest source that was overwritten to the last read.
  */
 export class SessionOrder {
   readonly #history: RankedHistory;
@@ -21,6 +22,8 @@ export class SessionOrder {
   /** For each rank, the number of its successors that are not placed. */
   readonly #successors: Int32Array;
   readonly #isReader: Uint8Array;
+  /** For each rank, the last reader of the session that returned one of its writes, or 0. */
+  readonly #lastReader: Int32Array;
   readonly #awaited: Int32Array;
   /** For each key, a linked list of the ranks that write it while it waits. −1 ends the list. */
   readonly #blocked: Int32Array;
@@ -28,6 +31,7 @@ export class SessionOrder {
   readonly #ready: Int32Array;
   #readyCount = 0;
   #low = 0;
+  #high = 0;
 
   /** In PRAM, the reads of other sessions order nothing. */
   constructor(history: RankedHistory, model: 'CM' | 'PRAM') {
@@ -37,6 +41,7 @@ export class SessionOrder {
     this.#followsAllReads = model === 'CM';
     this.#successors = new Int32Array(n);
     this.#isReader = new Uint8Array(n);
+    this.#lastReader = new Int32Array(n);
     this.#awaited = new Int32Array(keys).fill(FREE);
     this.#blocked = new Int32Array(keys).fill(-1);
     this.#nextBlocked = new Int32Array(n);
@@ -65,13 +70,43 @@ export class SessionOrder {
 
   /** Whether an order explains the reads of `readers`, which are some or all of {@link readersOf} a session. */
   explains(readers: readonly number[], budget?: Budget): boolean {
+    return (
+      this.#explainsBySegments(readers, budget) ||
+      this.#explainsFrom(this.lowestInvolved(readers), readers, budget)
+    );
+  }
+
+  /** A write that is read after its segment stays the last of its key there. That may be too strict, so `false` proves nothing. */
+  #explainsBySegments(readers: readonly number[], budget: Budget | undefined): boolean {
+    const history = this.#history;
+    const { sources, sourcesStart } = history;
+    const markSources = (p: number, mark: number): void => {
+      for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++) this.#lastReader[sources[s]] = mark;
+    };
+    for (const p of readers) markSources(p, p);
+    let isExplained = true;
+    for (let to = readers.length, from = to; isExplained && to > 0; to = from) {
+      let low = readers[to - 1];
+      while (from > 0 && readers[from - 1] >= low) {
+        const p = readers[--from];
+        low = Math.min(low, history.lowestInvolved(p, p));
+      }
+      if (low < readers[to - 1]) isExplained = this.#explainsFrom(low, readers.slice(from, to), budget);
+    }
+    for (const p of readers) markSources(p, 0);
+    return isExplained;
+  }
+
+  /** Orders the ranks from `low` to the last of the readers. */
+  #explainsFrom(low: number, readers: readonly number[], budget: Budget | undefined): boolean {
     const high = readers.at(-1) ?? 0;
-    this.#low = this.lowestInvolved(readers);
-    budget?.step(readers.length + high - this.#low);
-    if (this.#low === high) return true;
+    this.#low = low;
+    this.#high = high;
+    budget?.step(readers.length + high - low);
+    if (low === high) return true;
     for (const p of readers) this.#isReader[p] = 1;
     const isExplained = this.#countSuccessors(high) === this.#placeAll(readers);
-    if (!isExplained) this.#successors.fill(0, this.#low, high);
+    if (!isExplained) this.#successors.fill(0, low, high);
     const { order, base } = this.#history;
     const { start, key } = base.txns;
     for (const p of readers) {
@@ -97,6 +132,7 @@ export class SessionOrder {
       if (this.#followsAllReads || this.#isReader[p])
         for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++)
           if (sources[s] >= low) successors[sources[s]]++;
+      if (this.#lastReader[p] > high) this.#history.forEachEarlierWriter(p, low, (q) => successors[q]++);
     }
     return size;
   }
@@ -133,6 +169,8 @@ export class SessionOrder {
     this.#release(previous[p]);
     if (this.#followsAllReads || this.#isReader[p])
       for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++) this.#release(sources[s]);
+    if (this.#lastReader[p] > this.#high)
+      this.#history.forEachEarlierWriter(p, this.#low, (q) => this.#release(q));
     return true;
   }
 

@@ -5,7 +5,6 @@ import { FileError, type FileOperation } from '../file-system.ts';
 import type { SocketOwner } from '../tcp.ts';
 import type { ProcessContext } from './context.ts';
 import type { Call, Event, Launch, SocketCall } from './protocol.ts';
-import { refusal } from './refusal.ts';
 import { MAX_TURN_SECONDS, Thread } from './threads.ts';
 import { docs } from '../../support/hints.ts';
 
@@ -148,7 +147,7 @@ export class SimulatedProcess implements SocketOwner {
       case 'exit':
         return this.end({ code: call[1] ?? undefined, signal: call[2] ?? undefined });
       case 'refused':
-        throw refusal(this.name, call, (text) => machine.world.withoutFolders(text));
+        throw refusal(this.name, call[1], call[2]);
       case 'failed':
         throw new EnvironmentError(
           `${this.name} could not be simulated with Node ${process.version}: ${call[1]}`,
@@ -176,4 +175,17 @@ export class SimulatedProcess implements SocketOwner {
       }
     });
   }
+}
+
+const OWN_FRAME = /node:|[ (]<anonymous>|simulation\/programs\/(thread|clients)|labrys\/dist\/chunks/;
+
+function refusal(node: string, what: string, stack: string): EnvironmentError {
+  const frame = stack.split('\n').find((line) => line.startsWith('    at ') && !OWN_FRAME.test(line));
+  const where = /\(?(?:file:\/\/)?([^\s(]+:\d+):\d+\)?$/.exec(frame ?? '')?.[1];
+  return new EnvironmentError(
+    `the simulation does not have what ${node} uses${where ? ` at ${where}` : ''}: ${what}`,
+    {
+      hint: "Use --runtime local. Or load another package in place of the one that needs it: `replacedPackages: { leveldown: 'memdown' }` in the system.",
+    },
+  );
 }

@@ -33,9 +33,7 @@ export async function withPrograms<Name extends string, T>(
     seed = 1,
     env,
     ...options
-  }: { seed?: number; env?: Record<string, string> } & Partial<
-    Pick<WorldOptions, 'replacedPackages' | 'reuse' | 'systemFile'>
-  > = {},
+  }: { seed?: number; env?: Record<string, string> } & Pick<WorldOptions, 'replacedPackages' | 'reuse'> = {},
 ): Promise<T> {
   const timeline = new Timeline();
   const trace = new Trace();

@@ -287,7 +287,8 @@ const operations: Readonly<Record<string, Operation>> = {
   rename: withTwoPaths('rename'),
   link: withTwoPaths('link'),
   symlink(target: Path, path: Path) {
-    if (!isOnDisk(resolve(absolute(path), '..', textOf(target)))) refuse('link', textOf(target));
+    if (!isOnDisk(resolve(absolute(path), '..', textOf(target))))
+      refuse(`a link from its disk to ${textOf(target)}`);
     return atPath(['symlink', absolute(path), textOf(target)], 'symlink', target, path);
   },
   *readlink(path: Path, encoding: Encoding) {

@@ -88,7 +88,7 @@ class TCP {
   }
 
   open(): never {
-    refuse('descriptors');
+    refuse('sockets from file descriptors');
   }
 
   bind(address: string, port: number): number {
