@@ -21,6 +21,18 @@ import { NO_READS } from '../verdict.ts';
 const kinds = (text: string): string[] =>
   checkRwRegister(transactionsIn(text)).anomalies.map((anomaly) => anomaly.kind);
 
+test('read uncommitted allows an aborted read, also if other values repeat', () => {
+  const rows = [
+    ['ok', 'w', 0, 1],
+    ['ok', 'w', 0, 1],
+    ['fail', 'w', 1, 2],
+    ['ok', 'r', 1, 2],
+  ] as const;
+  const txns = fromSimulation(rows.map(([t, ...step], p) => ({ p, t, i: 2 * p, e: 2 * p + 1, ops: [step] })));
+  const { valid, levels } = checkRwRegister(txns, { level: 'read uncommitted' });
+  expect([valid, levels['read committed']]).toEqual([true, 'refuted']);
+});
+
 describe('names each anomaly:', () => {
   test('lost update', () => {
     expect(kinds('r 0 0\nw 0 1\n=====\nr 0 0\nw 0 2')).toContain('lost update');

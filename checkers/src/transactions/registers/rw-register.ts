@@ -269,6 +269,11 @@ function judgeRepeatedValues(
   const { family, class: forbidden } = requirementOf(level);
   const snapshot = forbidden !== 'any';
   const strongest = familiesOf(txns).at(-1) as Family;
+  // No order explains a dirty read. The level allows it, so it is read uncommitted, which only the findings can refute.
+  if (findings.classes.has('dirty read')) {
+    results.proven.push(weakestForbidding({ family: strongest, class: 'dirty write' }));
+    return reason;
+  }
   // Most databases are at least as strict as they claim to be.
   for (const withSnapshots of snapshot ? [false, true] : [false]) {
     const order = executionOrder(txns, withSnapshots, budget);
