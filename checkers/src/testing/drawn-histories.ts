@@ -13,8 +13,8 @@ export interface DrawnOperation {
 
 const CONTEXT: CheckContext = { deadline: Infinity, now: () => 0, memoryBytes: 2 ** 30 };
 
-export const verdictOn = (checker: Checker, history: History): Verdict =>
-  checker.check(history, CONTEXT) as Verdict;
+export const verdictOn = (checker: Checker, history: History, defersMap = false): Verdict =>
+  checker.check(history, { ...CONTEXT, defersMap }) as Verdict;
 
 /** Histories in which these operations are called in their order, each by a client of its own, and overlap at random. */
 export function historiesOf(operations: fc.Arbitrary<readonly DrawnOperation[]>): fc.Arbitrary<History> {

@@ -5,6 +5,7 @@ import type { Operation } from '../history.ts';
 import { hasLegalOrder, historiesOf, verdictOn } from '../testing/drawn-histories.ts';
 import { historyFromPicture } from '../testing/history-from-picture.ts';
 import type { MicroOperation } from './from-history.ts';
+import { LEVELS } from './levels.ts';
 import { linearizableKeys } from './linearizable-keys.ts';
 import { listAppend } from './lists/list-append.ts';
 
@@ -69,6 +70,27 @@ test.each(['append', 'w'] as const)('agrees with brute force on transactions wit
     { numRuns: runs(600) },
   );
   expect([...seen]).toEqual(expect.arrayContaining(['true true', 'true false', 'false false']));
+});
+
+test.each(['append', 'w'] as const)('with %s, the verdict does not need the other levels', (write) => {
+  fc.assert(
+    fc.property(historiesOf(transactions(write)), fc.constantFrom(...LEVELS), (history, level) => {
+      const checker = linearizableKeys({ level });
+      const [first, whole] = [true, false].map((defers) => verdictOn(checker, history, defers));
+      expect([first.valid, first.anomalies]).toEqual([whole.valid, whole.anomalies]);
+    }),
+    { numRuns: runs(100) },
+  );
+});
+
+test('the other levels are left for later if asked', () => {
+  const history = historyFromPicture(`
+    A |─ txn [["r","x",null],["w","y",1]] → [["r","x",null],["w","y",1]] ─|
+    B |─ txn [["r","y",null],["w","x",2]] → [["r","y",null],["w","x",2]] ─|`);
+  const checker = linearizableKeys({ level: 'snapshot isolation' });
+  const levelsAfter = (defers: boolean): unknown => verdictOn(checker, history, defers);
+  expect(levelsAfter(true)).toMatchObject({ isMapDeferred: true, levels: { serializable: 'unknown' } });
+  expect(levelsAfter(false)).toMatchObject({ valid: true, levels: { serializable: 'refuted' } });
 });
 
 test('writes of different keys may be seen in another order than they returned', () => {

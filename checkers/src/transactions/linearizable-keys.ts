@@ -29,9 +29,7 @@ export function linearizableKeys(options: TransactionOptions = {}): Checker {
     ...OF_TRANSACTIONS,
     hasInitialValue: true,
     isSafety: true,
-    // The verdict depends on whether strict serializability holds as well.
-    check: (history, context) =>
-      checkLinearizableKeys(transactionsOf(history), options, { ...context, defersMap: false }),
+    check: (history, context) => checkLinearizableKeys(transactionsOf(history), options, context),
   });
 }
 
@@ -39,8 +37,8 @@ const nameOf = ({ level = 'serializable' }: TransactionOptions): string => `${le
 
 function checkLinearizableKeys(
   txns: Transactions,
-  options: TransactionOptions = {},
-  context?: CheckContext,
+  options: TransactionOptions,
+  context: CheckContext,
 ): Verdict {
   const check = hasLists(txns) || txns.kind.includes(LIST) ? checkListAppend : checkRwRegister;
   const whole = check(txns, { level: options.level ?? 'serializable' }, context);
@@ -70,7 +68,10 @@ function checkLinearizableKeys(
     extents: extent(violated, txns.keys.length, 'keys', 'were not linearizable'),
     facts: { ...whole.facts, keys: txns.keys.length },
   });
-  return Object.assign(verdict, { levels: whole.levels });
+  // Strict serializability, which the map may prove, implies that the keys are linearizable.
+  if (verdict.valid === 'unknown' && whole.isMapDeferred && txns.timed && !budget.isOver())
+    return checkLinearizableKeys(txns, options, { ...context, defersMap: false });
+  return Object.assign(verdict, { levels: whole.levels }, whole.isMapDeferred && { isMapDeferred: true });
 }
 
 /** For each key, the transactions that use it, with only their steps on this key. Each has a session of its own. */

@@ -60,5 +60,9 @@ export function combineTables(
       })),
     ),
   });
-  return { ...verdict, levels };
+  return {
+    ...verdict,
+    levels,
+    ...(all.some(({ isMapDeferred }) => isMapDeferred) && { isMapDeferred: true }),
+  };
 }

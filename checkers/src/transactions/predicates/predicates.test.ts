@@ -2,12 +2,13 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { readHistory } from '../../history/format/read-history.ts';
-import type { Operation } from '../../history.ts';
+import type { History, Operation } from '../../history.ts';
 import { suggestChecker } from '../../named-checkers.ts';
 import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { eventsOf } from '../../testing/events.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
+import { LEVELS } from '../levels.ts';
 import type { TransactionVerdict } from '../verdict.ts';
 import { predicates } from './predicates.ts';
 import type { RowStep } from './steps.ts';
@@ -91,19 +92,30 @@ test.each([
   expect(seen.filter((answer) => answer === 'unknown').length).toBeLessThan(seen.length / 20);
 });
 
-test('several tables with updates and deletes agree with brute force on each', () => {
-  const tables = fc.tuple(...[0, 1].map(() => historiesOf(transactions(['insert', 'w', 'delete']))));
+const twoTables = fc.tuple(...[0, 1].map(() => historiesOf(transactions(['insert', 'w', 'delete']))));
+
+function together(histories: readonly History[]): History {
+  const events = histories.flatMap((history, key) =>
+    eventsOf(history).map((event) => ({ ...event, key, index: undefined, process: 2 * event.process + key })),
+  );
+  return tabulate(events).history;
+}
+
+test('the verdict on several tables does not need the other levels of each', () => {
   fc.assert(
-    fc.property(tables, (histories) => {
-      const events = histories.flatMap((history, key) =>
-        eventsOf(history).map((event) => ({
-          ...event,
-          key,
-          index: undefined,
-          process: 2 * event.process + key,
-        })),
-      );
-      const { valid } = verdictOn(predicates(), tabulate(events).history);
+    fc.property(twoTables.map(together), fc.constantFrom(...LEVELS), (history, level) => {
+      const [first, whole] = [true, false].map((defers) => verdictOn(predicates({ level }), history, defers));
+      expect([first.valid, first.anomalies]).toEqual([whole.valid, whole.anomalies]);
+      if (first.valid === true && !first.isMapDeferred) expect(first).toEqual(whole);
+    }),
+    { numRuns: runs(60) },
+  );
+});
+
+test('several tables with updates and deletes agree with brute force on each', () => {
+  fc.assert(
+    fc.property(twoTables, (histories) => {
+      const { valid } = verdictOn(predicates(), together(histories));
       const isValid = histories.every((history) => hasLegalOrder([...history], {}, step, false));
       expect([isValid, 'unknown']).toContain(valid);
     }),

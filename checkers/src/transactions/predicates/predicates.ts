@@ -94,11 +94,8 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
       reason: whyUnknown({ limit, after: `0 of ${all.length} transactions`, advice }),
     });
   }
-  // The verdict on all tables follows from the whole map of each.
-  const contextFor = (some: readonly RowTransaction[]): CheckContext =>
-    some === all ? context : { ...context, defersMap: false };
   const together = (some: readonly RowTransaction[]): TransactionVerdict =>
-    judgeTogether(some, all, tables, level, contextFor(some));
+    judgeTogether(some, all, tables, level, context);
   const facts = { transactions: all.length, tables: tables.size };
   // Unless rows change, the source of each read is known.
   const changesRows = all.some(({ steps }) => steps.some(([f]) => f === 'w' || f === 'delete'));
@@ -108,7 +105,7 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
     const { valid, levels, isMapDeferred } = checkRwRegister(
       asRegisters(some, tables, withMissing, likelySources(some)),
       { level },
-      contextFor(some),
+      context,
     );
     return valid === true ? { ...passAt(level, levels), ...(isMapDeferred && { isMapDeferred }) } : undefined;
   };
