@@ -2,7 +2,7 @@
 /** The API for plug-ins: `import { defineSystem, clientFor } from 'labrys'`. */
 
 // Systems
-export { defineSystem } from './system.ts';
+export { defineClient, defineComposeSystem, defineSystem } from './system.ts';
 export type {
   AdminOperation,
   ClusterMember,
@@ -21,7 +21,7 @@ export type {
   SystemOption,
 } from './system.ts';
 export type { ImageBuild, Member, Node, Recipe, Runtime, RuntimeName } from './runtime.ts';
-export { usesImages, type Settings } from './settings.ts';
+export { usesImages, type Account, type Settings } from './settings.ts';
 export { EnvironmentError, UsageError } from './errors.ts';
 export { commandPath } from './support/command-path.ts';
 export { checkInterpreter, missingCommand } from './support/missing-command.ts';

@@ -5,6 +5,15 @@ export interface Settings {
   readonly options: Readonly<Record<string, string>>;
   readonly bug: string | undefined;
   readonly runtime: RuntimeName;
+  /** For an included client, see {@link IncludedClient.account}. It is not recorded. */
+  readonly account?: Account;
+}
+
+/** How clients log in. */
+export interface Account {
+  readonly user?: string;
+  readonly password?: string;
+  readonly database?: string;
 }
 
 /** Whether nodes run in containers on this runtime. Then a recipe needs an `image`. */

@@ -196,7 +196,12 @@ if (selected !== 'knossos-js') {
   await build({
     folder: root,
     sources: '.',
-    entries: ['harness/cli/main.ts', 'docker/{products,protocols}/*/system.ts', 'nemesis/scenarios/*.ts'],
+    entries: [
+      'harness/cli/main.ts',
+      'docker/{products,protocols}/*/system.ts',
+      'docker/clients/*.ts',
+      'nemesis/scenarios/*.ts',
+    ],
     assets: [
       '{harness,docker}/**/{*.{pl,sh,c,h,css,js},Dockerfile,.dockerignore}',
       // `labrys init` copies them.

@@ -16,7 +16,7 @@ const CONNECT_MS = 2_000;
 
 /** How the products with the protocol of MySQL differ. Errors are the codes of mysql2, such as `ER_LOCK_DEADLOCK`. */
 export interface MysqlProduct {
-  readonly account: { readonly user: string; readonly database?: string };
+  readonly account: { readonly user: string; readonly password?: string; readonly database?: string };
   /** After these errors the transaction is rolled back, and may succeed when it is repeated. */
   readonly conflicts: readonly string[];
   /** After these it is rolled back too. After any other at its commit, it may have been applied. */

@@ -1,5 +1,5 @@
 import { createHash, createHmac } from 'node:crypto';
-import { type ClientBinding, clientsOn, deadline, type Node, type SystemContext } from 'labrys';
+import { type Account, type ClientBinding, clientsOn, deadline, type Node, type SystemContext } from 'labrys';
 import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
 import { eventually, HttpApi, type HttpProduct } from './http-api.ts';
@@ -16,6 +16,19 @@ const hmac = (key: string | Buffer, text: string): Buffer => createHmac('sha256'
 
 /** The bucket, through one node. Names of objects must consist of characters that need no escape in a URL. */
 class Bucket extends HttpApi {
+  readonly #access: typeof S3;
+
+  constructor(product: HttpProduct, node: Node, account: Account = {}) {
+    super(product, node);
+    const { user: keyId = S3.keyId, password: secret = S3.secret, database: bucket = S3.bucket } = account;
+    this.#access = { ...S3, keyId, secret, bucket };
+  }
+
+  /** Create it, unless it exists. */
+  async create(signal: AbortSignal): Promise<void> {
+    await this.text({ ...this.#signed('PUT', ''), negative: /^409/, signal });
+  }
+
   /** Undefined if there is no such object. */
   get(name: string, signal: AbortSignal): Promise<string | undefined> {
     return this.text({ ...this.#signed('GET', `/${name}`), negative: /^404: .*NoSuchKey/, signal });
@@ -40,30 +53,31 @@ class Bucket extends HttpApi {
 
   /** A request with Amazon's Signature Version 4. The parameters of `query` must be in alphabetical order. */
   #signed(method: 'GET' | 'PUT', object: string, query = '') {
-    const path = `/${S3.bucket}${object}`;
+    const { bucket, region, keyId, secret } = this.#access;
+    const path = `/${bucket}${object}`;
     const time = `${new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
     const headers = { host: this.address, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD', 'x-amz-date': time };
     const names = Object.keys(headers).join(';');
     const lines = Object.entries(headers).map(([name, value]) => `${name}:${value}\n`);
     const canonical = [method, path, query, lines.join(''), names, 'UNSIGNED-PAYLOAD'].join('\n');
-    const scope = [time.slice(0, 8), S3.region, 's3', 'aws4_request'];
+    const scope = [time.slice(0, 8), region, 's3', 'aws4_request'];
     const text = [
       'AWS4-HMAC-SHA256',
       time,
       scope.join('/'),
       createHash('sha256').update(canonical).digest('hex'),
     ];
-    const signature = hmac(scope.reduce<string | Buffer>(hmac, `AWS4${S3.secret}`), text.join('\n')).toString(
+    const signature = hmac(scope.reduce<string | Buffer>(hmac, `AWS4${secret}`), text.join('\n')).toString(
       'hex',
     );
-    const authorization = `AWS4-HMAC-SHA256 Credential=${S3.keyId}/${scope.join('/')}, SignedHeaders=${names}, Signature=${signature}`;
+    const authorization = `AWS4-HMAC-SHA256 Credential=${keyId}/${scope.join('/')}, SignedHeaders=${names}, Signature=${signature}`;
     return { method, path: `${path}?${query}`, headers: { ...headers, authorization } };
   }
 }
 
 /** The clients of a product with the interface of S3. Each register is an object, and so is each element of a set. */
 export function s3Clients(product: HttpProduct): readonly ClientBinding[] {
-  const on = clientsOn(({ node }) => new Bucket(product, node));
+  const on = clientsOn(({ node, settings }) => new Bucket(product, node, settings.account));
   return [
     on(register, (bucket) => ({
       async read({ key, signal }) {
@@ -79,6 +93,17 @@ export function s3Clients(product: HttpProduct): readonly ClientBinding[] {
   ];
 }
 
+/** Requests of the harness, over a connection of their own. */
+export async function onBucket<T>(
+  product: HttpProduct,
+  node: Node,
+  { settings }: SystemContext,
+  act: (bucket: Bucket) => Promise<T>,
+): Promise<T> {
+  const bucket = new Bucket(product, node, settings.account);
+  return await act(bucket).finally(() => bucket.close());
+}
+
 /** Wait until each node stores objects. The first writes of a new cluster may take many seconds, or fail. */
 export async function untilStored(
   product: HttpProduct,
@@ -88,7 +113,6 @@ export async function untilStored(
   for (const node of nodes)
     await eventually(context, `${node.name} stores objects`, async () => {
       using limit = deadline(context.time, 20_000, context.signal);
-      const bucket = new Bucket(product, node);
-      await bucket.put('ready', node.name, limit.signal).finally(() => bucket.close());
+      await onBucket(product, node, context, (bucket) => bucket.put('ready', node.name, limit.signal));
     });
 }

@@ -44,7 +44,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   program
     .command('init')
     .description('Write an example to start from, with a bug to find, and print the next command.')
-    .argument('[kind]', 'http, image, maelstrom or kit (default: asks)')
+    .argument('[kind]', 'http, image, maelstrom, kit, or your compose.yml (default: asks)')
     .option('--to <dir>', 'folder for the files', 'labrys')
     .action(action(async () => (await import('./commands/init.ts')).init));
 

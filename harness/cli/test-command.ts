@@ -57,7 +57,7 @@ function withOptions(
     if (!COMMON.includes(name) && !omitted.includes(name)) command.addOption(flagOf(name, help[name]));
   return command.argument(
     '<system>',
-    'a name from `labrys list systems`, a file ./my-system.ts, or a program ./my-node with Maelstrom’s protocol',
+    'a name from `labrys list systems`, a file ./my-system.ts or compose.yml, or a program ./my-node with Maelstrom’s protocol',
   );
 }
 

@@ -66,6 +66,7 @@ async function prepareCluster({ system, settings, time, cluster, signal, log }: 
       cause,
     });
   }
+  if (cluster.takeOver) await cluster.takeOver();
   log({ message: 'all nodes are ready' });
 }
 

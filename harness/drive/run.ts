@@ -136,7 +136,7 @@ export class Run {
       {
         ...request,
         binding,
-        nodes: cluster.nodes,
+        nodes: cluster.nodes.filter((node) => request.system.serves?.(node) ?? true),
         programs: this.#programs,
         openTimeoutMs: this.#programs?.startMs ?? Math.min(plan.deadlineMs, maxOpenTimeoutMs),
         clients: plan.clients,

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { MapLine, Verdict } from 'knossos-js';
 import type { Test } from '../plan/command-line.ts';
+import { withRuntimeOf } from '../plan/compose/compose-file.ts';
 import { parseOptions, type GivenOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 
@@ -15,10 +16,10 @@ export interface RunOptions extends GivenOptions {
 }
 
 /** Throws a {@link UsageError} if an option is wrong. */
-export const testOf = (system: string | URL, options: GivenOptions): Test => ({
-  system: system instanceof URL ? fileURLToPath(system) : system,
-  options: parseOptions(options),
-});
+export function testOf(named: string | URL, options: GivenOptions): Test {
+  const system = named instanceof URL ? fileURLToPath(named) : named;
+  return { system, options: withRuntimeOf(system, parseOptions(options)) };
+}
 
 /** A completed run, for the matchers of `labrys/vitest`. */
 export interface TestRun {

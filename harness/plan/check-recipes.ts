@@ -17,6 +17,7 @@ import { problemsOfRecipe } from './plugin-schemas.ts';
  */
 export function checkRecipes(plan: Plan, system: System, settings: Settings): void {
   if (plan.runtime === 'sim' && system.simulation !== undefined) return;
+  if (system.compose !== undefined) return;
   const members = plan.nodes.map((name, i) => exampleMember(name, i + 1, system));
   // All nodes of a container image or an upload have the same files, and listing them takes time.
   for (const self of plan.runtime === 'local' || plan.runtime === 'sim' ? members : members.slice(0, 1)) {

@@ -2,6 +2,7 @@
 import { Command, CommanderError, Option } from 'commander';
 import { UsageError } from '../errors.ts';
 import { quoted } from '../support/shell-words.ts';
+import { withRuntimeOf } from './compose/compose-file.ts';
 import {
   longFlag,
   OPTIONS,
@@ -41,7 +42,8 @@ export function parseTest(words: readonly string[]): Test {
     if (!(cause instanceof CommanderError)) throw cause;
     throw new UsageError(cause.message.replace(/^error: /, '').replace('\n', ' '), { cause });
   }
-  return { system: command.args[0] as string, options: parseOptions(command.opts()) };
+  const system = command.args[0] as string;
+  return { system, options: withRuntimeOf(system, parseOptions(command.opts())) };
 }
 
 /** The arguments of `labrys test` that repeat a test. Options that have their default, or do not affect it, are omitted. */

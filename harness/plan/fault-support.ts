@@ -23,12 +23,20 @@ export const allFaults = async (): Promise<readonly Fault[]> =>
  */
 export function supportOf(
   { needs }: Fault,
-  { name, capabilities, mechanisms = {} }: Pick<Runtime, 'name' | 'capabilities' | 'mechanisms'>,
+  {
+    name,
+    subject,
+    capabilities,
+    mechanisms = {},
+  }: Pick<Runtime, 'name' | 'subject' | 'capabilities' | 'mechanisms'>,
   diagnoses: readonly Diagnosis[] = [],
 ): Support {
   const missing = needs.filter((need) => !capabilities.has(need));
   if (missing.length > 0)
-    return { works: false, detail: `${name} cannot ${missing.map(describe).join(', ')}` };
+    return {
+      works: false,
+      detail: `${name} cannot ${missing.map(describe).join(', ')}${subject ? ` for ${subject}` : ''}`,
+    };
   const failed = diagnoses.find(
     ({ works, capability, isOptional = false }) =>
       !works && !isOptional && (capability === undefined || needs.includes(capability)),

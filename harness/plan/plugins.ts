@@ -6,9 +6,10 @@ import { workloadIn } from '../support/bound-workload.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
-import type { System } from '../system.ts';
+import type { IncludedClient, System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
+import { composeFileSystem, isComposeFile } from './compose/compose-file.ts';
 import { loadError } from './load-error.ts';
 import {
   problemsOfFault,
@@ -32,17 +33,19 @@ const kinds = {
   },
   workload: { found: ['workloads/*'], problems: problemsOfWorkload },
   fault: { found: ['nemesis/*', 'nemesis/scenarios/*'], problems: problemsOfFault },
+  client: { found: ['docker/clients/*'], problems: () => [] },
   specification: { found: [], problems: problemsOfSpecification },
 } as const;
 
 /** Load a system by its name or file. A program is wrapped as a system, see docs/how-to/maelstrom.md. */
 export async function loadSystem(named: string): Promise<System> {
+  if (isComposeFile(named)) return composeFileSystem(named);
   if (isProgram(named)) return (await import('../adapters/maelstrom/system.ts')).maelstromSystem(named);
   return (await load('system', fileOf('system', named), named)) as System;
 }
-/** The path of the module that exports a system. Undefined for a program. */
+/** The path of the module that exports a system. Undefined for a program or a compose file. */
 export const systemFile = (named: string): string | undefined =>
-  isProgram(named) ? undefined : fileOf('system', named);
+  isProgram(named) || isComposeFile(named) ? undefined : fileOf('system', named);
 /** Load a workload by its name or file. The file of a system gives the workload `name` of its clients. */
 export const loadWorkload = async (named: string, name = named): Promise<AnyWorkload> =>
   (await load('workload', workloadFile(named), named, (exported) =>
@@ -52,9 +55,18 @@ export const loadWorkload = async (named: string, name = named): Promise<AnyWork
 /** Whether the file of a system brings the workload of this name itself. That replaces a built-in one. */
 export async function bringsWorkload(specifier: string, system: System, name: string): Promise<boolean> {
   const own = workloadIn(system, name);
-  if (own === undefined || !isPath(specifier) || isProgram(specifier)) return false;
+  if (own === undefined || !isPath(specifier) || systemFile(specifier) === undefined) return false;
   const builtIn = findFile('workload', name);
   return builtIn === undefined || own !== (await importDefault(builtIn));
+}
+
+/** Load an included client by its name. */
+export async function loadClient(name: string): Promise<IncludedClient> {
+  const [file, all] = [findFile('client', name), namesOf('client')];
+  if (file !== undefined) return (await importDefault(file)) as IncludedClient;
+  throw new UsageError(`there is no included client called ${JSON.stringify(name)}`, {
+    hint: `${didYouMean(name, all)}Available: ${all.join(', ')}. For a program of your own, give its path: --client ./client.py`,
+  });
 }
 
 export const loadFault = async (named: string): Promise<Fault> =>
@@ -148,11 +160,12 @@ function findFile(kind: keyof typeof kinds, name: string): string | undefined {
 
 const isModule = (named: string): boolean => /\.[cm]?[jt]s$/.test(named);
 /** Whether this is the path of a file rather than a name. */
-export const isPath = (named: string): boolean => /[/\\]/.test(named) || isModule(named);
+export const isPath = (named: string): boolean =>
+  /[/\\]/.test(named) || isModule(named) || isComposeFile(named);
 
 /** Whether this is a program rather than a module: any other file, or a module that starts with `#!`. */
 function isProgram(named: string): boolean {
-  if (!isPath(named)) return false;
+  if (!isPath(named) || isComposeFile(named)) return false;
   return !isModule(named) || (existsSync(named) && readFileSync(named, 'utf8').startsWith('#!'));
 }
 

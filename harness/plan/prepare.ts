@@ -11,7 +11,6 @@ import type { PossibleFault } from './fault-schedule.ts';
 import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
-import { selectClient } from './select-client.ts';
 import { selectFaults } from './select-faults.ts';
 import {
   combinations,
@@ -24,11 +23,13 @@ import {
   workloadFor,
   usualWorkload,
 } from './select-models.ts';
+import { selectSystem } from './select-system.ts';
+import { withRuntimeOf } from './compose/compose-file.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { readConfig } from './load-config.ts';
 import { drawTest } from './draw-test.ts';
 import { availableNames, systemOptions, workloadOptions } from './plugin-options.ts';
-import { bringsWorkload, loadFault, loadSystem, loadWorkload, workloadFile } from './plugins.ts';
+import { bringsWorkload, loadFault, loadWorkload, workloadFile } from './plugins.ts';
 import { requirePackages } from '../support/required-packages.ts';
 import { commitsOf } from './commit.ts';
 import { reproduceCommand } from './command-line.ts';
@@ -64,17 +65,23 @@ export interface PreparedTest {
  */
 export async function prepare(
   specifier: string,
-  given: TestOptions,
+  requestedOptions: TestOptions,
   { checkMachine = true } = {},
 ): Promise<PreparedTest> {
+  const given = withRuntimeOf(specifier, requestedOptions);
   const runtime = given.runtime ?? 'local';
-  const system = await selectClient(await loadSystem(specifier), given);
+  const { system, project, account } = await selectSystem(specifier, given);
   const seed = seedOf(given);
   const refutable = await refutableBy(system);
   const asked = given.model && parseModels(given.model, combinations(refutable));
   const isSwarm = given.nemesis?.trim() === 'swarm';
   const options = isSwarm ? await drawTest(system, given, seed, asked) : given;
-  const settings: Settings = { options: systemOptions(system, options.options), bug: options.bug, runtime };
+  const settings: Settings = {
+    options: systemOptions(system, options.options),
+    bug: options.bug,
+    runtime,
+    ...(account && { account }),
+  };
   const bound = system.clients.map((client) => client.workload);
   const requested =
     options.workload ??
@@ -104,7 +111,7 @@ export async function prepare(
     throw new UsageError(`--nemesis ${nemesis} would run as root on ${machines.names.join(', ')}`, {
       hint: 'Others may use these machines. If faults are allowed on them, add --yes.',
     });
-  const environment = await selectRuntime(system, specifier, seed, settings, machines?.config);
+  const environment = await selectRuntime(system, specifier, seed, settings, machines?.config, project);
   const { nodes = machines?.nodes, time = TIME_MS.test } = options;
   const { faults, possible, everyFault, unavailable } = await loadFaults(
     nemesis,
@@ -311,9 +318,11 @@ async function loadFaults(
     const missing = fault.needs.filter((need) => !capabilities.has(need));
     if (missing.length > 0)
       throw new UsageError(
-        `${name} is not supported by the runtime ${runtime.name}: it needs ${missing.join(', ')}`,
+        `${name} is not supported by ${runtime.subject ?? `the runtime ${runtime.name}`}: it needs ${missing.join(', ')}`,
         {
-          hint: 'Choose another runtime, or omit this fault.',
+          hint: runtime.subject
+            ? 'Omit this fault. `--nemesis all` selects those that work.'
+            : 'Choose another runtime, or omit this fault.',
         },
       );
     const undefinedFeatures = (fault.needsFeatures ?? []).filter((feature) => system[feature] === undefined);

@@ -1,5 +1,6 @@
 import { EnvironmentError } from '../errors.ts';
 import type { Config } from '../config.ts';
+import type { Project } from '../provision/docker/compose/project.ts';
 import type { Runtime, RuntimeName, Maintenance } from '../runtime.ts';
 import type { ProgramSimulation } from '../simulation/programs/runtime.ts';
 import type { Settings, Simulation, System } from '../system.ts';
@@ -13,6 +14,7 @@ export type SelectedRuntime = Simulation & Partial<ProgramSimulation>;
  * Runtimes are loaded on demand: dockerode alone takes 300 ms.
  *
  * @param specifier the name or path by which the system was loaded
+ * @param project its compose file, if it has one
  */
 export async function selectRuntime(
   system: System,
@@ -20,9 +22,12 @@ export async function selectRuntime(
   seed: number,
   settings: Settings,
   config: Config = {},
+  project?: Project,
 ): Promise<SelectedRuntime> {
   if (settings.runtime !== 'sim') {
-    const runtime = await runtimeFor(settings.runtime, config);
+    const runtime = project
+      ? (await import('../provision/docker/compose/project.ts')).composeRuntime(project)
+      : await runtimeFor(settings.runtime, config);
     return { runtime, time: realTime(), run: (main) => main(), outside: (work) => work() };
   }
   if (system.simulation !== undefined) return system.simulation(seed, settings);

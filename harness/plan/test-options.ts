@@ -132,7 +132,7 @@ export const OPTIONS = {
   client: row(
     '--client <command>',
     text,
-    'a program in any language that performs the operations, with its arguments: ./client.py (default: the system’s own clients)',
+    'a program in any language that performs the operations, with its arguments: ./client.py; for a compose file also an included client and its port: redis:6379 (default: the system’s own clients)',
   ),
   model: row(
     '--model <names>',

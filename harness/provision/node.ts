@@ -118,12 +118,22 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   }
 }
 
-/** A node that was there before the run. */
+/** A node that Labrys has not started itself: a pod that was there before the run, or a service of a compose file. */
 export class ExistingNode extends AnyNode implements Node {
   readonly restartedBy = this.place.restarter?.name;
+  readonly imageDigest = this.place.imageDigest;
+  readonly limits = agentLimits(this.agent, this.pids);
+  readonly stop = this.place.restarter?.stop?.bind(this.place.restarter);
+  readonly exitStatus = this.place.restarter?.exitStatus?.bind(this.place.restarter);
+
+  override async state(): Promise<NodeState> {
+    const state = await super.state();
+    return state === 'dead' && (await this.place.restarter?.isComingBack?.()) ? 'running' : state;
+  }
 
   async start(): Promise<void> {
-    await this.logged(`restarted by ${this.restartedBy}`, async () => this.place.restarter?.restarted());
+    const action = this.restartedBy === undefined ? 'start' : `restarted by ${this.restartedBy}`;
+    await this.logged(action, async () => this.place.restarter?.restarted());
     this.clock.started();
   }
 }

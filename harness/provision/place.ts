@@ -1,4 +1,4 @@
-import type { Recipe } from '../runtime.ts';
+import type { ExitStatus, Recipe } from '../runtime.ts';
 import type { ClientRelay } from './client-relay.ts';
 import type { Machine, Start } from './machine.ts';
 import type { NodeEnd } from './network.ts';
@@ -33,16 +33,20 @@ export interface Place extends NodeEnd {
   prepare?(recipe: Recipe): Promise<Recipe>;
   /** The digest of its image, if it is known. */
   readonly imageDigest?: string;
-  /** Only if the node was there before the run. Its place has no hold. */
+  /** Only if Labrys has not started the node itself. Its place has no hold. */
   readonly restarter?: Restarter;
 }
 
-/** What starts a node again that was there before the run. */
-interface Restarter {
-  /** `Kubernetes` */
-  readonly name: string;
+/** What starts a node again that Labrys has not started itself. */
+export interface Restarter {
+  /** `Kubernetes`. Absent if it waits for a call of {@link restarted}. */
+  readonly name?: string;
   /** The node's current container; `undefined` while there is none. */
   find(): Promise<RunningContainer | undefined>;
   /** Resolves once the node runs again. */
   restarted(): Promise<void>;
+  /** Whether a node without processes is between two attempts to start. */
+  isComingBack?(): Promise<boolean>;
+  stop?(timeoutMs: number): Promise<'ended' | 'killed'>;
+  exitStatus?(): Promise<ExitStatus | undefined>;
 }

@@ -6,7 +6,8 @@ import { reproduceCommand, type Test } from '../plan/command-line.ts';
 import { defaultNodes } from '../plan/create-plan.ts';
 import { systemOptions } from '../plan/plugin-options.ts';
 import { printDuration } from '../plan/parse.ts';
-import { loadFault, loadSystem } from '../plan/plugins.ts';
+import { loadFault } from '../plan/plugins.ts';
+import { selectSystem } from '../plan/select-system.ts';
 import { prepare } from '../plan/prepare.ts';
 import { supportedFaults } from '../plan/supported-faults.ts';
 import { ERRORS_DEFAULTS, type Pairs, type TestOptions } from '../plan/test-options.ts';
@@ -41,7 +42,7 @@ export async function surveyErrors(
   waitMs: number,
   observer: Observer,
 ): Promise<{ readonly run: RecordedRun; readonly errors?: ErrorsResult }> {
-  const system = await loadSystem(specifier);
+  const { system } = await selectSystem(specifier, options);
   const requested = options.workload ?? defaultWorkload(system);
   const workload = system.workloads?.[requested]?.workload ?? requested;
   const added = WORKLOADS[workload];

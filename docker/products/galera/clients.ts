@@ -18,7 +18,7 @@ export const SCHEMA = [
   'CREATE TABLE ids (id bigint PRIMARY KEY AUTO_INCREMENT)',
 ];
 
-const statements: Statements = {
+export const statements: Statements = {
   writeRegister: 'INSERT INTO registers VALUES ($1, $2) ON DUPLICATE KEY UPDATE value = VALUES(value)',
   compareAndSet: 'UPDATE registers SET value = $3 WHERE name = $1 AND value = $2',
   addToCounter: 'INSERT INTO counters VALUES ($1, $2) ON DUPLICATE KEY UPDATE sum = sum + VALUES(sum)',

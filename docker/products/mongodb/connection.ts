@@ -1,5 +1,5 @@
 import type { ClientSession, Db, Document, Long, MongoClient, MongoClientOptions, Timestamp } from 'mongodb';
-import { type Connection, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
+import { type Account, type Connection, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
 import { untilAborted } from '../sql-session.ts';
 
 export type { ClientSession, Db, Document, Long, Timestamp };
@@ -29,10 +29,18 @@ const DATABASE = 'labrys';
  *
  * @param address `host:port`
  */
-async function connectTo(address: string, concerns: MongoClientOptions = {}): Promise<MongoClient> {
+async function connectTo(
+  address: string,
+  account: Account | undefined,
+  concerns: MongoClientOptions = {},
+): Promise<MongoClient> {
   const { MongoClient } = await import('mongodb');
   return new MongoClient(`mongodb://${address}`, {
     ...concerns,
+    ...(account?.user && {
+      auth: { username: account.user, password: account.password },
+      authSource: account.database,
+    }),
     directConnection: true,
     retryReads: false,
     retryWrites: false,
@@ -61,7 +69,7 @@ export async function commandOnce(
   timeoutMs: number = REQUEST_TIMEOUT_MS,
 ): Promise<Document> {
   using limit = deadline(context.time, timeoutMs, context.signal);
-  const client = await connectTo(node.address('client'));
+  const client = await connectTo(node.address('client'), context.settings.account);
   const close = (): void => void client.close();
   try {
     return await untilAborted(limit.signal, close, () => client.db('admin').command(command));
@@ -185,7 +193,9 @@ export class ReplicaSet {
     act: (client: MongoClient) => Promise<T>,
     decisive?: string,
   ): Promise<T> {
-    const client = this.#clients.get(node) ?? (await connectTo(node.address('client'), this.#concerns));
+    const client =
+      this.#clients.get(node) ??
+      (await connectTo(node.address('client'), this.#connection.settings.account, this.#concerns));
     this.#clients.set(node, client);
     let sent = false;
     const onCommand = ({ commandName }: { readonly commandName: string }): void => {

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import type { Client } from 'pg';
-import { NotApplied, parseAddress } from 'labrys';
+import { type Account, NotApplied, parseAddress } from 'labrys';
 import { type Row, type Session, sessionOf, untilAborted } from '../sql-session.ts';
 
 /**
@@ -10,6 +10,9 @@ import { type Row, type Session, sessionOf, untilAborted } from '../sql-session.
 const CONNECT_MS = 2_000;
 /** SQLSTATE of serialization failures and deadlocks. */
 const CONFLICTS = new Set(['40001', '40P01']);
+
+/** With an account, the database is a user's. The tables are then in this schema, so that their names are free. */
+export const OWN_SCHEMA = 'labrys';
 
 /** The isolation level of all transactions of a session. */
 export type Isolation = 'serializable' | 'repeatable read' | 'read committed';
@@ -23,19 +26,18 @@ export async function connectTo(
   address: string,
   isolation: Isolation,
   signal: AbortSignal,
-  connectMs = CONNECT_MS,
+  { account, connectMs = CONNECT_MS }: { readonly account?: Account; readonly connectMs?: number } = {},
 ): Promise<Session> {
   signal.throwIfAborted();
   const PgClient = await clientClass();
   const socket = new Socket();
   const client = new PgClient({
     ...parseAddress(address),
-    user: 'postgres',
-    database: 'postgres',
+    ...(account ?? { user: 'postgres', database: 'postgres' }),
     ssl: false,
     stream: () => socket,
     connectionTimeoutMillis: connectMs,
-    options: `-c default_transaction_isolation=${isolation.replace(' ', '\\ ')}`,
+    options: `-c default_transaction_isolation=${isolation.replace(' ', '\\ ')}${account ? ` -c search_path=${OWN_SCHEMA}` : ''}`,
   });
   // Pending queries reject with the error. Without a listener, it would also end the process.
   client.on('error', () => undefined);

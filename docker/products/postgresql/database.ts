@@ -82,7 +82,8 @@ export class Database implements SqlDatabase {
   /** Standbys reject serializable transactions, so they use the next weaker level. */
   #reader(signal: AbortSignal): Promise<Session> {
     const { node, nodes, settings } = this.#connection;
-    if (settings.options['reads'] !== 'own' || node === nodes[0]) return this.#primary(signal);
+    if (settings.options['reads'] !== 'own' || (!this.#hasFailover && node === nodes[0]))
+      return this.#primary(signal);
     const isolation = this.#isolation === 'serializable' ? 'repeatable read' : this.#isolation;
     return this.#session(node.address('sql'), isolation, signal);
   }
@@ -90,7 +91,9 @@ export class Database implements SqlDatabase {
   async #session(address: string, isolation: Isolation, signal: AbortSignal): Promise<Session> {
     const existing = this.#open.get(address);
     if (existing && !existing.closed) return existing;
-    const session = await connectTo(address, isolation, signal);
+    const session = await connectTo(address, isolation, signal, {
+      account: this.#connection.settings.account,
+    });
     this.#open.set(address, session);
     return session;
   }

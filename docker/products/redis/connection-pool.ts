@@ -1,4 +1,4 @@
-import { NotApplied } from 'labrys';
+import { type Account, NotApplied } from 'labrys';
 import { connectTo, type RedisConnection } from './connection.ts';
 
 /**
@@ -7,12 +7,17 @@ import { connectTo, type RedisConnection } from './connection.ts';
  */
 export class ConnectionPool {
   readonly #open = new Map<string, RedisConnection>();
+  readonly #account: Account | undefined;
+
+  constructor(account?: Account) {
+    this.#account = account;
+  }
 
   /** Throws {@link NotApplied} if connecting fails: no command has been sent then. */
   async get(address: string, signal: AbortSignal): Promise<RedisConnection> {
     const existing = this.#open.get(address);
     if (existing && !existing.closed) return existing;
-    const connection = await connectTo(address, signal).catch((cause: unknown) => {
+    const connection = await connectTo(address, signal, this.#account).catch((cause: unknown) => {
       throw new NotApplied((cause as Error).message, { cause });
     });
     this.#open.set(address, connection);

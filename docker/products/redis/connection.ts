@@ -1,4 +1,4 @@
-import { type SystemContext, deadline, type Node, NotApplied, parseAddress } from 'labrys';
+import { type Account, type SystemContext, deadline, type Node, NotApplied, parseAddress } from 'labrys';
 
 /** Enough for any live node: even while its processes are paused, the kernel accepts connections. */
 const CONNECT_MS = 500;
@@ -22,8 +22,13 @@ export interface RedisConnection {
 }
 
 /** @param address `host:port` */
-export async function connectTo(address: string, signal: AbortSignal): Promise<RedisConnection> {
+export async function connectTo(
+  address: string,
+  signal: AbortSignal,
+  account?: Account,
+): Promise<RedisConnection> {
   const client = (await template()).duplicate({
+    ...(account?.password && { username: account.user, password: account.password }),
     socket: { ...parseAddress(address), connectTimeout: CONNECT_MS, reconnectStrategy: false },
   });
   // Pending commands reject with the error. Without a listener, it would also end the process.
@@ -101,7 +106,7 @@ export async function sendOnce(
   context: SystemContext,
 ): Promise<Reply> {
   using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
-  const connection = await connectTo(node.address(port), limit.signal);
+  const connection = await connectTo(node.address(port), limit.signal, context.settings.account);
   try {
     return await connection.send(command, limit.signal);
   } finally {

@@ -1,4 +1,5 @@
 import { parseDuration } from '../../plan/parse.ts';
+import { withRuntimeOf } from '../../plan/compose/compose-file.ts';
 import { parseOptions } from '../../plan/test-options.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import { surveyErrors } from '../../run/survey-errors.ts';
@@ -14,7 +15,7 @@ export async function errors(
   system: string,
   { json, quiet = false, wait, ...given }: TestFlags & { readonly wait: string },
 ): Promise<number> {
-  const [options, waitMs] = [parseOptions(given), parseDuration(wait, '--wait')];
+  const [options, waitMs] = [withRuntimeOf(system, parseOptions(given)), parseDuration(wait, '--wait')];
   prepareProcess(options);
   await using view = await openProgressView({ quiet });
   const { run, errors: result } = await surveyErrors({ system, options }, waitMs, view);

@@ -1,9 +1,10 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { UsageError } from '../../errors.ts';
 import { writeFailure } from '../../support/inspect-error.ts';
 import { joinWords } from '../../report/format.ts';
+import { isComposeFile, systemNameOf } from '../../plan/compose/compose-file.ts';
 import { availableNames } from '../../plan/plugin-options.ts';
 import { root } from '../../plan/plugins.ts';
 import { printOut } from '../../support/output.ts';
@@ -61,12 +62,13 @@ export async function init(
   { to = 'labrys', json = false }: { readonly to?: string; readonly json?: boolean },
 ): Promise<number> {
   const name = kind ?? (await ask());
+  if (isComposeFile(name)) return await initCompose(name, to, json);
   const template = Object.hasOwn(templates, name) ? templates[name] : undefined;
   if (template === undefined)
     throw new UsageError(`there is no template called ${JSON.stringify(name)}`, {
       hint: availableNames(Object.keys(templates)),
     });
-  const files = writeTemplate(name, template, to);
+  const files = writeTemplate(template.files, to, (text) => partsFor(name, text));
   const [system = ''] = files;
   const test = `${command('test', isAbsolute(system) ? system : `./${system}`)} ${template.test}`;
   const commands = { findsBug: `${test} ${template.bug}`, passes: test };
@@ -84,8 +86,42 @@ Then ${template.next}.
   return 0;
 }
 
+/** Write a system for the services of a compose file. */
+async function initCompose(file: string, to: string, json: boolean): Promise<number> {
+  const { client, nodes, clients, port } = await (
+    await import('../../plan/compose/with-compose.ts')
+  ).guessRoles(file);
+  const literal = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
+  const values: Readonly<Record<string, string>> = {
+    "'my-services'": literal(systemNameOf(file)),
+    "'compose.yml'": literal(relative(to, file).replaceAll(sep, '/')),
+    "'nodes'": nodes.map(literal).join(', '),
+    "'clients'": clients.map(literal).join(', '),
+    '8080': String(port ?? 8080),
+  };
+  const files = writeTemplate(['harness/cli/templates/compose/system.ts'], to, (text) =>
+    text.replace(/'[\w.-]+'|8080/g, (word) => values[word] ?? word),
+  );
+  const [system = ''] = files;
+  const faults = ['--nemesis', nodes.length > 1 ? 'partition,kill,pause' : 'kill,pause'];
+  const test = command('test', isAbsolute(system) ? system : `./${system}`, '--runtime', 'docker', ...faults);
+  const withoutCode = client && command('test', file, '--client', client, ...faults);
+  printOut(
+    json
+      ? `${JSON.stringify({ files, test, withoutCode })}\n`
+      : `Wrote ${system}. Check its services, and send your own requests in \`clients\`. Then:
+  ${test}
+${withoutCode ? `\nThe included client of ${client} needs no such file:\n  ${withoutCode}\n` : ''}`,
+  );
+  return 0;
+}
+
 /** Returns the paths of the files, relative to the current folder. Never overwrites one. */
-function writeTemplate(name: string, { files }: Template, to: string): readonly string[] {
+function writeTemplate(
+  files: readonly string[],
+  to: string,
+  fill: (text: string) => string,
+): readonly string[] {
   const extension = isModuleFolder(to) ? '.ts' : '.mts';
   // Reports call a `system.ts` by its folder, which is usually `labrys`.
   const targets = files.map((file) =>
@@ -102,7 +138,7 @@ function writeTemplate(name: string, { files }: Template, to: string): readonly 
       const [source, target] = [join(root, file), targets[i] as string];
       copyFileSync(source, target);
       if (!source.endsWith('.ts')) return;
-      const text = partsFor(name, readFileSync(source, 'utf8'));
+      const text = fill(readFileSync(source, 'utf8'));
       const named = text.replace(/(?<='\.\/[\w-]+\.)([jt]s)(?=')/g, extension === '.ts' ? '$1' : 'm$1');
       writeFileSync(target, named);
     });
@@ -141,10 +177,12 @@ async function ask(): Promise<string> {
   const described = names.map((name) => `${name.padEnd(10)} ${templates[name]?.about}`);
   if (!process.stdin.isTTY)
     throw new UsageError('init: name what you want to test', {
-      hint: `As in \`${command('init', 'http')}\`:\n    ${described.join('\n    ')}`,
+      hint: `Give a compose file, or a template, as in \`${command('init', 'http')}\`:\n    ${described.join('\n    ')}`,
     });
   using terminal = createInterface({ input: process.stdin, output: process.stderr });
   const choices = described.map((choice, i) => `  ${i + 1}  ${choice}\n`);
-  const answer = await terminal.question(`What do you want to test?\n${choices.join('')}Number or name: `);
+  const answer = await terminal.question(
+    `What do you want to test?\n${choices.join('')}Number, name, or the path of a compose file: `,
+  );
   return names[Number(answer) - 1] ?? answer.trim();
 }

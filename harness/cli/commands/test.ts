@@ -1,3 +1,4 @@
+import { withRuntimeOf } from '../../plan/compose/compose-file.ts';
 import { parseOptions, type TestOptions } from '../../plan/test-options.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
@@ -9,7 +10,7 @@ import type { TestFlags } from '../test-command.ts';
 
 /** `labrys test`: run one test and check it. */
 export async function test(system: string, { json, quiet = false, ...given }: TestFlags): Promise<number> {
-  const options = parseOptions(given);
+  const options = withRuntimeOf(system, parseOptions(given));
   prepareProcess(options);
   await using view = await openProgressView({ quiet });
   const printer = new RunPrinter({ json });

@@ -2,6 +2,7 @@ import { buffer } from 'node:stream/consumers';
 import { CLIENTS, type Capability, type Diagnosis, type Runtime } from '../../runtime.ts';
 import { ClientRelay } from '../client-relay.ts';
 import { eachOf, exampleRecipes, placedRuntime, type FindPlaces } from '../cluster.ts';
+import type { Machine } from '../machine.ts';
 import { nodeFolder } from '../output.ts';
 import type { Place } from '../place.ts';
 import { enterContainer } from '../processes.ts';
@@ -12,7 +13,7 @@ import { connect, type Engine } from './engine/engine.ts';
 import { removeRun } from './engine/remove.ts';
 import { imageId } from './image/base-image.ts';
 import { ensureImage, imageOf, type ImageRequest } from './image/image.ts';
-import { createBridgeNetwork } from './network/bridge-network.ts';
+import { createBridgeNetwork, type BridgeNetwork } from './network/bridge-network.ts';
 
 /**
  * Runs nodes in containers, on any engine with Docker's API, on this or another machine.
@@ -38,6 +39,22 @@ export async function tryEngine(engine: Engine, only?: Capability): Promise<read
   return await tryCapabilities(runtime, only, AGENT_IMAGE);
 }
 
+/** The clients' end of their links, which is the engine's machine. Without a route to the nodes, they connect through the agent. */
+export async function clientsOnEngine(
+  machine: Machine,
+  { gateways, hasRoute }: Pick<BridgeNetwork, 'gateways' | 'hasRoute'>,
+  resources: AsyncDisposableStack,
+): Promise<Pick<Place, 'clients' | 'relay'>> {
+  // The agent's own namespace: it is on the machine's network.
+  await machine.agent.request('enter', CLIENTS, '/proc/self/ns/net');
+  const clients = { name: CLIENTS, machine, addresses: gateways };
+  if (hasRoute) return { clients };
+  return {
+    clients,
+    relay: resources.use(new ClientRelay(await machine.startProgram(['programs/relay.pl']))),
+  };
+}
+
 async function findPlaces(
   engine: Engine,
   ...[blueprint, resources, signal]: Parameters<FindPlaces>
@@ -55,12 +72,7 @@ async function findPlaces(
   signal.throwIfAborted();
   const machine = resources.use(await startContainerAgent(engine, run, log, failingDisks));
   const hold = await buffer((await machine.start(['cat', '/hold'])).stdout);
-  // The agent's own namespace: it is on the machine's network.
-  await machine.agent.request('enter', CLIENTS, '/proc/self/ns/net');
-  const clients = { name: CLIENTS, machine, addresses: network.gateways };
-  const relay = network.hasRoute
-    ? undefined
-    : resources.use(new ClientRelay(await machine.startProgram(['programs/relay.pl'])));
+  const { clients, relay } = await clientsOnEngine(machine, network, resources);
   const common = { engine, run, network, hold, resources: lastOutput };
   const places = await eachOf(nodes, async (name, i): Promise<Place> => {
     const [{ image }, folder] = [images[i] as ImageRequest, nodeFolder(blueprint.folder, name)];

@@ -6,11 +6,11 @@ import { connect } from './engine/engine.ts';
 import { dockerError } from './engine/error.ts';
 import { HARNESS, RUN } from './engine/labels.ts';
 import { isAlive } from './engine/owner.ts';
-import { ignoreMissing, removeContainer } from './engine/remove.ts';
+import { ignoreMissing, removeContainer, volumesWith } from './engine/remove.ts';
 import { diagnoseImages } from './image/diagnose-images.ts';
 
 /**
- * Everything that runs have created on the engine. Containers come first, because networks in use cannot be removed. An
+ * Everything that runs have created on the engine. Containers come first, because networks and volumes in use cannot be removed. An
  * agent undoes all faults when its harness ends. If it was killed too, they end with the containers.
  */
 async function leftovers(): Promise<readonly Leftover[]> {
@@ -19,9 +19,10 @@ async function leftovers(): Promise<readonly Leftover[]> {
   if (engine === undefined) return [];
   const { docker } = engine;
   const filters = { label: [RUN] };
-  const [containers, networks] = await Promise.all([
+  const [containers, networks, volumes] = await Promise.all([
     docker.listContainers({ all: true, filters }),
     docker.listNetworks({ filters }),
+    volumesWith(docker, filters.label),
   ]);
   return [
     ...containers.map((container) => ({
@@ -33,6 +34,11 @@ async function leftovers(): Promise<readonly Leftover[]> {
       what: `network ${network.Name}`,
       ...ownerIn(network.Labels ?? {}),
       remove: () => ignoreMissing(() => docker.getNetwork(network.Id).remove()),
+    })),
+    ...volumes.map((volume) => ({
+      what: `volume ${volume.Name}`,
+      ...ownerIn(volume.Labels),
+      remove: () => ignoreMissing(() => docker.getVolume(volume.Name).remove()),
     })),
   ];
 }

@@ -49,8 +49,8 @@ export async function startContainerAgent(
   run: string,
   log: Log,
   failingDisks = false,
+  name = resourceName(run, 'agent'),
 ): Promise<Machine> {
-  const name = resourceName(run, 'agent');
   try {
     const container = await docker.createContainer({
       name,

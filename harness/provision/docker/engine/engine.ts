@@ -9,6 +9,8 @@ import { sha256 } from '../../../support/sha256.ts';
 
 /** How long an engine may take to respond to a ping. */
 const PING_TIMEOUT_MS = 5_000;
+/** The scheme of a Unix socket, or of a named pipe of Windows. */
+const SOCKET = /^(unix|npipe):\/\//;
 
 /** A container engine that responds: Docker, or another one with its API. */
 export interface Engine {
@@ -28,9 +30,7 @@ export async function connect(requestTimeoutMs?: number): Promise<Engine> {
   const refusals: string[] = [];
   for (const url of candidates()) {
     const createClient = (): Docker =>
-      url.startsWith('unix://')
-        ? new Dockerode({ socketPath: url.slice('unix://'.length) })
-        : fromUrl(Dockerode, url);
+      SOCKET.test(url) ? new Dockerode({ socketPath: url.replace(SOCKET, '') }) : fromUrl(Dockerode, url);
     try {
       await withRequestTimeout(createClient(), PING_TIMEOUT_MS).ping();
       return { docker: withRequestTimeout(createClient(), requestTimeoutMs), url };
@@ -47,6 +47,7 @@ export async function connect(requestTimeoutMs?: number): Promise<Engine> {
 function candidates(): string[] {
   const named = process.env['DOCKER_HOST'] ?? contextHost();
   if (named) return [named.includes('://') ? named : `tcp://${named}`];
+  if (process.platform === 'win32') return ['npipe:////./pipe/docker_engine'];
   const runtime = process.env['XDG_RUNTIME_DIR'];
   const sockets = [
     '/var/run/docker.sock',

@@ -4,7 +4,7 @@ import { HARNESS, RUN } from './labels.ts';
 import { thisHarness } from './owner.ts';
 
 /**
- * Remove all containers and networks of a run, found by their labels. Only those created by this harness: another one
+ * Remove all containers, networks and volumes of a run, found by their labels. Only those created by this harness: another one
  * may use the same run id, in another folder or on another machine.
  */
 export async function removeRun(docker: Docker, run: string): Promise<void> {
@@ -14,10 +14,19 @@ export async function removeRun(docker: Docker, run: string): Promise<void> {
     await Promise.all(containers.map(({ Id }) => removeContainer(docker, Id)));
     const networks = await docker.listNetworks({ filters });
     await Promise.all(networks.map(({ Id }) => ignoreMissing(() => docker.getNetwork(Id).remove())));
+    const volumes = await volumesWith(docker, filters.label);
+    await Promise.all(volumes.map(({ Name }) => ignoreMissing(() => docker.getVolume(Name).remove())));
   } catch (cause) {
     throw dockerError(`cannot remove the containers and networks of run ${run}`, cause);
   }
 }
+
+/** The volumes that have all these labels. Some engines answer with null if there is none. */
+export const volumesWith = async (
+  docker: Docker,
+  label: string[],
+): Promise<readonly Docker.VolumeInspectInfo[]> =>
+  (await docker.listVolumes({ filters: { label } })).Volumes ?? [];
 
 /** Remove a container, including the anonymous volumes that its image declares. */
 export async function removeContainer(docker: Docker, id: string): Promise<void> {

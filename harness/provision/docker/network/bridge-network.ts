@@ -77,14 +77,21 @@ export function forwardsIpv6(): boolean {
   }
 }
 
-function routes(): Subnet[] {
+/**
+ * Whether the bridge of a network is on this machine. A route to its subnet is no proof if the engine has chosen that: a second
+ * engine chooses the same ones.
+ */
+export const hasBridgeOf = (id: string): boolean =>
+  routeLines().some((line) => line.startsWith(`br-${id.slice(0, 12)}\t`));
+
+const routes = (): Subnet[] =>
+  routeLines()
+    .map(routed)
+    .filter((subnet) => !subnet.endsWith('/0'));
+
+function routeLines(): string[] {
   try {
-    return readFileSync('/proc/net/route', 'utf8')
-      .trim()
-      .split('\n')
-      .slice(1)
-      .map(routed)
-      .filter((s) => !s.endsWith('/0'));
+    return readFileSync('/proc/net/route', 'utf8').trim().split('\n').slice(1);
   } catch {
     return []; // Not Linux: the engine runs in a virtual machine with its own routes.
   }

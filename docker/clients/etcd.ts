@@ -1,0 +1,24 @@
+import { defineClient } from 'labrys';
+import { requestOnce } from '../products/etcd/api.ts';
+import etcd from '../products/etcd/system.ts';
+import { separateServers } from './shared/separate-servers.ts';
+
+const { ready, version, leaders, clients, promises, options = {} } = etcd;
+
+export default defineClient({
+  ports: { client: 2379 },
+  options: Object.fromEntries(Object.entries(options).filter(([name]) => name !== 'version')),
+  ready,
+  version,
+  leaders,
+  async setup(nodes, context) {
+    const answers = await Promise.all(
+      nodes.map((node) =>
+        requestOnce<{ header: { cluster_id: string } }>(node, context, 'maintenance/status', {}),
+      ),
+    );
+    if (new Set(answers.map(({ header }) => header.cluster_id)).size > 1) throw separateServers(nodes);
+  },
+  clients,
+  promises,
+});

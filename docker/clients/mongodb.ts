@@ -1,0 +1,36 @@
+import { defineClient } from 'labrys';
+import { clients } from '../products/mongodb/clients.ts';
+import { commandOnce } from '../products/mongodb/connection.ts';
+import mongodb from '../products/mongodb/system.ts';
+import { onlyPrimary } from './shared/separate-servers.ts';
+
+const { version, leaders, packages, promises, options = {} } = mongodb;
+
+/** MongoDB: a replica set that the compose file initiates. One server without it needs `reads=local`, and has no transactions. */
+export default defineClient({
+  ports: { client: 27017 },
+  options: Object.fromEntries(
+    Object.entries(options).filter(([name]) => ['write-concern', 'reads'].includes(name)),
+  ),
+  packages,
+  account: ({ env }) => ({
+    user: env['MONGO_INITDB_ROOT_USERNAME'] ?? env['MONGODB_INITDB_ROOT_USERNAME'],
+    password: env['MONGO_INITDB_ROOT_PASSWORD'] ?? env['MONGODB_INITDB_ROOT_PASSWORD'],
+  }),
+  async ready(node, context) {
+    const hello = await commandOnce(node, { hello: 1 }, context);
+    if (hello['isreplicaset'] === true) throw new Error('no service has initiated its replica set');
+    if (hello['setName'] !== undefined && hello['primary'] === undefined)
+      throw new Error('it knows no primary');
+  },
+  async setup(nodes, context) {
+    await onlyPrimary(nodes, context, async (node) => {
+      const hello = await commandOnce(node, { hello: 1 }, context);
+      return hello['isWritablePrimary'] === true;
+    });
+  },
+  version,
+  leaders,
+  clients,
+  promises,
+});

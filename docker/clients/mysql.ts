@@ -1,0 +1,126 @@
+import {
+  type Connection,
+  deadline,
+  defineClient,
+  type Node,
+  NotApplied,
+  type Settings,
+  type SystemContext,
+} from 'labrys';
+import { SCHEMA, statements } from '../products/galera/clients.ts';
+import { eventually } from '../products/http-api.ts';
+import { connectTo, type MysqlProduct, queryOnce } from '../products/mysql-session.ts';
+import { sqlClients, type SqlDatabase } from '../products/sql-clients.ts';
+import type { Session } from '../products/sql-session.ts';
+import { untilAllSee } from './shared/separate-servers.ts';
+
+const OWN_DATABASE = 'labrys';
+const SEARCH_TIMEOUT_MS = 2000;
+
+/** MySQL and MariaDB: one server, a source with replicas, Group Replication, or Galera. */
+export default defineClient({
+  ports: { sql: 3306 },
+  rate: 100,
+  options: {
+    isolation: {
+      about: 'the isolation level of transactions',
+      default: 'serializable',
+      choices: ['serializable', 'repeatable-read', 'read-committed'],
+    },
+  },
+  packages: () => ['mysql2@3'],
+  account({ env }) {
+    const variable = (name: string): string | undefined => env[`MYSQL_${name}`] ?? env[`MARIADB_${name}`];
+    return variable('ROOT_PASSWORD') === undefined && variable('USER') !== undefined
+      ? { user: variable('USER'), password: variable('PASSWORD'), database: variable('DATABASE') }
+      : { user: 'root', password: variable('ROOT_PASSWORD') };
+  },
+  ready: async (node, context) => void (await ask(node, 'SELECT 1', context)),
+  version: async (node, context) => (await ask(node, 'SELECT version() AS v', context))[0]?.['v'] as string,
+  async setup(nodes, context) {
+    const { settings, signal } = context;
+    const database = `\`${databaseOf(settings).replaceAll('`', '``')}\``;
+    let session: Session | undefined;
+    await eventually(context, 'a server accepts writes', async () => {
+      session = await findWritable(
+        productOf(settings),
+        { ...context, node: nodes[0] as Node, nodes },
+        signal,
+      );
+    });
+    try {
+      for (const statement of [`CREATE DATABASE IF NOT EXISTS ${database}`, `USE ${database}`, ...SCHEMA])
+        await session?.query(statement, [], signal);
+    } finally {
+      session?.close();
+    }
+    await untilAllSee(nodes, context, (node) =>
+      ask(node, `SELECT 1 FROM ${database}.ids`, context).then(Boolean),
+    );
+  },
+  // MySQL cannot return a row that it deletes or inserts.
+  clients: sqlClients({ ...statements, nextId: 'INSERT INTO ids VALUES ()' }, writableServer).filter(
+    ({ workload }) => workload !== 'queue',
+  ),
+  swarmWorkloads: ['register', 'set', 'counter', 'unique-ids'],
+});
+
+const databaseOf = ({ account }: Settings): string => account?.database ?? OWN_DATABASE;
+
+const productOf = ({ account }: Settings, database?: string): MysqlProduct => ({
+  account: { user: account?.user ?? 'root', password: account?.password, database },
+  conflicts: ['ER_LOCK_DEADLOCK', 'ER_TRANSACTION_ROLLBACK_DURING_COMMIT'],
+  rejections: ['ER_LOCK_WAIT_TIMEOUT', 'ER_OPTION_PREVENTS_STATEMENT', 'ER_UNKNOWN_COM_ERROR'],
+});
+
+const ask = (node: Node, sql: string, context: SystemContext) =>
+  queryOnce(productOf(context.settings), node, sql, context, SEARCH_TIMEOUT_MS);
+
+function writableServer(connection: Connection): SqlDatabase {
+  const product = productOf(connection.settings, databaseOf(connection.settings));
+  let open: Session | undefined;
+  const use = async <T>(signal: AbortSignal, act: (session: Session) => Promise<T>): Promise<T> => {
+    if (open?.closed !== false) open = await findWritable(product, connection, signal);
+    return await act(open).catch((error: unknown) => {
+      if (/read.only/.test(String(error))) open?.close();
+      throw error;
+    });
+  };
+  const query: SqlDatabase['read'] = (sql, values, signal) =>
+    use(signal, (one) => one.query(sql, values, signal));
+  return {
+    write: query,
+    read: query,
+    transaction: (act, signal) => use(signal, (session) => session.transaction(act, signal)),
+    close: () => open?.close(),
+  };
+}
+
+/** A session with the first server that is neither read-only nor a replica, beginning with `node`. A replica lets root write. */
+async function findWritable(
+  product: MysqlProduct,
+  { node, nodes, settings, time }: Omit<Connection, 'process'>,
+  signal: AbortSignal,
+): Promise<Session> {
+  let reason = 'each is read-only or a replica';
+  for (const one of new Set([node, ...nodes])) {
+    using limit = deadline(time, SEARCH_TIMEOUT_MS, signal);
+    let session: Session | undefined;
+    try {
+      session = await connectTo(product, one, settings, limit.signal);
+      const [mode] = await session.query('SELECT @@read_only AS isReadOnly', [], limit.signal);
+      if (Number(mode?.['isReadOnly']) === 0 && !(await isReplica(session, limit.signal)) && !session.closed)
+        return session;
+    } catch (error) {
+      reason = (error as Error).message;
+    }
+    session?.close();
+  }
+  throw new NotApplied(`no server accepts writes: ${reason}`);
+}
+
+/** Accounts that may not ask cannot write to a read-only replica either. */
+async function isReplica(session: Session, signal: AbortSignal): Promise<boolean> {
+  const channels = await session.query('SHOW REPLICA STATUS', [], signal).catch(() => []);
+  return channels.some((channel) => !String(channel['Channel_Name']).startsWith('group_replication'));
+}

@@ -1,0 +1,124 @@
+import { type Connection, defineClient, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
+import { eventually } from '../products/http-api.ts';
+import { redisClients } from '../products/redis/clients.ts';
+import { replicationOptions } from '../products/redis/config.ts';
+import { ConnectionPool } from '../products/redis/connection-pool.ts';
+import { type RedisConnection, type Reply, sendOnce, serverVersion } from '../products/redis/connection.ts';
+import { findPrimaries } from '../products/redis/find-primaries.ts';
+import type { RedisStore } from '../products/redis/store.ts';
+import { waitForReplicas } from '../products/redis/wait-for-replicas.ts';
+import { onlyPrimary } from './shared/separate-servers.ts';
+
+const ROLE_TIMEOUT_MS = 1000;
+const clusterIds = new WeakMap<Node, Reply>();
+
+/** Redis and Valkey: one server, a primary with replicas, or Redis Cluster. */
+export default defineClient({
+  ports: { redis: 6379 },
+  options: {
+    wait: replicationOptions.wait,
+    reads: {
+      about: 'primary: from the primary; own: from the server on the client’s node, which may lag behind',
+      default: 'primary',
+      choices: ['primary', 'own'],
+    },
+  },
+  packages: () => ['@redis/client@6'],
+  account: ({ env, command }) => ({
+    password:
+      // The command may be a line for a shell.
+      /--requirepass\s+["']?([^\s"'$][^\s"']*)/.exec(`${command.join(' ')} ${env['REDIS_ARGS']}`)?.[1] ??
+      env['REDIS_PASSWORD'] ??
+      env['VALKEY_PASSWORD'],
+  }),
+  async ready(node, context) {
+    await sendOnce(node, 'redis', ['PING'], context);
+    const [role, , , link] = await roleOf(node, context);
+    if (role !== 'master' && link !== 'connected')
+      throw new Error(`its replication link is ${link as string}`);
+  },
+  async setup(nodes, context) {
+    const infoOf = (node: Node) => sendOnce(node, 'redis', ['CLUSTER', 'INFO'], context) as Promise<string>;
+    const isCluster = await infoOf(nodes[0] as Node).then(Boolean, () => false);
+    if (!isCluster)
+      await onlyPrimary(nodes, context, async (node) => (await roleOf(node, context))[0] === 'master');
+    else
+      for (const node of nodes) {
+        await eventually(context, 'the cluster is up', async () =>
+          (await infoOf(node)).includes('cluster_state:ok'),
+        );
+        clusterIds.set(node, await sendOnce(node, 'redis', ['CLUSTER', 'MYID'], context));
+      }
+  },
+  version: serverVersion,
+  leaders: findPrimaries,
+  clients: redisClients(primaryStore),
+});
+
+const roleOf = async (node: Node, context: SystemContext): Promise<readonly Reply[]> =>
+  (await sendOnce(node, 'redis', ['ROLE'], context)) as readonly Reply[];
+
+/** The node that has a slot. The address in a redirect is valid only among the containers. */
+async function ownerOf(
+  slot: number,
+  server: RedisConnection,
+  nodes: readonly Node[],
+  signal: AbortSignal,
+): Promise<Node> {
+  const answer = await server.send(['CLUSTER', 'SLOTS'], signal).catch(() => []);
+  const ranges = answer as unknown as readonly [number, number, [host: string, port: number, id: string]][];
+  const id = ranges.find(([first, last]) => first <= slot && slot <= last)?.[2][2];
+  const owner = nodes.find((node) => clusterIds.get(node) === id);
+  if (owner === undefined) throw new NotApplied('no node has the slot of the key');
+  return owner;
+}
+
+/** Uses the first server that calls itself a primary, beginning with the client's own, until that fails. Follows one redirect. */
+function primaryStore({ node, nodes, settings, time }: Connection): RedisStore {
+  const connections = new ConnectionPool(settings.account);
+  let primary: RedisConnection | undefined;
+  const targets = new Map<string, Node>();
+  const findPrimary = async (signal: AbortSignal): Promise<RedisConnection> => {
+    for (const one of new Set([node, ...nodes])) {
+      using limit = deadline(time, ROLE_TIMEOUT_MS, signal);
+      const server = await connections.get(one.address('redis'), limit.signal).catch(() => undefined);
+      const role = await server?.send(['ROLE'], limit.signal).catch(() => undefined);
+      if (server && Array.isArray(role) && role[0] === 'master') return server;
+    }
+    throw new NotApplied('there is no primary');
+  };
+  const atPrimary = async <T>(
+    signal: AbortSignal,
+    act: (server: RedisConnection) => Promise<T>,
+  ): Promise<T> => {
+    if (primary?.closed !== false) primary = await findPrimary(signal);
+    try {
+      return await act(primary);
+    } catch (error) {
+      // A server that redirects a command has not executed it.
+      const [, slot, address] = /^MOVED (\d+) (\S+)/.exec((error as Error).message) ?? [];
+      if (address !== undefined) {
+        const target = targets.get(address) ?? (await ownerOf(Number(slot), primary, nodes, signal));
+        targets.set(address, target);
+        return await act(await connections.get(target.address('redis'), signal));
+      }
+      primary = undefined;
+      throw error;
+    }
+  };
+  const change = <T>(signal: AbortSignal, act: (server: RedisConnection) => Promise<T>): Promise<T> =>
+    atPrimary(signal, async (server) => {
+      const reply = await act(server);
+      await waitForReplicas(server, settings, signal);
+      return reply;
+    });
+  return {
+    read: async (_, command, signal) =>
+      settings.options['reads'] === 'own'
+        ? await (await connections.get(node.address('redis'), signal)).send(command, signal)
+        : await atPrimary(signal, (server) => server.send(command, signal)),
+    write: (_, command, signal) => change(signal, (server) => server.send(command, signal)),
+    transaction: (_, commands, signal) => change(signal, (server) => server.transaction(commands, signal)),
+    close: () => connections.close(),
+  };
+}

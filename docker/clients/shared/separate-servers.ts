@@ -1,0 +1,45 @@
+import { type Node, type SystemContext, UsageError } from 'labrys';
+import { eventually } from '../../products/http-api.ts';
+
+/** Servers that share no data would look like one that loses writes. */
+export const separateServers = (nodes: readonly Pick<Node, 'name'>[]): UsageError =>
+  new UsageError(
+    `${nodes.map(({ name }) => name).join(', ')} are separate servers, which do not share their data`,
+    {
+      hint: `Name those that belong together: --option clients=${nodes[0]?.name}`,
+    },
+  );
+
+/** How long servers may take to form their cluster after they have started, as when a job joins them. */
+const JOIN_MS = 20_000;
+
+/** Wait until exactly one of the nodes is a primary, and return it. Throws {@link separateServers} if several remain. */
+export async function onlyPrimary(
+  nodes: readonly Node[],
+  context: SystemContext,
+  isPrimary: (node: Node) => Promise<boolean>,
+): Promise<Node> {
+  const began = context.time.now();
+  let primaries: readonly Node[] = [];
+  await eventually(context, 'a node is a primary', async () => {
+    const answers = await Promise.all(nodes.map(isPrimary));
+    primaries = nodes.filter((_, i) => answers[i]);
+    return primaries.length === 1 || (primaries.length > 1 && context.time.now() - began > JOIN_MS * 1e6);
+  });
+  if (primaries.length > 1) throw separateServers(primaries);
+  return primaries[0] as Node;
+}
+
+/** Wait until `sees` resolves for each node. Throws {@link separateServers} if it does not for one. */
+export async function untilAllSee(
+  nodes: readonly Node[],
+  { time, signal }: SystemContext,
+  sees: (node: Node) => Promise<boolean>,
+): Promise<void> {
+  const end = time.now() + JOIN_MS * 1e6;
+  for (const node of nodes)
+    while (!(await sees(node).catch(() => false))) {
+      if (time.now() > end) throw separateServers(nodes);
+      await time.sleep(200, signal);
+    }
+}

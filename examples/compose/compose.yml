@@ -1,0 +1,17 @@
+x-redis: &redis
+  build: ../../docker/products/redis
+  restart: always
+
+services:
+  primary:
+    <<: *redis
+    command: redis-server --dir /data --appendonly yes --appendfsync always --requirepass ${PASSWORD:-secret}
+    ports: ['127.0.0.1::6379']
+    volumes: ['data:/data']
+  replica:
+    <<: *redis
+    command: redis-server --replicaof primary 6379 --masterauth ${PASSWORD:-secret} --requirepass ${PASSWORD:-secret} --repl-diskless-load swapdb
+    depends_on: [primary]
+
+volumes:
+  data:

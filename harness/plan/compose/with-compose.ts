@@ -1,0 +1,215 @@
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { connect } from 'node:net';
+import { UsageError } from '../../errors.ts';
+import {
+  nodesOf,
+  portsOf,
+  readModel,
+  unescaped,
+  type Model,
+  type Service,
+} from '../../provision/docker/compose/model.ts';
+import { requireSeparable } from '../../provision/docker/compose/private-copy.ts';
+import type { Project } from '../../provision/docker/compose/project.ts';
+import type { Node } from '../../runtime.ts';
+import type { Account } from '../../settings.ts';
+import { commandPath } from '../../support/command-path.ts';
+import { command, docs } from '../../support/hints.ts';
+import { parseAddress } from '../../support/sockets.ts';
+import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption } from '../../system.ts';
+import { loadClient, namesOf } from '../plugins.ts';
+import type { TestOptions } from '../test-options.ts';
+import { isJob, requireServices, serversOf, usualClients, usualNodes } from './select-services.ts';
+
+/** A connection through the agent is accepted at once, and reset within this time if the node refuses it. */
+const REFUSAL_MS = 200;
+
+const ACCOUNT = ['user', 'password', 'database'] as const;
+
+/** A system whose compose file has been read. */
+export interface ComposeTest {
+  readonly system: System;
+  readonly project: Project;
+  readonly account?: Account;
+  /** `--client`, if it is a program. */
+  readonly client?: string;
+}
+
+/**
+ * Let Compose read a system's file, choose the nodes, and add the included client that `--client` names. Throws a {@link UsageError}
+ * if the file or an option is wrong.
+ */
+export async function withCompose(
+  system: System,
+  compose: ComposeFile,
+  given: TestOptions,
+): Promise<ComposeTest> {
+  const { file } = compose;
+  if (given.runtime !== 'docker')
+    throw new UsageError(`the services of ${file} need a Docker engine`, { hint: 'Use --runtime docker.' });
+  const option = (name: string): string | undefined => String(given.options?.[name] ?? '') || undefined;
+  const list = (name: string) =>
+    option(name)
+      ?.split(',')
+      .map((word) => word.trim());
+  const profiles = list('profiles') ?? compose.profiles;
+  const model = await readModel(file, profiles);
+  requireSeparable(model);
+  const [givenNodes, givenClients] = [list('nodes') ?? compose.nodes, list('clients') ?? compose.clients];
+  requireServices(model, file, [...(givenNodes ?? []), ...(givenClients ?? [])]);
+  const included = await includedClient(given.client);
+  const [port] = Object.values((included ?? system).ports);
+  const clients = givenClients ?? usualClients(model, givenNodes ?? serversOf(model), port);
+  if (given.client === undefined && system.clients.length === 0) throw await noClient(file, model);
+  if (clients.length === 0) throw noServer(file, model, port);
+  const targets = [...(given.nemesis ?? '').matchAll(/:@([^,\s]+)/g)].map(([, name = '']) => name);
+  const named = targets.filter((name) => Object.hasOwn(model.services, name));
+  requireServices(model, file, named);
+  // Clients look for a primary in this order.
+  const services = [...new Set([...clients, ...(givenNodes ?? usualNodes(model, clients)), ...named])];
+  const nodes = services.flatMap((service) => nodesOf(model, service));
+  if (given.nodes !== undefined && given.nodes !== nodes.length)
+    throw new UsageError(
+      `--nodes ${given.nodes}: ${file} determines the nodes, which are ${nodes.join(', ')}`,
+      {
+        hint: 'Omit it. To select services, use --option nodes=a,b.',
+      },
+    );
+
+  const declared = (name: string): readonly number[] => portsOf(model.services[name] as Service);
+  const serviceOf = ({ name }: Node): string =>
+    services.find((one) => nodesOf(model, one).includes(name)) as string;
+  const numbered = Object.fromEntries(clients.flatMap(declared).map((number) => [String(number), number]));
+  const own: System = included
+    ? { ...system, ...included }
+    : port !== undefined
+      ? system
+      : {
+          ...system,
+          ports: numbered,
+          ready: (node, context) => listens(node, declared(serviceOf(node)), context),
+        };
+  const [first = ''] = clients;
+  const account = included?.account?.(settingsOf(model.services[first] as Service));
+  return {
+    system: {
+      ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service)))),
+      size: nodes.length,
+      nodeNames: () => nodes,
+      roles: own.roles ?? { names: Object.keys(model.services), of: async (node) => serviceOf(node) },
+      options: {
+        ...own.options,
+        nodes: listOption('the services that faults affect', services),
+        clients: listOption('the services to which clients connect', clients),
+        profiles: listOption('the profiles whose services are started, too', profiles ?? []),
+        // The defaults are not shown, because options are recorded.
+        ...(account &&
+          Object.fromEntries(
+            ACCOUNT.map((name) => [name, { about: `default: from the settings of ${first}`, default: '' }]),
+          )),
+      },
+    },
+    project: {
+      file,
+      model,
+      nodes: services,
+      jobs: Object.keys(model.services).filter((name) => !services.includes(name) && isJob(model, name)),
+    },
+    account: account && Object.fromEntries(ACCOUNT.map((name) => [name, option(name) ?? account[name]])),
+    client: included ? undefined : given.client,
+  };
+}
+
+const listOption = (about: string, names: readonly string[]): SystemOption => ({
+  about,
+  default: names.join(','),
+});
+
+/** The client that a word such as `redis` or `redis:6380` names. Undefined for a program. */
+async function includedClient(word = ''): Promise<IncludedClient | undefined> {
+  const [, name, number] = /^([\w-]+)(?::(.*))?$/.exec(word) ?? [];
+  if (name === undefined) return undefined;
+  if (!namesOf('client').includes(name) && (existsSync(word) || commandPath(word))) return undefined;
+  const client = await loadClient(name);
+  if (number === undefined) return client;
+  if (!/^[1-9]\d*$/.test(number) || Number(number) > 65_535)
+    throw new UsageError(`--client ${word}: the port should be a number from 1 to 65535`, {
+      hint: 'Give the port inside the containers, not the published one.',
+    });
+  return { ...client, ports: { [Object.keys(client.ports)[0] as string]: Number(number) } };
+}
+
+/** The included client whose usual port a service has, if any. */
+async function likelyClient({ services }: Model): Promise<string | undefined> {
+  const ports = Object.values(services).flatMap(portsOf);
+  for (const name of namesOf('client'))
+    if (Object.values((await loadClient(name)).ports).some((port) => ports.includes(port))) return name;
+  return undefined;
+}
+
+/** What `labrys init` suggests for a compose file. Throws a {@link UsageError} if Compose cannot read it. */
+export async function guessRoles(file: string) {
+  const model = await readModel(file);
+  const clients = usualClients(model, serversOf(model));
+  const [port] = clients.flatMap((name) => portsOf(model.services[name] as Service));
+  const serving = usualClients(model, clients, port);
+  return { client: await likelyClient(model), port, clients: serving, nodes: usualNodes(model, serving) };
+}
+
+const noClient = async (file: string, model: Model): Promise<UsageError> =>
+  new UsageError(`${file} does not say how to talk to its services: --client is missing`, {
+    hint: `Name an included client and its port, as in --client ${(await likelyClient(model)) ?? 'redis:6379'} (${namesOf('client').join(', ')}), or a program of your own, --client ./client.py. Or write a client in TypeScript: \`${command('init', file)}\`. See ${docs('how-to/compose.md')}.`,
+  });
+
+function noServer(file: string, { services }: Model, port: number | undefined): UsageError {
+  const known = Object.entries(services).flatMap(([name, service]) =>
+    portsOf(service).map((one) => `${name}:${one}`),
+  );
+  return new UsageError(`no node of ${file} has ${port === undefined ? 'a port' : `the port ${port}`}`, {
+    hint: `Give the port inside the containers, not the published one${known.length > 0 ? ` (${known.join(', ')})` : ''}, or name the services: --option clients=a,b`,
+  });
+}
+
+function settingsOf({ environment = {}, command: words, entrypoint }: Service) {
+  const variables = Object.entries(environment).flatMap(([name, value]) =>
+    value ? [[name, unescaped(value)] as const] : [],
+  );
+  return {
+    env: Object.fromEntries(variables),
+    command: [...(entrypoint ?? []), ...(words ?? [])].map(unescaped),
+  };
+}
+
+/** The same system, whose clients and questions reach only these nodes. Any other node is ready when it runs. */
+function onlyAt(system: System, names: ReadonlySet<string>): System {
+  const serves = ({ name }: Pick<Node, 'name'>): boolean => names.has(name);
+  return {
+    ...system,
+    serves,
+    async ready(node, context) {
+      if (serves(node)) await system.ready(node, context);
+      else if ((await node.state()) !== 'running') throw new Error('it does not run');
+    },
+    setup: async (nodes, context) => system.setup?.(nodes.filter(serves), context),
+    leaders:
+      system.leaders &&
+      (async (nodes, context) => (await system.leaders?.(nodes.filter(serves), context)) ?? []),
+  };
+}
+
+/** Resolves if the node accepts connections at one of these ports, or has none. */
+async function listens(node: Node, ports: readonly number[], { time, signal }: SystemContext): Promise<void> {
+  const attempts = ports.map(async (port) => {
+    const socket = connect({ ...parseAddress(node.address(String(port))), signal }).on('error', () => {});
+    try {
+      await once(socket, 'connect');
+      await time.sleep(REFUSAL_MS, signal);
+      if (socket.errored) throw socket.errored;
+    } finally {
+      socket.destroy();
+    }
+  });
+  if (attempts.length > 0)
+    await Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors[0] as Error));
+}

@@ -1,0 +1,104 @@
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { UsageError } from '../../../errors.ts';
+import { quoted } from '../../../support/shell-words.ts';
+import { compose, ComposeFailure, findCompose } from './program.ts';
+
+/**
+ * A project as `docker compose config --format json` prints it: anchors, variables, `extends`, `include` and profiles are resolved,
+ * paths are absolute, and everything has its long form. A dollar sign is doubled. Only the fields that Labrys reads are named.
+ */
+export interface Model {
+  readonly name: string;
+  readonly services: Readonly<Record<string, Service>>;
+  readonly networks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  readonly volumes?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+}
+
+export interface Service {
+  readonly image?: string;
+  readonly build?: Readonly<Record<string, unknown>>;
+  readonly command?: readonly string[] | null;
+  readonly entrypoint?: readonly string[] | null;
+  readonly environment?: Readonly<Record<string, string | null>>;
+  readonly container_name?: string;
+  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
+  readonly deploy?: { readonly replicas?: number };
+  readonly scale?: number;
+  readonly ports?: readonly {
+    readonly target: number;
+    readonly published?: string;
+    readonly protocol?: string;
+  }[];
+  readonly devices?: readonly (string | { readonly source: string })[];
+  readonly expose?: readonly string[];
+  readonly healthcheck?: object;
+  readonly links?: readonly string[];
+  readonly network_mode?: string;
+  readonly networks?: Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
+  readonly sysctls?: Readonly<Record<string, string>>;
+  readonly volumes?: readonly Mount[];
+  readonly volumes_from?: readonly string[];
+  readonly [other: string]: unknown;
+}
+
+export interface Mount {
+  readonly type: string;
+  readonly source?: string;
+  readonly target: string;
+  readonly read_only?: boolean;
+}
+
+/** Let Compose read a file. Needs no engine. Throws a {@link UsageError} if it is no compose file. */
+export async function readModel(file: string, profiles: readonly string[] = []): Promise<Model> {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile())
+    throw new UsageError(`${file}: no such file`, { hint: 'Check the path of the compose file.' });
+  const words = [
+    ...[file, ...overridesOf(file)].flatMap((path) => ['-f', path]),
+    ...profiles.flatMap((profile) => ['--profile', profile]),
+    'config',
+  ];
+  let model: Model;
+  try {
+    model = JSON.parse(await compose([...words, '--format', 'json'])) as Model;
+  } catch (cause) {
+    if (!(cause instanceof ComposeFailure)) throw cause;
+    throw new UsageError(`Compose cannot read ${file}: ${cause.message}`, {
+      hint: `Correct it, until \`${[...(await findCompose()), ...words].map(quoted).join(' ')}\` accepts it.`,
+    });
+  }
+  if (Object.keys(model.services ?? {}).length > 0) return model;
+  throw new UsageError(`${file} starts no service`, {
+    hint: 'Add `services` to it. If all have a profile, select one: --option profiles=NAME',
+  });
+}
+
+/** `docker compose up` merges `compose.override.yml` into `compose.yml`. With `-f` it does not. */
+function overridesOf(file: string): readonly string[] {
+  const [, name] = /^((?:docker-)?compose)\.ya?ml$/.exec(basename(file)) ?? [];
+  if (name === undefined) return [];
+  const paths = ['yml', 'yaml'].map((type) => join(dirname(file), `${name}.override.${type}`));
+  return paths.filter((path) => existsSync(path)).slice(0, 1);
+}
+
+/** The names of a service's nodes: its own, or `app-1`, `app-2` if it has replicas. */
+export function nodesOf({ services }: Model, name: string): readonly string[] {
+  const { deploy, scale = deploy?.replicas ?? 1 } = services[name] as Service;
+  return scale === 1 ? [name] : Array.from({ length: scale }, (_, i) => `${name}-${i + 1}`);
+}
+
+/** The TCP ports in its containers that a service publishes or exposes. Of a range, the first. */
+export const portsOf = ({ ports = [], expose = [] }: Service): readonly number[] => [
+  ...new Set([
+    ...ports.filter(({ protocol }) => protocol !== 'udp').map(({ target }) => target),
+    ...expose.filter((port) => !port.endsWith('/udp')).map((port) => Number.parseInt(port)),
+  ]),
+];
+
+/** Whether a service has a network namespace of its own, on a network. */
+export const hasOwnAddress = ({ network_mode: mode }: Service): boolean =>
+  mode === undefined || mode === 'bridge' || mode === 'default';
+
+/** A text of the model as containers see it, and back. */
+export const unescaped = (text: string): string => text.replaceAll('$$', '$');
+export const escaped = (text: string): string => text.split('$').join('$$');

@@ -1,0 +1,106 @@
+import { mkdirSync, mkdtempDisposableSync, realpathSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { Model, Mount, Service } from './model.ts';
+import { pathsToCopy } from './mounts.ts';
+import { buildsOf, privateCopy, requireSeparable } from './private-copy.ts';
+
+const project = (services: Model['services'], rest: Partial<Model> = {}): Model => ({
+  name: 'shop',
+  services,
+  ...rest,
+});
+const labels = { 'labrys.run': 'r' };
+const copyOf = (model: Model, nodes: readonly string[] = []): Model => {
+  const copies = new Map(pathsToCopy(model).map((path, i) => [path, `/copy/${i}`]));
+  return privateCopy(model, { project: 'test', nodes, labels, copies });
+};
+const mounted = (...volumes: readonly Mount[]) =>
+  copyOf(project({ db: { image: 'db', volumes } })).services['db']?.volumes;
+const bind = (source: string, read_only?: boolean): Mount => ({
+  type: 'bind',
+  source,
+  target: '/t',
+  read_only,
+});
+
+test('no volume or network of the copy can be the user’s', () => {
+  const volumes = {
+    named: { name: 'precious' },
+    outer: { name: 'outer', external: true },
+    folder: { name: 'shop_folder', driver_opts: { o: 'bind', type: 'none', device: '/srv/data' } },
+  };
+  const copy = copyOf(project({}, { volumes, networks: { default: { name: 'proxy', external: true } } }));
+  expect(copy.volumes).toEqual({ named: { labels }, outer: { labels }, folder: { labels } });
+  expect(copy.networks).toEqual({ default: { labels } });
+});
+
+test('writable folders are copied, also those behind symbolic links and those that do not exist', () => {
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'labrys-mounts-'));
+  const at = (path: string): string => join(realpathSync(temporary.path), path);
+  for (const folder of ['app/conf', 'disk', 'docs']) mkdirSync(at(folder), { recursive: true });
+  symlinkSync(at('disk'), at('app/data'));
+  symlinkSync(at('later'), at('app/dangling'));
+  const mounts = [
+    ...['app', 'app/conf', 'app/data', 'app/data/new', 'app/dangling'].map((path) => bind(at(path))),
+    bind(at('docs'), true),
+  ];
+  expect(mounted(...mounts)?.map(({ source, read_only }) => [source, read_only])).toEqual([
+    ['/copy/0', undefined],
+    ['/copy/0/conf', undefined],
+    ['/copy/1', undefined],
+    ['/copy/1/new', undefined],
+    ['/copy/2', undefined],
+    [at('docs'), true],
+  ]);
+});
+
+test('containers get no socket of the machine, and its folders only read-only', () => {
+  expect(
+    mounted(bind('/var/run/docker.sock', true), bind('/var/run'), bind('/run/labrys-db', true), bind('/sys')),
+  ).toEqual([
+    { type: 'bind', source: '/dev/null', target: '/t', read_only: true },
+    { type: 'tmpfs', target: '/t' },
+    bind('/copy/0', true),
+    bind('/sys', true),
+  ]);
+});
+
+test.each<[Service, string]>([
+  [{ network_mode: 'host' }, 'network_mode: host'],
+  [{ network_mode: 'container:mine' }, 'container:mine'],
+  [{ pid: 'host' }, 'pid: host'],
+  [{ volumes_from: ['container:mine'] }, 'volumes_from: container:mine'],
+  [{ devices: [{ source: '/dev/sdb' }] }, '/dev/sdb'],
+  [
+    { ports: [{ target: 80, published: '81' }], environment: { PEER: 'host.docker.internal:81' } },
+    'internal:81',
+  ],
+])('%j is refused', (service, words) => {
+  expect(() => requireSeparable(project({ db: service }))).toThrow(words);
+});
+
+test('a build does not replace the user’s image, also for a service that only uses it', () => {
+  const model = project({
+    db: { image: 'shop/db', build: { context: '/db', tags: ['db:1'] } },
+    job: { image: 'shop/db:latest' },
+  });
+  const { image, build } = buildsOf(model)['db'] as Service;
+  expect([image, build]).toEqual([expect.stringMatching(/^labrys-compose:/), { context: '/db' }]);
+  expect(Object.values(copyOf(model).services).map((service) => service.image)).toEqual([image, image]);
+});
+
+test('replicas become nodes that keep the names of their service, and publish no port', () => {
+  const app = { image: 'app', deploy: { replicas: 2 }, ports: [{ target: 80, published: '80' }] };
+  const { services } = copyOf(
+    project({ app, proxy: { image: 'proxy', depends_on: { app: { condition: 'service_healthy' } } } }),
+    ['app'],
+  );
+  expect(services['app-2-labrys-net']?.networks).toEqual({
+    default: { aliases: ['app', 'app-2', 'shop-app-2'] },
+  });
+  expect(services['app-2']).toMatchObject({ network_mode: 'service:app-2-labrys-net', deploy: {} });
+  expect(Object.keys(services['proxy']?.depends_on ?? {})).toEqual(['app-1', 'app-2']);
+  expect(Object.values(services).flatMap(({ ports = [] }) => ports)).toEqual([]);
+});

@@ -1,0 +1,233 @@
+/** Rewrites a project so that it shares nothing with the user's: no name, port, network, volume, writable file or built image. */
+import { UsageError } from '../../../errors.ts';
+import { sha256 } from '../../../support/sha256.ts';
+import { AGENT_IMAGE } from '../agent/agent.ts';
+import { NODE } from '../engine/labels.ts';
+import { hasOwnAddress, nodesOf, unescaped, type Model, type Service } from './model.ts';
+import { pathsToCopy, privateMount, socketsOf, type Copies } from './mounts.ts';
+
+/** Devices that hold data. */
+const DISK = /^\/dev\/(sd|hd|x?vd|nvme|mmcblk|md|dm-|loop\d|nbd|rbd|zd|zvol|mapper|disk)/;
+/** A port of the engine's machine, as containers name it. */
+const HOST_PORT = /host\.docker\.internal:(\d+)/g;
+/** Connects the nodes if they have no network in common, so that probes arrive. No service has its name there. */
+export const PROBE_NETWORK = 'labrys-probes';
+/** The settings of a service that belong to its network namespace. */
+const OF_NAMESPACE = ['hostname', 'domainname', 'dns', 'dns_opt', 'dns_search', 'extra_hosts', 'mac_address'];
+const REMOVED = [
+  'container_name',
+  'ports',
+  'expose',
+  'links',
+  'external_links',
+  'profiles',
+  'develop',
+  'label_file',
+  'build',
+  'use_api_socket',
+];
+
+export interface CopyRequest {
+  /** The copy's project name. */
+  readonly project: string;
+  /** The services whose containers are nodes. */
+  readonly nodes: readonly string[];
+  /** For every container, network and volume. They replace the user's, to which other programs on the engine may react. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly copies: Copies;
+}
+
+/**
+ * The service that holds the network namespace of a node, as the pause container of a pod does. So a node keeps its addresses, its
+ * names in DNS and its packet filter while the engine stops, starts or replaces its container.
+ */
+export const holderOf = (node: string): string => `${node}-labrys-net`;
+
+/** Throws a {@link UsageError} for a project that would use the user's own containers, ports, disks or network. */
+export function requireSeparable({ services, networks = {} }: Model): void {
+  const refuse = (what: string, hint: string): never => {
+    throw new UsageError(`${what}, so a test could disturb what else runs on this machine`, { hint });
+  };
+  const published = Object.values(services).flatMap(({ ports = [] }) => ports.map((port) => port.published));
+  for (const [name, service] of Object.entries(services)) {
+    const shared = ['network_mode', 'pid', 'ipc', 'volumes_from'].flatMap((key) =>
+      [service[key]].flat().map((value) => `${key}: ${String(value)}`),
+    );
+    const setting =
+      shared.find((one) => /^(network_mode|pid): host$|: container:/.test(one)) ??
+      service.devices
+        ?.map((one) => (typeof one === 'string' ? one : one.source))
+        .find((path) => DISK.test(path)) ??
+      (service['provider'] && 'provider');
+    if (typeof setting === 'string')
+      refuse(
+        `the service ${name} has \`${setting}\``,
+        'Remove that setting for the test, or give the service a profile, so that it is not started.',
+      );
+    for (const [address, port] of JSON.stringify(service).matchAll(HOST_PORT))
+      if (published.includes(port))
+        refuse(
+          `the service ${name} connects to the published port ${address}`,
+          'A test publishes no ports, so that would be your own project. Use the name of the service and its port instead.',
+        );
+  }
+  for (const [name, { driver }] of Object.entries(networks))
+    if (driver === 'macvlan' || driver === 'ipvlan')
+      refuse(`the network ${name} has \`driver: ${driver}\``, 'Use a bridge network for the test.');
+}
+
+/**
+ * The services that have a `build`, one for each distinct image. The image's name depends on the `build` alone, so that the next test
+ * finds its layers, and the user's image keeps its name.
+ */
+export function buildsOf({ services }: Model): Readonly<Record<string, Service>> {
+  const built = Object.entries(services).filter(([, { build }]) => build !== undefined);
+  const distinct = new Map(built.toReversed().map((entry) => [builtImage(entry[1]), entry]));
+  return Object.fromEntries(
+    [...distinct].map(([image, [name, { build = {}, platform }]]) => [
+      name,
+      { image, platform, build: without(build, ['tags', 'cache_to']) },
+    ]),
+  );
+}
+
+const builtImage = ({ build, platform }: Service): string =>
+  `labrys-compose:${sha256(JSON.stringify([build, platform])).slice(0, 12)}`;
+
+/** The image of a service in the copy. It may be one that another service builds. */
+export function imageIn({ name: project, services }: Model, service: Service): string {
+  const tagged = (image = ''): string => image.replace(/:latest$/, '');
+  const [, builder] =
+    Object.entries(services).find(
+      ([name, { build, image = `${project}-${name}` }]) => build && tagged(image) === tagged(service.image),
+    ) ?? [];
+  const source = service.build ? service : builder;
+  return source ? builtImage(source) : (service.image as string);
+}
+
+/** What differs from `docker compose up` in a way that may surprise, one sentence each. */
+export function differencesOf(model: Model): readonly string[] {
+  const volumes = Object.entries(model.volumes ?? {}).filter(
+    ([, one]) => one['external'] || one['driver_opts'],
+  );
+  const networks = Object.entries(model.networks ?? {}).filter(([, one]) => one['external']);
+  return [
+    ...volumes.map(([name]) => `the volume ${name} is replaced by an empty one`),
+    ...networks.map(([name]) => `the external network ${name} is replaced by a new one`),
+    ...pathsToCopy(model).map((path) => `the containers get a copy of ${unescaped(path)}`),
+    ...socketsOf(model).map((path) => `${path} is not mounted`),
+  ];
+}
+
+/** The project that a test starts. Each node is a service of its own, with a {@link holderOf holder}. */
+export function privateCopy(model: Model, request: CopyRequest): Model {
+  const { project, nodes, labels } = request;
+  const expand = (name: string): readonly string[] => (nodes.includes(name) ? nodesOf(model, name) : [name]);
+  const networksOf = (name: string): readonly string[] =>
+    Object.keys(model.services[name]?.networks ?? { default: null });
+  const isConnected = nodes.every((a) =>
+    nodes.every((b) => networksOf(a).some((one) => networksOf(b).includes(one))),
+  );
+  const services: Record<string, Service> = {};
+  for (const [name, service] of Object.entries(model.services))
+    for (const [i, own] of expand(name).entries()) {
+      const separate: Service = {
+        ...without(service, REMOVED),
+        ...referencesOf(service, expand, nodes),
+        ...(hasOwnAddress(service) && {
+          network_mode: undefined,
+          networks: withAliases(model, name, own, i + 1),
+        }),
+        image: imageIn(model, service),
+        pull_policy: 'never',
+        labels,
+        // The user's driver may send the output to a server, or keep none.
+        logging: { driver: 'json-file', options: { 'max-size': '100m' } },
+        volumes: service.volumes?.map((mount) => privateMount(mount, request.copies)),
+      };
+      if (nodes.includes(name)) Object.assign(services, withHolder(own, separate, labels, isConnected));
+      else services[own] = separate;
+    }
+  const networks = {
+    default: {},
+    ...model.networks,
+    ...(!isConnected && { [PROBE_NETWORK]: { internal: true } }),
+  };
+  return {
+    ...model,
+    name: project,
+    services,
+    networks: mapValues(networks, (one) => ({ ...only(one, ['internal', 'ipam', 'enable_ipv6']), labels })),
+    volumes: mapValues(model.volumes ?? {}, () => ({ labels })),
+  };
+}
+
+/** The settings that name other services, for services that are replaced by their nodes. */
+function referencesOf(
+  service: Service,
+  expand: (name: string) => readonly string[],
+  nodes: readonly string[],
+): Service {
+  const first = (name: string): string => expand(name)[0] ?? name;
+  const shared = (mode: unknown, rename: (name: string) => string): string | undefined =>
+    (mode as string | undefined)?.replace(/(?<=^service:).*/, rename);
+  return {
+    depends_on: Object.fromEntries(
+      Object.entries(service.depends_on ?? {}).flatMap(([name, how]) =>
+        expand(name).map((one) => [one, how]),
+      ),
+    ),
+    network_mode: shared(service.network_mode, (name) =>
+      nodes.includes(name) ? holderOf(first(name)) : name,
+    ),
+    pid: shared(service['pid'], first),
+    ipc: shared(service['ipc'], first),
+    volumes_from: service.volumes_from?.map((from) => from.replace(/^[^:]+/, first)),
+  };
+}
+
+/** A service's networks, with all names by which it is found in the user's project. */
+function withAliases(model: Model, name: string, own: string, replica: number): Service['networks'] {
+  const { networks = { default: null }, container_name: container = `${model.name}-${name}-${replica}` } =
+    model.services[name] as Service;
+  const links = Object.values(model.services).flatMap((service) => service.links ?? []);
+  const linked = links.flatMap((link) => (link.startsWith(`${name}:`) ? link.slice(name.length + 1) : []));
+  return mapValues(networks, (network) => ({
+    ...network,
+    aliases: [...new Set([name, own, container, ...linked, ...(network?.aliases ?? [])])],
+  }));
+}
+
+function withHolder(name: string, service: Service, labels: CopyRequest['labels'], isConnected: boolean) {
+  const holder = holderOf(name);
+  const sysctls = service.sysctls ?? {};
+  const ofNetwork = Object.keys(sysctls).filter((key) => key.startsWith('net.'));
+  return {
+    [holder]: {
+      ...only(service, OF_NAMESPACE),
+      image: AGENT_IMAGE,
+      pull_policy: 'never',
+      entrypoint: ['/hold'],
+      labels,
+      networks: { ...service.networks, ...(!isConnected && { [PROBE_NETWORK]: null }) },
+      sysctls: only(sysctls, ofNetwork),
+    },
+    [name]: {
+      ...without(service, [...OF_NAMESPACE, 'networks', 'scale']),
+      deploy: service.deploy && without(service.deploy, ['replicas']),
+      labels: { ...labels, [NODE]: name },
+      network_mode: `service:${holder}`,
+      depends_on: { ...service.depends_on, [holder]: { condition: 'service_started' } },
+      sysctls: without(sysctls, ofNetwork),
+    },
+  };
+}
+
+type Fields<T> = Readonly<Record<string, T>>;
+
+const only = <T>(all: Fields<T>, keys: readonly string[]): Fields<T> =>
+  Object.fromEntries(Object.entries(all).filter(([key]) => keys.includes(key)));
+const without = <T>(all: Fields<T>, keys: readonly string[]): Fields<T> =>
+  Object.fromEntries(Object.entries(all).filter(([key]) => !keys.includes(key)));
+const mapValues = <T, U>(all: Fields<T>, map: (value: T) => U): Fields<U> =>
+  Object.fromEntries(Object.entries(all).map(([key, value]) => [key, map(value)]));

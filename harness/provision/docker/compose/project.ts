@@ -1,0 +1,325 @@
+import type Docker from 'dockerode';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EnvironmentError } from '../../../errors.ts';
+import type { Blueprint, Capability, Runtime } from '../../../runtime.ts';
+import { eachOf, placedRuntime, type FindPlaces } from '../../cluster.ts';
+import { nodeFolder } from '../../output.ts';
+import { inContainer, type Place } from '../../place.ts';
+import { enterContainer } from '../../processes.ts';
+import { agentImage, startContainerAgent } from '../agent/agent.ts';
+import { clientsOnEngine, dockerRuntime } from '../docker.ts';
+import { connect, type Engine } from '../engine/engine.ts';
+import { labelsOf } from '../engine/labels.ts';
+import { removeRun } from '../engine/remove.ts';
+import { imageId } from '../image/base-image.ts';
+import { ensureImage } from '../image/image.ts';
+import { hasBridgeOf } from '../network/bridge-network.ts';
+import { copyFiles } from './copy-files.ts';
+import { escaped, unescaped, type Model } from './model.ts';
+import { pathsToCopy } from './mounts.ts';
+import { buildsOf, differencesOf, holderOf, imageIn, privateCopy, PROBE_NETWORK } from './private-copy.ts';
+import { compose, ComposeFailure } from './program.ts';
+import { ServiceContainer } from './service-container.ts';
+
+/** The others need a data folder or a control group that Labrys has created. */
+const CAPABILITIES: readonly Capability[] = [
+  'kill',
+  'stop',
+  'pause',
+  'cut',
+  'shape',
+  'clock',
+  'limit',
+  'exec',
+];
+const POLL_MS = 200;
+/** The engine doubles its delay of 0.1 s with each restart, so these take 25 s. */
+const MAX_RESTARTS = 8;
+/** A container that has been restarted must run this long to count as started. */
+const STEADY_MS = 2000;
+/** How long all services may take to start, and to become healthy. */
+const START_TIMEOUT_MS = 600_000;
+/** How long a job may delay the test. It may be a server after all. */
+const JOB_TIMEOUT_MS = 60_000;
+const LAST_REQUESTS_MS = 1000;
+
+/** A compose file, as Compose has read it. */
+export interface Project {
+  readonly file: string;
+  readonly model: Model;
+  /** The services whose containers are nodes. */
+  readonly nodes: readonly string[];
+  /** The services that are expected to end by themselves. */
+  readonly jobs: readonly string[];
+}
+
+/**
+ * The docker runtime for a compose file. Compose builds and starts a private copy of the project; see private-copy.ts. The faults
+ * are those of the agent, as for other containers.
+ */
+export function composeRuntime(project: Project): Runtime {
+  return {
+    ...placedRuntime('docker', (...given) => findPlaces(project, ...given)),
+    capabilities: new Set(CAPABILITIES),
+    subject: 'the services of a compose file',
+    whyUnavailable: dockerRuntime().whyUnavailable,
+  };
+}
+
+/** Runs Compose on a model. */
+type Run = (model: Model, words: readonly string[]) => Promise<string>;
+
+async function findPlaces(
+  { file, model, nodes, jobs }: Project,
+  ...[blueprint, resources, signal]: Parameters<FindPlaces>
+): ReturnType<FindPlaces> {
+  const { run, log } = blueprint;
+  const engine = await connect();
+  const { docker } = engine;
+  // The folder has `.env`, from which secrets and configs may take their values.
+  const folder = ['--project-directory', dirname(resolve(file))];
+  const runCompose: Run = (input, words) =>
+    compose(['-p', input.name, ...folder, '-f', '-', ...words], {
+      input: JSON.stringify(input),
+      engine: engine.url,
+      signal,
+    });
+  const services = new Map<string, ServiceContainer>();
+  resources.defer(async () => void (await eachOf([...services.values()], (one) => one.outputRecorded())));
+  let isCreating = false;
+  resources.defer(async () => {
+    // The engine completes the requests of a Compose that has been killed.
+    if (isCreating)
+      await removeRun(docker, run).then(
+        () => sleep(LAST_REQUESTS_MS),
+        () => sleep(LAST_REQUESTS_MS),
+      );
+    await removeRun(docker, run);
+  });
+  await ensureImage(docker, agentImage(), log, signal);
+  await provideImages(engine, model, runCompose, blueprint);
+
+  // Short, because the names of containers are names in DNS.
+  const [project, labels] = [`labrys-${randomBytes(4).toString('hex')}`, labelsOf(run)];
+  for (const progress of differencesOf(model)) log({ progress });
+  const copies = await copyFiles(engine, pathsToCopy(model), `${project}-files`, labels, signal);
+  const copy = privateCopy(model, { project, nodes, labels, copies });
+  const machine = resources.use(
+    await startContainerAgent(engine, run, log, false, `${project}-labrys-agent`),
+  );
+  const others = Object.keys(model.services).filter((name) => !nodes.includes(name));
+  log({
+    message: 'compose up',
+    project,
+    progress: `starting the nodes ${blueprint.nodes.join(', ')}${others.length > 0 ? `, and without faults ${others.join(', ')}` : ''}`,
+  });
+  isCreating = true;
+  const failure = await runCompose(copy, ['up', '--detach']).then(() => undefined, onlyComposeFailure);
+  isCreating = false;
+
+  const containers = await containersOf(docker, project);
+  const holders = new Set(blueprint.nodes.map(holderOf));
+  for (const [name, { Id }] of containers)
+    if (!holders.has(name))
+      services.set(
+        name,
+        new ServiceContainer(docker, machine.agent, Id, name, nodeFolder(blueprint.folder, name)),
+      );
+  await eachOf([...services.values()], (service) => service.inspect());
+  if (failure) throw await startFailure(file, failure, services);
+  await untilStarted(services, blueprint, signal);
+  await awaitOthers(services, jobs, blueprint, signal);
+
+  const endpointsOf = (name: string): readonly Docker.NetworkInfo[] =>
+    Object.entries((containers.get(holderOf(name)) as Docker.ContainerInfo).NetworkSettings.Networks)
+      .toSorted(([a], [b]) => Number(a.endsWith(PROBE_NETWORK)) - Number(b.endsWith(PROBE_NETWORK)))
+      .map(([, endpoint]) => endpoint);
+  const networks = [...new Set(blueprint.nodes.flatMap(endpointsOf).map(({ NetworkID }) => NetworkID))];
+  const gateways = (await eachOf(networks, (id) => gatewaysOf(docker, id))).flat();
+  const hasRoute = networks.every(hasBridgeOf);
+  const { clients, relay } = await clientsOnEngine(machine, { gateways, hasRoute }, resources);
+  const places = await eachOf(blueprint.nodes, async (name): Promise<Place> => {
+    const service = services.get(name) as ServiceContainer;
+    const endpoints = endpointsOf(name);
+    const addresses = [
+      ...endpoints.map((one) => one.IPAddress),
+      ...endpoints.map((one) => one.GlobalIPv6Address),
+    ];
+    return {
+      name,
+      machine,
+      clients,
+      relay,
+      addresses: addresses.filter(Boolean),
+      container: await enterContainer(
+        machine.agent,
+        name,
+        (containers.get(holderOf(name)) as Docker.ContainerInfo).Id,
+      ),
+      folders: inContainer,
+      start: service.start,
+      imageDigest: (await service.inspect()).Image,
+      restarter: service,
+    };
+  });
+  const takeOver = async (): Promise<void> =>
+    void (await eachOf(blueprint.nodes, async (name) => services.get(name)?.removeRestartPolicy()));
+  return { places, takeOver };
+}
+
+function onlyComposeFailure(error: unknown): ComposeFailure {
+  if (error instanceof ComposeFailure) return error;
+  throw error;
+}
+
+/** Pull the images that are missing, and build the others. */
+async function provideImages(
+  { docker }: Engine,
+  model: Model,
+  run: Run,
+  { log, folder }: Blueprint,
+): Promise<void> {
+  const builds = buildsOf(model);
+  const known = new Set(Object.values(builds).map(({ image }) => image));
+  for (const [name, service] of Object.entries(model.services)) {
+    const image = imageIn(model, service);
+    if (known.has(image) || (await imageId(docker, image)) !== undefined) continue;
+    log({ message: 'pulling image', image, progress: `pulling the image ${image}` });
+    const services = { [name]: { image, platform: service['platform'] } };
+    await run({ name: 'labrys', services }, ['pull', '--quiet']).catch((error: unknown) => {
+      const reason = onlyComposeFailure(error).message.split('\n').at(-1)?.trim();
+      throw new EnvironmentError(
+        `the image ${image} of the service ${name} is not here, and cannot be pulled: ${reason}`,
+        {
+          hint: `Check its name, and that \`docker pull ${image}\` works. Or give the service a \`build\`.`,
+        },
+      );
+    });
+  }
+  if (known.size === 0) return;
+  const names = Object.keys(builds).join(', ');
+  log({ message: 'compose build', progress: `building ${names}` });
+  // Compose writes the project's name into each image, so it is the same in all runs.
+  await run({ ...model, name: 'labrys', services: withDockerfiles(builds, folder) }, ['build']).catch(
+    (error: unknown) => {
+      throw new EnvironmentError(`Compose cannot build ${names}:\n  ${onlyComposeFailure(error).message}`, {
+        hint: '`docker compose build` shows the whole output.',
+      });
+    },
+  );
+}
+
+/** Write each `dockerfile_inline` into a folder. Without Buildx, Compose ignores it, and builds the context's Dockerfile. */
+function withDockerfiles(services: Model['services'], folder: string): Model['services'] {
+  const all = Object.entries(services).map(([name, service]) => {
+    const { dockerfile_inline: text, ...build } = service.build ?? {};
+    if (typeof text !== 'string') return [name, service] as const;
+    const path = resolve(nodeFolder(folder, name), 'Dockerfile');
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, unescaped(text));
+    return [name, { ...service, build: { ...build, dockerfile: escaped(path) } }] as const;
+  });
+  return Object.fromEntries(all);
+}
+
+/** By the name of the service, with the number of a further replica. */
+async function containersOf(
+  docker: Docker,
+  project: string,
+): Promise<ReadonlyMap<string, Docker.ContainerInfo>> {
+  const filters = { label: [`com.docker.compose.project=${project}`] };
+  return new Map(
+    (await docker.listContainers({ all: true, filters })).map((container) => {
+      const [service, number] = ['service', 'container-number'].map(
+        (key) => container.Labels[`com.docker.compose.${key}`],
+      );
+      return [number === '1' ? `${service}` : `${service}-${number}`, container];
+    }),
+  );
+}
+
+/** The addresses of the engine's machine in a network. The engine omits one that is the first of its subnet. */
+async function gatewaysOf(docker: Docker, id: string): Promise<readonly string[]> {
+  const { IPAM } = await docker.getNetwork(id).inspect();
+  return (IPAM?.Config ?? []).map(
+    ({ Subnet = '', Gateway }) =>
+      Gateway?.replace(/\/.*/, '') ??
+      Subnet.replace(/(\d*)\/\d+$/, (_, last: string) => String(Number(last) + 1)),
+  );
+}
+
+/** Why a container does not serve, if it has ended with an error or is unhealthy. */
+function problemOf({ State, RestartCount }: Docker.ContainerInspectInfo): string | undefined {
+  if (State.Status === 'exited' && State.ExitCode !== 0)
+    return `it has ended with exit code ${State.ExitCode}`;
+  if (RestartCount >= MAX_RESTARTS) return `it has ended ${RestartCount} times`;
+  if (State.Status !== 'running' || State.Health?.Status !== 'unhealthy') return undefined;
+  return `its health check fails: ${State.Health.Log.at(-1)?.Output.trim() || 'it prints nothing'}`;
+}
+
+async function startFailure(
+  file: string,
+  { message }: ComposeFailure,
+  services: ReadonlyMap<string, ServiceContainer>,
+): Promise<Error> {
+  for (const service of services.values()) {
+    const problem = problemOf(await service.inspect());
+    if (problem !== undefined) return await service.failure(problem);
+  }
+  return new EnvironmentError(`Compose cannot start ${file}: ${message}`, {
+    hint: /overlaps/.test(message)
+      ? 'The file fixes a subnet, which only one project can use at a time. Stop the other one, or remove `ipam` and `ipv4_address`.'
+      : 'See whether `docker compose up` starts it.',
+  });
+}
+
+/** Wait until each node runs, and is healthy if it has a check. */
+async function untilStarted(
+  services: ReadonlyMap<string, ServiceContainer>,
+  { nodes }: Blueprint,
+  signal: AbortSignal,
+): Promise<void> {
+  const began = performance.now();
+  /** When each start of a node was first seen. */
+  const seen = new Map<string, number>();
+  const hasStarted = async (name: string): Promise<boolean> => {
+    const service = services.get(name) as ServiceContainer;
+    const info = await service.inspect();
+    const { Status, Health, StartedAt } = info.State;
+    const now = performance.now();
+    const isLate = now - began > START_TIMEOUT_MS;
+    const problem =
+      problemOf(info) ?? (isLate ? `it has not started in ${START_TIMEOUT_MS / 1000} s` : undefined);
+    if (problem !== undefined) throw await service.failure(problem);
+    if (Status === 'exited')
+      throw await service.failure(
+        'it has ended with exit code 0. If it is a job, name the nodes: --option nodes=a,b',
+      );
+    const since = seen.get(name + StartedAt) ?? now;
+    seen.set(name + StartedAt, since);
+    const isSteady = info.RestartCount === 0 || now - since > STEADY_MS;
+    return Status === 'running' && isSteady && (Health?.Status ?? 'healthy') === 'healthy';
+  };
+  while (!(await eachOf(nodes, hasStarted)).every(Boolean)) await sleep(POLL_MS, undefined, { signal });
+}
+
+/** Wait for the jobs, which may create the tables or the cluster, and tell the user of services that have failed. */
+async function awaitOthers(
+  services: ReadonlyMap<string, ServiceContainer>,
+  jobs: readonly string[],
+  { log }: Blueprint,
+  signal: AbortSignal,
+): Promise<void> {
+  const end = performance.now() + JOB_TIMEOUT_MS;
+  for (const [name, service] of services) {
+    const isAwaited = async () =>
+      jobs.includes(name) && performance.now() < end && (await service.inspect()).State.Running;
+    if (await isAwaited()) log({ progress: `waiting for the job ${name}` });
+    while (await isAwaited()) await sleep(POLL_MS, undefined, { signal });
+    const problem = problemOf(await service.inspect());
+    if (problem !== undefined) log({ progress: `${name}, which is no node, has failed: ${problem}` });
+  }
+}

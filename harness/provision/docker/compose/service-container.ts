@@ -1,0 +1,147 @@
+import type Docker from 'dockerode';
+import { constants } from 'node:os';
+import { type Duplex, PassThrough } from 'node:stream';
+import type { Agent } from '../../../agent/agent.ts';
+import { NodeError } from '../../../errors.ts';
+import type { ExitStatus } from '../../../runtime.ts';
+import type { RemoteProcess } from '../../machine.ts';
+import { lastLinesIn, recordOutput } from '../../output.ts';
+import type { Restarter } from '../../place.ts';
+import { findContainer, poll, processesOf, type RunningContainer } from '../../processes.ts';
+import { dockerError, statusOf } from '../engine/error.ts';
+import { processOver, startProcess } from '../engine/process.ts';
+import { settledWithin } from '../engine/request-timeout.ts';
+
+const POLL_MS = 20;
+/** How long the engine may take to notice the end of a container, and to pass on its last output. */
+const END_TIMEOUT_MS = 20_000;
+const OUTPUT_TIMEOUT_MS = 5_000;
+
+/** A container that Compose has started. From then on the engine is asked, because Compose would also start its dependencies. */
+export class ServiceContainer implements Restarter {
+  readonly #docker: Docker;
+  readonly #agent: Agent;
+  readonly #service: string;
+  readonly #folder: string;
+  #container: Docker.Container;
+  #running: RunningContainer | undefined;
+  /** The start whose output is being recorded. */
+  #followed: string | undefined;
+  #recorded: Promise<void> = Promise.resolve();
+  /** When the output that has been recorded ended, in seconds by the engine's clock. */
+  #lastOutput = '0';
+
+  /** @param folder gets its output */
+  constructor(docker: Docker, agent: Agent, id: string, service: string, folder: string) {
+    this.#docker = docker;
+    this.#agent = agent;
+    this.#container = docker.getContainer(id);
+    this.#service = service;
+    this.#folder = folder;
+  }
+
+  /** What the engine knows about it. Its output is recorded from then on, if it has started since the last call. */
+  async inspect(): Promise<Docker.ContainerInspectInfo> {
+    const info = await this.#ask('inspect', () => this.#container.inspect());
+    const { StartedAt, Status } = info.State;
+    if (StartedAt !== this.#followed && Status !== 'created') {
+      this.#followed = StartedAt;
+      const [container, before] = [this.#container, this.#recorded];
+      this.#recorded = before.then(() => this.#record(container, info.Config.Tty)).catch(() => {});
+    }
+    return info;
+  }
+
+  async find(): Promise<RunningContainer | undefined> {
+    if ((await processesOf(this.#agent, this.#running)).size > 0) return this.#running;
+    const { Id, State } = await this.inspect();
+    if (!State.Running) return undefined;
+    // It may have ended in the meantime.
+    return (this.#running = await findContainer(this.#agent, Id).catch(() => undefined));
+  }
+
+  /** Whether its restart policy is about to start it, or has just done so. */
+  async isComingBack(): Promise<boolean> {
+    const { HostConfig, State } = await this.inspect();
+    return State.Running && !['no', '', undefined].includes(HostConfig.RestartPolicy?.Name);
+  }
+
+  /** From now on it stays down until it is {@link restarted}. */
+  async removeRestartPolicy(): Promise<void> {
+    await this.#ask('update', () => this.#container.update({ RestartPolicy: { Name: 'no' } }));
+  }
+
+  async restarted(): Promise<void> {
+    if ((await this.#ending()) === undefined) return;
+    await this.outputRecorded();
+    await this.#ask('start', () => this.#container.start());
+    await this.find();
+  }
+
+  async stop(timeoutMs: number): Promise<'ended' | 'killed'> {
+    const { Config } = await this.inspect();
+    const grace = (Config as { StopTimeout?: number }).StopTimeout ?? Math.ceil(timeoutMs / 1000);
+    await this.#ask('stop', () => this.#container.stop({ t: grace }));
+    return (await this.exitStatus())?.signal === 'SIGKILL' ? 'killed' : 'ended';
+  }
+
+  /** The engine reports a signal as 128 and its number. */
+  async exitStatus(): Promise<ExitStatus | undefined> {
+    const code = await this.#ending();
+    if (code === undefined) return undefined;
+    const [signal] = Object.entries(constants.signals).find(([, number]) => number === code - 128) ?? [];
+    return { code: signal === undefined ? code : undefined, signal };
+  }
+
+  readonly start = (command: readonly string[]): Promise<RemoteProcess> =>
+    startProcess(this.#docker, this.#container, command, { hasInput: false });
+
+  /** An error about it, with its last output. */
+  async failure(message: string): Promise<NodeError> {
+    const { State } = await this.inspect();
+    await settledWithin(this.#recorded, State.Running ? 500 : OUTPUT_TIMEOUT_MS);
+    return new NodeError(this.#service, message, {
+      lastLines: lastLinesIn(this.#folder),
+      hint: `See nodes/${this.#service}/ in the run's folder, and whether \`docker compose up\` starts it.`,
+    });
+  }
+
+  /** Resolves when the last output of an ended container has been written. */
+  outputRecorded(): Promise<void> {
+    return settledWithin(this.#recorded, OUTPUT_TIMEOUT_MS);
+  }
+
+  /** Its exit code; `undefined` while it runs. The engine notices the end a moment after the processes are gone. */
+  async #ending(): Promise<number | undefined> {
+    const check = async () => {
+      if (await this.find()) return { code: undefined };
+      const { State } = await this.inspect();
+      return !State.Running && { code: State.ExitCode };
+    };
+    const found = await poll(check, END_TIMEOUT_MS, POLL_MS);
+    if (!found) throw new Error(`${this.#service}: the engine does not notice its end`);
+    return found.code;
+  }
+
+  /** The engine ends the stream when the container ends. */
+  async #record(container: Docker.Container, isTerminal: boolean): Promise<void> {
+    const since = this.#lastOutput;
+    const stream = (await container.logs({ follow: true, stdout: true, stderr: true, since })) as Duplex;
+    const output = isTerminal
+      ? { stdout: stream.on('error', () => {}), stderr: new PassThrough().end() }
+      : processOver(this.#docker, stream, async () => undefined);
+    await recordOutput(this.#folder, output);
+    const { FinishedAt } = (await container.inspect()).State;
+    this.#lastOutput = (Math.max(0, Date.parse(FinishedAt) + 1) / 1000).toFixed(3);
+  }
+
+  async #ask<T>(action: string, request: () => Promise<T>): Promise<T> {
+    try {
+      return await request();
+    } catch (cause) {
+      // It is in that state already.
+      if (statusOf(cause) === 304) return undefined as T;
+      throw dockerError(`cannot ${action} the container of ${this.#service}`, cause);
+    }
+  }
+}

@@ -1,0 +1,252 @@
+import { execFile } from 'node:child_process';
+import { globSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, test } from 'vitest';
+import { compose, findCompose } from '../../harness/provision/docker/compose/program.ts';
+import type { Engine } from '../../harness/provision/docker/engine/engine.ts';
+import { dockerMaintenance } from '../../harness/provision/docker/maintenance.ts';
+import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import {
+  bin,
+  labrys,
+  labrysInProcess,
+  noNamespaces,
+  scratch,
+  start,
+  unless,
+  type Finished,
+} from './labrys.ts';
+
+const root = join(import.meta.dirname, '../..');
+const { engine } = await findTestEnvironment();
+const missing = engine
+  ? await findCompose().then(
+      () => undefined,
+      () => 'Compose is not installed',
+    )
+  : 'no docker engine responds';
+const IMAGE = 'debian:bookworm-slim';
+
+/** Registers over HTTP, in the folder that a job prepares. */
+const SERVER = `use IO::Socket::INET;
+-e '/data/prepared' or die "the job has not run\\n";
+my $listener = IO::Socket::INET->new(LocalPort => 8000, Listen => 64, ReuseAddr => 1) or die $!;
+$SIG{PIPE} = 'IGNORE';
+while (my $client = $listener->accept) {
+  my ($method, $key) = split ' ', <$client> // next;
+  my $length = 0;
+  while (<$client>) { $length = $1 if /^content-length: (\\d+)/i; last if /^\\r$/ }
+  read($client, my $body, $length) == $length or next;
+  if ($method eq 'PUT') { open my $file, '>', "/data/$ENV{HOSTNAME}"; print $file $body; close $file; rename "/data/$ENV{HOSTNAME}", "/data$key.json" }
+  my $file;
+  print $client "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\n\\r\\n", open($file, '<', "/data$key.json") ? <$file> : '{"value":null}';
+}`;
+
+describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
+  const isSkipped = noNamespaces !== undefined;
+  test.skipIf(isSkipped)(
+    unless(
+      noNamespaces,
+      'two tests, one without a route to the containers, run beside the user’s project and leave it alone',
+    ),
+    { timeout: 600_000 },
+    async () => {
+      using folder = scratch();
+      const at = (path: string): string => join(folder.path, path);
+      const name = basename(folder.path).toLowerCase();
+      const example = readFileSync(join(root, 'examples/compose/compose.yml'), 'utf8');
+      mkdirSync(at('disk'));
+      symlinkSync(at('disk'), at('link'));
+      const file = write(folder.path, {
+        'compose.yml': example.replace('../..', root),
+        '.env': 'PASSWORD=from-env\n',
+        'compose.override.yml': JSON.stringify({
+          services: {
+            primary: { container_name: name },
+            replica: { working_dir: '/w', volumes: ['.:/all', './link:/w'] },
+            log: {
+              image: IMAGE,
+              command: 'sh -c "echo started >> /w/log; sleep 600"',
+              volumes: ['./link:/w'],
+            },
+          },
+          volumes: { data: { name } },
+        }),
+      });
+      const own = (...words: readonly string[]) => compose(['--project-directory', folder.path, ...words]);
+      const redis = (...words: readonly string[]) =>
+        own('exec', '-T', 'primary', 'redis-cli', '-a', 'from-env', ...words);
+      const container = (engine as Engine).docker.getContainer(name);
+      try {
+        await own('up', '--detach');
+        await expect.poll(() => redis('set', 'mine', '1').catch(String)).toBe('OK\n');
+        const { StartedAt } = (await container.inspect()).State;
+        const common = ['test', file, '--client', 'redis', '--json', '--time', '12s', '--rate', '100'];
+        const [correct, stale] = await Promise.all([
+          withoutRoute(...common, '--nemesis', 'kill,pause,clock', '--seed', '1', '--results', at('a')),
+          labrys(
+            ...common,
+            '--nemesis',
+            'partition',
+            '--option',
+            'reads=own',
+            '--seed',
+            '2',
+            '--results',
+            at('b'),
+          ),
+        ]);
+        expect(correct.code, correct.stdout + correct.stderr).toBe(0);
+        expect(correct.stderr).toContain('starting the nodes primary, replica, and without faults log');
+        expect(stale.code, stale.stdout + stale.stderr).toBe(1);
+        expect(await redis('keys', '*')).toBe('mine\n');
+        expect((await container.inspect()).State).toMatchObject({ Running: true, StartedAt });
+        expect(readFileSync(at('disk/log'), 'utf8')).toBe('started\n');
+        expect([await leftoversIn(at('a')), await leftoversIn(at('b'))]).toEqual([[], []]);
+      } finally {
+        await own('down', '--volumes', '--timeout', '0', '--rmi', 'local');
+      }
+    },
+  );
+
+  test(
+    'the system of `labrys init` runs: replicas, a job, a profile, and an inline Dockerfile',
+    { timeout: 300_000 },
+    async () => {
+      using folder = scratch();
+      const volumes = ['data:/data', './server.pl:/server.pl:ro'];
+      const services = {
+        app: {
+          build: { dockerfile_inline: `FROM ${IMAGE}\nCMD ["perl", "/server.pl"]` },
+          init: true,
+          restart: 'always',
+          expose: ['8000'],
+          deploy: { replicas: 2 },
+          depends_on: { prepare: { condition: 'service_completed_successfully' } },
+          volumes,
+        },
+        prepare: { image: IMAGE, command: 'mkdir /data/prepared', volumes },
+        debug: { image: 'labrys-no-such-image', profiles: ['tools'] },
+      };
+      const file = write(folder.path, {
+        'compose.yml': JSON.stringify({ services, volumes: { data: {} } }),
+        'server.pl': SERVER,
+      });
+      const { stdout } = await labrysInProcess('init', file, '--to', join(folder.path, 'labrys'), '--json');
+      const [, , ...words] = (JSON.parse(stdout) as { test: string }).test.split(' ');
+      const results = join(folder.path, 'results');
+      const run = await labrys(
+        ...words,
+        '--nemesis',
+        'restart,kill',
+        '--time',
+        '10s',
+        '--rate',
+        '100',
+        '--seed',
+        '1',
+        '--results',
+        results,
+      );
+      expect(run.code, run.stdout + run.stderr).toBe(0);
+      expect(run.stderr).toContain('starting the nodes app-1, app-2, and without faults prepare\n');
+      expect(await leftoversIn(results)).toEqual([]);
+    },
+  );
+
+  test('after kill -9, `labrys clean` removes the containers, the network and the volumes', async () => {
+    using folder = scratch();
+    const db = {
+      image: IMAGE,
+      command: 'sleep 600',
+      restart: 'always',
+      volumes: ['data:/data', './new:/new'],
+    };
+    const file = write(folder.path, {
+      'killed.yml': JSON.stringify({ services: { db }, volumes: { data: {} } }),
+    });
+    const results = join(folder.path, 'results');
+    const run = start(['test', file, '--client', 'redis', '--results', results]);
+    try {
+      await run.printed(/starting the nodes/);
+      await expect.poll(() => globSync('*/nodes/db', { cwd: results }), { timeout: 90_000 }).not.toEqual([]);
+    } finally {
+      run.process.kill('SIGKILL');
+    }
+    await run.finished;
+    const kinds = (await leftoversIn(results)).map((what) => what.split(' ')[0]);
+    expect(new Set(kinds)).toEqual(new Set(['container', 'network', 'volume']));
+    expect((await labrys('clean', runIn(results), '--results', results)).code).toBe(0);
+    expect(await leftoversIn(results)).toEqual([]);
+    expect(readdirSync(folder.path).toSorted()).toEqual(['killed.yml', 'results']);
+  });
+
+  const db = (service: object): string => JSON.stringify({ services: { db: { image: IMAGE, ...service } } });
+  test.each<[string, string, readonly string[], number, RegExp]>([
+    ['another kind of file', 'kind: Pod', [], 64, /Compose cannot read .*kind/],
+    ['an unknown service', db({}), ['--option', 'nodes=bd'], 64, /no service called "bd"[^]*db/],
+    ['an unknown client', db({}), ['--client', 'reddis'], 64, /no included client[^]*redis/],
+    [
+      'a published port',
+      db({ ports: ['7000:6379'] }),
+      ['--client', 'redis:7000'],
+      64,
+      /inside the containers.*db:6379/,
+    ],
+    [
+      'a fault that needs a disk',
+      db({}),
+      ['--nemesis', 'disk-full'],
+      64,
+      /not supported by the services of a compose file/,
+    ],
+    [
+      'a missing image',
+      db({ image: '127.0.0.1:1/none' }),
+      [],
+      3,
+      /image 127.0.0.1:1\/none of the service db/,
+    ],
+    [
+      'a service that ends',
+      db({ command: 'sh -c "echo bad config; exit 7"' }),
+      [],
+      3,
+      /exit code 7[^]*bad config/,
+    ],
+  ])('%s gets one error, and leaves nothing', async (title, text, words, code, message) => {
+    using folder = scratch();
+    const file = write(folder.path, { [`${title}.yml`]: text });
+    const results = join(folder.path, 'results');
+    const run = await labrysInProcess('test', file, '--client', 'redis', '--results', results, ...words);
+    expect([run.code, (run.stdout + run.stderr).replaceAll(/\s+/g, ' ')]).toEqual([
+      code,
+      expect.stringMatching(message),
+    ]);
+    if (code === 3) expect(await leftoversIn(results)).toEqual([]);
+  });
+});
+
+/** Write files into a folder, and return the path of the first. */
+function write(folder: string, files: Readonly<Record<string, string>>): string {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return join(folder, Object.keys(files)[0] as string);
+}
+
+const runIn = (results: string): string => globSync('2*', { cwd: results })[0] as string;
+
+async function leftoversIn(results: string): Promise<readonly string[]> {
+  return (await dockerMaintenance.leftovers()).flatMap(({ run, what }) =>
+    run === runIn(results) ? what : [],
+  );
+}
+
+/** Run Labrys in a network namespace of its own. As with Docker Desktop, it reaches the engine's socket, but no container. */
+function withoutRoute(...words: readonly string[]): Promise<Finished> {
+  const inside = join(root, 'harness/provision/local/inside.ts');
+  return promisify(execFile)(process.execPath, [inside, '--', process.execPath, bin, ...words]).then(
+    (output) => ({ code: 0, ...output }),
+    (failure: Finished) => failure,
+  );
+}
