@@ -30,6 +30,8 @@ export class Disk implements NodeDisk {
   /** The contents of damaged files before and after the damage, by path. */
   readonly #damaged = new Map<string, { readonly original: Buffer; readonly damaged: Buffer }>();
 
+  /** Called when the machine loses power. */
+  onCrash = (): void => {};
   #probedNames = 0;
 
   /** @param dataFolder the folder that the paths of {@link NodeDisk} are relative to */
@@ -85,6 +87,7 @@ export class Disk implements NodeDisk {
   }
 
   async crash(keep: UnsyncedData): ReturnType<NodeDisk['crash']> {
+    this.onCrash();
     return this.fileSystem.crash(keep);
   }
 
@@ -106,28 +109,22 @@ export class Disk implements NodeDisk {
 
   async probe(kind: DiskOperation): ReturnType<NodeDisk['probe']> {
     const { fileSystem } = this;
-    const hits = { ...fileSystem.hits };
     const result = this.#withFile(`${PROBES}/page`, WRITE, (handle) => {
       const { size } = this.#perform<FileStatus>('stat', handle, true);
-      // Far behind the end, so that freed pages do not suffice.
-      const offset = kind === 'allocate' ? size + 2 ** 32 : 0;
-      const operation: FileOperation =
+      const operation =
         kind === 'read'
-          ? ['read', handle, 1, 0]
+          ? (['read', handle, 1, 0] as const)
           : kind === 'sync'
-            ? ['sync', handle]
-            : ['write', handle, offset, Buffer.alloc(1)];
+            ? (['sync', handle] as const)
+            : (['write', handle, kind === 'allocate' ? size : 0, Buffer.alloc(1)] as const);
       const ms = this.durationOf(operation);
       try {
-        fileSystem.perform(operation);
+        fileSystem.probe(operation);
         return { ms };
       } catch (error) {
         return { ms, error: (error as FileError).code };
-      } finally {
-        this.#perform('truncate', handle, size);
       }
     });
-    Object.assign(fileSystem.hits, hits);
     await new Promise<void>((resolve) => this.#context.after(result.ms, resolve));
     return result;
   }
@@ -205,9 +202,10 @@ export class Disk implements NodeDisk {
 
   /** The contents are durable afterwards. */
   #save(path: string, bytes: Buffer): void {
-    this.#withFile(path, { ...WRITE, truncate: true, sync: true }, (handle) =>
-      this.#perform('write', handle, 0, bytes),
-    );
+    this.#withFile(path, { ...WRITE, truncate: true }, (handle) => {
+      this.#perform('write', handle, 0, bytes);
+      this.#perform('sync', handle);
+    });
   }
 
   #exists(path: string): boolean {

@@ -132,6 +132,85 @@ test('after a crash, each page is as it was at the last sync, or as it was last 
   );
 });
 
+const resized = (buffer: Buffer, size: number): Buffer =>
+  Buffer.concat([buffer, Buffer.alloc(size)]).subarray(0, size);
+
+test('a truncation makes no write durable, and a crash keeps or undoes it as it does changes to names', () => {
+  const steps = fc.array(fc.oneof(fc.tuple(offset, bytes), offset, fc.constant('sync' as const)), {
+    size: 'medium',
+    maxLength: 12,
+  });
+  fc.assert(
+    fc.property(steps, fc.constantFrom(0, 1), (all, names) => {
+      const disk = newFileSystem();
+      const handle = disk.perform(['open', '/a', mode]) as number;
+      disk.syncAll();
+      const contents = (): Buffer => disk.perform(['read', handle, 1e6, 0]) as Buffer;
+      let expected: Buffer = Buffer.alloc(0);
+      for (const step of all)
+        if (step === 'sync') {
+          disk.perform(['sync', handle]);
+          expected = contents();
+        } else if (typeof step === 'number') {
+          if (names === 1 && step !== contents().length) expected = resized(expected, step);
+          disk.perform(['truncate', handle, step]);
+        } else disk.perform(['write', handle, ...step]);
+      disk.crash({ pages: 0, names });
+      expect(contents().equals(expected)).toBe(true);
+    }),
+  );
+});
+
+test.each([
+  ['a sync and a crash', ['sync', 'crash'], ['ab', 'a\0']],
+  ['a sync', ['sync'], ['ab']],
+  ['a sync and a restart', ['sync', 'restart'], ['ab', 'a\0']],
+  ['a crash', ['crash'], ['a']],
+  ['the same write, a sync and a crash', ['write', 'sync', 'crash'], ['ab']],
+  ['the same write and a crash', ['write', 'crash'], ['a']],
+] as const)('after a failed sync, %s leave what Linux may leave', (_, steps, possible) => {
+  const outcomes = Array.from({ length: 20 }, (__, seed) => {
+    const disk = newFileSystem(seed);
+    const handle = disk.perform(['open', '/a', mode]) as number;
+    const does = {
+      write: () => disk.perform(['write', handle, 1, Buffer.from('b')]),
+      sync: () => disk.perform(['sync', handle]),
+      crash: () => disk.crash({ pages: 0, names: 1 }),
+      restart: () => disk.closeAll(),
+    };
+    disk.perform(['write', handle, 0, Buffer.from('a')]);
+    does.sync();
+    does.write();
+    disk.setFault('sync', { error: 'EIO' });
+    expect(does.sync).toThrow('EIO');
+    disk.setFault('sync', {});
+    for (const step of steps) does[step]();
+    return String(disk.perform(['read', disk.perform(['open', '/a', mode]) as number, 9, 0]));
+  });
+  expect(new Set(outcomes)).toEqual(new Set(possible));
+});
+
+test.each<[string, (file: number) => FileOperation, string[]]>([
+  ['a folder', () => ['mkdir', '/new', 0o755], ['ENOSPC']],
+  ['a write to a hole', (file) => ['write', file, 0, Buffer.alloc(1)], ['ENOSPC']],
+  ['a new file', () => ['open', '/new', mode], ['ENOSPC', 'ok']],
+  ['a link', () => ['link', '/a', '/new'], ['ENOSPC', 'ok']],
+  ['a symbolic link', () => ['symlink', '/new', '/a'], ['ENOSPC', 'ok']],
+  ['a new name', () => ['rename', '/a', '/new'], ['ENOSPC', 'ok']],
+  ['a name that exists', () => ['rename', '/a', '/b'], ['ok']],
+  ['a longer size', (file) => ['truncate', file, 9 * PAGE_BYTES], ['ok']],
+  ['a removal', () => ['unlink', '/a'], ['ok']],
+])('on a full disk, %s has the outcomes of Linux', (_, operation, possible) => {
+  const outcomes = Array.from({ length: 20 }, (__, seed) => {
+    const disk = newFileSystem(seed);
+    const [file] = ['/a', '/b'].map((path) => disk.perform(['open', path, mode])) as [number];
+    disk.perform(['truncate', file, PAGE_BYTES]);
+    disk.setFault('allocate', { error: 'ENOSPC' });
+    return outcomeOf(() => void disk.perform(operation(file))) ?? 'ok';
+  });
+  expect(new Set(outcomes)).toEqual(new Set(possible));
+});
+
 test('a full disk takes writes to blocks that a file has, or that were freed', () => {
   const disk = newFileSystem();
   const [a, b] = ['/a', '/b'].map((path) => disk.perform(['open', path, mode])) as [number, number];
@@ -141,6 +220,8 @@ test('a full disk takes writes to blocks that a file has, or that were freed', (
   disk.setFault('allocate', { error: 'ENOSPC' });
   expect([write(a), write(b)]).toEqual([PAGE_BYTES, 'ENOSPC']);
   disk.perform(['unlink', '/a']);
+  expect(write(b)).toBe('ENOSPC');
+  disk.perform(['close', a]);
   expect(write(b)).toBe(PAGE_BYTES);
 });
 

@@ -1,6 +1,6 @@
 /**
  * Plays a file system with its page cache, in memory. It keeps the same promises as `labfs` does for real nodes: pages are durable
- * when their file is synced, changes to names when an affected folder is, and a truncation at once.
+ * when their file is synced, and so are truncations; changes to names are durable when an affected folder is synced.
  */
 import { posix } from 'node:path';
 import type { Random } from '../random.ts';
@@ -10,6 +10,8 @@ export const PAGE_BYTES = 4096;
 const MAX_LINKS = 40;
 /** Older changes to names are durable. */
 const MAX_UNSYNCED_NAMES = 1024;
+/** Linux takes the times of files from a clock that advances with each tick of the kernel. */
+const TICK_MS = 4;
 
 /** For each kind of inode, its bits in `st_mode` and libuv's number for it in a folder. */
 const KINDS = { file: [0o100_000, 1], folder: [0o040_000, 2], link: [0o120_000, 3] } as const;
@@ -76,8 +78,11 @@ interface Inode {
   readonly number: number;
   readonly attributes: Record<keyof Attributes | 'changedMs' | 'createdMs', number>;
   links: number;
-  /** Of a file. Pages that are absent contain zeros. */
+  handles: number;
+  /** Of a file. Pages that are absent contain zeros, and take no space. */
   readonly pages: Map<number, Buffer>;
+  /** The durable contents of the pages that a failed sync has marked as clean. No later sync writes them. */
+  readonly unwritten: Map<number, Buffer | undefined>;
   size: number;
   /** Of a folder. */
   readonly entries: Map<string, Inode>;
@@ -89,6 +94,17 @@ interface Inode {
 interface Durable {
   size: number;
   readonly pages: Map<number, Buffer | undefined>;
+  truncation?: Truncation | undefined;
+}
+
+/** The truncations of a file since it was synced. */
+interface Truncation {
+  /** The size that the last one set. */
+  readonly size: number;
+  /** The number of syncs of all files before the last one. */
+  readonly syncs: number;
+  /** The durable pages that they have removed or shortened. */
+  readonly removed: Map<number, Buffer>;
 }
 
 interface Handle {
@@ -106,6 +122,8 @@ interface Entry {
 
 export class FileSystem {
   readonly #random: Random;
+  /** Chooses what an error does. */
+  readonly #effects: Random;
   readonly #wallMs: () => number;
   readonly #root: Inode;
   readonly #handles = new Map<number, Handle>();
@@ -120,10 +138,12 @@ export class FileSystem {
   /** Pages that a full disk has left, or that were freed since. */
   #freePages = 0;
   #lastNumber = 1;
+  #syncs = 0;
 
   constructor(random: Random, wallMs: () => number) {
     this.#random = random;
-    this.#wallMs = wallMs;
+    this.#effects = random.fork('effects');
+    this.#wallMs = () => TICK_MS * Math.floor(wallMs() / TICK_MS);
     this.#root = this.#newInode('folder', 0o755);
   }
 
@@ -133,7 +153,7 @@ export class FileSystem {
       case 'open':
         return this.#open(operation[1], operation[2]);
       case 'close':
-        return void this.#handles.delete(operation[1]);
+        return this.#close(operation[1]);
       case 'read':
         return this.#read(this.#handle(operation[1]), operation[2], operation[3]);
       case 'write':
@@ -176,7 +196,9 @@ export class FileSystem {
       case 'link': {
         const [inode, to] = [this.#inode(operation[1], false), this.#find(operation[2], false)];
         if (to.inode) fail('EEXIST');
-        return inode.kind === 'folder' ? fail('EPERM') : this.#changeNames({ ...to, inode });
+        if (inode.kind === 'folder') fail('EPERM');
+        this.#allocateName();
+        return this.#changeNames({ ...to, inode });
       }
       case 'rename':
         return this.#rename(operation[1], operation[2]);
@@ -215,9 +237,24 @@ export class FileSystem {
     }
   }
 
+  /** Perform an operation of the harness that shows the current faults. It finds no free page, and leaves nothing unsynced. */
+  probe(operation: FileOperation & { readonly 1: number }): void {
+    const { inode } = this.#handle(operation[1]);
+    const [hits, freePages, size] = [{ ...this.hits }, this.#freePages, inode.size];
+    this.#freePages = 0;
+    try {
+      this.perform(operation);
+    } finally {
+      this.#truncate(inode, size);
+      this.#unsyncedFiles.delete(inode);
+      this.#freePages = freePages;
+      Object.assign(this.hits, hits);
+    }
+  }
+
   /** The program has ended. What it wrote stays in the page cache. */
   closeAll(): void {
-    this.#handles.clear();
+    for (const handle of this.#handles.keys()) this.#close(handle);
   }
 
   syncAll(): void {
@@ -230,8 +267,10 @@ export class FileSystem {
     this.#unsyncedNames.splice(0, this.#unsyncedNames.indexOf(this.#namesBeforeSync) + 1);
     let written = 0;
     for (const durable of this.#unsyncedFiles.values()) {
+      if (durable.truncation && durable.truncation.syncs < this.#syncs) commitTruncation(durable);
       const indexes = [...durable.pages.keys()].sort((a, b) => a - b);
       for (const index of indexes.slice(0, this.#random.pick([0, this.#random.below(indexes.length)]))) {
+        commitTruncation(durable);
         durable.pages.delete(index);
         durable.size = Math.max(durable.size, (index + 1) * PAGE_BYTES);
         written++;
@@ -243,7 +282,9 @@ export class FileSystem {
   /** See {@link NodeDisk.crash}. */
   crash(keep: UnsyncedData): { lost: number; kept: number; undoneNames: number } {
     let [lost, kept] = [0, 0];
+    for (const { inode } of this.#handles.values()) evict(inode);
     for (const [inode, durable] of this.#unsyncedFiles) {
+      if (keep.pages > 0 || keep.names > 0) commitTruncation(durable);
       let { size } = durable;
       for (const [index, page] of durable.pages) {
         if (this.#random.fraction() < keep.pages) {
@@ -252,9 +293,9 @@ export class FileSystem {
           continue;
         }
         lost++;
-        if (page) inode.pages.set(index, page);
-        else inode.pages.delete(index);
+        restore(inode, index, page);
       }
+      for (const [index, page] of durable.truncation?.removed ?? []) restore(inode, index, page);
       inode.size = size;
     }
     const undone = this.#unsyncedNames.slice(Math.floor(keep.names * this.#unsyncedNames.length));
@@ -273,8 +314,21 @@ export class FileSystem {
           : fail('ENOENT');
     if (inode.kind === 'folder' && mode.write) fail('EISDIR');
     if (mode.truncate && inode.size > 0) this.#truncate(inode, 0);
+    inode.handles++;
     this.#handles.set(++this.#lastNumber, { inode, mode, position: 0 });
     return this.#lastNumber;
+  }
+
+  #close(handle: number): void {
+    const inode = this.#handles.get(handle)?.inode;
+    this.#handles.delete(handle);
+    if (inode === undefined || --inode.handles > 0) return;
+    evict(inode);
+    this.#freeIfUnused(inode);
+  }
+
+  #freeIfUnused({ kind, links, handles, pages }: Inode): void {
+    if (links + handles === 0) this.#freePages += kind === 'folder' ? 1 : pages.size;
   }
 
   #read(handle: Handle, length: number, offset: number | null): Uint8Array {
@@ -295,21 +349,20 @@ export class FileSystem {
     if (!mode.write) fail('EBADF');
     if (bytes.length === 0) return 0;
     const start = mode.append ? inode.size : (offset ?? handle.position);
-    // As in Linux, a full disk takes the bytes that fit, and reports no error before the next write.
-    const room = (Math.ceil(inode.size / PAGE_BYTES) + this.#freePages) * PAGE_BYTES - start;
-    if (room > 0 && room < bytes.length && this.#faults.get('allocate')?.error !== undefined)
-      return this.#write(handle, offset, bytes.subarray(0, room));
-    this.#mayFail('write');
     const end = start + bytes.length;
-    const newPages = Math.max(0, Math.ceil(end / PAGE_BYTES) - Math.ceil(inode.size / PAGE_BYTES));
-    if (newPages > this.#freePages) this.#mayFail('allocate');
-    else this.#freePages -= newPages;
-    const durable = this.#unsyncedFiles.get(inode) ?? { size: inode.size, pages: new Map() };
-    this.#unsyncedFiles.set(inode, durable);
+    let newPages = 0;
+    for (const { index, done } of pagesOf(start, bytes.length))
+      // As in Linux, a full disk takes the bytes that fit, and reports no error before the next write.
+      if (!inode.pages.has(index) && newPages++ === this.#freePages && done > 0 && this.#isFull)
+        return this.#write(handle, offset, bytes.subarray(0, done));
+    this.#mayFail('write');
+    this.#allocate(newPages);
+    const durable = this.#durableOf(inode);
     for (const { index, inPage, done } of pagesOf(start, bytes.length)) {
       if (!durable.pages.has(index)) {
         const old = inode.pages.get(index);
-        durable.pages.set(index, old);
+        durable.pages.set(index, inode.unwritten.has(index) ? inode.unwritten.get(index) : old);
+        inode.unwritten.delete(index);
         inode.pages.set(index, old ? Buffer.from(old) : Buffer.alloc(PAGE_BYTES));
       }
       inode.pages.get(index)?.set(bytes.subarray(done, done + PAGE_BYTES - inPage), inPage);
@@ -321,17 +374,47 @@ export class FileSystem {
     return bytes.length;
   }
 
+  #durableOf(inode: Inode): Durable {
+    const durable = this.#unsyncedFiles.get(inode) ?? { size: inode.size, pages: new Map() };
+    this.#unsyncedFiles.set(inode, durable);
+    return durable;
+  }
+
   #truncate(inode: Inode, size: number): void {
-    for (const index of inode.pages.keys()) if (index * PAGE_BYTES >= size) inode.pages.delete(index);
-    inode.pages.get(Math.floor(size / PAGE_BYTES))?.fill(0, size % PAGE_BYTES);
-    this.#freePages += Math.max(0, Math.ceil(inode.size / PAGE_BYTES) - Math.ceil(size / PAGE_BYTES));
-    inode.size = size;
     this.#touch(inode);
-    this.#unsyncedFiles.delete(inode);
+    if (size === inode.size) return;
+    const durable = this.#durableOf(inode);
+    const removed = durable.truncation?.removed ?? new Map<number, Buffer>();
+    durable.truncation = { size, syncs: this.#syncs, removed };
+    const versions: Map<number, Buffer | undefined>[] = [durable.pages, inode.unwritten, inode.pages];
+    for (const index of size < inode.size ? inode.pages.keys() : []) {
+      const rest = size - index * PAGE_BYTES;
+      if (rest >= PAGE_BYTES) continue;
+      const onDisk = versions.find((pages) => pages.has(index))?.get(index);
+      if (onDisk && !removed.has(index)) removed.set(index, onDisk);
+      if (rest <= 0) this.#freePages++;
+      for (const pages of versions) {
+        const page = pages.get(index);
+        if (rest <= 0) pages.delete(index);
+        else if (page) pages.set(index, Buffer.from(page).fill(0, rest));
+      }
+    }
+    inode.size = size;
   }
 
   #sync(inode: Inode): void {
-    this.#mayFail('sync');
+    try {
+      this.#mayFail('sync');
+    } catch (error) {
+      // Linux marks the pages as clean, whether or not they have reached the disk.
+      const pages = this.#unsyncedFiles.get(inode)?.pages;
+      if (pages && pages.size > 0 && this.#effects.below(2) === 0) {
+        for (const [index, page] of pages) inode.unwritten.set(index, page);
+        pages.clear();
+      }
+      throw error;
+    }
+    this.#syncs++;
     this.#unsyncedFiles.delete(inode);
     this.#namesBeforeSync = this.#unsyncedNames.at(-1) ?? [];
     if (inode.kind !== 'folder') return;
@@ -344,6 +427,8 @@ export class FileSystem {
   #create(entry: Entry, kind: Inode['kind'], permissions: number): Inode {
     if (entry.inode) fail('EEXIST');
     this.#mayFail('write');
+    if (kind === 'folder') this.#allocate(1);
+    else this.#allocateName();
     const inode = this.#newInode(kind, permissions);
     this.#changeNames({ ...entry, inode });
     return inode;
@@ -356,6 +441,7 @@ export class FileSystem {
     if (to.path.startsWith(`${from.path}/`)) fail('EINVAL');
     if (from.path.startsWith(`${to.path}/`)) fail('ENOTEMPTY');
     if (to.inode) checkRemoval(to.inode, inode.kind === 'folder');
+    else this.#allocateName();
     this.#changeNames({ ...to, inode }, { ...from, inode: undefined });
   }
 
@@ -370,7 +456,10 @@ export class FileSystem {
 
   #setEntry({ folder, name, inode }: Entry): void {
     const old = folder.entries.get(name);
-    if (old && --old.links === 0) this.#freePages += Math.ceil(old.size / PAGE_BYTES);
+    if (old) {
+      old.links--;
+      this.#freeIfUnused(old);
+    }
     if (inode) {
       inode.links++;
       folder.entries.set(name, inode);
@@ -416,7 +505,9 @@ export class FileSystem {
       number: ++this.#lastNumber,
       attributes,
       links: 0,
+      handles: 0,
       pages: new Map(),
+      unwritten: new Map(),
       size: 0,
       entries: new Map(),
       target: '',
@@ -425,6 +516,20 @@ export class FileSystem {
 
   #touch({ attributes }: Inode): void {
     attributes.modifiedMs = attributes.changedMs = this.#wallMs();
+  }
+
+  get #isFull(): boolean {
+    return this.#faults.get('allocate')?.error !== undefined;
+  }
+
+  #allocate(pages: number): void {
+    if (pages > this.#freePages) this.#mayFail('allocate');
+    else this.#freePages -= pages;
+  }
+
+  /** A new name needs a page if those of its folder are full. */
+  #allocateName(): void {
+    if (this.#isFull && this.#freePages === 0 && this.#effects.below(2) === 0) this.#allocate(1);
   }
 
   #mayFail(operation: DiskOperation): void {
@@ -437,6 +542,22 @@ export class FileSystem {
 
 function fail(code: string): never {
   throw new FileError(code);
+}
+
+function restore({ pages }: Inode, index: number, page: Buffer | undefined): void {
+  if (page) pages.set(index, page);
+  else pages.delete(index);
+}
+
+/** The page cache drops the clean pages of a file, so reads show what is on the disk. */
+function evict(inode: Inode): void {
+  for (const [index, page] of inode.unwritten) restore(inode, index, page);
+  inode.unwritten.clear();
+}
+
+function commitTruncation(durable: Durable): void {
+  durable.size = durable.truncation?.size ?? durable.size;
+  durable.truncation = undefined;
 }
 
 function checkRemoval({ kind, entries }: Inode, asFolder: boolean): void {
