@@ -16,6 +16,10 @@ export interface NetworkConditions {
   readonly slowSyncsPerSecond: number;
   /** The longest sync of a disk that is slower than the others for a while. 0 if all are equally fast. */
   readonly unevenSyncMs: number;
+  /** Of the writes of Node programs to sockets: those that arrive in two parts, however short they are. */
+  readonly splitFraction: number;
+  /** Of the jobs in the thread pools of Node programs: those whose thread is held up. */
+  readonly slowJobFraction: number;
 }
 
 /** Each seed gets its own conditions: many different clusters reveal more bugs than one average cluster. */
@@ -29,5 +33,7 @@ export function randomConditions(random: Random): NetworkConditions {
     latePerSecond: random.pick([0, 0.5, 2]),
     slowSyncsPerSecond: random.pick([0, 0.03, 0.15]),
     unevenSyncMs: random.pick([0, 60, 120]),
+    splitFraction: random.pick([0, 0.02, 0.05, 0.2]),
+    slowJobFraction: random.pick([0.02, 0.1, 0.3]),
   };
 }

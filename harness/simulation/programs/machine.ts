@@ -45,6 +45,7 @@ export class ProgramMachine implements ProcessContext {
     this.#program = program;
     this.clocks = new Clocks(world);
     this.disk = new Disk(world, name, () => this.clocks.wall(), DATA_FOLDER);
+    this.disk.onCrash = () => world.tcp.losePower(name);
     this.disk.makeFolder(TEMPORARY_FOLDER);
     this.disk.fileSystem.syncAll();
   }
@@ -70,6 +71,7 @@ export class ProgramMachine implements ProcessContext {
       seed: [random.below(2 ** 32), random.below(2 ** 32), random.below(2 ** 32), world.nextPid()],
     };
     world.trace(`${name} starts`);
+    world.tcp.boot(name);
     this.process = new SimulatedProcess(this, launch, options);
   }
 

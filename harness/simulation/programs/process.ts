@@ -4,6 +4,7 @@ import type { ExitStatus } from '../../runtime.ts';
 import { FileError, type FileOperation } from '../file-system.ts';
 import type { SocketOwner } from '../tcp.ts';
 import type { ProcessContext } from './context.ts';
+import { Pool } from './pool.ts';
 import type { Call, Event, Launch, SocketCall } from './protocol.ts';
 import { MAX_TURN_SECONDS, Thread } from './threads.ts';
 import { docs } from '../../support/hints.ts';
@@ -18,6 +19,7 @@ export class SimulatedProcess implements SocketOwner {
   exitStatus: ExitStatus | undefined;
   readonly #machine: ProcessContext;
   readonly #thread: Thread;
+  readonly #pool: Pool;
   #events: Event[] = [];
   /** The request until whose end it takes no other event. Its start is the request 0. */
   #blockedBy: number | undefined = 0;
@@ -33,6 +35,8 @@ export class SimulatedProcess implements SocketOwner {
     this.name = machine.name;
     this.#machine = machine;
     this.#thread = Thread.for(launch, options, machine.world.reuse);
+    const { world } = machine;
+    this.#pool = new Pool(world, world.random.fork(`pool ${launch.pid}`));
     this.#unblocking = ['start', launch];
     this.#schedule();
   }
@@ -62,6 +66,7 @@ export class SimulatedProcess implements SocketOwner {
     if (this.exitStatus) return;
     this.exitStatus = status;
     this.#thread.end();
+    this.#pool.end(status.signal === undefined);
     const unread = this.#events.flatMap((event) =>
       event[0] === 'data' || event[0] === 'connection' ? event[1] : [],
     );
@@ -100,11 +105,11 @@ export class SimulatedProcess implements SocketOwner {
       const call = calls[i] as Call;
       if (call[0] !== 'write') this.#perform(call);
       else {
-        // Consecutive writes leave in one segment.
+        // Consecutive writes usually leave in one segment.
         const parts = [call[2]];
         for (let next = calls[i + 1]; next?.[0] === 'write' && next[1] === call[1]; next = calls[++i + 1])
           parts.push(next[2]);
-        this.#perform(parts.length === 1 ? call : ['write', call[1], Buffer.concat(parts)]);
+        this.#machine.world.tcp.write(this, call[1], parts);
       }
     }
   }
@@ -123,7 +128,7 @@ export class SimulatedProcess implements SocketOwner {
     });
   }
 
-  #perform(call: Call): void {
+  #perform(call: Exclude<Call, { 0: 'write' }>): void {
     const machine = this.#machine;
     switch (call[0]) {
       case 'wait':
@@ -136,8 +141,25 @@ export class SimulatedProcess implements SocketOwner {
         return void machine.world.after(call[2] / machine.clocks.rate, () =>
           this.deliver(['done', call[1], null]),
         );
-      case 'file':
-        return this.#accessFile(call[1], call.slice(2) as unknown as FileOperation);
+      case 'file': {
+        // It takes effect at the end of its duration, unless the process has ended by then.
+        const operation = call.slice(2) as unknown as FileOperation;
+        return void machine.world.after(machine.disk.durationOf(operation), () => {
+          if (!this.exitStatus) this.deliver(this.#accessFile(call[1], operation));
+        });
+      }
+      case 'start-pool':
+        return this.#pool.start(call[1]);
+      case 'job': {
+        const operation = call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined;
+        return this.#pool.submit({
+          duration: () => (operation ? machine.disk.durationOf(operation) : 0),
+          perform: () => {
+            const done: Event = operation ? this.#accessFile(call[1], operation) : ['done', call[1], null];
+            return () => this.deliver(done);
+          },
+        });
+      }
       case 'datagram':
         return machine.world.sendDatagram(this.name, call);
       case 'output':
@@ -160,20 +182,17 @@ export class SimulatedProcess implements SocketOwner {
     }
   }
 
-  /** The operation takes effect at the end of its duration, unless the process has ended by then. */
-  #accessFile(request: number, operation: FileOperation): void {
+  /** Returns the event with its result. */
+  #accessFile(request: number, operation: FileOperation): Event {
     const { world, disk } = this.#machine;
-    world.after(disk.durationOf(operation), () => {
-      if (this.exitStatus) return;
-      if (operation[0] === 'write') world.trace(`${this.name} writes to a file`, operation[3]);
-      try {
-        const result = disk.fileSystem.perform(operation);
-        this.deliver(result === undefined ? ['done', request, null] : ['done', request, null, result]);
-      } catch (error) {
-        if (!(error instanceof FileError)) throw error;
-        this.deliver(['done', request, error.code]);
-      }
-    });
+    if (operation[0] === 'write') world.trace(`${this.name} writes to a file`, operation[3]);
+    try {
+      const result = disk.fileSystem.perform(operation);
+      return result === undefined ? ['done', request, null] : ['done', request, null, result];
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      return ['done', request, error.code];
+    }
   }
 }
 

@@ -205,6 +205,7 @@ const vitest = [
   '--project',
   'slow',
   join(import.meta.dirname, 'programs.slow.test.ts'),
+  join(import.meta.dirname, 'conformance.slow.test.ts'),
 ];
 
 test('programs do not see the time zone and the locale of the machine', async () => {

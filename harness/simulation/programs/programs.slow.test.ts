@@ -1,9 +1,7 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import diskFull from '../../../nemesis/disk-full.ts';
 import powerFailure from '../../../nemesis/power-failure.ts';
 import { nodeCommand } from './command.ts';
@@ -14,20 +12,6 @@ import type { Reuse } from './threads.ts';
 vi.setConfig({ testTimeout: 300_000 });
 
 const fixture = (name: string): string => join(import.meta.dirname, 'testing', name);
-
-test('a program that uses much of Node prints the same as in reality', async () => {
-  const cwd = mkdtempSync(join(tmpdir(), 'labrys-same-as-node-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const program = [fixture('same-as-node.mjs')];
-  const real = await promisify(execFile)(process.execPath, program, { cwd });
-  const { stdout, stderr, code } = await runProgram(program);
-  expect(real.stdout).toMatch(/before the exit\nexit 0\n$/);
-  expect({ stdout: stdout.split('\n'), stderr, code }).toEqual({
-    stdout: real.stdout.split('\n'),
-    stderr: '',
-    code: 0,
-  });
-});
 
 test('clocks, random numbers and the machine depend on the seed only', async () => {
   const run = (seed: number) => runProgram([fixture('unpredictable.mjs')], { seed });
@@ -257,6 +241,57 @@ describe('faults', () => {
     expect([await endOf(false), await endOf(true)]).toEqual(['end', 'ECONNRESET']);
   });
 
+  describe('a power failure closes no connection', () => {
+    /** What a client that only listens has printed 100 s after the failure, and 100 s after the restart. */
+    const endsOf = (setup: string, seed: number) =>
+      withPrograms(
+        {
+          server,
+          client: `const socket = require('net').connect(80, 'server').resume(); ${setup};
+            socket.on('error', ({ code }) => console.log(code)).on('end', () => console.log('end'))`,
+        },
+        async ({ nodes, sleep }) => {
+          await sleep(1000);
+          await nodes.server.kill();
+          await nodes.server.disk?.crash({ pages: 0, names: 1 });
+          await sleep(100_000);
+          const whileOff = nodes.client.printed();
+          await nodes.server.start();
+          await sleep(100_000);
+          return `${whileOff}|${nodes.client.printed().slice(whileOff.length)}`.replaceAll('\n', '');
+        },
+        { seed },
+      );
+
+    // The machine's kernel is back at once with the first seed, and with its program with the second.
+    test.each([
+      ['', ['|', '|']],
+      ['setTimeout(() => socket.write("a"), 2000)', ['ECONNRESET|', '|ECONNRESET']],
+      ['setTimeout(() => socket.end(), 2000)', ['ECONNRESET|', '|ECONNRESET']],
+      ['socket.setKeepAlive(true, 5000)', ['ECONNRESET|', 'ETIMEDOUT|']],
+      ['socket.setKeepAlive(true, 150_000)', ['|ECONNRESET', '|ECONNRESET']],
+    ])('with `%s`, its peer sees %j', async (setup, ends) => {
+      expect([await endsOf(setup, 2), await endsOf(setup, 1)]).toEqual(ends);
+    });
+  });
+
+  test('keep-alive probes break an idle connection after 10 s of a cut, and not before', async () => {
+    const idle = `require('net').connect({ port: 80, host: 'server', keepAlive: true, keepAliveInitialDelay: 1000 })
+      .on('error', ({ code }) => console.log(code)).resume()`;
+    const printed = await withPrograms({ server, client: idle }, async ({ nodes, network, sleep }) => {
+      const after = [];
+      for (const ms of [8000, 8000, 12_000]) {
+        await sleep(30_000);
+        await network.setCuts([link]);
+        await sleep(ms);
+        await network.setCuts([]);
+        after.push(nodes.client.printed());
+      }
+      return after;
+    });
+    expect(printed).toEqual(['', '', 'ETIMEDOUT\n']);
+  });
+
   test('a skewed clock changes the time of day and the speed of timers', async () => {
     const printed = await withPrograms(
       { n1: 'setInterval(() => console.log(Date.now() % 1e8), 1000)' },
@@ -337,8 +372,9 @@ describe('faults', () => {
       fs.fsyncSync(fd);
       console.log(Math.round(performance.now() - start));
       try { fs.writeSync(fd, 'a') } catch (error) { console.log(error.message) }`;
-    await withPrograms({ n1 }, async ({ nodes, syncMs }) => {
+    await withPrograms({ n1 }, async ({ nodes, sleep, syncMs }) => {
       await nodes.n1.disk?.setFault('sync', { delayMs: 500 });
+      await sleep(100);
       await nodes.n1.disk?.setFault('allocate', { error: 'ENOSPC' });
       await nodes.n1.ended();
       return [nodes.n1.printed(), `${500 + syncMs}\nENOSPC: no space left on device, write\n`];

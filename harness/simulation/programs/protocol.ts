@@ -55,6 +55,9 @@ export type Call =
   | readonly ['output', stream: 'stdout' | 'stderr', text: string]
   | readonly ['sleep', request: number, ms: number]
   | readonly ['file', request: number, ...FileOperation]
+  | readonly ['start-pool', size: string]
+  /** For the thread pool: an operation on files, or a computation that the program's thread has done already. */
+  | readonly ['job', request: number, ...(FileOperation | [])]
   | SocketCall
   | Datagram
   | readonly ['message', ...content: unknown[]]
@@ -65,6 +68,8 @@ export type SocketCall =
   | readonly ['listen', socket: number, local: Address]
   | readonly ['connect', socket: number, local: Address, remote: Address]
   | readonly ['write', socket: number, bytes: Uint8Array]
+  /** An idle time of 0 turns the probes off. */
+  | readonly ['keep-alive', socket: number, idleMs: number, intervalMs: number, count: number]
   | readonly ['end' | 'close' | 'reset' | 'window-probe' | 'window-open', socket: number];
 
 export type LastCall =

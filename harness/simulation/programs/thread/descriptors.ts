@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { FileOperation, OpenMode } from '../../file-system.ts';
 import { isOnDisk } from '../paths.ts';
 import { builtin, internalBinding } from './internals.ts';
-import { block, call, request, resets, soon, type Outcome } from './kernel.ts';
+import { afterJob, block, call, resets, soon, type Outcome } from './kernel.ts';
 import { performOnRealFiles } from './real-files.ts';
 
 /** A system call, and whether it is for the simulated disk. */
@@ -127,7 +127,7 @@ export function runAsync<T>(steps: Steps<T>, onDone: (error: unknown, result?: T
     }
     const { done, value } = next;
     if (done) soon(() => onDone(null, value));
-    else request((id) => ['file', id, ...value[0]], proceed);
+    else afterJob(proceed, value[0]);
   };
   proceed();
 }

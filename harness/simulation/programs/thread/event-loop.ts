@@ -3,10 +3,14 @@ import type { Event } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { builtin, internalBinding, type Internal } from './internals.ts';
 import { clock, queued, requests, run, waitUntil } from './kernel.ts';
+import { kernelFraction } from './random.ts';
+import { joinData } from './sockets.ts';
 
 /** A program that always has something to do gets so many iterations in a turn, which then takes {@link BUSY_MS}. */
 const MAX_ITERATIONS = 100;
 const BUSY_MS = 1;
+/** The share of the iterations that end a turn early, so that timers and events may come before an immediate. */
+const SLOW_ITERATIONS = 0.05;
 /** Virtual times are sums of fractions, so a turn may begin the smallest fraction before it is due. */
 const ROUNDING_MS = 1e-6;
 
@@ -83,7 +87,7 @@ export function* runEventLoop(
   let events: readonly Event[] = [];
   for (let iterations = 1; ; iterations++) {
     if (timerDue <= loopTime()) runTimers();
-    for (const event of events) onEvent(event);
+    for (const event of joinData(events)) onEvent(event);
     events = [];
     for (const callback of queued.completed.splice(0)) callback();
     if (hasNativeImmediates()) yield;
@@ -94,7 +98,7 @@ export function* runEventLoop(
     if (!isAlive()) run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
     if (!isAlive()) return 'ended';
     const isBusy = immediateInfo[COUNT] + immediateInfo[REFERENCED] > 0 || hasCallbacks();
-    if (isBusy && iterations < MAX_ITERATIONS) continue;
+    if (isBusy && iterations < MAX_ITERATIONS && kernelFraction() >= SLOW_ITERATIONS) continue;
     events = waitUntil(isBusy ? Math.min(timerDue, clock.monotonic + BUSY_MS) : timerDue);
     if (events[0]?.[0] === 'forget') return 'killed';
     iterations = 0;

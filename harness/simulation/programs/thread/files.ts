@@ -18,7 +18,7 @@ import {
 } from './descriptors.ts';
 import { internalBinding, realm, type Internal } from './internals.ts';
 import { refuse } from './kernel.ts';
-import { fraction } from './random.ts';
+import { fraction, kernelFraction } from './random.ts';
 import { isHidden, nativeFiles, refuseWriting } from './real-files.ts';
 
 const constants = internalBinding('constants').fs;
@@ -321,7 +321,11 @@ const inAllForms =
   };
 
 function* openFolder(path: Path): Steps<object> {
-  const entries = yield* entriesOf(path, 'opendir');
+  // Only `readdir` sorts them.
+  const entries = (yield* entriesOf(path, 'opendir'))
+    .map((entry) => ({ entry, rank: kernelFraction() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ entry }) => entry);
   // oxlint-disable-next-line require-yield -- the entries have been read
   function* next(encoding: Encoding): Steps<unknown> {
     return entries.length === 0

@@ -1,6 +1,7 @@
 /** Plays the interface to the kernel: system calls, their completions, and the end of the process. */
 import { AsyncResource } from 'node:async_hooks';
 import { workerData } from 'node:worker_threads';
+import type { FileOperation } from '../../file-system.ts';
 import { Mailbox } from '../mailbox.ts';
 import type { Call, Event, LastCall, Launch } from '../protocol.ts';
 import type { Internal } from './internals.ts';
@@ -8,7 +9,7 @@ import type { Internal } from './internals.ts';
 /** The machine has been up for this long when the simulation begins. */
 const UPTIME_MS = 60_000;
 
-/** The machine's clocks, in ms. They stand still while the program runs. */
+/** The machine's clocks, in ms. While the program runs, only its reads advance them. */
 export const clock = { wall: 0, monotonic: 0 };
 
 /** Each of them forgets a part of the life that has ended, before the thread is used for another. */
@@ -78,9 +79,19 @@ let lastRequest = 0;
 export const requests = new Map<number, (outcome: Outcome) => void>();
 
 /** Make an asynchronous request. */
-export function request(make: (id: number) => Call, onDone: (outcome: Outcome) => void): void {
+function request(make: (id: number) => Call, onDone: (outcome: Outcome) => void): void {
   requests.set(++lastRequest, inContext(onDone));
   calls.push(make(lastRequest));
+}
+
+let hasPool = false;
+resets.push(() => (hasPool = false));
+
+/** Call `onDone` when a thread of the pool has performed the operation. Without one, the caller does the work itself. */
+export function afterJob(onDone: (outcome: Outcome) => void, operation: FileOperation | [] = []): void {
+  if (!hasPool) call('start-pool', process.env['UV_THREADPOOL_SIZE'] ?? '4');
+  hasPool = true;
+  request((id) => ['job', id, ...operation], onDone);
 }
 
 /** Make a synchronous request. Time passes meanwhile, and the process may be killed. */
@@ -98,6 +109,8 @@ const READS_MS = 0.1;
 
 export function readClock(name: keyof typeof clock): number {
   if (++clockReads === READS) sleep(READS_MS);
+  // No two reads see the same nanosecond.
+  if (name === 'monotonic') clock.monotonic += READS_MS / READS;
   return clock[name];
 }
 

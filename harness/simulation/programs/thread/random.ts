@@ -37,6 +37,9 @@ function uint32(state: Int32Array): number {
 export const fraction = (): number =>
   ((uint32(ofFractions) >>> 5) * 2 ** 26 + (uint32(ofFractions) >>> 6)) / 2 ** 53;
 
+/** A number from 0 to 1, 1 excluded, for the choices of the kernel. It changes no random numbers of the program. */
+export const kernelFraction = (): number => uint32(generatorOf(-1)) / 2 ** 32;
+
 export function fillRandomly(bytes: Uint8Array): void {
   const state = generatorOf(bytes.length);
   for (let i = 0; i < bytes.length; i++) bytes[i] = uint32(state);

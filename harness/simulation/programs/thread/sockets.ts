@@ -1,12 +1,16 @@
 /** Plays libuv's TCP handles and the resolver, below Node's own `net`, `http` and `fetch`. The connections are in `../../tcp.ts`. */
 import { AsyncResource } from 'node:async_hooks';
-import type { Address, SocketEvent } from '../protocol.ts';
+import type { Address, Event, SocketEvent } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { internalBinding, type Internal } from './internals.ts';
-import { call, clock, launch, ownAddress, refuse, resets, run, soon } from './kernel.ts';
+import { afterJob, call, clock, launch, ownAddress, refuse, resets, run, soon } from './kernel.ts';
 
 /** After this many bytes, a write completes only when the peer has read them. Linux's buffers grow to about this size. */
 const BUFFER_BYTES = 4 * 2 ** 20;
+/** The most that Node reads at once. */
+const READ_BYTES = 2 ** 16;
+/** Keep-alive probes, in seconds: those of libuv, and those of Linux, which apply if the program gives no delay. */
+const PROBES = { libuv: { interval: 1, count: 10 }, linux: { idle: 7200, interval: 75, count: 9 } };
 const [FIRST_PORT, LAST_PORT] = [32_768, 60_999];
 
 export const errorNumber = (code: string): number => internalBinding('uv')[`UV_${code}`] as number;
@@ -54,7 +58,8 @@ class TCP {
   #connecting: Internal;
   #writing: Internal;
   #unconfirmedBytes = 0;
-  readonly #unread: SocketEvent[] = [];
+  #unread: SocketEvent[] = [];
+  #keepAlive = '';
   #userBuffer: Uint8Array | undefined;
 
   getAsyncId(): number {
@@ -128,6 +133,24 @@ class TCP {
     return describe(this.#connecting === undefined ? this.#remote : undefined, result);
   }
 
+  setKeepAlive(isOn: boolean, seconds: number, everySeconds?: number, probes?: number): number {
+    // Node repeats the call when the socket has connected.
+    if (!sockets.has(this.id) || this.#connecting !== undefined) return 0;
+    const { idle, interval, count } =
+      seconds > 0
+        ? {
+            idle: seconds,
+            interval: everySeconds || PROBES.libuv.interval,
+            count: probes || PROBES.libuv.count,
+          }
+        : PROBES.linux;
+    const setting = [isOn ? 1000 * idle : 0, 1000 * interval, count] as const;
+    // An HTTP agent makes it after each request.
+    if (String(setting) !== this.#keepAlive) call('keep-alive', this.id, ...setting);
+    this.#keepAlive = String(setting);
+    return 0;
+  }
+
   useUserBuffer(buffer: Uint8Array): void {
     this.#userBuffer = buffer;
   }
@@ -157,7 +180,11 @@ class TCP {
     const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync, kLastWriteErr } = streams;
     state[kBytesWritten] = bytes.length;
     state[kLastWriteWasAsync] = 0;
-    if (this.#isClosed || this.#error !== undefined) return errorNumber('EPIPE');
+    if (this.#isClosed) return errorNumber('EPIPE');
+    if (this.#error !== undefined) {
+      const hasEnded = this.#hasEnded || this.#unread.some(([name]) => name === 'ended');
+      return errorNumber(hasEnded ? 'EPIPE' : this.#error);
+    }
     this.bytesWritten += bytes.length;
     this.#unconfirmedBytes += bytes.length;
     if (bytes.length > 0) call('write', this.id, bytes);
@@ -234,6 +261,7 @@ class TCP {
 
   #read(): void {
     const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = streams;
+    if (this.#isReading) this.#unread = joinData(this.#unread);
     while (this.#isReading && !this.#hasEnded && this.#unread.length > 0) {
       const event = this.#unread.shift() as SocketEvent;
       if (event[0] === 'window-probe') call('window-open', this.id);
@@ -275,7 +303,6 @@ Object.assign(TCP.prototype, {
   writeLatin1String: writeString('latin1'),
   writeUcs2String: writeString('utf16le'),
   setNoDelay: ignoreOption,
-  setKeepAlive: ignoreOption,
   setBlocking: ignoreOption,
   setSimultaneousAccepts: ignoreOption,
   setTypeOfService: ignoreOption,
@@ -287,6 +314,44 @@ export function describe(known: Address | undefined, result: object): number {
   const { address, port } = known;
   Object.assign(result, { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port });
   return 0;
+}
+
+/** The same events, with the data of each socket joined as the kernel's buffer joins it: a read takes all that has arrived. */
+export function joinData<Events extends readonly Event[]>(events: Events): Events {
+  if (events.length < 2) return events;
+  const joined: (Event | Read)[] = [];
+  /** By socket: the read that takes further data. */
+  const reads = new Map<unknown, Read>();
+  for (const event of events) {
+    if (event[0] !== 'data') {
+      if (event[0] === 'window-probe') reads.delete(event[1]);
+      joined.push(event);
+      continue;
+    }
+    for (let [, socket, bytes] = event; bytes.length > 0;) {
+      let read = reads.get(socket);
+      if (read === undefined || read.room === 0) {
+        reads.set(socket, (read = { socket, parts: [], room: READ_BYTES }));
+        joined.push(read);
+      }
+      const part = bytes.subarray(0, read.room);
+      read.parts.push(part);
+      read.room -= part.length;
+      bytes = bytes.subarray(part.length);
+    }
+  }
+  const eventOf = ({ socket, parts }: Read): Event => [
+    'data',
+    socket,
+    parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts),
+  ];
+  return joined.map((one) => ('parts' in one ? eventOf(one) : one)) as readonly Event[] as Events;
+}
+
+interface Read {
+  readonly socket: number;
+  readonly parts: Uint8Array[];
+  room: number;
 }
 
 export function onSocketEvent(event: SocketEvent): void {
@@ -357,7 +422,7 @@ export const network: Replacements = {
     'ChannelWrap.getServers': () => [],
     getaddrinfo(request: Internal, name: string) {
       const address = addressOf(name);
-      soon(() =>
+      afterJob(() =>
         address ? request.oncomplete(0, [address]) : request.oncomplete(errorNumber('EAI_NONAME'), null),
       );
       return 0;

@@ -1,7 +1,7 @@
-/** Plays libuv's thread pool for cryptography and compression: the work is done at once, and completes from the event loop. */
+/** Plays libuv's thread pool for cryptography and compression: the work is done at once, and completes when a thread would have done it. */
 import type { Replacements } from './bindings.ts';
 import type { Internal } from './internals.ts';
-import { refuse, soon } from './kernel.ts';
+import { afterJob, refuse } from './kernel.ts';
 import { fillRandomly } from './random.ts';
 
 /** The jobs whose results depend only on their arguments. */
@@ -39,10 +39,12 @@ function replaceCrypto(native: Internal): Record<string, unknown> {
       run(): unknown {
         const [error, result] = this.#work();
         if (this.#mode === kCryptoJobSync) return [error, result];
-        if (this.#mode !== kCryptoJobWebCrypto) return soon(() => this.ondone?.(error, result));
+        if (this.#mode !== kCryptoJobWebCrypto) return afterJob(() => this.ondone?.(error, result));
         const failure = (): Error =>
           Object.assign(new DOMException('The operation failed', 'OperationError'), { cause: error });
-        return new Promise((resolve, reject) => soon(() => (error ? reject(failure()) : resolve(result))));
+        return new Promise((resolve, reject) =>
+          afterJob(() => (error ? reject(failure()) : resolve(result))),
+        );
       }
     };
   const nativeWork = (name: string, args: readonly unknown[]): (() => JobResult) => {
@@ -92,7 +94,7 @@ function replaceCompressor(name: string, { init, writeSync }: Internal): [string
   }
   function write(this: object, ...args: unknown[]): void {
     writeSync.apply(this, args);
-    soon(() => callbacks.get(this).call(this));
+    afterJob(() => callbacks.get(this).call(this));
   }
   return [
     [`${name}.init`, initialize],
