@@ -20,7 +20,7 @@ const mayImport: Record<string, readonly string[]> = {
   nemesis: COMMON,
   'harness/record': COMMON,
   'harness/agent': COMMON,
-  'harness/adapters': [...COMMON, 'workloads'],
+  'harness/adapters': [...harness('provision', 'simulation'), 'workloads'],
   'harness/provision': harness('agent'),
   'harness/drive': harness('record'),
   'harness/judge': [...harness('record'), 'workloads'],

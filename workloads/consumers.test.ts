@@ -38,3 +38,12 @@ workloadConformance(consumers, {
     'an acknowledged append is lost': () => logs('loses an entry'),
   },
 });
+
+workloadConformance(consumers, {
+  options: { within: 0, perLog: 60, read: 0.2, commit: 0.15 },
+  reference: () => logs(),
+  mistakes: {
+    'a commit in a log that is replaced includes later entries': () => logs('commits too much'),
+    'an append to a log that is replaced is lost': () => logs('loses an entry'),
+  },
+});

@@ -1,7 +1,7 @@
 import { convergence, log as appendOnlyLog, restrictTo, type Checker, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
-import { finalReads } from './shared/final-reads.ts';
+import { dividedFinalReads, finalReads } from './shared/final-reads.ts';
 import type { LogOps } from './log.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
@@ -16,8 +16,10 @@ export type ConsumerOps = LogOps & {
 };
 
 export interface ConsumerOptions {
-  /** Number of logs. */
+  /** Number of logs in use at a time. */
   readonly logs: number;
+  /** Number of appends to a log before a new one replaces it. 0: none is replaced. */
+  readonly perLog: number;
   /** The share of operations that read a whole log. */
   readonly read: number;
   /** The share of operations that commit an entry, and of those that resume. */
@@ -29,18 +31,19 @@ export interface ConsumerOptions {
 const consumers: Workload<ConsumerOps, ConsumerOptions> = {
   name: 'consumers',
   about: 'appends to a few logs and commits what was processed; consumers that resume must not skip entries',
-  defaults: { logs: 3, read: 0.05, commit: 0.05, within: 5000 },
+  defaults: { logs: 3, perLog: 0, read: 0.05, commit: 0.05, within: 5000 },
   reads: ['read', 'resume'],
   allowedValues: {
     logs: wholeNumber(),
+    perLog: wholeNumber(0, 1e9),
     read: numberFrom(),
     commit: numberFrom({ to: 0.5 }),
     within: milliseconds(),
   },
   main: (options, random) => new Consumers(options, random),
-  final: ({ logs, within }) =>
-    finalReads(
-      Array.from({ length: logs }, (_, i) => keyName(i)),
+  final: ({ logs, perLog, within }, _, main) =>
+    (perLog > 0 ? dividedFinalReads : finalReads)(
+      Array.from({ length: main instanceof Consumers ? main.created : logs }, (_, i) => keyName(i)),
       within,
     ),
   finalWaitMs: ({ within }) => within,
@@ -62,21 +65,30 @@ class Consumers implements OperationGenerator<ConsumerOps> {
   readonly #random: Random;
   /** For each process, the last log from which it received entries, and the last one of these. */
   readonly #processed = new Map<number, { readonly key: string; readonly value: number }>();
+  /** The logs in use. */
+  readonly #logs: { readonly key: string; appends: number }[];
   #value = 1;
+  /** Number of logs so far. */
+  created: number;
 
   constructor(options: ConsumerOptions, random: Random) {
     this.#options = options;
     this.#random = random;
+    this.created = options.logs;
+    this.#logs = Array.from({ length: options.logs }, (_, i) => ({ key: keyName(i), appends: 0 }));
   }
 
   next({ process, readOnly = false }: Turn): Invocation<ConsumerOps> {
-    const { logs, read, commit } = this.#options;
-    const key = keyName(this.#random.below(logs));
+    const { logs, perLog, read, commit } = this.#options;
+    const slot = this.#random.below(logs);
+    const log = this.#logs[slot]!;
+    const { key } = log;
     const chosen = this.#random.fraction();
     const processed = this.#processed.get(process);
     if (chosen < commit) return { f: 'resume', key };
     if (chosen < 2 * commit && processed && !readOnly) return { f: 'commit', ...processed };
     if (chosen < 2 * commit + read || readOnly) return { f: 'read', key };
+    if (++log.appends === perLog) this.#logs[slot] = { key: keyName(this.created++), appends: 0 };
     return { f: 'append', key, value: this.#value++ };
   }
 

@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import { UsageError } from '../errors.ts';
 import { check, checkCommand } from './commands/check.ts';
+import { maelstromTestCommand, withMaelstromCommand } from './maelstrom-command.ts';
 import { addCompletion } from './completion.ts';
 import { reportError } from './failure.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
@@ -14,7 +15,8 @@ const ON_CHANGE = 'in the same cases, run this shell command with a summary in M
 const REPORT_URL = 'where the results folder is published, for links (default: the CI job)';
 
 /** Run the command line, and return the exit code. Results go to stdout, progress to stderr. */
-export async function run(argv: readonly string[]): Promise<number> {
+export async function run(words: readonly string[]): Promise<number> {
+  const argv = withMaelstromCommand(words);
   let exitCode = 0;
   const program = new Command('labrys')
     .description(
@@ -142,6 +144,14 @@ export async function run(argv: readonly string[]): Promise<number> {
     .action(action(async () => (await import('./commands/demo.ts')).demo));
 
   for (const command of program.commands) addCommonOptions(command);
+  const maelstrom = program
+    .command('maelstrom')
+    .description('Run a command line of Maelstrom: `maelstrom test -w echo --bin ./echo.py`.');
+  maelstrom.addCommand(
+    addCommonOptions(maelstromTestCommand())
+      .copyInheritedSettings(program)
+      .action(action(async () => (await import('./commands/maelstrom.ts')).maelstromTest)),
+  );
   addCompletion(program);
 
   try {
@@ -153,9 +163,12 @@ export async function run(argv: readonly string[]): Promise<number> {
     // It has printed the help.
     if (error.exitCode === 0 || error.code === 'commander.help') return error.exitCode === 0 ? 0 : 64;
     const used = program.commands.find((command) => command.name() === argv[0]);
-    return reportError(usageError(error, used), { json });
+    return reportError(usageError(error, used === maelstrom ? maelstrom.commands[0] : used), { json });
   }
 }
+
+const namesOf = (used?: Command | null): readonly string[] =>
+  used?.parent ? [...namesOf(used.parent), used.name()] : [];
 
 /** `error: unknown option '--tiem'\n(Did you mean --time?)` as an error like all others. */
 function usageError({ message }: CommanderError, used: Command | undefined): UsageError {
@@ -166,7 +179,7 @@ function usageError({ message }: CommanderError, used: Command | undefined): Usa
   const hints = [
     missing && `It is ${missing.description}.`,
     suggestion,
-    `Run \`${command(...(used ? [used.name()] : []), '--help')}\` for usage.`,
+    `Run \`${command(...namesOf(used), '--help')}\` for usage.`,
   ];
   return new UsageError(problem, { hint: hints.filter((hint) => hint !== undefined).join(' ') });
 }

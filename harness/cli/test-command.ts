@@ -17,6 +17,8 @@ const ONLY_OF_TEST: readonly OptionName[] = [
   'outages',
   'onlyFaults',
   'onlyOperations',
+  'availability',
+  'evidence',
   'allowCrashes',
   'stopOnViolation',
   'checkBudget',

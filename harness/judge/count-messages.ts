@@ -11,7 +11,8 @@ export function countMessages(folder: string): number | undefined {
     (sum, text) => sum + occurrences(content, text),
     0,
   );
-  return count === 0 ? undefined : count;
+  const [, omitted = 0] = /\n\{"omitted":(\d+)\}\n$/.exec(content.subarray(-40).toString()) ?? [];
+  return count === 0 ? undefined : count + Number(omitted);
 }
 
 function occurrences(content: Buffer, text: string): number {

@@ -1,6 +1,7 @@
 import type { Verdict } from 'knossos-js';
 import type { Plan } from '../record/plan.ts';
 import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
+import { availabilityFindings } from './availability.ts';
 import { durationOf, type Coverage } from './coverage.ts';
 import type { CutShort, RecordedCrash, Survey } from './survey.ts';
 import type { Finding } from './finding.ts';
@@ -18,7 +19,9 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
   if (cutShort?.why === 'failed' && metrics.operations === 0) return endFindings(plan, survey, cutShort);
   return [
     // First, because it explains why other evidence is missing.
-    ...endFindings(plan, survey, cutShort),
+    ...endFindings(plan, survey, cutShort).map(basic),
+    ...availabilityFindings(plan, survey, cutShort !== undefined),
+    ...(requires.evidence === 'basic' ? successFindings(survey).map(basic) : []),
     ...limitFindings(plan, survey),
     ...unknownFindings(coverage),
     atLeast(
@@ -48,7 +51,7 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
           ),
         ]
       : []),
-    ...finalFindings(coverage, requires.mayForget),
+    ...finalFindings(coverage, requires.mayForget).map(basic),
     ...(plan.faults.length > 0 ? faultFindings(plan, survey) : []),
     ...survey.sometimes.map(({ what, seen, reason }) => ({
       what,
@@ -60,6 +63,30 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
           ? `it never happened that ${what}. ${remedyFor(survey)}`
           : `cannot tell whether ${what}: ${reason}.`,
     })),
+  ];
+}
+
+const basic = (finding: Finding): Finding => ({ ...finding, isBasic: true });
+
+/** The findings without which the run cannot pass. */
+export function requiredFindings({ requires }: Plan, findings: readonly Finding[]): readonly Finding[] {
+  if (requires.allowLittleEvidence) return [];
+  return requires.evidence === 'basic' ? findings.filter(({ isBasic }) => isBasic) : findings;
+}
+
+/** Fewer calls than this may all have fallen into faults. */
+const MIN_CALLS = 10;
+
+function successFindings({ metrics, coverage: { neverOk, error } }: Survey): Finding[] {
+  const failed = neverOk && (neverOk.calls >= MIN_CALLS || metrics.ok === 0) ? neverOk : undefined;
+  return [
+    {
+      what: 'each kind of operation succeeded',
+      required: 'yes',
+      seen: failed ? `no ${failed.name}` : 'yes',
+      enough: !failed,
+      shortfall: `no ${failed?.name} succeeded, of ${count(failed?.calls ?? 0)}.${commonestError(failed?.error ?? error)}`,
+    },
   ];
 }
 

@@ -5,6 +5,8 @@ export interface Finding extends EvidenceLine {
   readonly shortfall: string;
   /** The reason for the verdict `undecided`. Default: `not enough evidence`. */
   readonly reason?: string;
+  /** A pass requires it even with `--evidence basic`. */
+  readonly isBasic?: true;
   /** It exceeds a limit that the system sets. */
   readonly isViolation?: true;
 }

@@ -633,3 +633,38 @@ test('a violation takes precedence over failed checkers', async () => {
   const result = await misbehaved(['throws', 'false', 'exits']);
   expect(result.verdict).toBe('violation');
 });
+
+/** Ten writes of 1 ms each, one after the other. The last ones end like this, after so many ms. */
+function tenWrites(...last: readonly (readonly ['ok' | 'fail' | 'info', number])[]): UnnumberedEvent[] {
+  return Array.from({ length: 10 }, (_, process): UnnumberedEvent[] => {
+    const [type, ms] = last[process - 10 + last.length] ?? ['ok', 1];
+    const write = { process, f: 'write', key: 'x', value: process };
+    return [
+      { ...write, time: process * 2e9, type: 'invoke', node: 'n1' },
+      { ...write, time: process * 2e9 + ms * 1e6, type },
+    ];
+  }).flat();
+}
+
+test('with basic evidence a short run passes and says what it lacks, but not if nothing succeeded', async () => {
+  const requires = { ...plan.requires, evidence: 'basic' } as const;
+  expect((await judged(tenWrites())).verdict).toBe('undecided');
+  expect(await judged(tenWrites(), { requires })).toMatchObject({
+    verdict: 'pass',
+    sentence: expect.stringContaining('The evidence is weak: ') as string,
+  });
+  const refused = tenWrites(...Array.from({ length: 10 }, () => ['fail', 1] as const));
+  expect((await judged(refused, { requires })).verdict).toBe('undecided');
+});
+
+test('operations that fail, have no answer or a late one count against the availability', async () => {
+  const verdictOf = (availability: number, events: readonly UnnumberedEvent[]) =>
+    judged(events, { requires: { ...plan.requires, evidence: 'basic', availability } });
+  expect((await verdictOf(1, tenWrites(['ok', 1000]))).verdict).toBe('pass');
+  const events = tenWrites(['fail', 1], ['info', 1000], ['ok', 1001]);
+  expect((await verdictOf(0.7, events)).verdict).toBe('pass');
+  expect(await verdictOf(0.71, events)).toMatchObject({
+    verdict: 'violation',
+    sentence: expect.stringMatching(/^The availability was 70 %, and 71 % is required: 3 of 10 /) as string,
+  });
+});

@@ -162,6 +162,7 @@ function surveyRun(
       required: 'yes',
       seen: `no: ${message}`,
       enough: false,
+      isBasic: true as const,
       shortfall: `the history could not be read: ${message}.`,
     };
     return { survey: emptySurvey, surveyProblems: [problem] };

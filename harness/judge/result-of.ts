@@ -8,7 +8,7 @@ import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../support/source-location.ts';
 import { faultsOf } from './counterexample.ts';
 import { cutShortOf } from './cut-short.ts';
-import { findingsOf, unseenLosses } from './evidence.ts';
+import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
 import type { Finding } from './finding.ts';
 import { capitalised, summarize } from './sentence.ts';
 import type { CutShort, Survey } from './survey.ts';
@@ -46,7 +46,7 @@ export function resultOf(judged: JudgedRun): Result {
         ...otherChecks([...survey.violations, ...exceededLimits(evidence)]),
       ];
   const verdicts = checks.map((one) => one.verdict);
-  const verdict = verdictOf(verdicts, plan.requires.allowLittleEvidence ? [] : evidence, cutShort);
+  const verdict = verdictOf(verdicts, requiredFindings(plan, evidence), cutShort);
   const violated = checks.find(({ shown }) => shown !== undefined);
   const shown = violated?.shown;
   return {
@@ -59,7 +59,8 @@ export function resultOf(judged: JudgedRun): Result {
     ...summarize({
       verdict,
       checks: verdicts,
-      findings: evidence,
+      findings: plan.requires.evidence === 'basic' ? requiredFindings(plan, evidence) : evidence,
+      missing: plan.requires.evidence === 'basic' ? evidence.find(({ enough }) => !enough) : undefined,
       survey,
       cutShort,
       extents: violated?.verdict.extents ?? [],
@@ -89,7 +90,7 @@ const exceededLimits = (evidence: readonly Finding[]): Survey['violations'] =>
   evidence
     .filter(({ isViolation }) => isViolation)
     .map(({ what, shortfall }) => ({
-      check: 'limits of the system',
+      check: what === 'availability' ? what : 'limits of the system',
       kind: what,
       explanation: capitalised(shortfall),
     }));

@@ -17,6 +17,8 @@ export interface SummaryInput {
   readonly verdict: RunVerdict;
   readonly checks: readonly Verdict[];
   readonly findings: readonly Finding[];
+  /** Evidence that is missing, but was not required. */
+  readonly missing?: Finding | undefined;
   readonly survey: Omit<Survey, 'concurrency' | 'health'>;
   readonly cutShort: CutShort | undefined;
   /** How much the violation affects, the worst first. */
@@ -46,7 +48,7 @@ export function summarize(input: SummaryInput): Summary {
       return undecided(input);
     case 'pass':
       return {
-        sentence: `${passSentence(input)}${sessionSentence(input)}${input.survey.storesNothing ? NOTHING_STORED : ''}${skippedSentence(input)}${crashSentences(input)} ${CAVEAT}`,
+        sentence: `${passSentence(input)}${sessionSentence(input)}${input.survey.storesNothing ? NOTHING_STORED : ''}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
       };
   }
 }
@@ -104,6 +106,9 @@ function skippedSentence({ survey: { faults } }: SummaryInput): string {
   const [[reason] = []] = [...Map.groupBy(reasons, String)].toSorted(([, a], [, b]) => b.length - a.length);
   return ` ${count(reasons.length)} of ${count(faults.length)} faults were skipped, most often because ${reason}.`;
 }
+
+const missingSentence = ({ missing }: SummaryInput): string =>
+  missing ? ` The evidence is weak: ${missing.reason ?? missing.shortfall.split(/\.(?: |$)/)[0]}.` : '';
 
 function crashSentences({ survey }: SummaryInput): string {
   return survey.crashes.map(({ what }) => ` ${withFullStop(what)}`).join('');

@@ -6,6 +6,7 @@ import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
 import type { Metrics } from '../record/result.ts';
 import type { RunSize, Workload } from '../workload.ts';
+import { unavailableIn, type Unavailable } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
@@ -18,6 +19,8 @@ export interface Survey {
   readonly keys: number;
   readonly coverage: Coverage;
   readonly health: Health;
+  /** Only if the plan requires an availability. */
+  readonly unavailable?: Unavailable;
   /** The largest number of concurrent operations. */
   readonly concurrency: number;
   readonly faults: readonly RecordedFault[];
@@ -82,7 +85,13 @@ export function survey<Options>(
     'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing'
   >,
   options: Options,
-  { nodes, clients, requires, phases }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
+  {
+    nodes,
+    clients,
+    requires,
+    phases,
+    deadlineMs = Infinity,
+  }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
   models: readonly ModelName[] = [],
 ): Survey {
   const found = surveyFile(history, marks);
@@ -101,6 +110,7 @@ export function survey<Options>(
       electionSeconds: requires.electionSeconds ?? 5,
       loadSeconds: phases?.[0]?.seconds,
     }),
+    ...(requires.availability !== undefined && { unavailable: unavailableIn(history, deadlineMs) }),
     concurrency: concurrencyOf(history),
     storesNothing: workload.storesNothing,
     sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) =>

@@ -357,3 +357,35 @@ test('durations, rates and faults are parsed', () => {
   for (const wrong of ['', 'kill,', 'kill:', 'kill:@', 'a b'])
     expect(() => parseNemesis(wrong)).toThrow(UsageError);
 });
+
+test('with an interval, faults follow each other with pauses, and even a short run has one', () => {
+  fc.assert(
+    fc.property(
+      fc.nat(),
+      fc.integer({ min: 2000, max: 120_000 }),
+      fc.integer({ min: 1000, max: 20_000 }),
+      (seed, time, nemesisInterval) => {
+        const { faults } = createPlan({ ...request, seed, time, nemesisInterval });
+        expect(faults.length).toBeGreaterThan(0);
+        for (const [i, { atMs, durationMs }] of faults.entries()) {
+          expect(durationMs).toBeLessThanOrEqual(Math.ceil(1.5 * nemesisInterval));
+          const next = faults[i + 1];
+          expect(atMs + durationMs).toBeLessThanOrEqual(
+            next ? next.atMs - Math.floor(nemesisInterval / 2) : time,
+          );
+        }
+      },
+    ),
+  );
+});
+
+test('availability is required only while clients can reach running nodes', () => {
+  const available = { ...request, availability: 'total' } as const;
+  expect(() => createPlan(available)).toThrow('--availability cannot be required under kill:leader');
+  const faults = [{ name: 'partition', variants: ['one', 'clients'] }];
+  const plan = createPlan({ ...available, faults });
+  expect([plan.requires.availability, new Set(plan.faults.map(({ variant }) => variant))]).toEqual([
+    1,
+    new Set(['one']),
+  ]);
+});

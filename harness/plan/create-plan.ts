@@ -6,7 +6,7 @@ import type { PlanRequest } from './request.ts';
 import { printNumbers } from './parse.ts';
 import { TIME_MS } from './test-options.ts';
 import { runId } from './run-id.ts';
-import { scheduleFaults } from './fault-schedule.ts';
+import { scheduleFaults, scheduleInTurn, type PossibleFault } from './fault-schedule.ts';
 
 /**
  * The defaults of `labrys test`.
@@ -32,16 +32,28 @@ export const defaultNodes = 3;
  * if `onlyFaults` or `onlyOperations` select what the run does not have.
  */
 export function createPlan(request: PlanRequest): Plan {
-  const { system, workload, faults, oneByOne, hasLeader = false, onlyFaults } = request;
+  const {
+    system,
+    workload,
+    oneByOne,
+    hasLeader = false,
+    onlyFaults,
+    nemesisInterval,
+    availability,
+  } = request;
+  const faults = availability === undefined ? request.faults : request.faults.map(betweenNodes);
   const {
     nodes = system.size ?? defaultNodes,
     rate = system.rate ?? defaults.rate,
     time: ms = TIME_MS.test,
   } = request;
   const random = seeded(request.seed).fork('plan');
-  const schedule = oneByOne
-    ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
-    : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
+  const schedule =
+    nemesisInterval !== undefined
+      ? scheduleInTurn(faults, ms, nemesisInterval, random.fork('strikes'), hasLeader)
+      : oneByOne
+        ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
+        : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
   requireScheduled(onlyFaults ?? [], schedule);
   // Faults may add load.
   if (request.nemesis === undefined && rate !== 'max')
@@ -69,13 +81,29 @@ export function createPlan(request: PlanRequest): Plan {
     quorum: request.quorum ?? 'mix',
     outages: request.outages && schedule.length > 0,
     faults: schedule.filter(({ number }) => onlyFaults?.includes(number) ?? true),
-    requires: { ...requirements, allowCrashes: request.allowCrashes, ...request.requires },
+    requires: {
+      ...requirements,
+      allowCrashes: request.allowCrashes,
+      evidence: request.evidence,
+      availability: availability === 'total' ? 1 : availability,
+      ...request.requires,
+    },
     deadlineMs: request.deadline ?? defaults.deadlineMs,
     stopOnViolation: request.stopOnViolation,
     check: { seconds: (request.checkBudget ?? defaults.checkMs) / 1000, memoryBytes: defaults.checkBytes },
     reproduce: request.reproduce,
     versions: request.versions,
   };
+}
+
+/** No system can answer at a node that is down, or that clients cannot reach. So availability is only required in partitions between nodes. */
+function betweenNodes(fault: PossibleFault): PossibleFault {
+  const { name, variant, variants } = fault;
+  if (name !== 'partition' || variant === 'clients')
+    throw new UsageError(`--availability cannot be required under ${name}${variant ? `:${variant}` : ''}`, {
+      hint: 'It is about nodes that run, and that their clients can reach. Use --nemesis partition.',
+    });
+  return { ...fault, variants: variants.filter((one) => one !== 'clients') };
 }
 
 function requireScheduled(selected: readonly number[], schedule: readonly ScheduledFault[]): void {

@@ -72,6 +72,31 @@ export function scheduleFaults(
   }));
 }
 
+/**
+ * One fault after the other, as in Jepsen and Maelstrom. Faults and pauses last from half of `intervalMs` to one and a half times that.
+ * Even a short run has a fault, and a pause before and after it.
+ */
+export function scheduleInTurn(
+  possible: readonly PossibleFault[],
+  ms: number,
+  intervalMs: number,
+  random: Random,
+  hasLeader = false,
+): readonly ScheduledFault[] {
+  const faults = hasLeader ? possible : possible.map(withoutLeaderVariant);
+  const period = (): number => Math.max(minDurationMs, Math.round(intervalMs * (0.5 + random.fraction())));
+  const end = Math.round(ms - Math.min(1000, ms * 0.1));
+  const schedule: ScheduledFault[] = [];
+  for (let atMs = Math.min(period(), Math.round(ms / 4)); faults.length > 0 && atMs + minDurationMs <= end;) {
+    const fault = random.pick(faults);
+    const durationMs = Math.min(fault.injectionMs ?? period(), end - atMs);
+    const variant = randomVariant(fault, random);
+    schedule.push({ number: schedule.length, fault: fault.name, variant, atMs, durationMs, exclusive: true });
+    atMs += durationMs + period();
+  }
+  return schedule;
+}
+
 /** Half of the faults of a mix wait for a moment. Most of these hit the node at which it happens, if they can hit a single one. */
 function aimed(entry: Entry, faults: readonly PossibleFault[], random: Random, leastLongMs: number): Entry {
   // A long fault is there for what follows it, such as a failover, and keeps its target.

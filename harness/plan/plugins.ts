@@ -164,7 +164,7 @@ export const isPath = (named: string): boolean =>
   /[/\\]/.test(named) || isModule(named) || isComposeFile(named);
 
 /** Whether this is a program rather than a module: any other file, or a module that starts with `#!`. */
-function isProgram(named: string): boolean {
+export function isProgram(named: string): boolean {
   if (!isPath(named) || isComposeFile(named)) return false;
   return !isModule(named) || (existsSync(named) && readFileSync(named, 'utf8').startsWith('#!'));
 }

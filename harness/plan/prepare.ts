@@ -111,7 +111,11 @@ export async function prepare(
     throw new UsageError(`--nemesis ${nemesis} would run as root on ${machines.names.join(', ')}`, {
       hint: 'Others may use these machines. If faults are allowed on them, add --yes.',
     });
-  const environment = await selectRuntime(system, specifier, seed, settings, machines?.config, project);
+  const environment = await selectRuntime(system, specifier, seed, settings, {
+    config: machines?.config,
+    project,
+    nemesis,
+  });
   const { nodes = machines?.nodes, time = TIME_MS.test } = options;
   const { faults, possible, everyFault, unavailable } = await loadFaults(
     nemesis,

@@ -1,33 +1,49 @@
 import { EnvironmentError } from '../errors.ts';
+import type { Test } from './command-line.ts';
 import type { Config } from '../config.ts';
 import type { Project } from '../provision/docker/compose/project.ts';
 import type { Runtime, RuntimeName, Maintenance } from '../runtime.ts';
 import type { ProgramSimulation } from '../simulation/programs/runtime.ts';
 import type { Settings, Simulation, System } from '../system.ts';
 import { realTime } from '../support/time-real.ts';
-import { systemFile } from './plugins.ts';
+import { parseNemesis } from './parse.ts';
+import { isProgram, loadFault, systemFile } from './plugins.ts';
 
 /** A runtime with its clock. Only the simulation has a clock of its own, and only that of Node programs has the rest. */
 export type SelectedRuntime = Simulation & Partial<ProgramSimulation>;
+
+/** What decides where the nodes run, besides the name of the runtime. */
+interface Placement {
+  readonly config?: Config | undefined;
+  /** The system's compose file, if it has one. */
+  readonly project?: Project | undefined;
+  /** The faults, which decide where a program with Maelstrom's protocol runs. */
+  readonly nemesis?: string;
+}
 
 /**
  * Runtimes are loaded on demand: dockerode alone takes 300 ms.
  *
  * @param specifier the name or path by which the system was loaded
- * @param project its compose file, if it has one
  */
 export async function selectRuntime(
   system: System,
   specifier: string,
   seed: number,
   settings: Settings,
-  config: Config = {},
-  project?: Project,
+  { config = {}, project, nemesis }: Placement = {},
 ): Promise<SelectedRuntime> {
   if (settings.runtime !== 'sim') {
-    const runtime = project
+    const test = { system: specifier, options: { runtime: settings.runtime, nemesis } };
+    const placed = project
       ? (await import('../provision/docker/compose/project.ts')).composeRuntime(project)
-      : await runtimeFor(settings.runtime, config);
+      : (await hasChildProcesses(test))
+        ? undefined
+        : await runtimeFor(settings.runtime, config);
+    const runtime =
+      placed && !isProgram(specifier)
+        ? placed
+        : (await import('../adapters/maelstrom/runtime.ts')).routedRuntime(settings, seed, placed);
     return { runtime, time: realTime(), run: (main) => main(), outside: (work) => work() };
   }
   if (system.simulation !== undefined) return system.simulation(seed, settings);
@@ -36,10 +52,30 @@ export async function selectRuntime(
     throw new EnvironmentError(
       `${system.name} cannot be simulated: programs with Maelstrom’s protocol are child processes`,
       {
-        hint: 'Use --runtime local or --runtime docker.',
+        hint: 'Omit --runtime.',
       },
     );
   return (await import('../simulation/programs/runtime.ts')).simulatePrograms(system, file, seed, settings);
+}
+
+/** Whether the harness must be in namespaces of its own for this test. */
+export const needsNamespaces = async (test: Test): Promise<boolean> =>
+  (test.options.runtime ?? 'local') === 'local' && !(await hasChildProcesses(test));
+
+/**
+ * Whether the nodes are ordinary child processes. That is how programs with Maelstrom's protocol run on `local`, unless a fault is
+ * named that needs more, and this is Linux.
+ */
+async function hasChildProcesses({
+  system,
+  options: { runtime = 'local', nemesis = 'none' },
+}: Test): Promise<boolean> {
+  if (runtime !== 'local' || !isProgram(system)) return false;
+  if (process.platform !== 'linux') return true;
+  const portable = (await import('../adapters/maelstrom/runtime.ts')).portableCapabilities();
+  const named = parseNemesis(nemesis).filter(({ name }) => name !== 'swarm' && name !== 'all');
+  const faults = await Promise.all(named.map(({ name }) => loadFault(name)));
+  return faults.every(({ needs }) => needs.every((need) => portable.has(need)));
 }
 
 async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Promise<Runtime> {

@@ -44,6 +44,15 @@ const rate: Kind<number | 'max'> = {
   read: readNumber,
 };
 
+const share: Kind<number | 'total'> = {
+  schema: () =>
+    v.message(
+      v.union([v.literal('total'), v.pipe(v.number(), v.minValue(0), v.maxValue(1))]),
+      'total, or a number from 0 to 1',
+    ),
+  read: readNumber,
+};
+
 /** Given with a unit, as in `'10s'`, and used in milliseconds. */
 const duration: Kind<string, number> = {
   schema: (flag) =>
@@ -144,6 +153,11 @@ export const OPTIONS = {
     text,
     'faults to inject: partition,kill:leader; swarm: a random selection; all: each one by itself, then mixed; none (default: none)',
   ),
+  nemesisInterval: row(
+    '--nemesis-interval <duration>',
+    duration,
+    'inject one fault at a time, as Maelstrom does: each lasts this long on average, and so does the pause after it (default: random mixes)',
+  ),
   time: row(
     '--time <duration>',
     duration,
@@ -199,6 +213,17 @@ export const OPTIONS = {
     '--only-operations <numbers>',
     numbers,
     'invoke only these operations, as `labrys shrink` prints them',
+  ),
+  availability: row(
+    '--availability <share>',
+    share,
+    'the share of operations that must succeed in time, also during partitions: total, or a number from 0 to 1 (default: none)',
+  ),
+  evidence: row(
+    '--evidence <amount>',
+    oneOf('full', 'basic'),
+    'what a pass requires: full, or basic: only that each kind of operation has succeeded and no node has crashed (default: full)',
+    { usual: 'full' },
   ),
   allowCrashes: row('--allow-crashes', onOff, 'pass even if a node crashes without a fault'),
   stopOnViolation: row(

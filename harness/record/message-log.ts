@@ -47,6 +47,8 @@ const MAX_EVENTS = 1_000_000;
 export function openMessageLog(folder: string): MessageLog {
   let fd: number | undefined;
   let remaining = MAX_EVENTS;
+  /** The messages that were sent after the limit was reached. */
+  let omitted = 0;
   const close = (): void => {
     if (fd !== undefined) closeSync(fd);
     fd = undefined;
@@ -54,6 +56,8 @@ export function openMessageLog(folder: string): MessageLog {
   };
   return {
     write: (record) => {
+      if (remaining <= 0)
+        omitted += record.events.filter(([kind]) => kind === 'sent' || kind === 'answered').length;
       if (record.events.length === 0 || remaining <= 0) return;
       remaining -= record.events.length;
       try {
@@ -63,6 +67,13 @@ export function openMessageLog(folder: string): MessageLog {
         close();
       }
     },
-    [Symbol.dispose]: close,
+    [Symbol.dispose]() {
+      try {
+        if (fd !== undefined && omitted > 0) writeSync(fd, `${JSON.stringify({ omitted })}\n`);
+      } catch {
+        // As above.
+      }
+      close();
+    },
   };
 }

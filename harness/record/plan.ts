@@ -82,6 +82,10 @@ export const Requirements = record({
   allowCrashes: v.optional(flag),
   /** Whether a run passes if all its checks succeed, however little happened. Of a property test, all runs together are the evidence. */
   allowLittleEvidence: v.optional(flag),
+  /** With `basic`, a run passes if it completed and each kind of operation succeeded. The verdict says which other evidence is missing. */
+  evidence: v.optional(oneOf('full', 'basic')),
+  /** The share of operations that must succeed before their deadline. Less is a violation. */
+  availability: v.optional(fromZero),
   /** Whether keys may be without an answer in the end, see {@link System.mayForget}. */
   mayForget: v.optional(flag),
   /** The limits that the system sets. */

@@ -280,10 +280,13 @@ function metricsLine({ metrics }: Result): string[] {
   ];
 }
 
-/** For broadcasts: what a system is optimized for, the number of messages, and the time until all nodes have one. */
-function broadcastLines({ workload }: Plan, { metrics, checks }: Result): string[] {
+/**
+ * For broadcasts: what a system is optimized for, the number of messages, and the time until all nodes have one. Programs with
+ * Maelstrom's protocol, which have a topology, are compared by their messages in other workloads too.
+ */
+function broadcastLines({ workload, options }: Plan, { metrics, checks }: Result): string[] {
   const { messages, operations } = metrics;
-  if (workload.name !== 'broadcast' || operations === 0) return [];
+  if ((workload.name !== 'broadcast' && options['topology'] === undefined) || operations === 0) return [];
   const facts = leaves(checks).find(({ checker }) => checker === 'convergence')?.facts ?? {};
   const [median, longest] = ['median', 'longest'].map((name) => facts[`ms until in every read, ${name}`]);
   return [

@@ -2,6 +2,7 @@
 import { createConnection, type Server, type Socket } from 'node:net';
 import { createBirpc } from 'birpc';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
+import { needsNamespaces } from '../plan/select-runtime.ts';
 import { enterNamespace } from '../provision/local/enter-namespace.ts';
 import type { Cluster } from '../runtime.ts';
 import { parseAddress } from '../support/sockets.ts';
@@ -28,7 +29,7 @@ function interruptibly<T>(work: () => Promise<T>): Promise<T> {
 const functions: ChildFunctions = {
   async test({ night, needsMap, waitsForParent, ...test }) {
     // The parent has started this process there. If that failed, this throws the reason.
-    if ((test.options.runtime ?? 'local') === 'local') enterNamespace();
+    if (await needsNamespaces(test)) enterNamespace();
     const { folder, plan, result } = await interruptibly(() =>
       testSystem(
         test,

@@ -11,15 +11,14 @@ const PACKET_BYTES = 100;
 /** The size of an IPv4 and a UDP header. */
 const UDP_HEADERS = 28;
 
+type Clock = Pick<LinkContext, 'now' | 'after'>;
+type Path = Pick<Link, 'path' | 'carries'>;
+
 /**
  * Send a train of datagrams and measure what arrives. Only shaping counts: the link's random
  * {@link NetworkConditions} are the same with and without a fault.
  */
-export async function measureLink(
-  context: LinkContext,
-  link: Link,
-  train: PacketTrain,
-): Promise<LinkMeasurement> {
+export async function measureLink(context: Clock, link: Path, train: PacketTrain): Promise<LinkMeasurement> {
   const { count, intervalMs, bytes, waitMs } = train;
   const arrivals: { readonly number: number; readonly at: number }[] = [];
   const delays = new Map<number, number>();
@@ -63,8 +62,8 @@ export async function measureLink(
 
 /** Keep a connection busy for `ms` milliseconds, and return whether it survived. */
 export async function holdConnection(
-  context: LinkContext,
-  link: Link,
+  context: Clock,
+  link: Path,
   ms: number,
 ): Promise<'held' | 'reset' | 'silent'> {
   for (const end = context.now + ms; context.now < end; await sleep(context, PACKET_INTERVAL_MS)) {
@@ -74,5 +73,4 @@ export async function holdConnection(
   return 'held';
 }
 
-const sleep = (context: LinkContext, ms: number): Promise<void> =>
-  new Promise((wake) => context.after(ms, wake));
+const sleep = (context: Clock, ms: number): Promise<void> => new Promise((wake) => context.after(ms, wake));

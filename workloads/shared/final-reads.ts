@@ -34,6 +34,32 @@ export function finalReads(keys: readonly string[], afterMs = 0): FinalReads {
   };
 }
 
+/** As {@link finalReads}, for many keys: the processes of a node divide them among themselves. */
+export function dividedFinalReads(keys: readonly string[], afterMs = 0): FinalReads {
+  type Read = { readonly key: string; readonly tries: number };
+  const remaining = new Map<string, Read[]>();
+  const pending = new Map<number, { readonly read: Read; readonly ofNode: Read[] }>();
+  let began: number | undefined;
+  return {
+    next({ process, node, time }) {
+      began ??= time;
+      if (time - began < afterMs * 1e6) return 'wait';
+      const ofNode = remaining.get(node) ?? keys.map((key) => ({ key, tries: MAX_TRIES })).toReversed();
+      remaining.set(node, ofNode);
+      const read = ofNode.pop();
+      if (read === undefined) return 'done';
+      pending.set(process, { read, ofNode });
+      return { f: 'read', key: read.key };
+    },
+    observe({ process, type }) {
+      const { read, ofNode } = pending.get(process) ?? {};
+      if (read === undefined || type === 'invoke') return;
+      pending.delete(process);
+      if (type !== 'ok' && read.tries > 1) ofNode?.push({ ...read, tries: read.tries - 1 });
+    },
+  };
+}
+
 /** At most `limit` of the numbers from 0 to `count` − 1, spread evenly. */
 export function spread(count: number, limit: number): number[] {
   const length = Math.min(count, limit);

@@ -1,6 +1,6 @@
 import type { Call, Connection } from '../../client.ts';
 import { parseAddress } from '../../support/sockets.ts';
-import type { Body } from '../maelstrom/bridge-connection.ts';
+import type { Body } from '../maelstrom/message.ts';
 import { checkedReply, type NodeClient } from '../maelstrom/client.ts';
 import { numericKey } from '../maelstrom/clients.ts';
 import { ClientProcess } from './process.ts';

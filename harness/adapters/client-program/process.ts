@@ -4,7 +4,7 @@ import type { ProgramMonitor } from '../../client.ts';
 import { ExpectedError } from '../../errors.ts';
 import { exitDescription } from '../../support/last-output.ts';
 import { onLines } from '../../support/sockets.ts';
-import type { Body } from '../maelstrom/bridge-connection.ts';
+import type { Body } from '../maelstrom/message.ts';
 
 /** How long after the end of a process its last output may arrive. Its children may keep the pipes open. */
 const OUTPUT_TIMEOUT_MS = 200;

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import type { Body } from '../maelstrom/bridge-connection.ts';
+import type { Body } from '../maelstrom/message.ts';
 
 const integer = v.union([v.pipe(v.number(), v.integer()), v.bigint()]);
 const integers = v.array(integer);

@@ -1,5 +1,6 @@
 import { type Connection, NotApplied } from '../../index.ts';
-import { BridgeConnection, type Body } from './bridge-connection.ts';
+import type { Body } from './message.ts';
+import { routerOf } from './router.ts';
 
 /** The codes of Maelstrom's definite errors: the request was not executed, and never will be. */
 const DEFINITE_CODES: ReadonlySet<unknown> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30]);
@@ -29,32 +30,32 @@ export interface NodeClient {
  *
  * @param setup a request that each process of the program receives once, before all others
  */
-export async function openClient({ node, process }: Connection, setup?: Body): Promise<NodeClient> {
-  const name = `c${process + 1}`;
+export async function openClient({ node }: Connection, setup?: Body): Promise<NodeClient> {
+  const router = routerOf(node);
+  if (setup) await router.setUp(setup);
   const pending = new Map<unknown, (reply: Body | Error) => void>();
   let lastId = 0;
-  const bridge = await BridgeConnection.open(node.address('node'), {
-    names: [name],
-    onMessage: ({ body }) => pending.get(body['in_reply_to'])?.(body),
-    onClose: (reason) => {
-      for (const settle of pending.values()) settle(reason);
-    },
-  });
-  if (setup) bridge.sendOncePerProcess({ src: 'c0', dest: node.name, body: { ...setup, msg_id: 2 } });
+  const name = router.addClient((body) => pending.get(body['in_reply_to'])?.(body));
   return {
     async rpc(body, signal) {
+      const process = router.processOf(node.name);
+      if (process === undefined) throw new NotApplied(`${node.name} is down`);
       const id = ++lastId;
+      const onEnd = (): void => pending.get(id)?.(new Error(`${node.name} ended before it answered`));
       const reply = await new Promise<Body>((resolve, reject) => {
         const settle = (result: Body | Error): void =>
           result instanceof Error ? reject(result) : resolve(result);
         pending.set(id, settle);
         signal.addEventListener('abort', () => settle(signal.reason as Error), { once: true });
-        if (!bridge.open) return settle(new Error('the node closed the connection'));
-        bridge.send({ src: name, dest: node.name, body: { ...body, msg_id: id } });
-      }).finally(() => pending.delete(id));
+        process.onEnd.add(onEnd);
+        router.request({ src: name, dest: node.name, body: { ...body, msg_id: id } });
+      }).finally(() => {
+        pending.delete(id);
+        process.onEnd.delete(onEnd);
+      });
       return checkedReply(body, reply);
     },
-    close: () => bridge[Symbol.dispose](),
+    close: () => router.removeClient(name),
   };
 }
 

@@ -12,7 +12,7 @@ import rwRegister from '../../../workloads/rw-register.ts';
 import set from '../../../workloads/set.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
 import { DefiniteError, type NodeClient } from './client.ts';
-import type { Body } from './bridge-connection.ts';
+import type { Body } from './message.ts';
 import { neighbours } from './topology.ts';
 
 /** Opens a client. `setup` is a request that the program receives once, before all others. */
@@ -25,11 +25,11 @@ export function clientsOver(open: Open): readonly ClientBinding[] {
     on(register, registerClient),
     clientsOn((connection) => open(connection, topologyMessage(connection)))(broadcast, ({ rpc }) => ({
       broadcast: async ({ value, signal }) => void (await rpc({ type: 'broadcast', message: value }, signal)),
-      read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'messages'),
+      read: async ({ signal }) => list(await rpc({ type: 'read' }, signal), 'messages'),
     })),
     on(set, ({ rpc }) => ({
       add: async ({ value, signal }) => void (await rpc({ type: 'add', element: value }, signal)),
-      read: async ({ signal }) => field<number[]>(await rpc({ type: 'read' }, signal), 'value'),
+      read: async ({ signal }) => list(await rpc({ type: 'read' }, signal), 'value'),
     })),
     on(counter, ({ rpc }) => ({
       add: async ({ value, signal }) => void (await rpc({ type: 'add', delta: value }, signal)),
@@ -39,8 +39,13 @@ export function clientsOver(open: Open): readonly ClientBinding[] {
       generate: async ({ signal }) => field<number>(await rpc({ type: 'generate' }, signal), 'id'),
     })),
     on(echo, ({ rpc }) => ({
-      echo: async ({ value, signal }) =>
-        field<number>(await rpc({ type: 'echo', echo: value }, signal), 'echo'),
+      echo: async ({ value, signal }) => {
+        // Programs take the payload for a string, because Maelstrom always sends one.
+        const payload = `Please echo ${value}`;
+        const echoed = field<unknown>(await rpc({ type: 'echo', echo: payload }, signal), 'echo');
+        // Any other reply is wrong, even the number alone.
+        return (echoed === payload ? value : printJson(echoed)) as number;
+      },
     })),
     on(log, logClient),
     on(consumers, logClient),
@@ -121,7 +126,7 @@ function logClient({ rpc }: NodeClient): Client<ConsumerOps> {
       const name = logName(key);
       const reply = await rpc({ type: 'list_committed_offsets', keys: [name] }, signal);
       // Maelstrom's own client, too, polls from the committed offset. So a server may also return the next one.
-      const committed = field<Record<string, Offset>>(reply, 'offsets')[name] ?? 0;
+      const committed = field<Record<string, Offset> | null>(reply, 'offsets')?.[name] ?? 0;
       return (await poll(name, committed, signal)).map(([, message]) => message);
     },
   };
@@ -141,11 +146,14 @@ function transactions({ rpc }: NodeClient) {
       if (!Array.isArray(results) || results.length !== value.length)
         throw new Error(`the reply to a transaction of ${value.length} operations has ${printJson(results)}`);
       return value.map(([f, key, written], i): MicroOperation =>
-        f === 'r' ? ['r', key, (results[i] as MicroOperation)[2] as number] : [f, key, written],
+        f === 'r' ? ['r', key, readValue(results[i] as MicroOperation)] : [f, key, written],
       );
     },
   };
 }
+
+/** Nobody writes 0, so it can only be the initial value, as of a map in Go. Maelstrom accepts that. */
+const readValue = ([, , value]: MicroOperation): number => (value === 0 ? null : value) as number;
 
 /** Converts the key `x12` to 12, because Maelstrom's keys are numbers. Keys of another form are not changed. */
 export function numericKey(key: Key): Key {
@@ -157,6 +165,9 @@ function field<T>(reply: Body, name: string): T {
   if (reply[name] === undefined) throw new Error(`the ${reply.type} has no field ${name}`);
   return reply[name] as T;
 }
+
+/** Go writes an empty list as `null`, which Maelstrom accepts. */
+const list = (reply: Body, name: string): number[] => field<number[] | null>(reply, name) ?? [];
 
 const topologyMessage = ({ nodes, settings }: Connection): Body => ({
   type: 'topology',

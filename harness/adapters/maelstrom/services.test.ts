@@ -3,7 +3,7 @@ import { casRegister, linearizable, printEvent, readJsonl, sequential, type Hist
 import { parseJsonForPrinting, printJson } from 'knossos-js/results';
 import { expect, test } from 'vitest';
 import { seeded } from '../../index.ts';
-import type { Body } from './bridge-connection.ts';
+import type { Body } from './message.ts';
 import { createServices } from './services.ts';
 
 /** The history of 60 random operations by three nodes on one of the stores. */
@@ -54,6 +54,14 @@ test('compare-and-set creates a key only with create_if_not_exists', () => {
     expect(ask({ type: 'cas', key: 'k', from: { a: 1 }, to: 2 })).toEqual({ type: 'cas_ok' });
     expect(ask({ type: 'read', key: 'k' })).toEqual({ type: 'read_ok', value: 2 });
   }
+});
+
+test('keys and values are compared as JSON values, whatever the order of their fields', () => {
+  const store = createServices(seeded(1))['lin-kv']!;
+  store('n1', { type: 'write', key: { a: 1, b: 2 }, value: [{ c: 1, d: { e: 1, f: 2 } }] });
+  const cas = (from: unknown) => store('n1', { type: 'cas', key: { b: 2, a: 1 }, from, to: 1 });
+  expect(cas([{ d: { f: 1, e: 2 }, c: 1 }])).toMatchObject({ code: 22 });
+  expect(cas([{ d: { f: 2, e: 1 }, c: 1 }])).toEqual({ type: 'cas_ok' });
 });
 
 test('lww-kv converges to one value, and lin-tso returns unique timestamps', () => {

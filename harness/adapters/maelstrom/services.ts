@@ -1,6 +1,6 @@
 import { parseJsonForPrinting, printJson } from 'knossos-js/results';
 import type { Random } from '../../index.ts';
-import type { Body } from './bridge-connection.ts';
+import type { Body } from './message.ts';
 
 /** Handles a request from the node `from`, and returns the body of the reply. */
 export type Service = (from: string, body: Body) => Body;
@@ -16,7 +16,7 @@ export const createServices = (random: Random): Readonly<Record<string, Service>
   'lin-tso': timestamps(),
 });
 
-/** Values are stored and compared as JSON text. Undefined if the key does not exist. */
+/** Values are stored as JSON text. Undefined if the key does not exist. */
 type JsonText = string | undefined;
 type Read = (key: string) => JsonText;
 
@@ -28,7 +28,7 @@ function execute(
   body: Body,
   read: Read,
 ): { readonly reply: Body; readonly write?: readonly [string, string] } {
-  const key = printJson(body['key']);
+  const key = canonical(body['key']);
   const current = read(key);
   if (body.type === 'write')
     return { reply: { type: 'write_ok' }, write: [key, printJson(body['value'] ?? null)] };
@@ -38,10 +38,20 @@ function execute(
     return { reply: { type: 'read_ok', value: parseJsonForPrinting(current as string) } };
   if (body.type !== 'cas')
     return { reply: { type: 'error', code: 10, text: `a key-value store does not support ${body.type}` } };
-  const from = printJson(body['from'] ?? null);
-  return current === undefined || current === from
+  const from = canonical(body['from'] ?? null);
+  return current === undefined || canonical(parseJsonForPrinting(current)) === from
     ? { reply: { type: 'cas_ok' }, write: [key, printJson(body['to'] ?? null)] }
     : { reply: { type: 'error', code: 22, text: `${key} is ${current}, not ${from}` } };
+}
+
+/** JSON text that is the same for equal values, whatever the order of their fields. */
+function canonical(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
+  // A long decimal is an object without a prototype.
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) === null)
+    return printJson(value);
+  const fields = Object.entries(value).map(([name, field]) => `${JSON.stringify(name)}:${canonical(field)}`);
+  return `{${fields.toSorted().join(',')}}`;
 }
 
 function linearizableStore(): Service {
@@ -90,7 +100,8 @@ function sequentialStore(random: Random): Service {
   };
 }
 
-const REPLICAS = 5;
+/** As in Maelstrom. With more, a program would have to repeat its reads more often. */
+const REPLICAS = 2;
 
 /**
  * Each request goes to a random replica, after one random replica has sent its values to another. Of two

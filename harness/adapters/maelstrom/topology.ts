@@ -2,7 +2,7 @@
 export const TOPOLOGIES = {
   grid: 'a two-dimensional grid, as square as possible',
   line: 'each node to the previous and the next one',
-  tree: 'the same as tree4',
+  tree: 'the same as tree2',
   tree2: 'each node to its parent and up to two children',
   tree3: 'each node to its parent and up to three children',
   tree4: 'each node to its parent and up to four children',
@@ -18,7 +18,7 @@ export function neighbours(names: readonly string[], topology = 'grid'): Record<
   const areNeighbours: Readonly<Record<Topology, (a: number, b: number) => boolean>> = {
     grid: (a, b) => b - a === columns || (b - a === 1 && b % columns !== 0),
     line: (a, b) => b - a === 1,
-    tree: tree(4),
+    tree: tree(2),
     tree2: tree(2),
     tree3: tree(3),
     tree4: tree(4),

@@ -16,7 +16,7 @@ export async function errors(
   { json, quiet = false, wait, ...given }: TestFlags & { readonly wait: string },
 ): Promise<number> {
   const [options, waitMs] = [withRuntimeOf(system, parseOptions(given)), parseDuration(wait, '--wait')];
-  prepareProcess(options);
+  await prepareProcess({ system, options });
   await using view = await openProgressView({ quiet });
   const { run, errors: result } = await surveyErrors({ system, options }, waitMs, view);
   view.clear();

@@ -1,5 +1,7 @@
+import type { Test } from '../../plan/command-line.ts';
 import { withRuntimeOf } from '../../plan/compose/compose-file.ts';
-import { parseOptions, type TestOptions } from '../../plan/test-options.ts';
+import { needsNamespaces } from '../../plan/select-runtime.ts';
+import { parseOptions } from '../../plan/test-options.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { Observer } from '../../run/run-test.ts';
@@ -11,7 +13,7 @@ import type { TestFlags } from '../test-command.ts';
 /** `labrys test`: run one test and check it. */
 export async function test(system: string, { json, quiet = false, ...given }: TestFlags): Promise<number> {
   const options = withRuntimeOf(system, parseOptions(given));
-  prepareProcess(options);
+  await prepareProcess({ system, options });
   await using view = await openProgressView({ quiet });
   const printer = new RunPrinter({ json });
   const onVerdict: Observer['onVerdict'] = (known) => {
@@ -26,6 +28,6 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
 }
 
 /** For local nodes, this restarts the program in new namespaces, so it comes before anything is loaded or printed. */
-export function prepareProcess({ runtime = 'local' }: TestOptions): void {
-  if (runtime === 'local') enterNamespace();
+export async function prepareProcess(test: Test): Promise<void> {
+  if (await needsNamespaces(test)) enterNamespace();
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import type { Operations } from 'knossos-js';
 import { describe, expect, test } from 'vitest';
-import { commandPath } from '../../index.ts';
-import { localRuntime } from '../../provision/local/local.ts';
+import { commandPath, NotApplied, type Client, type Workload } from '../../index.ts';
 import { realTime } from '../../support/time-real.ts';
 import broadcast from '../../../workloads/broadcast.ts';
 import consumers from '../../../workloads/consumers.ts';
@@ -15,6 +15,8 @@ import set from '../../../workloads/set.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../provision/testing/test-cluster.ts';
 import { openClient } from './client.ts';
+import { clientsOver } from './clients.ts';
+import { routedRuntime } from './runtime.ts';
 import { maelstromSystem } from './system.ts';
 
 const python = commandPath('python3');
@@ -23,7 +25,9 @@ const system = maelstromSystem(join(import.meta.dirname, 'testing/all-workloads.
 describe.skipIf(python === undefined)(
   `a program that uses Maelstrom’s protocol${python ? '' : ' (skipped: there is no python3 on the PATH)'}`,
   () => {
-    const cluster = testCluster(system, localRuntime(), { size: 2 });
+    const cluster = testCluster(system, routedRuntime({ options: {}, bug: undefined, runtime: 'local' }, 1), {
+      size: 2,
+    });
     const testTimeout = () => AbortSignal.timeout(5000);
     let process = 1000;
     const connect = (name: string) =>
@@ -103,7 +107,7 @@ describe.skipIf(python === undefined)(
       expect(await ask('n2', { type: 'read', key: 'b' })).toMatchObject({ type: 'error', code: 20 });
     });
 
-    test('messages between nodes arrive in order, even large ones; those sent during a long partition are lost', async () => {
+    test('messages between nodes arrive in order, even large ones; those sent during a partition are lost', async () => {
       const [sender, receiver] = [await connect('n1'), await connect('n2')];
       const forward = (length: number) =>
         sender.rpc({ type: 'forward', to: 'n2', text: '"\\é'.padEnd(length, 'x') }, testTimeout());
@@ -115,13 +119,9 @@ describe.skipIf(python === undefined)(
       ]);
       await cluster.partition(['n1'], ['n2']);
       await forward(30);
-      await new Promise((wake) => setTimeout(wake, 2500));
       await cluster.heal();
-      await until(async () => {
-        await forward(40);
-        return (await received()).includes(40);
-      });
-      expect(await received()).not.toContain(30);
+      await forward(40);
+      expect(await received()).toEqual([10, 300_000, 20, 40]);
     });
 
     test('messages between nodes are logged for the report', async () => {
@@ -139,16 +139,40 @@ describe.skipIf(python === undefined)(
       await until(async () => (await kinds('n2'))?.includes('arrived n1 forwarded'));
     });
 
-    test('a line on stdout that is not a message is reported on stderr', async () => {
-      await (await connect('n1')).rpc({ type: 'print_text' }, testTimeout());
-      const error = /not a message, but stdout is reserved for messages: some text/;
-      const line = await until(async () =>
-        cluster
-          .node('n1')
-          .lastLines()
-          .find((it) => error.test(it)),
-      );
-      expect(line).toMatch(error);
+    test('a node can be paused, and answers what it has received when it resumes', async () => {
+      const [node, client] = [cluster.node('n1'), await connect('n1')];
+      await node.pause();
+      await until(async () => (await node.state()) === 'paused');
+      const reply = client.rpc({ type: 'generate' }, AbortSignal.timeout(30_000));
+      await node.resume();
+      expect([(await reply).type, await node.state()]).toEqual(['generate_ok', 'running']);
+    });
+
+    test('the outcome of a request is unknown if the node dies with it, and a dead node applies none', async () => {
+      const [node, client] = [cluster.node('n1'), await connect('n1')];
+      const ask = () => client.rpc({ type: 'generate' }, testTimeout()).catch((error: unknown) => error);
+      await node.pause();
+      await until(async () => (await node.state()) === 'paused');
+      const pending = ask();
+      await node.kill();
+      expect(await pending).toEqual(new Error('n1 ended before it answered'));
+      expect(await ask()).toBeInstanceOf(NotApplied);
     });
   },
 );
+
+test('replies are read as Maelstrom reads those of programs in Go: null is an empty list, and 0 the initial value', async () => {
+  const replies = { read: { messages: null, value: null }, txn: { txn: [['r', 1, 0]] } };
+  const clients = clientsOver(async () => ({
+    rpc: async ({ type }) => ({ type: `${type}_ok`, ...replies[type as keyof typeof replies] }),
+    close() {},
+  }));
+  const open = async <Ops extends Operations, O>({ name }: Workload<Ops, O>) =>
+    (await clients
+      .find(({ workload }) => workload === name)!
+      .open({ nodes: [], settings: { options: {} } } as never)) as never as Client<Ops>;
+  expect(await (await open(broadcast)).read(invocation('t0'))).toEqual([]);
+  expect(await (await open(set)).read(invocation('s0'))).toEqual([]);
+  const read = [['r', 'x1', null]] as const;
+  expect(await (await open(rwRegister)).txn(invocation('', read))).toEqual(read);
+});

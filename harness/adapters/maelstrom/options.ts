@@ -1,0 +1,88 @@
+import { UsageError } from '../../errors.ts';
+import type { Random } from '../../random.ts';
+import type { Settings, SystemOption } from '../../system.ts';
+import { TOPOLOGIES } from './topology.ts';
+
+/** The latency of a message in ms, for a given mean. */
+const DISTRIBUTIONS: Readonly<Record<string, (mean: number, random: Random) => number>> = {
+  constant: (mean) => mean,
+  uniform: (mean, random) => Math.floor(2 * mean * random.fraction()),
+  exponential: (mean, random) => Math.floor(-mean * Math.log(1 - random.fraction())),
+};
+
+const LOGS = ['stderr', 'net-send', 'net-recv'];
+
+export const OPTIONS: Readonly<Record<string, SystemOption>> = {
+  topology: {
+    about: 'for broadcast: the neighbours that each node is given',
+    default: 'grid',
+    choices: Object.keys(TOPOLOGIES),
+  },
+  latency: {
+    about: 'the mean time of a message between nodes, or to or from a service, in ms',
+    default: '0',
+  },
+  'latency-dist': {
+    about: 'how the latency varies; unless it is constant, messages overtake each other',
+    default: 'constant',
+    choices: Object.keys(DISTRIBUTIONS),
+  },
+  args: { about: 'arguments for the program, separated by spaces, or as a JSON array', default: '' },
+  names: { about: 'the names of the nodes, separated by commas, in place of n0, n1, …', default: '' },
+  log: { about: `what to print during the run, separated by commas: ${LOGS.join(', ')}`, default: '' },
+  image: {
+    about: 'with --runtime docker: an image with Perl and everything that the program needs',
+    default: 'debian:bookworm-slim',
+  },
+};
+
+export interface ProgramOptions {
+  readonly args: readonly string[];
+  readonly logs: ReadonlySet<string>;
+  /** Draws the latency of a message, in ms. */
+  readonly latency: (random: Random) => number;
+}
+
+/** Throws a {@link UsageError} for a wrong value. */
+export function parseOptions({ options }: Settings): ProgramOptions {
+  const { latency = '0', 'latency-dist': name = 'constant', log = '', args = '' } = options;
+  if (!/^\d{1,6}$/.test(latency))
+    throw new UsageError(`--option latency=${latency}: should be a whole number of milliseconds`);
+  const logs = new Set(log.split(',').filter(Boolean));
+  if (!logs.isSubsetOf(new Set(LOGS)))
+    throw new UsageError(`--option log=${log}: should be some of ${LOGS.join(', ')}`);
+  return {
+    args: parseArguments(args),
+    logs,
+    latency: (random) => DISTRIBUTIONS[name]!(Number(latency), random),
+  };
+}
+
+function parseArguments(text: string): readonly string[] {
+  try {
+    const words: unknown = JSON.parse(text);
+    if (Array.isArray(words) && words.every((word) => typeof word === 'string')) return words;
+  } catch {
+    // They are words.
+  }
+  return text.split(/\s+/).filter(Boolean);
+}
+
+/** As with Maelstrom's `--node-count`, the first node is `n0`. Throws a {@link UsageError} if the option `names` does not fit. */
+export function nodeNames(count: number, { options: { names: given = '' } }: Settings): readonly string[] {
+  if (given === '') return Array.from({ length: count }, (_, i) => `n${i}`);
+  const names = given.split(',');
+  const wrong = names.find(
+    (name, i) =>
+      !/^(?!(c\d+|clients|lin-tso|(lin|seq|lww)-kv)$)\w[\w.-]{0,60}$/.test(name) || names.indexOf(name) < i,
+  );
+  if (wrong !== undefined)
+    throw new UsageError(`a node cannot be called ${JSON.stringify(wrong)}`, {
+      hint: 'Use letters, digits, dots and dashes. Each name must differ from those of other nodes, of clients (c1) and of services.',
+    });
+  if (names.length !== count)
+    throw new UsageError(`--option names=${given}: should be ${count} names, one for each node`, {
+      hint: `Add --nodes ${names.length}.`,
+    });
+  return names;
+}

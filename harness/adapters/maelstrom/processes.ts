@@ -1,0 +1,151 @@
+/** Nodes that are ordinary child processes. They need neither namespaces nor Linux, because the router is their network. */
+import { execFile } from 'node:child_process';
+import { cp, lstat, mkdir, readFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
+import { escapeControls } from 'knossos-js/results';
+import { EnvironmentError } from '../../errors.ts';
+import { lastLinesIn, nodeFolder, recordOutput } from '../../provision/output.ts';
+import { registerRun } from '../../provision/run-registry.ts';
+import type { Blueprint, Cluster, ExitStatus, Member, Node, NodeState } from '../../runtime.ts';
+import { onLines } from '../../support/sockets.ts';
+import { startProgram, type Program } from '../../support/start-program.ts';
+import type { Router } from './router.ts';
+
+/** Start the nodes, each in a data folder of its own. */
+export async function startProcesses(
+  blueprint: Blueprint,
+  router: Router,
+  printsStderr: boolean,
+): Promise<Omit<Cluster, 'network'>> {
+  const { run, folder, log } = blueprint;
+  const members = blueprint.nodes.map((name, i): Member => ({
+    name,
+    number: i + 1,
+    host: name,
+    data: resolve(nodeFolder(folder, name), 'place'),
+    address: noAddress,
+  }));
+  await using resources = new AsyncDisposableStack();
+  resources.use(await registerRun({ run, folders: members.map(({ data }) => data) }));
+  const nodes = members.map((self) => {
+    const { command } = blueprint.recipe(self, members);
+    return new ProcessNode(
+      self.name,
+      nodeFolder(folder, self.name),
+      () => {
+        const program = startProgram(command, { cwd: self.data });
+        log({ node: self.name, message: 'started', command, pid: program.pid });
+        router.attach(self.name, program);
+        return program;
+      },
+      printsStderr ? (line) => log({ progress: `${self.name} ${escapeControls(line)}` }) : undefined,
+    );
+  });
+  resources.defer(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
+  for (const { data } of members) await mkdir(data, { recursive: true });
+  for (const node of nodes) await node.start();
+  const owned = resources.move();
+  return {
+    nodes,
+    async keepData() {
+      for (const { name, data } of members)
+        await cp(data, join(nodeFolder(folder, name), 'data'), { recursive: true, filter: isFileOrFolder });
+      return [];
+    },
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+  };
+}
+
+const isFileOrFolder = (path: string): Promise<boolean> =>
+  lstat(path).then((about) => about.isFile() || about.isDirectory());
+
+function noAddress(): never {
+  throw new EnvironmentError('a program with Maelstrom’s protocol has no ports');
+}
+
+class ProcessNode implements Node {
+  readonly name: string;
+  readonly address = noAddress;
+  readonly #folder: string;
+  readonly #launch: () => Program;
+  readonly #onStderr: ((line: string) => void) | undefined;
+  /** Undefined as soon as the process has ended and its output is in the log. */
+  #program: Program | undefined;
+  #ended = Promise.resolve();
+  #status: ExitStatus | undefined;
+  #wasPaused = false;
+
+  constructor(name: string, folder: string, launch: () => Program, onStderr?: (line: string) => void) {
+    this.name = name;
+    this.#folder = folder;
+    this.#launch = launch;
+    this.#onStderr = onStderr;
+  }
+
+  async start(): Promise<void> {
+    if (this.#program) return;
+    const program = (this.#program = this.#launch());
+    const { stderr } = program;
+    this.#status = undefined;
+    this.#wasPaused = false;
+    // Its stdout is for messages.
+    const recorded = recordOutput(this.#folder, { stdout: Readable.from([]), stderr });
+    if (this.#onStderr) onLines(stderr, this.#onStderr, () => {});
+    this.#ended = Promise.all([program.ended, recorded.catch(() => stderr.resume())]).then(([status]) => {
+      this.#status = status;
+      this.#program = undefined;
+    });
+  }
+
+  async kill(): Promise<void> {
+    this.#program?.signal('SIGKILL');
+    await this.#ended;
+  }
+
+  async stop(timeoutMs: number): Promise<'ended' | 'killed'> {
+    let outcome: 'ended' | 'killed' = 'ended';
+    this.#program?.signal('SIGTERM');
+    await this.resume();
+    const timer = setTimeout(() => {
+      outcome = 'killed';
+      this.#program?.signal('SIGKILL');
+    }, timeoutMs);
+    await this.#ended;
+    clearTimeout(timer);
+    return outcome;
+  }
+
+  async pause(): Promise<void> {
+    this.#wasPaused = true;
+    this.#program?.signal('SIGSTOP');
+  }
+
+  async resume(): Promise<void> {
+    if (this.#wasPaused) this.#program?.signal('SIGCONT');
+  }
+
+  async state(): Promise<NodeState> {
+    const pid = this.#wasPaused ? this.#program?.pid : undefined;
+    if (pid !== undefined && (await isStopped(pid))) return 'paused';
+    return this.#program ? 'running' : 'dead';
+  }
+
+  async exitStatus(): Promise<ExitStatus | undefined> {
+    return this.#status;
+  }
+
+  lastLines(count?: number): readonly string[] {
+    return lastLinesIn(this.#folder, count);
+  }
+}
+
+/** As the operating system reports it. */
+async function isStopped(pid: number): Promise<boolean> {
+  const state =
+    process.platform === 'linux'
+      ? readFile(`/proc/${pid}/stat`, 'utf8').then((line) => line.slice(line.lastIndexOf(') ') + 2))
+      : promisify(execFile)('/bin/ps', ['-o', 'state=', '-p', `${pid}`]).then(({ stdout }) => stdout.trim());
+  return (await state.catch(() => '')).startsWith('T');
+}

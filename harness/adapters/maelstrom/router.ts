@@ -1,0 +1,269 @@
+import type { Readable, Writable } from 'node:stream';
+import { escapeControls, parseJsonForPrinting, printJson } from 'knossos-js/results';
+import { EnvironmentError } from '../../errors.ts';
+import type { Random } from '../../random.ts';
+import { CLIENTS, type Blueprint, type Node } from '../../runtime.ts';
+import { onLines } from '../../support/sockets.ts';
+import type { MessageBatch, MessageEvent, MessageEventKind } from '../../system.ts';
+import type { Time } from '../../time.ts';
+import { Links } from './links.ts';
+import { parseMessage, type Body, type Message } from './message.ts';
+import type { ProgramOptions } from './options.ts';
+import { createServices, type Service } from './services.ts';
+
+/** The stdin and stdout of a program. */
+export interface Pipes {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+}
+
+/** One process of a node's program. */
+export interface Process {
+  /** Resolves with its reply to `init`, or with undefined if it ends without one. */
+  readonly initialized: Promise<Body | undefined>;
+  /** Called when its output has ended. */
+  readonly onEnd: Set<() => void>;
+}
+
+interface Attached extends Process {
+  readonly stdin: Writable;
+  /** Handlers for its replies to {@link HARNESS}, by `msg_id`. */
+  readonly onReply: Map<unknown, (reply: Body) => void>;
+  /** What it may receive only after `init` and the setup. Undefined from then on. */
+  waiting: (() => void)[] | undefined;
+}
+
+/** The client that sends `init` and the setup. */
+const HARNESS = 'c0';
+/** Of all nodes together. Programs that multiply their messages would otherwise fill the memory. */
+const MAX_UNREAD_BYTES = 256e6;
+/** Of each node's lines that cannot be delivered, the first is printed, and this many are in `run.log`. */
+const MAX_COMPLAINTS = 100;
+/** How long the first clients wait for the replies to the setup. */
+const SETUP_MS = 2000;
+
+const routers = new WeakMap<Node, Router>();
+
+/** The router of a node's cluster. */
+export const routerOf = (node: Node): Router => routers.get(node)!;
+
+/**
+ * The network of programs that use Maelstrom's protocol. It reads each message from its sender's stdout, and passes it to the stdin of a
+ * node, to a client or to a service. As in Maelstrom, messages of clients have no latency, and services are never cut off.
+ */
+export class Router {
+  readonly links: Links;
+  /** Aborted if the nodes do not keep up with their messages. */
+  readonly overflow = new AbortController();
+  readonly #clients = new Map<string, (reply: Body) => void>();
+  readonly #names: readonly string[];
+  readonly #log: Blueprint['log'];
+  readonly #options: ProgramOptions;
+  readonly #time: Time;
+  readonly #random: Random;
+  readonly #services: ReadonlyMap<string, Service>;
+  readonly #processes = new Map<string, Attached>();
+  readonly #events: ReadonlyMap<string, MessageEvent[]>;
+  readonly #complaints = new Map<string, number>();
+  #setup: { readonly body: Body; readonly done: Promise<unknown> } | undefined;
+  #lastId = 0;
+  #lastClient = 0;
+
+  constructor(
+    { nodes, log }: Pick<Blueprint, 'nodes' | 'log'>,
+    options: ProgramOptions,
+    time: Time,
+    random: Random,
+  ) {
+    this.#names = nodes;
+    this.#log = log;
+    this.#options = options;
+    this.#time = time;
+    this.#random = random.fork('latency');
+    this.links = new Links(time, random.fork('links'));
+    this.#services = new Map(Object.entries(createServices(random.fork('services'))));
+    this.#events = new Map(nodes.map((name) => [name, []]));
+  }
+
+  /** Make {@link routerOf} find this router. */
+  serve(nodes: readonly Node[]): void {
+    for (const node of nodes) routers.set(node, this);
+  }
+
+  /** Undefined while the node is dead, and while its pipes are not attached. */
+  processOf(node: string): Process | undefined {
+    return this.#processes.get(node);
+  }
+
+  /** A new process of a node has these pipes. Its first message is `init`. */
+  attach(node: string, { stdin, stdout }: Pipes): void {
+    const { promise: initialized, resolve } = Promise.withResolvers<Body | undefined>();
+    const process: Attached = { stdin, initialized, onEnd: new Set(), onReply: new Map(), waiting: [] };
+    this.#processes.set(node, process);
+    onLines(
+      stdout,
+      (line) => line.trim() !== '' && this.#route(node, line.trim()),
+      () =>
+        this.#fail(
+          `${node} wrote a line of more than 32 MB to stdout`,
+          'End each message with a line break.',
+        ),
+    );
+    stdout.on('close', () => {
+      if (this.#processes.get(node) === process) this.#processes.delete(node);
+      resolve(undefined);
+      for (const end of process.onEnd) end();
+    });
+    void this.#ask(node, 1, { type: 'init', node_id: node, node_ids: this.#names }).then((reply) => {
+      resolve(reply);
+      if (this.#processes.get(node) !== process) return;
+      if (this.#setup) void this.#ask(node, 2, this.#setup.body);
+      const { waiting = [] } = process;
+      process.waiting = undefined;
+      for (const deliver of waiting) deliver();
+    });
+  }
+
+  /**
+   * Send a request to every node, and to each later process after its `init`. Only the first call does that. Resolves when all have
+   * replied, or have had time for it.
+   */
+  async setUp(body: Body): Promise<void> {
+    if (!this.#setup) {
+      const replies = [...this.#processes].flatMap(([node, { waiting }]) =>
+        waiting ? [] : this.#ask(node, 2, body),
+      );
+      const { promise: done, resolve } = Promise.withResolvers<void>();
+      const timer = this.#time.after(SETUP_MS, resolve);
+      void Promise.all(replies).then(() => (timer.cancel(), resolve()));
+      this.#setup = { body, done };
+    }
+    await this.#setup.done;
+  }
+
+  /** Returns its name: `c1`, `c2`, … None is used twice, so that a late reply cannot be taken for that of a later request. */
+  addClient(onReply: (reply: Body) => void): string {
+    const name = `c${++this.#lastClient}`;
+    this.#clients.set(name, onReply);
+    return name;
+  }
+
+  removeClient(name: string): void {
+    this.#clients.delete(name);
+  }
+
+  /** Send a client's request to a node. */
+  request(message: Message): void {
+    const line = this.#lineOf(message);
+    this.links.send({ from: CLIENTS, to: message.dest }, line.length, 0, () =>
+      this.#deliver(message.dest, line, true),
+    );
+  }
+
+  /** What a node has sent to other nodes and to services, and has received from them, since the last call. */
+  messages(node: string): MessageBatch {
+    return { at: Number(process.hrtime.bigint()), next: '', events: this.#events.get(node)?.splice(0) ?? [] };
+  }
+
+  #ask(node: string, id: number, body: Body): Promise<Body> {
+    return new Promise((resolve) => {
+      this.#processes.get(node)?.onReply.set(id, resolve);
+      this.#deliver(node, this.#lineOf({ src: HARNESS, dest: node, body: { ...body, msg_id: id } }), false);
+    });
+  }
+
+  #route(from: string, written: string): void {
+    const message = parseMessage(written);
+    if (typeof message === 'string') return this.#complain(from, `a line on its stdout ${message}`, written);
+    const { dest, body } = message;
+    const id = ++this.#lastId;
+    // The text itself is passed on, so that numbers keep their digits.
+    const line = 'id' in message ? written : `{"id":${id},${written.slice(1)}`;
+    this.#print('net-send', line);
+    const type = typeof body.type === 'string' ? body.type : '';
+    const service = this.#services.get(dest);
+    if (this.#events.has(dest)) {
+      this.#record(from, 'sent', id, dest, type);
+      this.links.send({ from, to: dest }, line.length, this.#options.latency(this.#random), () => {
+        // After a restart, other nodes must not overtake the setup.
+        if (this.#deliver(dest, line, this.#setup !== undefined))
+          this.#record(dest, 'arrived', id, from, type);
+      });
+    } else if (service) {
+      this.#record(from, 'sent', id, dest, type);
+      this.#afterLatency(() => {
+        const { src, body: request } = this.#received(line);
+        const reply = { ...service(src, request), in_reply_to: request['msg_id'] };
+        const answer = this.#lineOf({ src: dest, dest: from, body: reply });
+        this.#record(from, 'answered', id, dest, type);
+        this.#afterLatency(() => this.#deliver(from, answer, false));
+      });
+    } else if (dest === HARNESS)
+      this.#processes.get(from)?.onReply.get(body['in_reply_to'])?.(this.#received(line).body);
+    else if (/^c\d+$/.test(dest))
+      // A client that has timed out may be gone.
+      this.links.send({ from, to: CLIENTS }, line.length, 0, () =>
+        this.#clients.get(dest)?.(this.#received(line).body),
+      );
+    else this.#complain(from, 'a message has a `dest` that is no node, client or service', written);
+  }
+
+  /** Returns false if the node is dead. */
+  #deliver(node: string, line: string, needsInit: boolean): boolean {
+    const process = this.#processes.get(node);
+    if (!process || this.overflow.signal.aborted) return false;
+    const { stdin, waiting } = process;
+    if (needsInit && waiting) return waiting.push(() => this.#deliver(node, line, false)) > 0;
+    this.#print('net-recv', line);
+    // One system call for all messages of this turn of the event loop.
+    if (stdin.writableCorked === 0) {
+      stdin.cork();
+      setImmediate(() => stdin.uncork());
+    }
+    stdin.write(`${line}\n`);
+    if (stdin.writableLength > MAX_UNREAD_BYTES / this.#names.length)
+      this.#fail(
+        `${node} does not keep up with its messages: ${Math.round(stdin.writableLength / 1e6)} MB wait for it`,
+        'Do the nodes forward or repeat messages without end? Otherwise, lower --rate.',
+      );
+    return true;
+  }
+
+  #afterLatency(then: () => void): void {
+    const ms = this.#options.latency(this.#random);
+    if (ms > 0) this.#time.after(ms, then);
+    else then();
+  }
+
+  #lineOf(message: Message): string {
+    const line = printJson({ id: ++this.#lastId, ...message });
+    this.#print('net-send', line);
+    return line;
+  }
+
+  /** A message has arrived at a client or a service. */
+  #received(line: string): Message {
+    this.#print('net-recv', line);
+    return parseJsonForPrinting(line) as Message;
+  }
+
+  #record(node: string, kind: MessageEventKind, id: number, peer: string, type: string): void {
+    this.#events.get(node)?.push([kind, id, peer, type, null, Number(process.hrtime.bigint())]);
+  }
+
+  #print(what: 'net-send' | 'net-recv', line: string): void {
+    if (this.#options.logs.has(what)) this.#log({ progress: `${what.slice(4)} ${escapeControls(line)}` });
+  }
+
+  #complain(node: string, problem: string, line: string): void {
+    const count = (this.#complaints.get(node) ?? 0) + 1;
+    this.#complaints.set(node, count);
+    const text = `${node}: ${problem}, and is ignored: ${escapeControls(line.slice(0, 300))}`;
+    if (count === 1) this.#log({ progress: text });
+    else if (count <= MAX_COMPLAINTS) this.#log({ node, message: text });
+  }
+
+  #fail(reason: string, hint: string): void {
+    this.overflow.abort(new EnvironmentError(reason, { hint }));
+  }
+}

@@ -1,0 +1,88 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { seeded } from '../../random.ts';
+import type { Blueprint, Capability, Cluster, Node, Runtime } from '../../runtime.ts';
+import { parseAddress } from '../../support/sockets.ts';
+import { realTime } from '../../support/time-real.ts';
+import type { Settings, SystemContext } from '../../system.ts';
+import { parseOptions } from './options.ts';
+import { startProcesses } from './processes.ts';
+import { Router, routerOf } from './router.ts';
+
+const OF_ROUTER: readonly Capability[] = ['cut', 'shape'];
+
+/** What works with ordinary child processes. Windows cannot pause them, or ask them to end. */
+export const portableCapabilities = (): ReadonlySet<Capability> =>
+  new Set<Capability>([
+    ...OF_ROUTER,
+    'kill',
+    ...(process.platform === 'win32' ? [] : (['pause', 'stop'] as const)),
+  ]);
+
+/**
+ * Runs programs with Maelstrom's protocol. The {@link Router} is their network.
+ *
+ * @param placed the runtime of the nodes, if they need containers, other machines, or faults of clocks, disks or resources. By default
+ * they are ordinary child processes.
+ */
+export function routedRuntime(settings: Settings, seed: number, placed?: Runtime): Runtime {
+  const options = parseOptions(settings);
+  return {
+    name: placed?.name ?? 'local',
+    capabilities: placed?.capabilities.union(new Set(OF_ROUTER)) ?? portableCapabilities(),
+    whyUnavailable: async (need) => (OF_ROUTER.includes(need) ? undefined : placed?.whyUnavailable?.(need)),
+    async provision(blueprint, signal): Promise<Cluster> {
+      const router = new Router(blueprint, options, realTime(), seeded(seed).fork('router'));
+      const cluster: Omit<Cluster, 'network'> = await (placed?.provision(
+        withPipesOnPort(blueprint),
+        signal,
+      ) ?? startProcesses(blueprint, router, options.logs.has('stderr')));
+      router.serve(cluster.nodes);
+      if (placed) for (const node of cluster.nodes) remoteNodes.add(node);
+      const lost = AbortSignal.any([router.overflow.signal, ...(cluster.lost ? [cluster.lost] : [])]);
+      return { ...cluster, network: router.links, lost };
+    },
+  };
+}
+
+const remoteNodes = new WeakSet<Node>();
+const INIT_WAIT_MS = 500;
+const PORT = 7000;
+
+/** Waits for one connection, and becomes the program, with that connection as its stdin and stdout. */
+const ACCEPT = `use Socket qw(:DEFAULT IPPROTO_TCP TCP_NODELAY);
+socket(my $server, PF_INET, SOCK_STREAM, 0) or die "socket: $!\\n";
+setsockopt $server, SOL_SOCKET, SO_REUSEADDR, 1;
+bind($server, sockaddr_in(${PORT}, inet_aton(shift))) && listen($server, 1) or die "listen: $!\\n";
+accept(my $router, $server) or die "accept: $!\\n";
+setsockopt $router, IPPROTO_TCP, TCP_NODELAY, 1;
+open STDIN, '<&', $router; open STDOUT, '>&', $router;
+exec { $ARGV[0] } @ARGV; die "$ARGV[0] cannot be run: $!\\n";`.replaceAll('\n', ' ');
+
+const withPipesOnPort = (blueprint: Blueprint): Blueprint => ({
+  ...blueprint,
+  ports: { pipes: PORT },
+  recipe(self, members) {
+    const recipe = blueprint.recipe(self, members);
+    return { ...recipe, command: ['perl', '-e', ACCEPT, '--', self.host, ...recipe.command] };
+  },
+});
+
+/** Resolves when the node's program has answered `init`. */
+export async function initialized(node: Node, { time, signal }: SystemContext): Promise<void> {
+  const router = routerOf(node);
+  if (remoteNodes.has(node) && !router.processOf(node.name)) {
+    const socket = connect({ ...parseAddress(node.address('pipes')), noDelay: true }).on('error', () => {});
+    await once(socket, 'connect', { signal }).catch((error: unknown) => {
+      socket.destroy();
+      throw error;
+    });
+    router.attach(node.name, { stdin: socket, stdout: socket });
+  }
+  const answer = router.processOf(node.name)?.initialized;
+  const reply = await Promise.race([answer, time.sleep(INIT_WAIT_MS, signal)]);
+  if (!reply)
+    throw new Error('it has not answered `init`; a reply ends with a line break, and must be flushed');
+  if (reply.type !== 'init_ok')
+    throw new Error(`its reply to \`init\` is not \`init_ok\`: ${JSON.stringify(reply.type)}`);
+}

@@ -1,0 +1,125 @@
+import { UsageError } from '../../errors.ts';
+import { availableNames, parseInteger } from '../../plan/plugin-options.ts';
+import { isProgram } from '../../plan/plugins.ts';
+import type { GivenOptions, Pairs } from '../../plan/test-options.ts';
+import type { MaelstromFlags } from '../maelstrom-command.ts';
+import { test } from './test.ts';
+
+/** `labrys maelstrom test`: `labrys test` with other words. */
+export async function maelstromTest(args: readonly string[], flags: MaelstromFlags): Promise<number> {
+  const { bin, json, quiet } = flags;
+  const program = /[/\\]/.test(bin) ? bin : `./${bin}`;
+  const options = translate(args, flags);
+  if (!isProgram(program))
+    throw new UsageError(`--bin ${bin}: there is no such program`, {
+      hint: 'It must be a binary, or a script whose first line names its interpreter: #!/usr/bin/env node',
+    });
+  const count = parseInteger('--test-count', flags.testCount, 1, 1e6);
+  for (let i = 0; i < count; i++) {
+    const seed = options.seed === undefined ? undefined : (options.seed + i) % 2 ** 32;
+    const exitCode = await test(program, { ...options, seed, json, quiet });
+    if (exitCode !== 0) return exitCode;
+  }
+  return 0;
+}
+
+/** Maelstrom waits this long before the final reads. */
+const RECOVERY_MS = 10_000;
+
+/** The options of `labrys test` that mean the same. Throws a {@link UsageError} that names Maelstrom's flag. */
+export function translate(args: readonly string[], flags: MaelstromFlags): GivenOptions {
+  const { workload, nemesis, availability, results, config } = flags;
+  const names = flags.nodeCount === undefined ? namesOf(flags) : undefined;
+  const nodes = names?.length ?? parseInteger('--node-count', flags.nodeCount ?? '', 1, 200);
+  const [, clients = '', perNode] = /^(.*?)(n?)$/.exec(flags.concurrency) ?? [];
+  const rate = number('--rate', flags.rate);
+  const logs = { stderr: flags.logStderr, 'net-send': flags.logNetSend, 'net-recv': flags.logNetRecv };
+  const faults = (nemesis?.split(',') ?? []).flatMap((name) =>
+    name.trim() === 'partition' ? partitions(nodes) : name.trim(),
+  );
+  const options = {
+    names: names?.join(','),
+    topology: flags.topology,
+    latency: flags.latency && parseInteger('--latency', flags.latency, 0, 999_999),
+    'latency-dist': flags.latencyDist,
+    args: args.every((word) => /^[^\s[]\S*$/.test(word)) ? args.join(' ') : JSON.stringify(args),
+    log: Object.entries(logs)
+      .flatMap(([name, isOn]) => (isOn ? name : []))
+      .join(','),
+  };
+  return {
+    workload,
+    with: workloadOptions(flags),
+    model: workload.startsWith('txn-') ? flags.consistencyModels : undefined,
+    nodes,
+    clients: parseInteger('--concurrency', clients, 1, 10_000) * (perNode ? nodes : 1),
+    time: seconds('--time-limit', flags.timeLimit),
+    // Only the final operations remain.
+    ...(rate === 0 ? { rate: 1, onlyOperations: [] } : { rate }),
+    deadline: '5s',
+    options: Object.fromEntries(Object.entries(options).filter(([, value]) => value)) as Pairs,
+    ...(faults.length > 0 && {
+      nemesis: faults.join(','),
+      nemesisInterval: seconds('--nemesis-interval', flags.nemesisInterval),
+      quorum: 'always',
+    }),
+    availability:
+      availability === undefined || availability === 'total'
+        ? availability
+        : number('--availability', availability),
+    evidence: 'basic',
+    seed: flags.seed === undefined ? undefined : parseInteger('--seed', flags.seed, 0, 2 ** 32 - 1),
+    results,
+    config,
+  };
+}
+
+function namesOf({ nodes, node = [] }: MaelstromFlags): readonly string[] {
+  const names = [...node, ...(nodes?.split(',').map((name) => name.trim()) ?? [])];
+  return names.length > 0 ? names : ['n1', 'n2', 'n3', 'n4', 'n5'];
+}
+
+/** Jepsen's shapes, as far as there are nodes for them. None cuts off clients. */
+const partitions = (nodes: number): readonly string[] =>
+  ['one', 'halves', 'majorities-ring']
+    .slice(0, nodes < 3 ? nodes - 1 : 3)
+    .map((shape) => `partition:${shape}`);
+
+/** As in Maelstrom, half of the operations read, so that the numbers of messages for each operation can be compared. */
+function workloadOptions({ workload, keyCount, maxTxnLength, maxWritesPerKey }: MaelstromFlags): Pairs {
+  const keys = keyCount && parseInteger('--key-count', keyCount, 1, 1000);
+  const writes = parseInteger('--max-writes-per-key', maxWritesPerKey, 1, 1e8);
+  const transactions = {
+    ...(keys && { keys }),
+    steps: parseInteger('--max-txn-length', maxTxnLength, 1, 100),
+    // Half of the steps write.
+    perKey: 2 * writes,
+  };
+  const all: Readonly<Record<string, Pairs>> = {
+    echo: {},
+    'unique-ids': {},
+    broadcast: { read: 0.5, within: RECOVERY_MS },
+    'g-set': { read: 0.5 },
+    'g-counter': { read: 0.5 },
+    'pn-counter': { read: 0.5 },
+    'lin-kv': {},
+    kafka: { logs: keys || 10, perLog: writes, read: 0.2, commit: 0.15, within: RECOVERY_MS },
+    'txn-list-append': transactions,
+    'txn-rw-register': transactions,
+  };
+  if (Object.hasOwn(all, workload)) return all[workload]!;
+  throw new UsageError(`Maelstrom has no workload called ${JSON.stringify(workload)}`, {
+    hint: availableNames(Object.keys(all)),
+  });
+}
+
+function number(flag: string, text: string): number {
+  if (/^(\d+\.?\d*|\.\d+)$/.test(text)) return Number(text);
+  throw new UsageError(`${flag} ${text}: should be a number, without a unit`);
+}
+
+function seconds(flag: string, text: string): string {
+  const ms = Math.round(number(flag, text) * 1000);
+  if (ms > 0) return `${ms}ms`;
+  throw new UsageError(`${flag} ${text}: should be more than 0 seconds`);
+}

@@ -1,0 +1,54 @@
+import type { History } from 'knossos-js';
+import type { Plan } from '../record/plan.ts';
+import type { Metrics } from '../record/result.ts';
+import type { Finding } from './finding.ts';
+import { count, moment, plural } from './operation-phrases.ts';
+
+/** The operations that failed, or had no answer before their deadline. */
+export interface Unavailable {
+  readonly operations: number;
+  /** The first of them: `a read at n1 at 4.177 s: no answer in 5000 ms`. */
+  readonly first?: string;
+}
+
+/** An answer after the deadline completes its operation in the history, but the client had given up by then. */
+export function unavailableIn(history: History, deadlineMs: number): Unavailable {
+  const { length, outcome, callTime, returnTime, names, f, nodes, node, errors, error } = history;
+  let operations = 0;
+  let first: string | undefined;
+  for (let id = 0; id < length; id++) {
+    const ms = (returnTime[id]! - callTime[id]!) / 1e6;
+    if (outcome[id] === 0 && ms <= deadlineMs) continue;
+    operations++;
+    const why = outcome[id] === 0 ? `it was answered after ${count(Math.round(ms))} ms` : errors[error[id]!];
+    first ??= `${names[f[id]!]} at ${nodes[node[id]!]}, at ${moment(callTime[id]! / 1e9)}${why ? `: ${why}` : ''}`;
+  }
+  return { operations, first };
+}
+
+interface Surveyed {
+  readonly unavailable?: Unavailable;
+  readonly metrics: Pick<Metrics, 'operations'>;
+  readonly crashes: readonly unknown[];
+}
+
+/** Whether enough operations have succeeded for `--availability`. A run that ended early or had a crash is not judged by that. */
+export function availabilityFindings({ requires }: Plan, survey: Surveyed, isCutShort: boolean): Finding[] {
+  const { availability: least } = requires;
+  const { unavailable, metrics, crashes } = survey;
+  if (least === undefined || !unavailable || metrics.operations === 0 || isCutShort) return [];
+  const share = (metrics.operations - unavailable.operations) / metrics.operations;
+  const percent = (part: number): string => `${Math.floor(part * 1e4 + 1e-6) / 100} %`;
+  const enough = share >= least;
+  return [
+    {
+      what: 'availability',
+      required: least === 1 ? 'total' : `≥ ${percent(least)}`,
+      seen: percent(share),
+      enough,
+      isBasic: true,
+      shortfall: `the availability was ${percent(share)}, and ${percent(least)} is required: ${count(unavailable.operations)} of ${plural(metrics.operations, 'operation')} did not succeed in time. The first was ${unavailable.first}.`,
+      ...(!enough && crashes.length === 0 && { isViolation: true }),
+    },
+  ];
+}
