@@ -53,8 +53,8 @@ const nodes = members.map((fields): Node => {
     resume: remote('resume'),
     state: remote('state'),
     write: remote('write'),
-    lastLines: () => channel.refuse('node.lastLines'),
-    exec: () => channel.refuse('child processes (node.exec)'),
+    lastLines: () => channel.refuse('nodeAccess', 'node.lastLines'),
+    exec: () => channel.refuse('nodeAccess', 'node.exec'),
   };
 });
 const nodeNamed = (name: string): Node => nodes.find((node) => node.name === name) as Node;

@@ -6,6 +6,7 @@ import type { SocketOwner } from '../tcp.ts';
 import type { ProcessContext } from './context.ts';
 import { Pool } from './pool.ts';
 import type { Call, Event, Launch, SocketCall } from './protocol.ts';
+import { refusal } from './refusal.ts';
 import { MAX_TURN_SECONDS, Thread } from './threads.ts';
 import { docs } from '../../support/hints.ts';
 
@@ -169,7 +170,7 @@ export class SimulatedProcess implements SocketOwner {
       case 'exit':
         return this.end({ code: call[1] ?? undefined, signal: call[2] ?? undefined });
       case 'refused':
-        throw refusal(this.name, call[1], call[2]);
+        throw refusal(this.name, call, (text) => machine.world.withoutFolders(text));
       case 'failed':
         throw new EnvironmentError(
           `${this.name} could not be simulated with Node ${process.version}: ${call[1]}`,
@@ -194,17 +195,4 @@ export class SimulatedProcess implements SocketOwner {
       return ['done', request, error.code];
     }
   }
-}
-
-const OWN_FRAME = /node:|[ (]<anonymous>|simulation\/programs\/(thread|clients)|labrys\/dist\/chunks/;
-
-function refusal(node: string, what: string, stack: string): EnvironmentError {
-  const frame = stack.split('\n').find((line) => line.startsWith('    at ') && !OWN_FRAME.test(line));
-  const where = /\(?(?:file:\/\/)?([^\s(]+:\d+):\d+\)?$/.exec(frame ?? '')?.[1];
-  return new EnvironmentError(
-    `the simulation does not have what ${node} uses${where ? ` at ${where}` : ''}: ${what}`,
-    {
-      hint: "Use --runtime local. Or load another package in place of the one that needs it: `replacedPackages: { leveldown: 'memdown' }` in the system.",
-    },
-  );
 }

@@ -167,7 +167,7 @@ test('if the beginning differs when it is repeated, the first lines say so', asy
 });
 
 test.each([
-  ['child-process', /does not have what n1 uses at \S*log-server.mjs:\d+: child processes/],
+  ['child-process', /n1 uses child processes.* It asks at log-server.mjs:\d+/],
   ['no-await', /add returns before the system can have answered/],
   ['uncaught-error', /clients ended with an error that nothing caught: SyntaxError/],
 ])('a run with the mistake %s has no verdict, and says why', async (bug, sentence) => {

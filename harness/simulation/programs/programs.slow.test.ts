@@ -127,10 +127,10 @@ describe('what would leave the simulation ends the run, even if the program catc
     ['require("fs").openAsBlob(process.execPath)', 'fs.openAsBlob'],
     [
       'require("fs").writeFileSync("/tmp/escaped", "")',
-      'a file outside of its disk for writing: /tmp/escaped',
+      'a file outside of its disk for writing ./tmp/escaped',
     ],
     ['new (require("node:sqlite").DatabaseSync)("db")', 'SQLite'],
-    ['require("crypto").generateKeyPairSync("ed25519")', 'keys and paddings that OpenSSL draws at random'],
+    ['require("crypto").generateKeyPairSync("ed25519")', 'keys that OpenSSL draws at random'],
     [
       `const ecdh = require("crypto").createECDH("prime256v1"), d = Buffer.alloc(32, 1); ecdh.setPrivateKey(d);
       const [x, y] = [1, 33].map((at) => ecdh.getPublicKey().toString("base64url", at, at + 32));
@@ -139,7 +139,7 @@ describe('what would leave the simulation ends the run, even if the program catc
     ],
   ])('%s', async (source, what) => {
     await expect(runProgram(`try { ${source} } catch {}`)).rejects.toThrow(
-      new RegExp(`does not have what n1 uses.*: .*${what}`),
+      new RegExp(`^n1 uses .*${what}.*cannot be simulated, because`),
     );
   });
 
@@ -149,7 +149,7 @@ describe('what would leave the simulation ends the run, even if the program catc
       code: 0,
       stdout: 'slow\n',
     });
-    await expect(runProgram(load)).rejects.toThrow('the native add-on fast.node');
+    await expect(runProgram(load)).rejects.toThrow('a native add-on (/x/fast.node)');
   });
 
   test('a function of a binding is refused if nobody has reviewed it', async () => {
@@ -162,7 +162,7 @@ describe('what would leave the simulation ends the run, even if the program catc
       Object.setPrototypeOf(list, observer).push('Internal Binding zlib');
       internalBinding('zlib').compressOnServer();`;
     await expect(runProgram(source)).rejects.toThrow(
-      /zlib.compressOnServer of Node v.*, which nobody has reviewed/,
+      /of Node v.* that nobody has reviewed .zlib.compressOnServer/,
     );
   });
 });

@@ -1,5 +1,6 @@
 /** What the simulation and the thread of a program tell each other. Bytes must be elements of a message, not parts of one. */
 import type { FileOperation } from '../file-system.ts';
+import type { Topic } from './reasons.ts';
 
 /** A program, and the machine on which it starts. */
 export interface Launch {
@@ -72,13 +73,16 @@ export type SocketCall =
   | readonly ['keep-alive', socket: number, idleMs: number, intervalMs: number, count: number]
   | readonly ['end' | 'close' | 'reset' | 'window-probe' | 'window-open', socket: number];
 
+/** `detail` is the function or the file that was asked for, or empty. */
+export type Refusal = readonly ['refused', topic: Topic, detail: string, stack: string];
+
 export type LastCall =
   /** Until the next event, or until this time of the monotonic clock. */
   | readonly ['wait', dueMs: number | null]
   /** Until this request is done. Other events remain queued. */
   | readonly ['block', request: number]
   | readonly ['exit', code: number | null, signal: string | null]
-  | readonly ['refused', what: string, stack: string]
+  | Refusal
   /** The simulation's own code has failed. */
   | readonly ['failed', stack: string];
 
@@ -88,7 +92,7 @@ export interface Channel {
   /** The program then never ends by itself. */
   listen(onMessage: (message: never) => void): void;
   /** End the run, because it needs something that is not simulated. */
-  refuse(what: string): never;
+  refuse(topic: Topic, detail: string): never;
   /** Load all bindings of this Node. Returns their refused functions, each with its purpose, or null if it is not reviewed. */
   refusedFunctions(): Readonly<Record<string, string | null>>;
 }

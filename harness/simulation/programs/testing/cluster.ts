@@ -33,7 +33,9 @@ export async function withPrograms<Name extends string, T>(
     seed = 1,
     env,
     ...options
-  }: { seed?: number; env?: Record<string, string> } & Pick<WorldOptions, 'replacedPackages' | 'reuse'> = {},
+  }: { seed?: number; env?: Record<string, string> } & Partial<
+    Pick<WorldOptions, 'replacedPackages' | 'reuse' | 'systemFile'>
+  > = {},
 ): Promise<T> {
   const timeline = new Timeline();
   const trace = new Trace();

@@ -2,9 +2,10 @@
  * Plays the boundary between Node's library and the operating system. Each native function is reviewed when its binding is loaded:
  * it is replaced, left unchanged, or refused. So a function that a newer Node adds cannot reach the real machine.
  */
+import { REASONS, topicOf } from '../reasons.ts';
 import { define, internalBinding, primordials, realm, type Internal } from './internals.ts';
 import { refuse } from './kernel.ts';
-import { PURPOSES, UNCHANGED } from './reviewed.ts';
+import { UNCHANGED } from './reviewed.ts';
 
 /** Functions by their names, or methods as `Class.method`. */
 type Functions = Readonly<Record<string, unknown>>;
@@ -26,8 +27,7 @@ export function reviewBindings(replacements: Replacements): void {
   for (const name of loadList.flatMap((entry) =>
     entry.startsWith(LOADED) ? entry.slice(LOADED.length) : [],
   )) {
-    if (LOADED_LATER.test(name))
-      refuse(`Node ${process.version}, which loads its binding ${name} before a program`);
+    if (LOADED_LATER.test(name)) refuse('version', `it loads ${name} before a program`);
     reviewBinding(name);
   }
   review('process', process, replacements['process']);
@@ -45,8 +45,7 @@ export function reviewBindings(replacements: Replacements): void {
     },
   });
   Object.setPrototypeOf(loadList, observer);
-  if (!refused.includes((internalBinding('spawn_sync'), 'spawn_sync.spawn')))
-    refuse(`Node ${process.version}, whose bindings cannot be observed`);
+  if (!refused.includes((internalBinding('spawn_sync'), 'spawn_sync.spawn'))) refuse('version');
 }
 
 function review(name: string, binding: Internal, replace: Replacements[string] | undefined): void {
@@ -86,18 +85,11 @@ function namesIn(list: string): ReadonlySet<string> {
   return names;
 }
 
-const purposeOf = (path: string): string | undefined => PURPOSES.find(([pattern]) => pattern.test(path))?.[1];
-
 /** A function or class that ends the run when it is used. It keeps the prototype, because Node's library extends some classes. */
 export function refusing(path: string, native?: Internal): () => never {
   refused.push(path);
   function refusal(): never {
-    const purpose = purposeOf(path);
-    refuse(
-      purpose === undefined
-        ? `${path} of Node ${process.version}, which nobody has reviewed`
-        : `${purpose} (${path})`,
-    );
+    refuse(topicOf(path), path);
   }
   if (native?.prototype) refusal.prototype = native.prototype;
   return refusal;
@@ -112,7 +104,9 @@ export function refusedFunctions(): Record<string, string | null> {
     } catch {
       // This build of Node lacks it.
     }
-  return Object.fromEntries(refused.toSorted().map((path) => [path, purposeOf(path) ?? null]));
+  const purposeOf = (path: string): string | null =>
+    topicOf(path) === 'unreviewed' ? null : REASONS[topicOf(path)].what;
+  return Object.fromEntries(refused.toSorted().map((path) => [path, purposeOf(path)]));
 }
 
 /** Called when a module of Node's library has been evaluated. `isFirst` tells that it was not imported by another one. */

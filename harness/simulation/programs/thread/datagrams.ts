@@ -187,7 +187,7 @@ class UDP {
   }
 
   addMembership(group: string): number {
-    if (group.includes(':')) refuse('multicast over IPv6');
+    if (group.includes(':')) refuse('multicast', group);
     if (!isMulticast(group)) return errorNumber('EINVAL');
     if (this.#groups.has(group)) return errorNumber('EADDRINUSE');
     this.#groups.add(group);
@@ -216,9 +216,9 @@ Object.assign(UDP.prototype, {
   bind6: UDP.prototype.bind,
   connect6: UDP.prototype.connect,
   send6: UDP.prototype.send,
-  open: () => refuse('sockets from file descriptors'),
-  addSourceSpecificMembership: () => refuse('source-specific multicast'),
-  dropSourceSpecificMembership: () => refuse('source-specific multicast'),
+  open: () => refuse('descriptors'),
+  addSourceSpecificMembership: () => refuse('multicast'),
+  dropSourceSpecificMembership: () => refuse('multicast'),
   setTTL: zero,
   setMulticastTTL: zero,
   setMulticastInterface: zero,

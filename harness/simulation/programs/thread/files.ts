@@ -287,8 +287,7 @@ const operations: Readonly<Record<string, Operation>> = {
   rename: withTwoPaths('rename'),
   link: withTwoPaths('link'),
   symlink(target: Path, path: Path) {
-    if (!isOnDisk(resolve(absolute(path), '..', textOf(target))))
-      refuse(`a link from its disk to ${textOf(target)}`);
+    if (!isOnDisk(resolve(absolute(path), '..', textOf(target)))) refuse('link', textOf(target));
     return atPath(['symlink', absolute(path), textOf(target)], 'symlink', target, path);
   },
   *readlink(path: Path, encoding: Encoding) {

@@ -4,6 +4,7 @@ import { workerData } from 'node:worker_threads';
 import type { FileOperation } from '../../file-system.ts';
 import { Mailbox } from '../mailbox.ts';
 import type { Call, Event, LastCall, Launch } from '../protocol.ts';
+import type { Topic } from '../reasons.ts';
 import type { Internal } from './internals.ts';
 
 /** The machine has been up for this long when the simulation begins. */
@@ -63,12 +64,18 @@ export function halt(...last: LastCall): never {
   for (;;) endTurn(last);
 }
 
+/** The current stack, whatever the program has configured. */
+export function callers(): string {
+  const { stackTraceLimit, prepareStackTrace } = Error as Internal;
+  Object.assign(Error, { stackTraceLimit: 200, prepareStackTrace: undefined });
+  const { stack = '' } = new Error('callers');
+  Object.assign(Error, { stackTraceLimit, prepareStackTrace });
+  return stack;
+}
+
 /** End the run. The program gets no error, because how it handles one would be judged as its own behaviour. */
-export function refuse(what: string): never {
-  Error.stackTraceLimit = 50;
-  // The program may have set it.
-  Reflect.set(Error, 'prepareStackTrace', undefined);
-  halt('refused', what, new Error(what).stack ?? '');
+export function refuse(topic: Topic, detail = '', stack = callers()): never {
+  halt('refused', topic, detail, stack);
 }
 
 /** The outcome of a request: an error code, or null and a result. */

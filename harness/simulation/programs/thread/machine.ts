@@ -131,10 +131,10 @@ export function replaceEngine(): void {
   wasm.instantiateStreaming = async (response: Promise<Response>, imports: unknown) =>
     wasm.instantiate(await (await response).arrayBuffer(), imports);
 
-  define(Atomics, 'waitAsync', () => refuse('Atomics.waitAsync'));
+  define(Atomics, 'waitAsync', () => refuse('workers', 'Atomics.waitAsync'));
   define(Atomics, 'wait', (array: Int32Array, index: number, value: number, ms = Infinity) => {
     if (Atomics.load(array, index) !== value) return 'not-equal';
-    if (!(ms < Infinity)) refuse('Atomics.wait without a timeout');
+    if (!(ms < Infinity)) refuse('workers', 'Atomics.wait without a timeout');
     sleep(ms);
     return 'timed-out';
   });

@@ -6,13 +6,13 @@ import { inspect, parseEnv } from 'node:util';
 import type { Replacements } from './bindings.ts';
 import { fileError } from './descriptors.ts';
 import { builtin, define, internalBinding, type Internal } from './internals.ts';
-import { call, halt, launch, refuse, soon } from './kernel.ts';
+import { call, callers, halt, launch, refuse, soon } from './kernel.ts';
 
 /** Signals that do not end a process without a listener. */
 const IGNORED_SIGNALS = /^SIG(CHLD|CONT|PIPE|URG|USR1|WINCH)$/;
 
 /** The last add-on that the program has tried to load. */
-let missingAddOn: string | undefined;
+let missingAddOn: readonly [file: string, stack: string] | undefined;
 let cwd = '';
 let umask = 0;
 
@@ -21,15 +21,14 @@ let umask = 0;
  * catch. If the program fails afterwards, the add-on may be the reason, and the run ends without a verdict.
  */
 function dlopen(_: unknown, file: string): never {
-  missingAddOn = `the native add-on ${basename(file)}`;
-  call('output', 'stderr', `labrys: ${missingAddOn} cannot be loaded in the simulation\n`);
-  throw Object.assign(new Error(`${missingAddOn} cannot be loaded in the simulation`), {
-    code: 'ERR_DLOPEN_FAILED',
-  });
+  missingAddOn = [file, callers()];
+  const message = `the native add-on ${basename(file)} cannot be loaded in the simulation`;
+  call('output', 'stderr', `labrys: ${message}\n`);
+  throw Object.assign(new Error(message), { code: 'ERR_DLOPEN_FAILED' });
 }
 
 function exit(code: number): never {
-  if (code !== 0 && missingAddOn !== undefined) refuse(missingAddOn);
+  if (code !== 0 && missingAddOn !== undefined) refuse('addOn', ...missingAddOn);
   halt('exit', code & 0xff, null);
 }
 

@@ -1,6 +1,5 @@
 /** Plays a read-only file system with the files of the real machine, such as the program's code. Their times and numbers are fixed. */
 import type { FileOperation, FileStatus, OpenMode } from '../../file-system.ts';
-import { DATA_FOLDER } from '../paths.ts';
 import { internalBinding, type Internal } from './internals.ts';
 import { refuse, resets, type Outcome } from './kernel.ts';
 
@@ -32,10 +31,7 @@ function statusOf(fields: Float64Array): FileStatus {
   };
 }
 
-export const refuseWriting = (path: unknown): never =>
-  refuse(
-    `a file outside of its disk for writing: ${String(path)}. It can write to ${DATA_FOLDER}, which is \`self.data\` in the recipe, and to os.tmpdir()`,
-  );
+export const refuseWriting = (path: unknown): never => refuse('outsideDisk', String(path));
 
 const changes = ({ write, create, truncate }: OpenMode): boolean => write || create || truncate;
 
@@ -45,7 +41,7 @@ export function performOnRealFiles(operation: FileOperation): Outcome {
   if (name === 'mkdir' && performOnRealFiles(['stat', target, false])[0] === null)
     return ['EEXIST', undefined];
   if (typeof target === 'string' && isHidden(target))
-    return /^\/dev\/u?random$/.test(target) ? refuse(target) : ['ENOENT', undefined];
+    return /^\/dev\/u?random$/.test(target) ? refuse('randomDevice', target) : ['ENOENT', undefined];
   try {
     return [null, perform(operation)];
   } catch (error) {

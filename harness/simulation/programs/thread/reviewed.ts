@@ -1,6 +1,6 @@
 /**
  * The functions of Node's bindings that somebody has looked at. A function that is neither listed as unchanged here nor replaced
- * by a file in this folder is refused. `npm run refused-functions` lists them for the running Node.
+ * by a file in this folder is refused, for one of `../reasons.ts`. `npm run refused-functions` lists them for the running Node.
  */
 
 const ZLIB_METHODS = '(writeSync close params reset)';
@@ -114,38 +114,3 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
   zlib: `crc32 Zlib${ZLIB_METHODS} BrotliEncoder${ZLIB_METHODS} BrotliDecoder${ZLIB_METHODS} ZstdCompress${ZLIB_METHODS}
     ZstdDecompress${ZLIB_METHODS}`,
 };
-
-/** What refused functions are for, by the pattern of `binding.function`. */
-export const PURPOSES: readonly (readonly [RegExp, string])[] = [
-  [/^(process_wrap|spawn_sync)\.|\.execve$/, 'child processes'],
-  [/^worker\./, 'worker threads'],
-  [/^messaging\./, 'message ports'],
-  [/^crypto\.(getUserRootCertificates|resetRootCertStore)/, 'tls.setDefaultCACertificates'],
-  [/^stream_pipe\./, 'respondWithFile and respondWithFD of HTTP/2'],
-  [/^quic\./, 'QUIC'],
-  [/^pipe_wrap\./, 'Unix sockets and pipes'],
-  [/^cares_wrap\./, 'reverse DNS queries'],
-  [/^fs_event_wrap\.|^fs\.StatWatcher/, 'fs.watch and fs.watchFile'],
-  [/^blob\./, 'fs.openAsBlob'],
-  [/^fs\.cp/i, 'fs.cp'],
-  [/^(sqlite|webstorage)\./, 'the SQLite that is built into Node'],
-  [/^(ffi|wasi)\.|\.(dlopen\w*|_linkedBinding)$/, 'native code'],
-  [/^locks\./, 'navigator.locks'],
-  [
-    /^crypto\.(\w+GenJob|\w+PrimeJob|DiffieHellman|ECDH\.|publicEncrypt|RSACipherJob|KEM)/,
-    'keys and paddings that OpenSSL draws at random',
-  ],
-  [
-    /^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed|SecureContext\.\w+Engine)|TLSWrap\.enableTrace/,
-    'the configuration of OpenSSL',
-  ],
-  [/^credentials\.|^process\.(set\w*id|\w+groups)$|^os\.setPriority/, 'changes of privileges'],
-  [/^(tty_wrap|signal_wrap|watchdog)\.|[wW]atchdog/, 'the terminal'],
-  [
-    /^(heap_utils|internal_only_v8|inspector|mksnapshot|profiler|report|trace_events|v8)\.|measureMemory|\._debug/,
-    'the diagnostics of V8',
-  ],
-  [/^performance\./, 'histograms of real time'],
-  [/^sea\./, 'single executable applications'],
-  [/^(process_methods|timers|fs_dir)\.|^fs\.FileHandle/, 'private functions of Node'],
-];

@@ -93,7 +93,7 @@ class TCP {
   }
 
   open(): never {
-    refuse('sockets from file descriptors');
+    refuse('descriptors');
   }
 
   bind(address: string, port: number): number {

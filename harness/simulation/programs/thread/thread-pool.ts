@@ -18,7 +18,7 @@ function sameSignature<T>(first: T, second: T): T {
     typeof first === 'object' &&
     !Buffer.from(first as ArrayBuffer).equals(Buffer.from(second as ArrayBuffer))
   )
-    refuse('signatures that OpenSSL draws at random, such as ECDSA and RSA-PSS');
+    refuse('signatures');
   return first;
 }
 

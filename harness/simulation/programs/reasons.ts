@@ -1,0 +1,201 @@
+/** All that the simulation refuses. */
+
+export interface Reason {
+  /** Completes "n1 uses". */
+  readonly what: string;
+  /** Why it cannot be simulated. */
+  readonly why: string;
+  /** The one thing to do. */
+  readonly instead: string;
+  /** The native functions that it stands for, by the pattern of `binding.function`. The first reason that matches counts. */
+  readonly functions?: RegExp;
+}
+
+const REAL_NODES = 'Test it on real nodes, with --runtime local.';
+const NOT_BUILT = 'the simulation has no model of that';
+
+export const REASONS = {
+  children: {
+    what: 'child processes',
+    why: 'they would run outside of the simulation, in real time',
+    instead: REAL_NODES,
+    functions: /^(process_wrap|spawn_sync)\.|\.execve$/,
+  },
+  workers: {
+    what: 'worker threads',
+    why: 'they would run outside of the simulation, in real time',
+    instead: REAL_NODES,
+    functions: /^worker\./,
+  },
+  ports: { what: 'message ports', why: NOT_BUILT, instead: REAL_NODES, functions: /^messaging\./ },
+  authorities: {
+    what: 'tls.setDefaultCACertificates',
+    why: 'its effect would outlast the program',
+    instead: 'Name the file of the certificates in the `env` of the recipe, as NODE_EXTRA_CA_CERTS.',
+    functions: /^crypto\.(getUserRootCertificates|resetRootCertStore)/,
+  },
+  streamPipe: {
+    what: 'respondWithFile or respondWithFD of HTTP/2',
+    why: 'Node would read the file from the real disk',
+    instead: 'Call `stream.respond()`, and pipe `fs.createReadStream(file)` into the stream.',
+    functions: /^stream_pipe\./,
+  },
+  quic: { what: 'QUIC', why: 'its timers run in real time', instead: REAL_NODES, functions: /^quic\./ },
+  pipes: {
+    what: 'Unix sockets or pipes',
+    why: 'a simulated machine has only one process',
+    instead: 'Configure a TCP port in place of the path.',
+    functions: /^pipe_wrap\./,
+  },
+  descriptors: {
+    what: 'a socket from a file descriptor',
+    why: 'no parent process can have opened it',
+    instead: 'Configure a port in place of the descriptor.',
+  },
+  multicast: {
+    what: 'multicast over IPv6, or from a specific source',
+    why: 'the simulated network has only plain multicast over IPv4',
+    instead: 'Configure a group of IPv4, such as 239.0.0.1, without a source.',
+  },
+  reverseDns: {
+    what: 'reverse DNS queries',
+    why: 'the simulated DNS has only A records',
+    instead: 'Pass the names of the nodes in the recipe, from `members`.',
+    functions: /^cares_wrap\./,
+  },
+  watch: {
+    what: 'fs.watch or fs.watchFile',
+    why: 'the simulated disk reports no changes',
+    instead: 'Turn off the watching of files in the configuration of the program.',
+    functions: /^fs_event_wrap\.|^fs\.StatWatcher/,
+  },
+  blob: {
+    what: 'fs.openAsBlob',
+    why: 'Node would read the file from the real disk',
+    instead: 'Use `new Blob([await readFile(path)])`.',
+    functions: /^blob\./,
+  },
+  copy: {
+    what: 'fs.cp',
+    why: 'Node would copy on the real disk',
+    instead: 'Use `fs.copyFile` for each file.',
+    functions: /^fs\.cp/i,
+  },
+  outsideDisk: {
+    what: 'a file outside of its disk for writing',
+    why: 'that would change your machine, and no fault could reach the file',
+    instead: 'Give the program a path in `self.data` in the recipe.',
+  },
+  link: {
+    what: 'a link from its disk to a file outside',
+    why: 'the simulated disk is separate from the files of your machine',
+    instead: 'Give the program the path of the file itself.',
+  },
+  randomDevice: {
+    what: 'the random device of the machine',
+    why: 'its bytes do not come from the seed',
+    instead: 'Use `crypto.randomBytes`.',
+  },
+  sqlite: {
+    what: 'the SQLite that is built into Node',
+    why: 'it would write to the real disk',
+    instead: REAL_NODES,
+    functions: /^(sqlite|webstorage)\./,
+  },
+  addOn: {
+    what: 'a native add-on',
+    why: 'native code would use the real clock, disk and network',
+    instead: REAL_NODES,
+  },
+  nativeCode: {
+    what: 'native code',
+    why: 'it would use the real clock, disk and network',
+    instead: REAL_NODES,
+    functions: /^(ffi|wasi)\.|\.(dlopen\w*|_linkedBinding)$/,
+  },
+  locks: { what: 'navigator.locks', why: NOT_BUILT, instead: REAL_NODES, functions: /^locks\./ },
+  keys: {
+    what: 'keys that OpenSSL draws at random',
+    why: 'its random numbers do not come from the seed',
+    instead: 'Generate the key beforehand, and pass it in the `files` of the recipe.',
+    functions: /^crypto\.(\w+GenJob|\w+PrimeJob|DiffieHellman|ECDH\.)/,
+  },
+  paddings: {
+    what: 'encryption with a public key',
+    why: 'OpenSSL draws its padding at random, and not from the seed',
+    instead: REAL_NODES,
+    functions: /^crypto\.(publicEncrypt|RSACipherJob|KEM)/,
+  },
+  signatures: {
+    what: 'signatures that OpenSSL draws at random, such as ECDSA and RSA-PSS',
+    why: 'its random numbers do not come from the seed',
+    instead: 'Sign with Ed25519, whose signatures are not random.',
+  },
+  openSsl: {
+    what: 'the configuration of OpenSSL',
+    why: 'all simulated programs share one OpenSSL',
+    instead: REAL_NODES,
+    functions:
+      /^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed|SecureContext\.\w+Engine)|TLSWrap\.enableTrace/,
+  },
+  privileges: {
+    what: 'changes of privileges',
+    why: 'a simulated machine has one user',
+    instead: 'Configure the program to keep its user and its priority.',
+    functions: /^credentials\.|^process\.(set\w*id|\w+groups)$|^os\.setPriority/,
+  },
+  terminal: {
+    what: 'the terminal',
+    why: 'a simulated program has none',
+    instead: 'Start the program without its interactive mode.',
+    functions: /^(tty_wrap|signal_wrap|watchdog)\.|[wW]atchdog/,
+  },
+  diagnostics: {
+    what: 'the diagnostics of V8',
+    why: 'they differ between runs',
+    instead: 'Turn off profiling and tracing in the configuration of the program.',
+    functions:
+      /^(heap_utils|internal_only_v8|inspector|mksnapshot|profiler|report|trace_events|v8)\.|measureMemory|\._debug/,
+  },
+  histograms: {
+    what: 'histograms of real time',
+    why: 'they differ between runs',
+    instead: 'Record differences of `performance.now()` in the histogram.',
+    functions: /^performance\./,
+  },
+  sea: {
+    what: 'the assets of a single executable application',
+    why: 'a simulated program is started by `node`',
+    instead: 'Let the recipe start the main file of the program with `node`.',
+    functions: /^sea\./,
+  },
+  private: {
+    what: 'a private function of Node',
+    why: 'it would reach the real machine',
+    instead: REAL_NODES,
+    functions: /^(process_methods|timers|fs_dir)\.|^fs\.FileHandle/,
+  },
+  unreviewed: {
+    what: `a function of Node ${process.version} that nobody has reviewed`,
+    why: 'it might reach the real machine',
+    instead: 'Run Labrys with Node 24.',
+  },
+  version: {
+    what: `Node ${process.version}`,
+    why: 'its bindings cannot be replaced',
+    instead: 'Run Labrys with Node 24.',
+  },
+  nodeAccess: {
+    what: 'a method of real nodes',
+    why: 'the system’s file runs on a simulated machine of its own',
+    instead: 'Ask the node over the network, as a client does.',
+  },
+} as const satisfies Record<string, Reason>;
+
+export type Topic = keyof typeof REASONS;
+
+/** Why this native function is refused. */
+export const topicOf = (path: string): Topic =>
+  (Object.entries<Reason>(REASONS).find(([, { functions }]) => functions?.test(path))?.[0] as
+    | Topic
+    | undefined) ?? 'unreviewed';

@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { EnvironmentError } from '../../errors.ts';
+import { installCommand } from '../../support/hints.ts';
+import type { Refusal } from './protocol.ts';
+import { REASONS } from './reasons.ts';
+
+const OWN_FRAME = /^node:|simulation\/programs\/(thread|clients)|labrys\/dist\/chunks/;
+
+/** Packages in JavaScript with the interface of one that has an add-on. None stores data: in memory, a kill would lose it. */
+const WITHOUT_ADD_ON = new Map([['bcrypt', 'bcryptjs']]);
+
+/** The places in a stack that are in the program or its packages, as `path:line`, the innermost first. */
+const placesIn = (stack: string): string[] =>
+  [...stack.matchAll(/^ {4}at (?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm)].flatMap(([, file = '', line]) =>
+    OWN_FRAME.test(file) ? [] : `${file.startsWith('file:') ? fileURLToPath(file) : file}:${line}`,
+  );
+
+/** The package that a path is in. */
+function packageOf(path: string): { readonly name: string; readonly withVersion: string } | undefined {
+  const [folder, name] = /^.*[/\\]node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)/.exec(path) ?? [];
+  if (name === undefined) return undefined;
+  try {
+    const { version } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as { version?: string };
+    return { name, withVersion: version === undefined ? name : `${name} ${version}` };
+  } catch {
+    return { name, withVersion: name };
+  }
+}
+
+/**
+ * The error that ends a run: what was asked for, why it cannot be simulated, which package and line asked, and what to do.
+ *
+ * @param shorten makes the paths in a text relative
+ */
+export function refusal(
+  node: string,
+  [, topic, detail, stack]: Refusal,
+  shorten: (text: string) => string,
+): EnvironmentError {
+  const { what, why, instead } = REASONS[topic];
+  const places = placesIn(stack);
+  // An add-on is loaded by a helper such as `bindings`, but belongs to the package that contains it.
+  const owner = topic === 'addOn' ? packageOf(detail) : undefined;
+  const asking = places.find((place) => owner && packageOf(place)?.name === owner.name) ?? places[0];
+  const own = places.findIndex((place) => packageOf(place) === undefined);
+  const [inner, outer] = [packageOf(asking ?? ''), packageOf(places[own - 1] ?? '')];
+  const through = outer && outer.name !== inner?.name ? ` through ${outer.withVersion}` : '';
+  const origin = own > 0 ? `, called from ${places[own]}${through}` : '';
+  const where = asking && ` ${inner ? `The package ${inner.withVersion}` : 'It'} asks at ${asking}${origin}.`;
+  const other = WITHOUT_ADD_ON.get(owner?.name ?? '');
+  const text = `${node} uses ${what}${detail && ` (${detail})`}. This cannot be simulated, because ${why}.${where ?? ''}`;
+  return new EnvironmentError(shorten(text).slice(0, -1), {
+    hint: other
+      ? `Add \`replacedPackages: { ${owner?.name}: '${other}' }\` to the system, after \`${installCommand(other)}\`.`
+      : instead,
+  });
+}
