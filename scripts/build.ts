@@ -12,6 +12,7 @@ import { rolldown, RolldownMagicString, type Plugin } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { Visitor } from 'rolldown/utils';
 import { explorerScript } from '../harness/report/explorer/script.ts';
+import { binaryUrl } from '../harness/simulation/programs/thread/sqlite/binary.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -57,7 +58,11 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
       ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
     ],
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
-    plugins: [locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))), explorer],
+    plugins: [
+      locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),
+      explorer,
+      sqlite,
+    ],
   });
   const { output } = await bundle.write({
     dir: dist,
@@ -171,6 +176,18 @@ const explorer: Plugin = {
   load: {
     filter: { id: /\/report\/explorer\/script\.ts$/ },
     handler: () => `export const explorerScript = () => ${JSON.stringify(explorerScript())};`,
+  },
+};
+
+/** The package contains SQLite for simulated programs. It is in the public domain. */
+const sqlite: Plugin = {
+  name: 'sqlite',
+  load: {
+    filter: { id: /\/thread\/sqlite\/binary\.ts$/ },
+    handler() {
+      this.emitFile({ type: 'asset', fileName: 'sqlite3.wasm', source: readFileSync(binaryUrl()) });
+      return "export const binaryUrl = () => new URL('../../../../../sqlite3.wasm', import.meta.url);";
+    },
   },
 };
 

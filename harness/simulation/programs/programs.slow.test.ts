@@ -129,7 +129,11 @@ describe('what would leave the simulation ends the run, even if the program catc
       'require("fs").writeFileSync("/tmp/escaped", "")',
       'a file outside of its disk for writing ./tmp/escaped',
     ],
-    ['new (require("node:sqlite").DatabaseSync)("db")', 'SQLite'],
+    ['new (require("node:sqlite").DatabaseSync)("/tmp/db")', 'outside of its disk'],
+    [
+      'new (require("node:sqlite").DatabaseSync)("db").exec("create virtual table t using fts4")',
+      'SQLite .fts4',
+    ],
     ['require("crypto").generateKeyPairSync("ed25519")', 'keys that OpenSSL draws at random'],
     [
       `const ecdh = require("crypto").createECDH("prime256v1"), d = Buffer.alloc(32, 1); ecdh.setPrivateKey(d);

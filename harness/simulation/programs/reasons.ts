@@ -96,11 +96,23 @@ export const REASONS = {
     why: 'its bytes do not come from the seed',
     instead: 'Use `crypto.randomBytes`.',
   },
+  sqliteBackup: {
+    what: '`backup` of node:sqlite',
+    why: 'the build of SQLite that runs on the simulated disk lacks it',
+    instead: 'Copy the database with `VACUUM INTO`.',
+    functions: /^sqlite\.backup/,
+  },
   sqlite: {
-    what: 'the SQLite that is built into Node',
-    why: 'it would write to the real disk',
+    what: 'an extension of SQLite',
+    why: 'the build of SQLite that runs on the simulated disk lacks it',
     instead: REAL_NODES,
-    functions: /^(sqlite|webstorage)\./,
+    functions: /^sqlite\./,
+  },
+  webStorage: {
+    what: 'localStorage or sessionStorage',
+    why: 'Node would keep it on the real disk',
+    instead: 'Keep the data in node:sqlite.',
+    functions: /^webstorage\./,
   },
   addOn: {
     what: 'a native add-on',

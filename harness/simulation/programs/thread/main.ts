@@ -26,6 +26,7 @@ import { loadProgram, onSignal, processFunctions, replaceOutput, startProcess } 
 import { fraction, seedRandom } from './random.ts';
 import { reset, watchForReuse } from './reuse.ts';
 import { hasActiveSockets, network, onSocketEvent } from './sockets.ts';
+import { sqlite } from './sqlite/database.ts';
 import { threadPool } from './thread-pool.ts';
 
 let onMessage: ((message: never) => void) | undefined;
@@ -58,6 +59,7 @@ function replaceOperatingSystem(): void {
       network,
       datagrams,
       nativeStreams,
+      sqlite,
       machine,
       processFunctions(),
     ]),

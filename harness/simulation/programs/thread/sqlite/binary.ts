@@ -1,0 +1,2 @@
+/** The file of SQLite's own build for WebAssembly. The package has a copy of it, which `scripts/build.ts` names here. */
+export const binaryUrl = (): URL => new URL(import.meta.resolve('@sqlite.org/sqlite-wasm/sqlite3.wasm'));

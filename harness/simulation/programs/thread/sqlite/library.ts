@@ -1,0 +1,156 @@
+/** SQLite as WebAssembly. Each life of a program has an instance of its own, so locks and caches end with the process. */
+import { builtin, type Internal } from '../internals.ts';
+import { refuse, resets } from '../kernel.ts';
+import { binaryUrl } from './binary.ts';
+import { Memory } from './memory.ts';
+import { systemCalls } from './system-calls.ts';
+
+export const [OK, ROW] = [0, 100];
+const DONE = 101;
+const [INTEGER, FLOAT, TEXT, BLOB] = [1, 2, 3, 4];
+/** Tells SQLite to copy a value. */
+const TRANSIENT = -1;
+
+const wasm = (globalThis as Internal).WebAssembly;
+let compiled: unknown;
+
+/** An error as Node's own code throws it. */
+export const errorOf = (code: string, message: string, Type = Error): Error =>
+  Object.assign(new Type(message), { code });
+export const invalidState = (message: string): Error => errorOf('ERR_INVALID_STATE', message);
+
+/** Throws Node's error unless the argument has this type. */
+export function expectType(type: 'string' | 'boolean' | 'function', name: string, value: unknown): void {
+  if (typeof value !== type)
+    throw errorOf('ERR_INVALID_ARG_TYPE', `The "${name}" argument must be a ${type}.`, TypeError);
+}
+
+export class Library {
+  readonly memory = new Memory();
+  /** The functions of SQLite's interface for C, with their names. */
+  readonly c: Internal;
+  /** The address of 8 bytes for the results of a function. */
+  readonly out: number;
+  /** What a callback of the program has thrown. It takes the place of the error with which SQLite then fails. */
+  #thrown: { readonly error: unknown } | undefined;
+
+  constructor() {
+    compiled ??= new wasm.Module(builtin('fs').readFileSync(binaryUrl()));
+    const imports = systemCalls(this.memory, (length) => this.c.emscripten_builtin_memalign(2 ** 16, length));
+    for (const { name } of wasm.Module.imports(compiled)) imports[name] ??= () => refuse('sqlite', name);
+    this.c = new wasm.Instance(compiled, { env: imports, wasi_snapshot_preview1: imports }).exports;
+    this.c['__wasm_call_ctors']();
+    this.c.sqlite3_initialize();
+    this.out = this.c.sqlite3_malloc(8);
+  }
+
+  /** Copy a value into the memory, followed by a zero. `sqlite3_free` releases it. */
+  put(value: string | ArrayBufferView): [address: number, length: number] {
+    const bytes =
+      typeof value === 'string'
+        ? Buffer.from(value)
+        : new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+    const address = this.c.sqlite3_malloc(bytes.length + 1) as number;
+    if (address === 0) refuse('sqlite', 'more than 2 GB of memory');
+    this.memory.bytes.set(bytes, address);
+    this.memory.bytes[address + bytes.length] = 0;
+    return [address, bytes.length];
+  }
+
+  /** Call `use` with a temporary copy of a value. */
+  with<T>(value: string | ArrayBufferView, use: (address: number, length: number) => T): T {
+    const [address, length] = this.put(value);
+    try {
+      return use(address, length);
+    } finally {
+      this.c.sqlite3_free(address);
+    }
+  }
+
+  /** Throws unless `code` stands for success. The message is that of the connection `db`, if there is one. */
+  check(code: number, db?: number): number {
+    const thrown = this.#thrown;
+    this.#thrown = undefined;
+    if (thrown) throw thrown.error;
+    if (code === OK || code === ROW || code === DONE) return code;
+    const { c, memory } = this;
+    const errcode = db === undefined ? code : (c.sqlite3_extended_errcode(db) as number);
+    const errstr = memory.text(c.sqlite3_errstr(errcode));
+    const message = db === undefined ? errstr : memory.text(c.sqlite3_errmsg(db));
+    const [, missing] = /^no such module: (fts[34]|geopoly)$/i.exec(message) ?? [];
+    if (missing) refuse('sqlite', missing);
+    throw Object.assign(errorOf('ERR_SQLITE_ERROR', message), { errcode, errstr });
+  }
+
+  /** The value of a column of a statement, or of an argument of a function. `where` are the arguments of SQLite's getters. */
+  read(kind: 'column' | 'value', asBigInt: boolean, ...where: number[]): unknown {
+    const get = (what: string): Internal => this.c[`sqlite3_${kind}_${what}`](...where);
+    switch (get('type')) {
+      case INTEGER: {
+        const value = get('int64') as bigint;
+        if (asBigInt) return value;
+        if (Number.isSafeInteger(Number(value))) return Number(value);
+        const message = `Value is too large to be represented as a JavaScript number: ${value}`;
+        throw errorOf('ERR_OUT_OF_RANGE', message, RangeError);
+      }
+      case FLOAT:
+        return get('double');
+      case TEXT:
+        return this.memory.text(get('text'), get('bytes'));
+      case BLOB:
+        return this.memory.copy(get('blob'), get('bytes'));
+      default:
+        return null;
+    }
+  }
+
+  /** Set a parameter of a statement, or the result of a function. Returns SQLite's code, or undefined if it has no such type. */
+  write(kind: 'bind' | 'result', value: unknown, ...where: number[]): number | undefined {
+    const set = (what: string, ...args: unknown[]): number =>
+      this.c[`sqlite3_${kind}_${what}`](...where, ...args) ?? OK;
+    if (value === null) return set('null');
+    if (typeof value === 'number') return set('double', value);
+    if (typeof value === 'bigint') {
+      if (BigInt.asIntN(64, value) === value) return set('int64', value);
+      throw errorOf('ERR_INVALID_ARG_VALUE', 'BigInt value is too large to bind.', TypeError);
+    }
+    if (typeof value !== 'string' && !ArrayBuffer.isView(value)) return undefined;
+    return this.with(value, (...span) =>
+      set(typeof value === 'string' ? 'text' : 'blob', ...span, TRANSIENT),
+    );
+  }
+
+  /**
+   * A pointer to a function of C, whose `arity` arguments and result are integers. If `callback` throws, `onError` makes SQLite fail.
+   * A table takes only functions of WebAssembly, so a module imports the callback and exports it again.
+   */
+  pointerTo(
+    [arity, results]: readonly [arity: number, results: 0 | 1],
+    callback: (...args: Internal[]) => unknown,
+    onError: (...args: Internal[]) => unknown,
+  ): number {
+    const guarded = (...args: number[]): unknown => {
+      try {
+        return callback(...args);
+      } catch (error) {
+        this.#thrown ??= { error };
+        return onError(...args);
+      }
+    };
+    const integers = (count: number): number[] => [count, ...Array<number>(count).fill(0x7f)];
+    const section = (id: number, ...entry: number[]): number[] => [id, entry.length + 1, 1, ...entry];
+    const bytes = [
+      ...Buffer.from('\0asm\x01\0\0\0'),
+      ...section(1, 0x60, ...integers(arity), ...integers(results)),
+      ...section(2, 0, 0, 0, 0),
+      ...section(7, 0, 0, 0),
+    ];
+    const { exports } = new wasm.Instance(new wasm.Module(Uint8Array.from(bytes)), { '': { '': guarded } });
+    return this.c['__indirect_function_table'].grow(1, exports['']) as number;
+  }
+}
+
+let current: Library | undefined;
+resets.push(() => void (current = undefined));
+
+export const library = (): Library => (current ??= new Library());

@@ -1,0 +1,246 @@
+/** Plays `StatementSync` and `SQLTagStore` of `node:sqlite`. */
+import { errorOf, expectType, invalidState, library, ROW } from './library.ts';
+
+export interface Settings {
+  readBigInts: boolean;
+  returnArrays: boolean;
+  allowBareNamedParameters: boolean;
+  allowUnknownNamedParameters: boolean;
+}
+
+/** An open database. */
+export interface Connection {
+  readonly db: number;
+  /** Each frees a statement or a session. */
+  readonly onClose: Set<() => void>;
+}
+
+const COLUMN_FIELDS = {
+  column: 'origin_name',
+  database: 'database_name',
+  name: 'name',
+  table: 'table_name',
+  type: 'decltype',
+};
+
+const withoutPrototype = (entries: readonly (readonly [string, unknown])[]): object =>
+  Object.setPrototypeOf(Object.fromEntries(entries), null) as object;
+
+export class StatementSync {
+  readonly #sqlite = library();
+  readonly #db: number;
+  readonly #settings: Settings;
+  #handle: number;
+  /** How often it has been started. An iterator ends with the next start. */
+  #starts = 0;
+
+  constructor({ db, onClose }: Connection, sql: string, settings: Settings) {
+    const sqlite = this.#sqlite;
+    const { c, memory, out } = sqlite;
+    sqlite.with(sql, (text) => sqlite.check(c.sqlite3_prepare_v2(db, text, -1, out, 0), db));
+    [this.#db, this.#settings, this.#handle] = [db, settings, memory.get(out)];
+    onClose.add(() => {
+      c.sqlite3_finalize(this.#handle);
+      this.#handle = 0;
+    });
+  }
+
+  get sourceSQL(): string {
+    return this.#sqlite.memory.text(this.#sqlite.c.sqlite3_sql(this.#open()));
+  }
+
+  get expandedSQL(): string {
+    const { c, memory } = this.#sqlite;
+    const address = c.sqlite3_expanded_sql(this.#open()) as number;
+    const text = memory.text(address);
+    c.sqlite3_free(address);
+    return text;
+  }
+
+  run(...parameters: unknown[]): object {
+    const { c } = this.#sqlite;
+    this.#start(parameters);
+    c.sqlite3_step(this.#handle);
+    this.#sqlite.check(this.#reset(), this.#db);
+    const convert = this.#settings.readBigInts ? BigInt : Number;
+    return {
+      changes: convert(c.sqlite3_changes64(this.#db)),
+      lastInsertRowid: convert(c.sqlite3_last_insert_rowid(this.#db)),
+    };
+  }
+
+  get(...parameters: unknown[]): unknown {
+    this.#start(parameters);
+    try {
+      return this.#next();
+    } finally {
+      // As in Node, an error of the commit that this may cause is not reported.
+      this.#reset();
+    }
+  }
+
+  all(...parameters: unknown[]): unknown[] {
+    this.#start(parameters);
+    try {
+      const rows = [];
+      for (let row = this.#next(); row !== undefined; row = this.#next()) rows.push(row);
+      return rows;
+    } finally {
+      this.#reset();
+    }
+  }
+
+  iterate(...parameters: unknown[]): Iterator<unknown> {
+    this.#start(parameters);
+    const starts = this.#starts;
+    let isDone = false;
+    const end = (): IteratorResult<unknown> => {
+      this.#open();
+      if (!isDone) this.#reset();
+      isDone = true;
+      return withoutPrototype(Object.entries({ done: true, value: null })) as IteratorResult<unknown>;
+    };
+    const next = (): unknown => {
+      this.#open();
+      if (isDone) return end();
+      if (starts !== this.#starts)
+        throw invalidState(
+          'iterator was invalidated by calling get(), all(), run(), or iterate() on the backing statement',
+        );
+      const value = this.#next();
+      return value === undefined ? end() : withoutPrototype(Object.entries({ done: false, value }));
+    };
+    return Object.assign(Object.create(Iterator.prototype), { next, return: end }) as Iterator<unknown>;
+  }
+
+  columns(): object[] {
+    const { c, memory } = this.#sqlite;
+    return Array.from({ length: c.sqlite3_column_count(this.#open()) }, (_, i) =>
+      withoutPrototype(
+        Object.entries(COLUMN_FIELDS).map(([field, getter]) => [
+          field,
+          memory.textOrNull(c[`sqlite3_column_${getter}`](this.#handle, i)),
+        ]),
+      ),
+    );
+  }
+
+  setReadBigInts(isOn: boolean): void {
+    this.#set('readBigInts', isOn);
+  }
+
+  setReturnArrays(isOn: boolean): void {
+    this.#set('returnArrays', isOn);
+  }
+
+  setAllowBareNamedParameters(isOn: boolean): void {
+    this.#set('allowBareNamedParameters', isOn);
+  }
+
+  setAllowUnknownNamedParameters(isOn: boolean): void {
+    this.#set('allowUnknownNamedParameters', isOn);
+  }
+
+  #set(name: keyof Settings, isOn: boolean): void {
+    this.#open();
+    expectType('boolean', name, isOn);
+    this.#settings[name] = isOn;
+  }
+
+  #open(): number {
+    if (this.#handle === 0) throw invalidState('statement has been finalized');
+    return this.#handle;
+  }
+
+  #reset(): number {
+    return this.#sqlite.c.sqlite3_reset(this.#handle) as number;
+  }
+
+  /** The parameters may begin with an object of named ones. */
+  #start(parameters: readonly unknown[]): void {
+    const { c, memory } = this.#sqlite;
+    const handle = this.#open();
+    this.#starts++;
+    this.#reset();
+    c.sqlite3_clear_bindings(handle);
+    const names = Array.from({ length: c.sqlite3_bind_parameter_count(handle) }, (_, i) =>
+      memory.textOrNull(c.sqlite3_bind_parameter_name(handle, i + 1)),
+    );
+    const [first] = parameters;
+    const hasNamed = Object(first) === first && !ArrayBuffer.isView(first);
+    if (hasNamed) this.#bindNamed(first as object, names);
+    let index = 0;
+    for (const value of parameters.slice(Number(hasNamed))) {
+      while (names[index]?.startsWith('?') === false) index++;
+      this.#bind(++index, value);
+    }
+  }
+
+  #bindNamed(values: object, names: readonly (string | null)[]): void {
+    const { allowBareNamedParameters, allowUnknownNamedParameters } = this.#settings;
+    const fullNames = new Map<string, string>();
+    for (const name of allowBareNamedParameters ? names.filter((one) => one !== null) : []) {
+      const [bare, other] = [name.slice(1), fullNames.get(name.slice(1))];
+      if (other !== undefined)
+        throw invalidState(
+          `Cannot create bare named parameter '${bare}' because of conflicting names '${other}' and '${name}'.`,
+        );
+      fullNames.set(bare, name);
+    }
+    for (const [name, value] of Object.entries(values)) {
+      const index = names.indexOf(fullNames.get(name) ?? name);
+      if (index !== -1) this.#bind(index + 1, value);
+      else if (!allowUnknownNamedParameters) throw invalidState(`Unknown named parameter '${name}'`);
+    }
+  }
+
+  #bind(index: number, value: unknown): void {
+    const code = this.#sqlite.write('bind', value, this.#handle, index);
+    if (code === undefined)
+      throw errorOf(
+        'ERR_INVALID_ARG_TYPE',
+        `Provided value cannot be bound to SQLite parameter ${index}.`,
+        TypeError,
+      );
+    this.#sqlite.check(code, this.#db);
+  }
+
+  /** The next row, or undefined after the last. */
+  #next(): unknown {
+    const [sqlite, handle] = [this.#sqlite, this.#handle];
+    const { c, memory } = sqlite;
+    if (sqlite.check(c.sqlite3_step(handle), this.#db) !== ROW) return undefined;
+    const values = Array.from({ length: c.sqlite3_column_count(handle) }, (_, i) =>
+      sqlite.read('column', this.#settings.readBigInts, handle, i),
+    );
+    if (this.#settings.returnArrays) return values;
+    return withoutPrototype(values.map((value, i) => [memory.text(c.sqlite3_column_name(handle, i)), value]));
+  }
+}
+
+/** The methods take tagged templates. It keeps the `capacity` statements that were used last. */
+export function tagStore(db: { prepare(sql: string): StatementSync }, capacity: number): object {
+  const statements = new Map<string, StatementSync>();
+  const tagged =
+    (method: 'run' | 'get' | 'all' | 'iterate') =>
+    (parts: readonly string[], ...values: unknown[]): unknown => {
+      const sql = parts.join('?');
+      const statement = statements.get(sql) ?? db.prepare(sql);
+      statements.delete(sql);
+      statements.set(sql, statement);
+      if (statements.size > capacity) statements.delete(statements.keys().next().value as string);
+      return statement[method]({}, ...values);
+    };
+  return {
+    run: tagged('run'),
+    get: tagged('get'),
+    all: tagged('all'),
+    iterate: tagged('iterate'),
+    clear: () => statements.clear(),
+    db,
+    capacity,
+    get size() {
+      return statements.size;
+    },
+  };
+}
