@@ -65,6 +65,8 @@ export class ProgramMachine implements ProcessContext {
       env: { ...ENVIRONMENT, ...env },
       cwd,
       pid: world.nextPid(),
+      threadId: 0,
+      startFolder: process.cwd(),
       hostname: name,
       reusesThread: world.reuse !== undefined,
       // The counter of the generator differs for each process, even if two streams of the seed overlap.

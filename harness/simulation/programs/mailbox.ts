@@ -1,5 +1,5 @@
 /** Saved before a program's thread replaces them. */
-const { wait } = Atomics;
+const { notify, wait } = Atomics;
 const { parse, stringify } = JSON;
 
 /** The most bytes in one turn. */
@@ -50,7 +50,7 @@ export class Mailbox<Out extends readonly unknown[], In extends readonly unknown
       for (const part of message) this.#write(part);
     }
     Atomics.store(this.#turn, 0, 1 - this.#side);
-    Atomics.notify(this.#turn, 0);
+    notify(this.#turn, 0);
   }
 
   /** Wait for the turn. Returns undefined if it has not come after `timeoutMs` of real time. */

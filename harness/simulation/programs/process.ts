@@ -8,12 +8,14 @@ import { Pool } from './pool.ts';
 import type { Call, Event, Launch, SocketCall } from './protocol.ts';
 import { refusal } from './refusal.ts';
 import { MAX_TURN_SECONDS, Thread } from './threads.ts';
+import { ThreadGroup } from './thread-group.ts';
+import { transform } from './transform.ts';
 import { docs } from '../../support/hints.ts';
 
 /** So that time advances although it is a sum of rounded fractions. */
 const MIN_WAIT_MS = 1e-7;
 
-/** Its turns are events of the timeline, so that an error ends the whole simulation, and no fault or client can catch it. */
+/** The main thread of a process, or one of its workers. Its turns are events of the timeline, so that an error ends the whole simulation, and no fault or client can catch it. */
 export class SimulatedProcess implements SocketOwner {
   readonly name: string;
   /** Set when it has ended. */
@@ -21,6 +23,7 @@ export class SimulatedProcess implements SocketOwner {
   readonly #machine: ProcessContext;
   readonly #thread: Thread;
   readonly #pool: Pool;
+  readonly #group: ThreadGroup;
   #events: Event[] = [];
   /** The request until whose end it takes no other event. Its start is the request 0. */
   #blockedBy: number | undefined = 0;
@@ -32,12 +35,14 @@ export class SimulatedProcess implements SocketOwner {
   /** The time of the earliest event of the timeline that looks whether it is due. */
   #alarmAt = Infinity;
 
-  constructor(machine: ProcessContext, launch: Launch, options: readonly string[]) {
+  constructor(machine: ProcessContext, launch: Launch, options: readonly string[], group?: ThreadGroup) {
     this.name = machine.name;
     this.#machine = machine;
     this.#thread = Thread.for(launch, options, machine.world.reuse);
     const { world } = machine;
-    this.#pool = new Pool(world, world.random.fork(`pool ${launch.pid}`));
+    this.#pool = new Pool(world, world.random.fork(`pool ${launch.pid}${launch.threadId ? `.${launch.threadId}` : ''}`));
+    this.#group = group ?? new ThreadGroup(machine, (...args) => new SimulatedProcess(machine, ...args));
+    this.#group.add(this, { launch, options, thread: this.#thread });
     this.#unblocking = ['start', launch];
     this.#schedule();
   }
@@ -49,6 +54,7 @@ export class SimulatedProcess implements SocketOwner {
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
     if (!isPaused) this.#schedule();
+    for (const worker of this.#group.workersOf(this)) worker.setPaused(isPaused);
   }
 
   deliver(event: Event): void {
@@ -56,11 +62,20 @@ export class SimulatedProcess implements SocketOwner {
     if (event[0] === 'done' && event[1] === this.#blockedBy) this.#unblocking = event;
     else this.#events.push(event);
     this.#schedule();
+    if (event[0] === 'datagram') for (const worker of this.#group.workersOf(this)) worker.deliver(event);
+  }
+
+  /** Let a worker exit, also in the middle of a function. */
+  terminate(): void {
+    if (this.#unblocking?.[0] === 'start') return this.end({ code: 1, signal: undefined });
+    [this.#blockedBy, this.#unblocking] = [0, ['terminate']];
+    this.#schedule();
   }
 
   /** Its timers may be due at another time. */
   clockChanged(): void {
     this.#schedule();
+    for (const worker of this.#group.workersOf(this)) worker.clockChanged();
   }
 
   end(status: ExitStatus): void {
@@ -73,7 +88,7 @@ export class SimulatedProcess implements SocketOwner {
     );
     this.#events = [];
     this.#machine.world.tcp.closeAll(this, new Set(unread));
-    this.#machine.ended(status);
+    this.#group.ended(this, status);
   }
 
   /** Events that arrive at the same time share a turn. */
@@ -161,6 +176,16 @@ export class SimulatedProcess implements SocketOwner {
           },
         });
       }
+      case 'transform':
+        return void machine.world.after(0, () => this.deliver(['done', call[1], null, transform(call[2])]));
+      case 'spawn':
+      case 'terminate':
+      case 'uncaught':
+      case 'wake':
+      case 'await':
+      case 'notify':
+      case 'databases':
+        return this.#group.perform(this, call);
       case 'datagram':
         return machine.world.sendDatagram(this.name, call);
       case 'output':

@@ -119,8 +119,7 @@ describe('what would leave the simulation ends the run, even if the program catc
   test.each([
     ['require("child_process").exec("true")', 'child processes'],
     ['require("child_process").execSync("true")', 'child processes'],
-    ['new (require("worker_threads").Worker)("", { eval: true })', 'worker threads'],
-    ['new MessageChannel().port1.postMessage(1)', 'message ports'],
+    ['new BroadcastChannel("all")', 'a way between threads'],
     ['require("net").connect("/tmp/socket")', 'Unix sockets'],
     ['require("dns").reverse("10.0.0.1", () => {})', 'DNS queries'],
     ['require("fs").watch(".")', 'fs.watch'],
@@ -188,8 +187,8 @@ test('variables are read from files, unless the environment has them', async () 
 
 test('a recipe that does not start a program with `node` is refused', () => {
   expect(() => nodeCommand({ command: ['etcd'] })).toThrow('etcd cannot be simulated');
-  expect(() => nodeCommand({ command: ['node', 'a.js'], env: { NODE_OPTIONS: '--loader=x' } })).toThrow(
-    'the option --loader=x',
+  expect(() => nodeCommand({ command: ['node', 'a.js'], env: { NODE_OPTIONS: '--watch' } })).toThrow(
+    'the option --watch',
   );
   expect(
     nodeCommand({

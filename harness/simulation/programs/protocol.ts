@@ -8,7 +8,7 @@ export interface Launch {
   readonly file: string | undefined;
   readonly source: string | undefined;
   readonly args: readonly string[];
-  /** Files to load first, each with the name of its option: `require`, `import`, `env-file` or `env-file-if-exists`. */
+  /** Files to load first, each with the name of its option: `require`, `import`, `loader`, `tsconfig`, `env-file` or `env-file-if-exists`. */
   readonly preloads: readonly (readonly [option: string, file: string])[];
   /** Packages to load in place of others, by name. */
   readonly replacedPackages: Readonly<Record<string, string>>;
@@ -16,7 +16,11 @@ export interface Launch {
   readonly systemUrl: string;
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
+  /** Where Labrys was started, which is the current folder of a real node. The paths of the command may be relative to it. */
+  readonly startFolder: string;
   readonly pid: number;
+  /** 0 for the main thread. A worker's port to its parent is attached to its start. */
+  readonly threadId: number;
   readonly hostname: string;
   /** The addresses of all machines, by host name. */
   readonly hosts: Readonly<Record<string, string>>;
@@ -24,6 +28,19 @@ export interface Launch {
   readonly seed: readonly number[];
   /** Whether its thread may be kept for another life of the program. */
   readonly reusesThread: boolean;
+}
+
+/** In what a worker differs from its parent. */
+export interface WorkerLaunch extends Pick<Launch, 'file' | 'source' | 'args' | 'env' | 'cwd'> {
+  /** Without it, the options of the parent apply. */
+  readonly execArgv: readonly string[] | undefined;
+}
+
+/** The arguments of esbuild's `transform`, and the path of its main file. */
+export interface Transform {
+  readonly esbuild: string;
+  readonly source: string;
+  readonly options: unknown;
 }
 
 export interface Address {
@@ -39,6 +56,12 @@ export type Event =
   | readonly ['forget']
   | readonly ['signal', name: string]
   | readonly ['done', request: number, errorCode: string | null, result?: unknown]
+  /** A port may have a message. */
+  | readonly ['wake']
+  | readonly ['resumed', wait: number, errorCode: null, result: string]
+  | readonly ['worker', threadId: number, kind: 'error' | 'exit', value: unknown]
+  /** A worker is to exit at once. */
+  | readonly ['terminate']
   | SocketEvent
   | Datagram
   | readonly ['message', ...content: unknown[]];
@@ -59,10 +82,24 @@ export type Call =
   | readonly ['start-pool', size: string]
   /** For the thread pool: an operation on files, or a computation that the program's thread has done already. */
   | readonly ['job', request: number, ...(FileOperation | [])]
+  | readonly ['transform', request: number, Transform]
+  | ThreadCall
   | SocketCall
   | Datagram
   | readonly ['message', ...content: unknown[]]
   | LastCall;
+
+/** Between the threads of a process. `spawn` has a port attached, and `await` and `notify` have shared memory. */
+export type ThreadCall =
+  | readonly ['spawn', request: number, WorkerLaunch]
+  | readonly ['terminate', threadId: number]
+  /** The serialised exception with which a worker is about to exit. */
+  | readonly ['uncaught', error: Uint8Array]
+  | readonly ['wake']
+  | readonly ['await', answer: 'done' | 'resumed', id: number, offset: number, timeoutMs: number | null]
+  | readonly ['notify', request: number, offset: number, count: number | null]
+  /** The databases that this thread has open. The answer is one that another thread has open too, if there is any. */
+  | readonly ['databases', request: number, paths: readonly string[]];
 
 /** A writer whose buffer is full sends `window-probe`. The reader answers `window-open` when it has read all before it. */
 export type SocketCall =

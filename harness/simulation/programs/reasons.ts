@@ -21,13 +21,22 @@ export const REASONS = {
     instead: REAL_NODES,
     functions: /^(process_wrap|spawn_sync)\.|\.execve$/,
   },
-  workers: {
-    what: 'worker threads',
-    why: 'they would run outside of the simulation, in real time',
-    instead: REAL_NODES,
-    functions: /^worker\./,
+  workerStreams: {
+    what: 'the standard streams of a worker thread',
+    why: 'a simulated worker writes straight to those of its process',
+    instead: 'Start the worker without the options `stdin`, `stdout` and `stderr`.',
   },
-  ports: { what: 'message ports', why: NOT_BUILT, instead: REAL_NODES, functions: /^messaging\./ },
+  ports: {
+    what: 'a way between threads other than their ports',
+    why: 'it would reach the threads of other nodes',
+    instead: 'Pass the ports of a MessageChannel to the threads.',
+    functions: /^messaging\./,
+  },
+  sharedDatabase: {
+    what: 'one database of SQLite in two threads',
+    why: 'each thread has its own copy of SQLite, with its own locks',
+    instead: 'Open the database in one thread only.',
+  },
   authorities: {
     what: 'tls.setDefaultCACertificates',
     why: 'its effect would outlast the program',
@@ -167,7 +176,7 @@ export const REASONS = {
     why: 'they differ between runs',
     instead: 'Turn off profiling and tracing in the configuration of the program.',
     functions:
-      /^(heap_utils|internal_only_v8|inspector|mksnapshot|profiler|report|trace_events|v8)\.|measureMemory|\._debug/,
+      /^(heap_utils|internal_only_v8|inspector|mksnapshot|profiler|report|trace_events|v8|worker)\.|measureMemory|\._debug/,
   },
   histograms: {
     what: 'histograms of real time',

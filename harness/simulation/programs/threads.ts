@@ -1,5 +1,5 @@
 /** Plays the processors: each program has a thread, which runs only while the simulation waits for it. */
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
 import { Mailbox } from './mailbox.ts';
 import type { Call, Event, Launch } from './protocol.ts';
 
@@ -24,6 +24,8 @@ const MAX_FORGETTING_MS = 10_000;
 export class Thread {
   readonly #mailbox = new Mailbox<Event, Call>('simulation');
   readonly #worker: Worker;
+  /** For what the mailbox cannot carry: ports and shared memory. */
+  readonly #attachments: MessagePort;
   /** Its key in {@link idle}, if it may be reused. */
   readonly #key: string | undefined;
   /** Whether its program is in the event loop, and not in the middle of a function. */
@@ -43,6 +45,7 @@ export class Thread {
     const last = thread.#mailbox.receive(MAX_FORGETTING_MS)?.at(-1);
     if (last?.[0] === 'wait') {
       reuse.threads++;
+      while (thread.attachment() !== undefined);
       return thread;
     }
     void thread.#worker.terminate();
@@ -51,9 +54,12 @@ export class Thread {
 
   private constructor(name: string, options: readonly string[], key: string | undefined) {
     this.#key = key;
+    const { port1, port2 } = new MessageChannel();
+    this.#attachments = port1;
     this.#worker = new Worker(new URL('./thread/main.ts', import.meta.url), {
       name,
-      workerData: this.#mailbox.memory,
+      workerData: { memory: this.#mailbox.memory, attachments: port2 },
+      transferList: [port2],
       execArgv: ['--expose-internals', ...options],
       env: {},
       // V8's default grows to 192 MB in each thread.
@@ -77,6 +83,15 @@ export class Thread {
       if (process.cpuUsage(since).user > MAX_TURN_SECONDS * 1e6 && !isDebugged()) break;
     }
     return undefined;
+  }
+
+  /** The next value that it has attached to a call. */
+  attachment(): unknown {
+    return receiveMessageOnPort(this.#attachments)?.message;
+  }
+
+  attach(port: MessagePort): void {
+    this.#attachments.postMessage(port, [port]);
   }
 
   /** Its program has ended. */

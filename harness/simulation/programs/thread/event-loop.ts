@@ -2,7 +2,7 @@
 import type { Event } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { builtin, internalBinding, type Internal } from './internals.ts';
-import { clock, queued, requests, run, waitUntil } from './kernel.ts';
+import { clock, messages, queued, requests, run, waitUntil } from './kernel.ts';
 import { kernelFraction } from './random.ts';
 import { joinData } from './sockets.ts';
 
@@ -77,7 +77,7 @@ export function* runEventLoop(
   onEvent: (event: Event) => void,
   hasHandles: () => boolean,
 ): RealIterations<'ended' | 'killed'> {
-  const hasCallbacks = (): boolean => queued.completed.length + queued.closed.length > 0;
+  const hasCallbacks = (): boolean => queued.completed.length + queued.closed.length > 0 || messages.areDue;
   const isAlive = (): boolean =>
     (timeoutInfo ?? timerInfo)[0] > 0 ||
     immediateInfo[REFERENCED] > 0 ||
@@ -90,6 +90,12 @@ export function* runEventLoop(
     for (const event of joinData(events)) onEvent(event);
     events = [];
     for (const callback of queued.completed.splice(0)) callback();
+    if (messages.areDue) {
+      messages.areDue = false;
+      // A port that closes in the first iteration reports it after the immediates.
+      yield;
+      yield;
+    }
     if (hasNativeImmediates()) yield;
     if (immediateInfo[COUNT] > 0)
       do run(processImmediate);

@@ -1,6 +1,6 @@
 /** Plays the interface to the kernel: system calls, their completions, and the end of the process. */
 import { AsyncResource } from 'node:async_hooks';
-import { workerData } from 'node:worker_threads';
+import { receiveMessageOnPort, workerData } from 'node:worker_threads';
 import type { FileOperation } from '../../file-system.ts';
 import { Mailbox } from '../mailbox.ts';
 import type { Call, Event, LastCall, Launch } from '../protocol.ts';
@@ -20,7 +20,18 @@ export const resets: (() => void)[] = [];
 export let launch: Launch;
 export const ownAddress = (): string => launch.hosts[launch.hostname] as string;
 
-const mailbox = new Mailbox<Call, Event>('program', workerData as SharedArrayBuffer);
+const { memory, attachments } = workerData as Internal;
+const mailbox = new Mailbox<Call, Event>('program', memory);
+
+/** Pass a port or shared memory with the next call that needs one. */
+export const attach: (value: unknown, transferred?: unknown[]) => void = attachments.postMessage.bind(attachments);
+export const attachment = (): Internal => receiveMessageOnPort(attachments)?.message;
+
+/** What a worker does before it exits. */
+export const lastSteps: (() => void)[] = [];
+/** Whether a port of this thread may have a message. */
+export const messages = { areDue: false };
+
 let calls: Call[] = [];
 /** How often the program has read a clock in this turn. */
 let clockReads = 0;
@@ -34,6 +45,7 @@ export function call(...message: Call): void {
 export function awaitLaunch(isFirst: boolean): void {
   calls = [];
   requests.clear();
+  messages.areDue = false;
   queued.completed.length = queued.closed.length = clock.monotonic = 0;
   [[, launch]] = (isFirst ? receive() : waitUntil(Infinity)) as [Extract<Event, { 0: 'start' }>];
 }
@@ -48,11 +60,13 @@ function receive(): readonly Event[] {
 }
 
 function endTurn(last: LastCall): readonly Event[] {
+  if (last[0] === 'exit') for (const step of lastSteps) step();
   const all = calls;
   calls = [];
   all.push(last);
   mailbox.send(all);
-  return receive();
+  const events = receive();
+  return events[0]?.[0] === 'terminate' ? endTurn(['exit', 1, null]) : events;
 }
 
 /** Let the others run until there are events, or until this time of the monotonic clock. */

@@ -2,7 +2,7 @@
 import { DATA_FOLDER, TEMPORARY_FOLDER } from '../paths.ts';
 import { refusing, type Replacements } from './bindings.ts';
 import { builtin, define, type Internal } from './internals.ts';
-import { clock, launch, ownAddress, refuse, sleep, soon } from './kernel.ts';
+import { clock, launch, ownAddress, soon } from './kernel.ts';
 
 const MEMORY = { total: 2 ** 32, free: 2 ** 31 };
 const USAGE = { rss: 5e7, heapTotal: 2e7, heapUsed: 1e7, external: 1e6, arrayBuffers: 1e4 };
@@ -131,25 +131,5 @@ export function replaceEngine(): void {
   wasm.instantiateStreaming = async (response: Promise<Response>, imports: unknown) =>
     wasm.instantiate(await (await response).arrayBuffer(), imports);
 
-  define(Atomics, 'waitAsync', () => refuse('workers', 'Atomics.waitAsync'));
-  define(Atomics, 'wait', (array: Int32Array, index: number, value: number, ms = Infinity) => {
-    if (Atomics.load(array, index) !== value) return 'not-equal';
-    if (!(ms < Infinity)) refuse('workers', 'Atomics.wait without a timeout');
-    sleep(ms);
-    return 'timed-out';
-  });
-
-  // The program must take its thread for the main one. The modules with these functions have the native ones already.
-  Object.assign(builtin('worker_threads'), {
-    isMainThread: true,
-    parentPort: null,
-    threadId: 0,
-    workerData: null,
-    Worker: refusing('worker.Worker'),
-  });
-  builtin('internal/worker/io').BroadcastChannel = builtin('worker_threads').BroadcastChannel = refusing(
-    'messaging.broadcastChannel',
-  );
-  define(globalThis, 'BroadcastChannel', builtin('worker_threads').BroadcastChannel);
   builtin('internal/blob').createBlobFromFilePath = refusing('blob.createBlobFromFilePath');
 }

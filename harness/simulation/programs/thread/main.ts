@@ -19,15 +19,19 @@ import { datagrams, hasActiveDatagramSockets, onDatagram } from './datagrams.ts'
 import { drive, runEventLoop, timers, type RealIterations } from './event-loop.ts';
 import { files, reloadFs } from './files.ts';
 import { builtin, define, type Internal } from './internals.ts';
-import { awaitLaunch, call, halt, launch, refuse, requests, run } from './kernel.ts';
+import { awaitLaunch, call, halt, launch, messages, refuse, requests, run } from './kernel.ts';
 import { IdleRegistry, machine, replaceEngine, StrongRef } from './machine.ts';
 import { nativeStreams } from './native-streams.ts';
-import { loadProgram, onSignal, processFunctions, replaceOutput, startProcess } from './process.ts';
+import { atomics, hasActivePorts, messaging, onResumed, replaceAtomics } from './ports.ts';
+import { loadProgram } from './program.ts';
+import { onSignal, processFunctions, replaceOutput, startProcess } from './process.ts';
 import { fraction, seedRandom } from './random.ts';
 import { reset, watchForReuse } from './reuse.ts';
 import { hasActiveSockets, network, onSocketEvent } from './sockets.ts';
 import { sqlite } from './sqlite/database.ts';
 import { threadPool } from './thread-pool.ts';
+import { pipes, replaceEsbuild } from './tsx.ts';
+import { hasActiveWorkers, onWorkerEvent, replaceWorkers, startThread } from './workers.ts';
 
 let onMessage: ((message: never) => void) | undefined;
 const earlyMessages: never[] = [];
@@ -60,12 +64,17 @@ function replaceOperatingSystem(): void {
       datagrams,
       nativeStreams,
       sqlite,
+      messaging,
+      pipes,
       machine,
       processFunctions(),
     ]),
   );
   replaceClocks();
   replacePrimordials({
+    AtomicsWait: atomics.wait,
+    AtomicsWaitAsync: atomics.waitAsync,
+    AtomicsNotify: atomics.notify,
     Date,
     DateNow: dateNow,
     MathRandom: fraction,
@@ -82,6 +91,9 @@ function replaceOperatingSystem(): void {
       );
   });
   replaceEngine();
+  replaceAtomics();
+  replaceWorkers();
+  replaceEsbuild();
   reloadFs();
   replaceOutput();
   define(process, Symbol.for('labrys.simulation'), channel);
@@ -95,9 +107,9 @@ function* live(): RealIterations<void> {
   seedRandom(launch.seed);
   startClocks();
   startProcess();
-  run(loadProgram);
+  run(startThread() ?? loadProgram);
   const hasHandles = (): boolean =>
-    onMessage !== undefined || hasActiveSockets() || hasActiveDatagramSockets();
+    onMessage !== undefined || hasActiveSockets() || hasActiveDatagramSockets() || hasActivePorts() || hasActiveWorkers();
   if ((yield* runEventLoop(onEvent, hasHandles)) === 'killed') return;
   run(() => process.exit());
   (process as Internal).reallyExit(0);
@@ -112,6 +124,12 @@ function onEvent(event: Event): void {
     }
     case 'datagram':
       return onDatagram(event);
+    case 'wake':
+      return void (messages.areDue = true);
+    case 'resumed':
+      return onResumed(event[1], event[3]);
+    case 'worker':
+      return onWorkerEvent(event);
     case 'signal':
       return run(() => onSignal(event[1]));
     case 'message': {
@@ -121,6 +139,7 @@ function onEvent(event: Event): void {
     case 'time':
     case 'start':
     case 'forget':
+    case 'terminate':
       throw new Error(`${event[0]} is not the first event`);
     default:
       return onSocketEvent(event);

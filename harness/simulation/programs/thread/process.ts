@@ -1,12 +1,10 @@
-/** Plays the process around a program: its environment, output, signals and end, and the loading of its main file. */
-import { registerHooks } from 'node:module';
+/** Plays the process around a program: its environment, output, signals and end. */
 import { basename, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { inspect, parseEnv } from 'node:util';
 import type { Replacements } from './bindings.ts';
 import { fileError } from './descriptors.ts';
 import { builtin, define, internalBinding, type Internal } from './internals.ts';
-import { call, callers, halt, launch, refuse, soon } from './kernel.ts';
+import { call, callers, halt, launch, messages, refuse, soon } from './kernel.ts';
 
 /** Signals that do not end a process without a listener. */
 const IGNORED_SIGNALS = /^SIG(CHLD|CONT|PIPE|URG|USR1|WINCH)$/;
@@ -67,13 +65,16 @@ export function processFunctions(): Replacements {
         reported.clear();
         if (isRepeated && how === undefined) return true;
         if (how === undefined && !isFromPromise) reported.add(error);
+        // A port stops at the message whose listener has thrown.
+        messages.areDue = true;
         try {
           if (isHandled(error, isFromPromise)) return true;
         } catch (second) {
           call('output', 'stderr', `${inspect(second)}\n`);
           exit(7);
         }
-        call('output', 'stderr', `${inspect(error)}\n`);
+        if (launch.threadId === 0) call('output', 'stderr', `${inspect(error)}\n`);
+        else call('uncaught', builtin('internal/error_serdes').serializeError(error));
         exit(Number(process.exitCode ?? 1));
       },
       cwd: () => cwd,
@@ -95,11 +96,11 @@ export function processFunctions(): Replacements {
 }
 
 export function startProcess(): void {
-  const { env, pid, file, args } = launch;
+  const { env, pid, args } = launch;
   [missingAddOn, cwd, umask] = [undefined, launch.cwd, 0o022];
   for (const name of Object.keys(process.env)) delete process.env[name];
   Object.assign(process.env, env);
-  const argv = [process.execPath, ...(file === undefined ? [] : [resolve(file)]), ...args];
+  const argv = [process.execPath, ...args];
   for (const [name, value] of Object.entries({ pid, ppid: 1, title: 'node', argv, execArgv: [] }))
     Object.defineProperty(process, name, { value, enumerable: true, configurable: true, writable: true });
 }
@@ -120,43 +121,4 @@ export function replaceOutput(): void {
       Object.assign(new Writable({ write, decodeStrings: false }), { fd, _isStdio: true }),
     );
   }
-}
-
-export function loadProgram(): void {
-  const { file, source, preloads, replacedPackages, systemUrl } = launch;
-  if (Object.keys(replacedPackages).length > 0) {
-    const fromSystem = builtin('module').createRequire(systemUrl);
-    const urls = new Map(
-      Object.entries(replacedPackages).map(([name, other]) => [
-        name,
-        pathToFileURL(fromSystem.resolve(other)).href,
-      ]),
-    );
-    registerHooks({
-      resolve(name, context, next) {
-        const url = urls.get(name);
-        return url === undefined ? next(name, context) : { url, shortCircuit: true };
-      },
-    });
-  }
-  const { Module } = builtin('internal/modules/cjs/loader');
-  const { executeUserEntryPoint, runEntryPointWithESMLoader } = builtin('internal/modules/run_main');
-  const named = (how: string): string[] => preloads.flatMap(([kind, name]) => (kind === how ? name : []));
-  const loadMain = (): void => {
-    if (file !== undefined) return executeUserEntryPoint(resolve(file));
-    const module = new Module('[eval]');
-    module.paths = Module._nodeModulePaths(process.cwd());
-    module._compile(source, (module.filename = resolve('[eval]')));
-  };
-  // Later files take precedence, and the environment over all.
-  for (const [option, path] of preloads.toReversed())
-    if (option === 'env-file' || (option === 'env-file-if-exists' && builtin('fs').existsSync(path)))
-      process.loadEnvFile(path);
-  Module._preloadModules(named('require'));
-  if (named('import').length === 0) return loadMain();
-  runEntryPointWithESMLoader(async (loader: Internal) => {
-    for (const name of named('import'))
-      await loader.import(name, pathToFileURL(`${process.cwd()}/`).href, {});
-    loadMain();
-  });
 }

@@ -59,7 +59,7 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
     asyncTaskFinished registerAsyncHook isEnabled emitProtocolEvent setupNetworkTracking putNetworkResource`,
   ipc_serdes: 'serialize deserialize',
   js_stream: `JSStream(${STREAM_METHODS} emitEOF finishShutdown finishWrite readBuffer)`,
-  messaging: `MessageChannel MessagePort(start) stopMessagePort exposeLazyDOMExceptionProperty setDeserializerCreateObjectFunction
+  messaging: `MessageChannel MessagePort(hasRef) receiveMessageOnPort stopMessagePort exposeLazyDOMExceptionProperty setDeserializerCreateObjectFunction
     structuredClone DOMException QuotaExceededError`,
   module_wrap: `ModuleWrap(link getModuleRequests instantiateSync evaluateSync getNamespaceSync instantiate evaluate setExport
     createCachedData getNamespace getStatus isGraphAsync hasTopLevelAwait hasAsyncGraph getError setModuleSourceObject

@@ -31,6 +31,8 @@ resets.push(() => {
 let streams: Internal;
 
 export function freePort(): number {
+  // Each thread has a range of its own.
+  if (lastPort === FIRST_PORT) lastPort += (launch.threadId % 28) * 1000;
   do lastPort = lastPort === LAST_PORT ? FIRST_PORT : lastPort + 1;
   while ([...listeners].some(({ local }) => local?.port === lastPort));
   return lastPort;

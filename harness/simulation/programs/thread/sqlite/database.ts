@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { refusing, type Replacements } from '../bindings.ts';
 import { textOf, type Path } from '../descriptors.ts';
 import { define, type Internal } from '../internals.ts';
+import { block, refuse, resets } from '../kernel.ts';
 import { defineAggregate, defineFunction } from './functions.ts';
 import { expectType, invalidState, library, OK } from './library.ts';
 import { applyChangeset, Session } from './sessions.ts';
@@ -20,6 +21,16 @@ const DENY = 1;
 
 /** Node's own class, which is never opened. */
 let NativeDatabase: Internal;
+
+/** The files of the open databases. */
+const opened = new Map<Connection, string | null>();
+resets.push(() => opened.clear());
+
+/** The locks of two copies of SQLite would not exclude each other. */
+function reportOpened(): void {
+  const [, shared] = block((id) => ['databases', id, [...opened.values()].filter((path) => path !== null)]);
+  if (shared) refuse('sharedDatabase', shared as string);
+}
 
 const settingsOf = (options: Partial<Settings>, defaults?: Settings): Settings => ({
   readBigInts: options.readBigInts ?? defaults?.readBigInts ?? false,
@@ -60,7 +71,9 @@ class DatabaseSync {
       Object.defineProperty(limits, name, {
         enumerable: true,
         get: () => limit(id),
-        set: (value) => limit(id, value),
+        set(value) {
+          limit(id, value);
+        },
       });
     return limits;
   }
@@ -82,6 +95,8 @@ class DatabaseSync {
       throw error;
     }
     this.#connection = { db, onClose: new Set() };
+    opened.set(this.#connection, this.location());
+    reportOpened();
     this.#configure('foreignKeys', options.enableForeignKeyConstraints ?? true);
     this.#configure('quotesInQueries', options.enableDoubleQuotedStringLiterals ?? false);
     this.#configure('quotesInSchema', options.enableDoubleQuotedStringLiterals ?? false);
@@ -95,8 +110,10 @@ class DatabaseSync {
   close(): void {
     const { db, onClose } = this.#open();
     for (const free of onClose) free();
+    opened.delete(this.#open());
     this.#connection = undefined;
     this.#sqlite.check(this.#sqlite.c.sqlite3_close_v2(db));
+    reportOpened();
   }
 
   [Symbol.dispose](): void {

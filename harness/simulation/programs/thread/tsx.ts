@@ -1,0 +1,73 @@
+/** Lets `tsx` run unchanged, with its own resolution of imports. Only its two ways out of the process are replaced. */
+import { dirname, join } from 'node:path';
+import type { Replacements } from './bindings.ts';
+import { builtin, define, type Internal } from './internals.ts';
+import { block, launch, refuse, soon } from './kernel.ts';
+import { exists, located } from './program.ts';
+import { errorNumber } from './sockets.ts';
+
+const ESBUILD = /[/\\]node_modules[/\\]esbuild[/\\]lib[/\\]main\.js$/;
+/** `tsx watch` would listen there. */
+const PARENT = /\/tsx-\w+\/\d+\.pipe$/;
+
+/** The harness does the work of `transform`, in no simulated time. */
+function exportsOf(esbuild: string): object {
+  function transformSync(code: string | Uint8Array, options: unknown = {}): unknown {
+    const source = Buffer.from(code).toString();
+    const [, { result, failure }] = block((id) => ['transform', id, { esbuild, source, options }]) as Internal;
+    if (failure) throw Object.assign(new Error(failure.message), failure);
+    return result;
+  }
+  const refused = ['build', 'buildSync', 'context', 'formatMessages', 'formatMessagesSync'];
+  return {
+    ...Object.fromEntries(refused.map((name) => [name, () => refuse('children', `${name} of esbuild`)])),
+    version: builtin(join(dirname(esbuild), '../package.json')).version,
+    transformSync,
+    transform: async (...args: Parameters<typeof transformSync>) => transformSync(...args),
+    stop: async () => {},
+  };
+}
+
+/** It would look for its settings on the simulated disk, and keep its cache there. It loads esbuild before it does either. */
+function configureTsx(): void {
+  const { env, argv } = process;
+  env['TSX_DISABLE_CACHE'] = '1';
+  let path = launch.preloads.findLast(([option]) => option === 'tsconfig')?.[1] ?? env['TSX_TSCONFIG_PATH'];
+  for (let file = argv[1] ?? '.'; path === undefined && file !== dirname(file); file = dirname(file))
+    path = [join(dirname(file), 'tsconfig.json')].find(exists);
+  if (path !== undefined) env['TSX_TSCONFIG_PATH'] = located(path);
+}
+
+export function replaceEsbuild(): void {
+  const { prototype } = builtin('module');
+  const compile = prototype['_compile'];
+  define(prototype, '_compile', function (this: Internal, source: string, file: string, ...rest: unknown[]) {
+    if (!ESBUILD.test(file)) return compile.call(this, source, file, ...rest);
+    configureTsx();
+    this.exports = exportsOf(file);
+  });
+}
+
+class Pipe {
+  connect(_request: unknown, path: string): number {
+    return PARENT.test(path) ? errorNumber('ENOENT') : refuse('pipes', path);
+  }
+
+  bind(path: string): never {
+    refuse('pipes', path);
+  }
+
+  open(): never {
+    refuse('descriptors');
+  }
+
+  close(onClosed?: () => void): void {
+    if (onClosed) soon(onClosed, 'closed');
+  }
+
+  getAsyncId(): number {
+    return 0;
+  }
+}
+
+export const pipes: Replacements = { pipe_wrap: () => ({ Pipe }) };
