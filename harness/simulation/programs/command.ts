@@ -9,7 +9,8 @@ import { docs } from '../../support/hints.ts';
 const PASSED =
   /^--(no-)?(warnings|deprecation|(trace|throw|pending)-(warnings|deprecation)|disable-warning|enable-source-maps|conditions|unhandled-rejections|dns-result-order|preserve-symlinks(-main)?|max-http-header-size|network-family-autoselection|async-context-frame|strip-types|experimental-(strip-types|transform-types|require-module|detect-module|vm-modules|websocket|fetch|eventsource))(=|$)/;
 /** Options without an effect in the simulation. */
-const IGNORED = /^--(max[-_](old|semi)[-_]space[-_]size|stack[-_]size|trace-uncaught|input-type|no-cache)(=|$)/;
+const IGNORED =
+  /^--(max[-_](old|semi)[-_]space[-_]size|stack[-_]size|trace-uncaught|input-type|no-cache)(=|$)/;
 const WITH_VALUE: Readonly<Record<string, string>> = {
   '-r': '--require',
   '-e': '--eval',
@@ -36,14 +37,19 @@ export interface NodeCommand extends Pick<Launch, 'file' | 'source' | 'args' | '
   readonly options: readonly string[];
 }
 
-const isNode = (program: string): boolean => /^node(js)?$/.test(basename(program)) || program === process.execPath;
+const isNode = (program: string): boolean =>
+  /^node(js)?$/.test(basename(program)) || program === process.execPath;
 
 /** The command `tsx` starts `node --import tsx`. No file changes during a test, so `tsx watch` does the same. */
 function withoutTsx(command: readonly string[]): readonly string[] {
   const [first = ''] = command;
   const isRunner = isNode(first) || /^(npx|npm|pnpm|yarn)$/.test(basename(first));
-  const at = isRunner ? command.findIndex((word, i) => i > 0 && !/^(exec|--|-y|--yes|--no-install)$/.test(word)) : 0;
-  const match = /^(?:tsx|(.*node_modules)[/\\](?:\.bin[/\\]tsx|tsx[/\\]dist[/\\]cli\.mjs)|.*[/\\]tsx)$/.exec(command[at] ?? '');
+  const at = isRunner
+    ? command.findIndex((word, i) => i > 0 && !/^(exec|--|-y|--yes|--no-install)$/.test(word))
+    : 0;
+  const match = /^(?:tsx|(.*node_modules)[/\\](?:\.bin[/\\]tsx|tsx[/\\]dist[/\\]cli\.mjs)|.*[/\\]tsx)$/.exec(
+    command[at] ?? '',
+  );
   if (match === null) return command;
   const loader = match[1] === undefined ? 'tsx' : resolve(match[1], 'tsx/dist/loader.mjs');
   return ['node', '--import', loader, ...command.slice(at + (command[at + 1] === 'watch' ? 2 : 1))];
@@ -54,9 +60,12 @@ export function nodeCommand({ command, env }: Pick<Recipe, 'command' | 'env'>): 
   const hint = 'Use --runtime local or --runtime docker.';
   const [program = '', ...rest] = withoutTsx(command);
   if (/^(npm|npx|pnpm|yarn|nodemon|pm2|pm2-runtime|ts-node|sh|bash|env)$/.test(basename(program)))
-    throw new EnvironmentError(`${program} cannot be simulated: it would start the program as a child process`, {
-      hint: "Let the recipe start the program itself, with `['node', FILE]` or `['npx', 'tsx', FILE]`.",
-    });
+    throw new EnvironmentError(
+      `${program} cannot be simulated: it would start the program as a child process`,
+      {
+        hint: "Let the recipe start the program itself, with `['node', FILE]` or `['npx', 'tsx', FILE]`.",
+      },
+    );
   if (!isNode(program))
     throw new EnvironmentError(`${program} cannot be simulated: only programs that \`node\` runs can`, {
       hint,
@@ -70,7 +79,9 @@ export function nodeCommand({ command, env }: Pick<Recipe, 'command' | 'env'>): 
     if (word === '--') break;
     const option = Object.hasOwn(WITH_VALUE, word) ? `${WITH_VALUE[word]}=${words.shift() ?? ''}` : word;
     const [, name, value = ''] =
-      /^--(?:experimental-)?(require|import|loader|tsconfig|eval|env-file|env-file-if-exists)=(.*)/s.exec(option) ?? [];
+      /^--(?:experimental-)?(require|import|loader|tsconfig|eval|env-file|env-file-if-exists)=(.*)/s.exec(
+        option,
+      ) ?? [];
     if (name === 'eval') source = value;
     else if (name !== undefined) preloads.push([name, value]);
     else if (PASSED.test(option)) options.push(option);

@@ -40,7 +40,10 @@ export class SimulatedProcess implements SocketOwner {
     this.#machine = machine;
     this.#thread = Thread.for(launch, options, machine.world.reuse);
     const { world } = machine;
-    this.#pool = new Pool(world, world.random.fork(`pool ${launch.pid}${launch.threadId ? `.${launch.threadId}` : ''}`));
+    this.#pool = new Pool(
+      world,
+      world.random.fork(`pool ${launch.pid}${launch.threadId ? `.${launch.threadId}` : ''}`),
+    );
     this.#group = group ?? new ThreadGroup(machine, (...args) => new SimulatedProcess(machine, ...args));
     this.#group.add(this, { launch, options, thread: this.#thread });
     this.#unblocking = ['start', launch];

@@ -106,7 +106,7 @@ export const REASONS = {
     instead: 'Use `crypto.randomBytes`.',
   },
   sqliteBackup: {
-    what: '`backup` of node:sqlite',
+    what: 'the online backup of SQLite',
     why: 'the build of SQLite that runs on the simulated disk lacks it',
     instead: 'Copy the database with `VACUUM INTO`.',
     functions: /^sqlite\.backup/,

@@ -10,10 +10,10 @@ import type { Reuse } from './threads.ts';
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
 
-test('node:sqlite behaves as in reality', async () => {
+test.each(['sqlite', 'better-sqlite3'])('%s behaves as in reality', async (name) => {
   const cwd = mkdtempSync(join(tmpdir(), 'labrys-sqlite-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const program = ['--no-warnings', join(import.meta.dirname, 'testing/sqlite.mjs')];
+  const program = ['--no-warnings', join(import.meta.dirname, `testing/${name}.mjs`)];
   const real = await promisify(execFile)(process.execPath, program, { cwd, env: { TZ: 'UTC' } });
   const { stdout, stderr } = await runProgram(program);
   expect((stdout + stderr).split('\n')).toEqual(real.stdout.split('\n'));

@@ -63,7 +63,10 @@ export class ThreadGroup {
   perform(member: Member, call: ThreadCall): void {
     const { world, clocks } = this.#machine;
     const details = this.#detailsOf(member);
-    const placeAt = (offset: number): Place => ({ memory: details.thread.attachment() as SharedArrayBuffer, offset });
+    const placeAt = (offset: number): Place => ({
+      memory: details.thread.attachment() as SharedArrayBuffer,
+      offset,
+    });
     /** The thread blocks only after this call. */
     const answer = (request: number, result: unknown): void =>
       void world.after(0, () => member.deliver(['done', request, null, result]));
@@ -109,7 +112,10 @@ export class ThreadGroup {
       ? nodeCommand({ command: ['node', ...execArgv, '--eval', ''] })
       : { ...launch, ...inherited };
     const threadId = ++this.#lastId;
-    const seed = launch.seed.with(1, this.#machine.world.random.fork(`thread ${threadId} of ${launch.pid}`).below(2 ** 32));
+    const seed = launch.seed.with(
+      1,
+      this.#machine.world.random.fork(`thread ${threadId} of ${launch.pid}`).below(2 ** 32),
+    );
     const worker = this.#start({ ...launch, ...rest, file, source, preloads, threadId, seed }, options, this);
     const details = this.#detailsOf(worker);
     details.parent = parent;

@@ -65,15 +65,18 @@ test.each([
   expect(nodeCommand({ command })).toMatchObject({ file: 'a.ts', preloads: [['import', loader]] });
 });
 
-test.each(['module', 'commonjs'])('tsx runs a project of the type %s, with its tsconfig.json', async (type) => {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'labrys-tsx-')));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const files = {
-    'package.json': JSON.stringify({ type }),
-    'tsconfig.json': '{ "compilerOptions": { "experimentalDecorators": true, "paths": { "@/*": ["./src/*"] } } }',
-    'src/colors/index.ts': 'export enum Color { Red, Green }',
-    'src/wrong.ts': 'const = 1',
-    'src/main.ts': `import { readdirSync } from 'node:fs';
+test.each(['module', 'commonjs'])(
+  'tsx runs a project of the type %s, with its tsconfig.json',
+  async (type) => {
+    const folder = realpathSync(mkdtempSync(join(tmpdir(), 'labrys-tsx-')));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const files = {
+      'package.json': JSON.stringify({ type }),
+      'tsconfig.json':
+        '{ "compilerOptions": { "experimentalDecorators": true, "paths": { "@/*": ["./src/*"] } } }',
+      'src/colors/index.ts': 'export enum Color { Red, Green }',
+      'src/wrong.ts': 'const = 1',
+      'src/main.ts': `import { readdirSync } from 'node:fs';
       import { Color } from '@/colors';
       class Paint {
         constructor(readonly color: Color) {}
@@ -81,14 +84,15 @@ test.each(['module', 'commonjs'])('tsx runs a project of the type %s, with its t
       }
       console.log(new Paint(Color.Green), typeof require, readdirSync('/simulated/tmp'));
       import('./wrong.js').catch((error) => console.log(/wrong.ts:1:6/.test(error.message)));`,
-  };
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
-  }
-  expect(await runProgram(['--import', 'tsx', join(folder, 'src/main.ts')])).toMatchObject({
-    stdout: `dry\nPaint { color: 1 } ${type === 'module' ? 'undefined' : 'function'} []\ntrue\n`,
-    stderr: '',
-    code: 0,
-  });
-});
+    };
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), text);
+    }
+    expect(await runProgram(['--import', 'tsx', join(folder, 'src/main.ts')])).toMatchObject({
+      stdout: `dry\nPaint { color: 1 } ${type === 'module' ? 'undefined' : 'function'} []\ntrue\n`,
+      stderr: '',
+      code: 0,
+    });
+  },
+);

@@ -35,7 +35,8 @@ export class Waiters {
   notify(place: Place, count: number): number {
     let resumed = 0;
     for (const waiter of this.#all)
-      if (resumed < count && isSame(waiter, place) && this.#all.delete(waiter) && waiter.resume('ok')) resumed++;
+      if (resumed < count && isSame(waiter, place) && this.#all.delete(waiter) && waiter.resume('ok'))
+        resumed++;
     return resumed;
   }
 }

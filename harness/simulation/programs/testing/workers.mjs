@@ -42,7 +42,11 @@ async function main() {
   console.log(receiveMessageOnPort(local.port2), await once(local.port2, 'message'));
 
   const { port1, port2 } = new MessageChannel();
-  const [echo, echoed] = start('echo', { port: port2 }, { transferList: [port2], env: { WORD: 'w' }, argv: [1] });
+  const [echo, echoed] = start(
+    'echo',
+    { port: port2 },
+    { transferList: [port2], env: { WORD: 'w' }, argv: [1] },
+  );
   await once(echo, 'online');
   port1.postMessage(Uint8Array.of(7));
   console.log(await once(port1, 'message'));

@@ -24,7 +24,8 @@ const { memory, attachments } = workerData as Internal;
 const mailbox = new Mailbox<Call, Event>('program', memory);
 
 /** Pass a port or shared memory with the next call that needs one. */
-export const attach: (value: unknown, transferred?: unknown[]) => void = attachments.postMessage.bind(attachments);
+export const attach: (value: unknown, transferred?: unknown[]) => void =
+  attachments.postMessage.bind(attachments);
 export const attachment = (): Internal => receiveMessageOnPort(attachments)?.message;
 
 /** What a worker does before it exits. */

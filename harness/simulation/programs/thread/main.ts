@@ -109,7 +109,11 @@ function* live(): RealIterations<void> {
   startProcess();
   run(startThread() ?? loadProgram);
   const hasHandles = (): boolean =>
-    onMessage !== undefined || hasActiveSockets() || hasActiveDatagramSockets() || hasActivePorts() || hasActiveWorkers();
+    onMessage !== undefined ||
+    hasActiveSockets() ||
+    hasActiveDatagramSockets() ||
+    hasActivePorts() ||
+    hasActiveWorkers();
   if ((yield* runEventLoop(onEvent, hasHandles)) === 'killed') return;
   run(() => process.exit());
   (process as Internal).reallyExit(0);

@@ -5,6 +5,7 @@ import type { Replacements } from './bindings.ts';
 import { fileError } from './descriptors.ts';
 import { builtin, define, internalBinding, type Internal } from './internals.ts';
 import { call, callers, halt, launch, messages, refuse, soon } from './kernel.ts';
+import { betterSqlite3 } from './sqlite/better-sqlite3.ts';
 
 /** Signals that do not end a process without a listener. */
 const IGNORED_SIGNALS = /^SIG(CHLD|CONT|PIPE|URG|USR1|WINCH)$/;
@@ -18,7 +19,9 @@ let umask = 0;
  * Packages such as `ws` try an add-on, and continue in JavaScript without it. So this refusal is an error that the program can
  * catch. If the program fails afterwards, the add-on may be the reason, and the run ends without a verdict.
  */
-function dlopen(_: unknown, file: string): never {
+function dlopen(module: Internal, file: string): void {
+  const exports = betterSqlite3(file);
+  if (exports) return void (module.exports = exports);
   missingAddOn = [file, callers()];
   const message = `the native add-on ${basename(file)} cannot be loaded in the simulation`;
   call('output', 'stderr', `labrys: ${message}\n`);

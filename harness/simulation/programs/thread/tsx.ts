@@ -14,7 +14,11 @@ const PARENT = /\/tsx-\w+\/\d+\.pipe$/;
 function exportsOf(esbuild: string): object {
   function transformSync(code: string | Uint8Array, options: unknown = {}): unknown {
     const source = Buffer.from(code).toString();
-    const [, { result, failure }] = block((id) => ['transform', id, { esbuild, source, options }]) as Internal;
+    const [, { result, failure }] = block((id) => [
+      'transform',
+      id,
+      { esbuild, source, options },
+    ]) as Internal;
     if (failure) throw Object.assign(new Error(failure.message), failure);
     return result;
   }

@@ -43,7 +43,8 @@ class Worker extends EventEmitter {
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
     port1.postMessage([options.workerData, environmentData], options.transferList);
-    for (const event of ['message', 'messageerror']) port1.on(event, (value: unknown) => this.emit(event, value));
+    for (const event of ['message', 'messageerror'])
+      port1.on(event, (value: unknown) => this.emit(event, value));
     port1.unref();
     const env = options.env === SHARE_ENV ? process.env : (options.env ?? process.env);
     const worker: WorkerLaunch = {
@@ -62,7 +63,8 @@ class Worker extends EventEmitter {
       onEvent: ([, id, kind, value]) => {
         // Its last messages come before its end.
         for (let next; (next = receiveMessageOnPort(port1));) run(() => this.emit('message', next.message));
-        if (kind === 'error') return run(() => this.emit(kind, builtin('internal/error_serdes').deserializeError(value)));
+        if (kind === 'error')
+          return run(() => this.emit(kind, builtin('internal/error_serdes').deserializeError(value)));
         running.delete(id);
         port1.close();
         this.threadId = -1;
@@ -129,7 +131,13 @@ export function startThread(): (() => void) | undefined {
   const [workerData, inherited] = parentPort ? receiveMessageOnPort(parentPort).message : [null, new Map()];
   environmentData = inherited;
   const isInternalThread = threadId !== 0 && source === HOOKS;
-  Object.assign(threads, { isMainThread: threadId === 0, isInternalThread, threadId, parentPort, workerData });
+  Object.assign(threads, {
+    isMainThread: threadId === 0,
+    isInternalThread,
+    threadId,
+    parentPort,
+    workerData,
+  });
   builtin('module').syncBuiltinESMExports();
   if (!isInternalThread) return undefined;
   // This thread has its loader of modules already.

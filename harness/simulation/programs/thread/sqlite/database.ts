@@ -6,6 +6,7 @@ import { define, type Internal } from '../internals.ts';
 import { block, refuse, resets } from '../kernel.ts';
 import { defineAggregate, defineFunction } from './functions.ts';
 import { expectType, invalidState, library, OK } from './library.ts';
+import { checkArguments, keepNative, traits } from './native.ts';
 import { applyChangeset, Session } from './sessions.ts';
 import { StatementSync, tagStore, type Connection, type Settings } from './statement.ts';
 
@@ -18,9 +19,6 @@ const LIMITS =
   );
 const FREE_AND_RESIZE = 3;
 const DENY = 1;
-
-/** Node's own class, which is never opened. */
-let NativeDatabase: Internal;
 
 /** The files of the open databases. */
 const opened = new Map<Connection, string | null>();
@@ -40,15 +38,20 @@ const settingsOf = (options: Partial<Settings>, defaults?: Settings): Settings =
     options.allowUnknownNamedParameters ?? defaults?.allowUnknownNamedParameters ?? false,
 });
 
-class DatabaseSync {
+export let connectionOf: (database: DatabaseSync) => Connection;
+
+export class DatabaseSync {
   readonly #sqlite = library();
   readonly #path: string;
   readonly #options: Internal;
   #connection: Connection | undefined;
 
+  static {
+    connectionOf = (database) => database.#open();
+  }
+
   constructor(path: Path | URL, options: Internal = {}) {
-    // It checks the arguments.
-    void new NativeDatabase(path, Object(options) === options ? { ...options, open: false } : options);
+    checkArguments(path, options);
     this.#path = path instanceof URL ? (path.search ? path.href : fileURLToPath(path)) : textOf(path);
     this.#options = options;
     define(this, Symbol.for('sqlite-type'), 'node:sqlite');
@@ -100,7 +103,7 @@ class DatabaseSync {
     this.#configure('foreignKeys', options.enableForeignKeyConstraints ?? true);
     this.#configure('quotesInQueries', options.enableDoubleQuotedStringLiterals ?? false);
     this.#configure('quotesInSchema', options.enableDoubleQuotedStringLiterals ?? false);
-    this.#configure('defensive', options.defensive ?? 'enableDefensive' in NativeDatabase.prototype);
+    this.#configure('defensive', options.defensive ?? traits().isDefensive);
     c.sqlite3_busy_timeout(db, options.timeout ?? 0);
     // Node's default. That of this build is 8192.
     this.#exec('pragma page_size = 4096');
@@ -223,7 +226,7 @@ class DatabaseSync {
 
 export const sqlite: Replacements = {
   sqlite(native) {
-    NativeDatabase = native.DatabaseSync;
+    keepNative(native);
     const classes: Record<string, Internal> = { DatabaseSync, StatementSync, Session };
     for (const [name, { prototype }] of Object.entries(classes))
       for (const method of Object.getOwnPropertyNames(native[name]?.prototype ?? {}))

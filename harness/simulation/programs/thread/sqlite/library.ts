@@ -104,6 +104,32 @@ export class Library {
     }
   }
 
+  /** The values of a statement's current row. */
+  row(statement: number, asBigInts: boolean): unknown[] {
+    const length = this.c.sqlite3_column_count(statement) as number;
+    return Array.from({ length }, (_, i) => this.read('column', asBigInts, statement, i));
+  }
+
+  columnName(statement: number, index: number): string {
+    return this.memory.text(this.c.sqlite3_column_name(statement, index));
+  }
+
+  /** With their first character. That of `?` is null. */
+  parameterNames(statement: number): (string | null)[] {
+    const length = this.c.sqlite3_bind_parameter_count(statement) as number;
+    return Array.from({ length }, (_, i) =>
+      this.memory.textOrNull(this.c.sqlite3_bind_parameter_name(statement, i + 1)),
+    );
+  }
+
+  /** The text of a statement with the values of its parameters. */
+  expandedSql(statement: number): string {
+    const address = this.c.sqlite3_expanded_sql(statement) as number;
+    const text = this.memory.text(address);
+    this.c.sqlite3_free(address);
+    return text;
+  }
+
   /** Set a parameter of a statement, or the result of a function. Returns SQLite's code, or undefined if it has no such type. */
   write(kind: 'bind' | 'result', value: unknown, ...where: number[]): number | undefined {
     const set = (what: string, ...args: unknown[]): number =>

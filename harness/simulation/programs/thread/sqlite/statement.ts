@@ -1,5 +1,7 @@
 /** Plays `StatementSync` and `SQLTagStore` of `node:sqlite`. */
+import type { Internal } from '../internals.ts';
 import { errorOf, expectType, invalidState, library, ROW } from './library.ts';
+import { traits } from './native.ts';
 
 export interface Settings {
   readBigInts: boolean;
@@ -26,6 +28,18 @@ const COLUMN_FIELDS = {
 const withoutPrototype = (entries: readonly (readonly [string, unknown])[]): object =>
   Object.setPrototypeOf(Object.fromEntries(entries), null) as object;
 
+export function columnsOf(statement: number): Internal[] {
+  const { c, memory } = library();
+  return Array.from({ length: c.sqlite3_column_count(statement) }, (_, i) =>
+    withoutPrototype(
+      Object.entries(COLUMN_FIELDS).map(([field, getter]) => [
+        field,
+        memory.textOrNull(c[`sqlite3_column_${getter}`](statement, i)),
+      ]),
+    ),
+  );
+}
+
 export class StatementSync {
   readonly #sqlite = library();
   readonly #db: number;
@@ -50,11 +64,7 @@ export class StatementSync {
   }
 
   get expandedSQL(): string {
-    const { c, memory } = this.#sqlite;
-    const address = c.sqlite3_expanded_sql(this.#open()) as number;
-    const text = memory.text(address);
-    c.sqlite3_free(address);
-    return text;
+    return this.#sqlite.expandedSql(this.#open());
   }
 
   run(...parameters: unknown[]): object {
@@ -72,9 +82,10 @@ export class StatementSync {
   get(...parameters: unknown[]): unknown {
     this.#start(parameters);
     try {
-      return this.#next();
+      const row = this.#next();
+      if (traits().reportsCommits) this.#sqlite.check(this.#reset(), this.#db);
+      return row;
     } finally {
-      // As in Node, an error of the commit that this may cause is not reported.
       this.#reset();
     }
   }
@@ -114,15 +125,7 @@ export class StatementSync {
   }
 
   columns(): object[] {
-    const { c, memory } = this.#sqlite;
-    return Array.from({ length: c.sqlite3_column_count(this.#open()) }, (_, i) =>
-      withoutPrototype(
-        Object.entries(COLUMN_FIELDS).map(([field, getter]) => [
-          field,
-          memory.textOrNull(c[`sqlite3_column_${getter}`](this.#handle, i)),
-        ]),
-      ),
-    );
+    return columnsOf(this.#open());
   }
 
   setReadBigInts(isOn: boolean): void {
@@ -158,14 +161,11 @@ export class StatementSync {
 
   /** The parameters may begin with an object of named ones. */
   #start(parameters: readonly unknown[]): void {
-    const { c, memory } = this.#sqlite;
     const handle = this.#open();
     this.#starts++;
     this.#reset();
-    c.sqlite3_clear_bindings(handle);
-    const names = Array.from({ length: c.sqlite3_bind_parameter_count(handle) }, (_, i) =>
-      memory.textOrNull(c.sqlite3_bind_parameter_name(handle, i + 1)),
-    );
+    this.#sqlite.c.sqlite3_clear_bindings(handle);
+    const names = this.#sqlite.parameterNames(handle);
     const [first] = parameters;
     const hasNamed = Object(first) === first && !ArrayBuffer.isView(first);
     if (hasNamed) this.#bindNamed(first as object, names);
@@ -194,7 +194,10 @@ export class StatementSync {
     }
   }
 
-  #bind(index: number, value: unknown): void {
+  #bind(index: number, given: unknown): void {
+    let value = given;
+    if (value === undefined && traits().bindsUndefined) value = null;
+    if (typeof value === 'boolean' && traits().bindsBooleans) value = BigInt(value);
     const code = this.#sqlite.write('bind', value, this.#handle, index);
     if (code === undefined)
       throw errorOf(
@@ -208,13 +211,10 @@ export class StatementSync {
   /** The next row, or undefined after the last. */
   #next(): unknown {
     const [sqlite, handle] = [this.#sqlite, this.#handle];
-    const { c, memory } = sqlite;
-    if (sqlite.check(c.sqlite3_step(handle), this.#db) !== ROW) return undefined;
-    const values = Array.from({ length: c.sqlite3_column_count(handle) }, (_, i) =>
-      sqlite.read('column', this.#settings.readBigInts, handle, i),
-    );
+    if (sqlite.check(sqlite.c.sqlite3_step(handle), this.#db) !== ROW) return undefined;
+    const values = sqlite.row(handle, this.#settings.readBigInts);
     if (this.#settings.returnArrays) return values;
-    return withoutPrototype(values.map((value, i) => [memory.text(c.sqlite3_column_name(handle, i)), value]));
+    return withoutPrototype(values.map((value, i) => [sqlite.columnName(handle, i), value]));
   }
 }
 
