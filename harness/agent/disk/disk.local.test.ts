@@ -9,6 +9,8 @@ import {
   rmSync,
   statfsSync,
   statSync,
+  symlinkSync,
+  truncateSync,
   unlinkSync,
 } from 'node:fs';
 import { writeFileSync, writeSync } from 'node:fs';
@@ -65,6 +67,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
           if (step.does === 'crash') {
             const [, , undoneNames] = await labfs.agent.request('crash', step.pages, step.names);
             expect(Number(undoneNames)).toBe(model.loseNames(step.names));
+            if (step.pages + step.names > 0) model.keepTruncations();
             model.loseContents(step.pages > 0 ? contents(mountpoint) : undefined);
           } else if (step.does === 'mark-durable') {
             await labfs.agent.request('mark-durable');
@@ -168,6 +171,73 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     overwrite(log, page.repeat(20), 0);
     expect(statSync(log).size).toBe(20 * PAGE);
     expect(await disk.faultHits('allocate')).toBe(0);
+  });
+
+  /** The different results of 40 attempts. One that has a chance of a half is missing once in 10¹² runs. */
+  async function outcomesOf(attempt: (path: string) => Promise<string>): Promise<string[]> {
+    const outcomes = new Set<string>();
+    for (let i = 0; i < 40; i++) {
+      const path = join(diskDataIn(folders), 'attempt');
+      outcomes.add(await attempt(path));
+      rmSync(path, { force: true });
+    }
+    return [...outcomes].toSorted();
+  }
+
+  test.each([
+    [0, 1, 'ab'],
+    [0, 0, 'abc'],
+  ])('a truncation makes no write durable: keeping %i of pages and %i of names leaves %s', async (pages, names, text) => {
+    const path = join(diskDataIn(folders), 'truncated');
+    writeFileSync(path, 'abc');
+    await disk.markDurable();
+    writeFileSync(path, 'xyz', { flag: 'r+' });
+    truncateSync(path, 2);
+    expect(readFileSync(path, 'utf8')).toBe('xy');
+    await disk.crash({ pages, names });
+    expect(readFileSync(path, 'utf8')).toBe(text);
+  });
+
+  test.each([
+    ['may lose the data', false, ['new', 'old']],
+    ['saves what was written again', true, ['new']],
+  ])('a sync after a failed one %s', async (_, writesAgain, possible) => {
+    const outcomes = await outcomesOf(async (path) => {
+      writeFileSync(path, 'old', { flush: true });
+      const fd = openSync(path, 'r+');
+      writeSync(fd, 'new', 0);
+      await disk.setFault('sync', { error: 'EIO' });
+      expect(() => fsyncSync(fd)).toThrow('EIO');
+      await disk.setFault('sync', {});
+      if (writesAgain) writeSync(fd, 'n', 0);
+      fsyncSync(fd);
+      expect(readFileSync(path, 'utf8')).toBe('new');
+      closeSync(fd);
+      await disk.crash({ pages: 0, names: 1 });
+      return readFileSync(path, 'utf8');
+    });
+    expect(outcomes).toEqual(possible);
+  });
+
+  test.each<[string, (from: string, to: string) => void]>([
+    ['a file', (_, to) => closeSync(openSync(to, 'w'))],
+    ['a link', linkSync],
+    ['a symbolic link', symlinkSync],
+    ['a rename', renameSync],
+  ])('on a full disk, the new name of %s may find no room', async (_, create) => {
+    const outcomes = await outcomesOf(async (path) => {
+      writeFileSync(`${path}.old`, '');
+      await disk.setFault('allocate', { error: 'ENOSPC' });
+      try {
+        create(`${path}.old`, path);
+        return 'ok';
+      } catch (error) {
+        return String((error as NodeJS.ErrnoException).code);
+      } finally {
+        await disk.setFault('allocate', {});
+      }
+    });
+    expect(outcomes).toEqual(['ENOSPC', 'ok']);
   });
 
   test('counts failed operations of the node, but not those of the harness', async () => {
@@ -299,6 +369,8 @@ interface File {
   /** The content that readers see, and the content after a crash. */
   current: Buffer;
   durable: Buffer;
+  /** The smallest size to which it was shortened since the last sync. */
+  cutAt?: number | undefined;
 }
 type Names = ReadonlyMap<string, File | 'folder'>;
 
@@ -340,18 +412,22 @@ class Model {
     } else if (step.does === 'link') {
       if (!this.#names.has(step.to)) this.#change([step.to], (names) => names.set(step.to, one));
     } else if (one === 'folder') throw new Error('only files can be written and truncated');
-    else if (step.does === 'sync') one.durable = one.current;
+    else if (step.does === 'sync') [one.durable, one.cutAt] = [one.current, undefined];
     else {
-      const shorter = step.size < one.current.length;
+      if (step.size < one.current.length) one.cutAt = Math.min(step.size, one.cutAt ?? Infinity);
       one.current = resized(one.current, step.size);
-      // Truncation is durable at once, and so is everything written to the file before.
-      if (shorter) one.durable = one.current;
     }
   }
 
   markDurable(): void {
     this.#changes = [];
-    for (const one of this.#names.values()) if (one !== 'folder') one.durable = one.current;
+    for (const one of this.#names.values())
+      if (one !== 'folder') [one.durable, one.cutAt] = [one.current, undefined];
+  }
+
+  keepTruncations(): void {
+    for (const one of this.#names.values())
+      if (one !== 'folder') one.durable = one.durable.subarray(0, one.cutAt);
   }
 
   /** Undo the latest changes of names, except for the share `keep`. Returns how many were undone. */
@@ -383,6 +459,7 @@ class Model {
   loseContents(found: Readonly<Record<string, Buffer | 'folder'>> | undefined): void {
     for (const [each, file] of this.#names) {
       if (file === 'folder') continue;
+      file.cutAt = undefined;
       const actual = found === undefined ? file.durable : found[each];
       // Already handled under another name of the file.
       if (actual === undefined || actual === 'folder' || file.current === file.durable) continue;

@@ -26,7 +26,7 @@ static void crash(const char *id, const char *pages, const char *names) {
     long lost, kept;
     lock();
     long undone = names_crash(keep_names);
-    store_crash(keep_pages, &lost, &kept);
+    store_crash(keep_pages, keep_names > 0, &lost, &kept);
     unlock();
     printf("%s ok %ld %ld %ld\n", id, lost, kept, undone);
 }

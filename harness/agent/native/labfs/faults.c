@@ -50,6 +50,10 @@ int blocks_allocate(long blocks, bool by_node) {
     return fault_apply(ALLOCATE, by_node);
 }
 
+int name_allocate(bool by_node) {
+    return by_node && blocks_left() == 0 && drand48() < 0.5 ? fault_apply(ALLOCATE, by_node) : 0;
+}
+
 void blocks_freed(long blocks) {
     if (is_full()) free_blocks += blocks;
 }

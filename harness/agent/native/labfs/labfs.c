@@ -69,6 +69,7 @@ static int fs_mkdir(const char *path, mode_t mode) {
 /* Sockets and pipes. Data written to them does not pass through the file system. */
 static int fs_mknod(const char *path, mode_t mode, dev_t device) {
     int error = fault_apply(WRITE, is_of_node(path));
+    if (!error) error = name_allocate(is_of_node(path));
     return error ? error : created(path, mknodat(below, relative(path), mode, device));
 }
 
@@ -90,18 +91,26 @@ static int fs_unlink(const char *path) {
     return error;
 }
 
-static int fs_symlink(const char *to, const char *path) { return created(path, symlinkat(to, below, relative(path))); }
+static int fs_symlink(const char *to, const char *path) {
+    int error = name_allocate(is_of_node(path));
+    return error ? error : created(path, symlinkat(to, below, relative(path)));
+}
 
 static int fs_rename(const char *from, const char *to, unsigned flags) {
+    struct stat about;
+    int error = fstatat(below, relative(to), &about, AT_SYMLINK_NOFOLLOW) < 0 ? name_allocate(is_of_node(to)) : 0;
+    if (error) return error;
     lock();
     long blocks = flags ? 0 : blocks_under(to);
-    int error = name_move(relative(from), relative(to), flags);
+    error = name_move(relative(from), relative(to), flags);
     if (!error) blocks_freed(blocks);
     unlock();
     return error;
 }
 
 static int fs_link(const char *from, const char *to) {
+    int error = name_allocate(is_of_node(to));
+    if (error) return error;
     if (linkat(below, relative(from), below, relative(to), 0) < 0) return -errno;
     lock();
     name_created(relative(to));
@@ -158,6 +167,7 @@ static int fs_release(const char *path, struct fuse_file_info *info) {
 
 static int fs_create(const char *path, mode_t mode, struct fuse_file_info *info) {
     int error = fault_apply(WRITE, is_of_node(path));
+    if (!error) error = name_allocate(is_of_node(path));
     if (!error) error = open_with(path, info->flags | O_CREAT, mode, info);
     if (error) return error;
     error = created(path, 0);
@@ -211,9 +221,10 @@ static int fs_truncate(const char *path, off_t size, struct fuse_file_info *info
 static int fs_fsync(const char *path, int data_only, struct fuse_file_info *info) {
     (void)path, (void)data_only;
     int error = fault_apply(SYNC, file_is_of_node(file_of(info)));
-    if (error) return error;
     lock();
-    error = file_sync(file_of(info));
+    if (!error) error = file_sync(file_of(info));
+    /* Linux marks the pages as clean, whether or not they have reached the disk. */
+    else if (drand48() < 0.5) file_mark_clean(file_of(info));
     unlock();
     return error;
 }

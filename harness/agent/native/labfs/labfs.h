@@ -38,11 +38,14 @@ ssize_t file_write(struct file *file, const char *from, size_t size, off_t at);
 int file_truncate(struct file *file, off_t size);
 void file_extend(struct file *file, off_t size);
 int file_sync(struct file *file);
+/* No sync writes the pages that are unsynced now, unless they are modified again. */
+void file_mark_clean(struct file *file);
 
 /* Sync all files. */
 int store_sync(void);
-/* Discard all data that is not durable. Each unsynced page survives with probability `keep`. */
-void store_crash(double keep, long *lost, long *kept);
+/* Discard all data that is not durable. Each unsynced page survives with probability `keep`. Unsynced truncations
+ * are undone, unless `truncations` is true or pages may survive. */
+void store_crash(double keep, bool truncations, long *lost, long *kept);
 
 /* --- names.c: the journal of directory changes. Names are paths in the folder below. Call with `lock` held. */
 
@@ -74,6 +77,8 @@ enum operation { READ, WRITE, ALLOCATE, SYNC, OPERATIONS };
 int fault_apply(enum operation operation, bool by_node);
 /* Like fault_apply for ALLOCATE, if there are any blocks. On a full disk, blocks that were freed can be allocated again. */
 int blocks_allocate(long blocks, bool by_node);
+/* A new name needs a block if those of its folder are full. On a full disk, half of all names do. */
+int name_allocate(bool by_node);
 void blocks_freed(long blocks);
 /* The number of free blocks on a full disk, else -1. */
 long blocks_left(void);

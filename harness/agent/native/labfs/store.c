@@ -5,7 +5,8 @@
  *     pages              │ new │     │ new │            size
  *     readers see  │ old │ new │ old │ new │
  *
- * A sync writes the pages to the file below. A crash discards them.
+ * A sync writes the pages to the file below. A crash discards them. A truncation also reaches the file below only with
+ * a sync, or with a crash that keeps it.
  */
 #include "labfs.h"
 
@@ -23,6 +24,8 @@
 
 struct page {
     off_t number;
+    /* A failed sync has marked it as clean. It can be read, but no sync writes it unless it is modified again. */
+    bool unwritten;
     char data[PAGE];
     struct page *next;
 };
@@ -33,9 +36,13 @@ struct file {
     int users;
     /* The size that readers see, and the size after a crash. */
     off_t size, durable;
+    /* Readers see the file below up to here. It is less than `durable` after a truncation that is not synced. */
+    off_t visible;
     /* The file has blocks up to here. Holes count as allocated. */
     off_t allocated;
     bool of_node;
+    /* Whether a failed sync has ever left unwritten pages. */
+    bool has_failed;
     long pages, slots; /* number of pages in the hash table, and its size */
     struct page **slot;
     struct file *next;
@@ -75,6 +82,7 @@ struct file *file_open(int fd, bool of_node) {
         if (own < 0) return NULL;
         file = allocate(1, sizeof *file);
         *file = (struct file){.inode = about.st_ino, .fd = own, .size = about.st_size, .durable = about.st_size, .slots = 16};
+        file->visible = about.st_size;
         file->allocated = round_up(about.st_size);
         file->of_node = of_node;
         file->slot = allocate(file->slots, sizeof *file->slot);
@@ -85,14 +93,18 @@ struct file *file_open(int fd, bool of_node) {
     return file;
 }
 
-static void discard_pages(struct file *file) {
+enum { DIRTY = 1, UNWRITTEN = 2 };
+
+/* Discards the pages of these kinds that begin at `from` or later. */
+static void discard_pages(struct file *file, int kinds, off_t from) {
     for (long i = 0; i < file->slots; i++)
-        for (struct page *page; (page = file->slot[i]);) {
-            file->slot[i] = page->next;
-            free(page);
-        }
-    total_pages -= file->pages;
-    file->pages = 0;
+        for (struct page **at = &file->slot[i], *page; (page = *at);)
+            if (page->number * PAGE >= from && kinds & (page->unwritten ? UNWRITTEN : DIRTY)) {
+                *at = page->next;
+                free(page);
+                file->pages--;
+                total_pages--;
+            } else at = &page->next;
 }
 
 /* Frees a file that is not open, if all its data is durable or it has been deleted. */
@@ -100,8 +112,8 @@ static void free_if_unused(struct file *file) {
     struct stat about;
     if (file->users > 0) return;
     bool deleted = fstat(file->fd, &about) == 0 && about.st_nlink == 0;
-    if (!deleted && (file->pages > 0 || file->size != file->durable)) return;
-    discard_pages(file);
+    if (!deleted && (file->pages > 0 || file->size != file->durable || file->visible != file->durable)) return;
+    discard_pages(file, DIRTY | UNWRITTEN, 0);
     struct file **at = &files[file->inode % BUCKETS];
     while (*at != file) at = &(*at)->next;
     *at = file->next;
@@ -111,7 +123,8 @@ static void free_if_unused(struct file *file) {
 }
 
 void file_close(struct file *file) {
-    file->users--;
+    /* The page cache drops the clean pages, so the next reader sees what is on the disk. */
+    if (--file->users == 0 && file->has_failed) discard_pages(file, UNWRITTEN, 0);
     free_if_unused(file);
 }
 
@@ -179,8 +192,8 @@ ssize_t file_read(struct file *file, char *into, size_t size, off_t at) {
     if (at >= file->size) return 0;
     size = min(size, file->size - at);
     memset(into, 0, size);
-    if (at < file->durable) {
-        int error = read_below(file->fd, into, min(size, file->durable - at), at);
+    if (at < file->visible) {
+        int error = read_below(file->fd, into, min(size, file->visible - at), at);
         if (error) return error;
     }
     for (size_t done = 0; file->pages && done < size;) {
@@ -201,8 +214,8 @@ ssize_t file_write(struct file *file, const char *from, size_t size, off_t at) {
         if (!page) {
             page = allocate(1, sizeof *page);
             page->number = number;
-            if (part < PAGE && number * PAGE < file->durable) {
-                int error = read_below(file->fd, page->data, min(PAGE, file->durable - number * PAGE), number * PAGE);
+            if (part < PAGE && number * PAGE < file->visible) {
+                int error = read_below(file->fd, page->data, min(PAGE, file->visible - number * PAGE), number * PAGE);
                 if (error) return free(page), error;
             }
             grow_table(file);
@@ -212,6 +225,7 @@ ssize_t file_write(struct file *file, const char *from, size_t size, off_t at) {
             total_pages++;
         }
         memcpy(page->data + offset, from + done, part);
+        page->unwritten = false;
         done += part;
     }
     if (at + (off_t)size > file->size) file->size = at + size;
@@ -230,29 +244,43 @@ static int write_page(struct file *file, const struct page *page) {
     return error;
 }
 
+static int commit_truncation(struct file *file) {
+    if (file->visible < file->durable && ftruncate(file->fd, file->visible) < 0) return -errno;
+    file->durable = file->visible;
+    return 0;
+}
+
 int file_sync(struct file *file) {
+    int error = commit_truncation(file);
+    if (error) return error;
     for (long i = 0; i < file->slots; i++)
         for (struct page *page = file->slot[i]; page; page = page->next) {
-            int error = write_page(file, page);
+            error = page->unwritten ? 0 : write_page(file, page);
             if (error) return error;
         }
-    discard_pages(file);
+    discard_pages(file, DIRTY, 0);
     if (file->durable != file->size && ftruncate(file->fd, file->size) < 0) return -errno;
-    file->durable = file->size;
+    file->visible = file->durable = file->size;
     return 0;
+}
+
+void file_mark_clean(struct file *file) {
+    for (long i = 0; i < file->slots; i++)
+        for (struct page *page = file->slot[i]; page; page = page->next) page->unwritten = file->has_failed = true;
 }
 
 void file_extend(struct file *file, off_t size) {
     if (size > file->size) file->size = size;
 }
 
-/* Truncation is durable at once, and so is everything written to the file before it. */
 int file_truncate(struct file *file, off_t size) {
     if (size >= file->size) return file_extend(file, size), 0;
-    int error = file_sync(file);
-    if (error) return error;
-    if (ftruncate(file->fd, size) < 0) return -errno;
-    file->size = file->durable = size;
+    futimens(file->fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, {.tv_nsec = UTIME_NOW}});
+    discard_pages(file, DIRTY | UNWRITTEN, size);
+    struct page *last = *page_slot(file, size / PAGE);
+    if (last) memset(last->data + size % PAGE, 0, PAGE - size % PAGE);
+    file->size = size;
+    if (file->visible > size) file->visible = size;
     if (file->allocated > round_up(size)) {
         blocks_freed((file->allocated - round_up(size)) / PAGE);
         file->allocated = round_up(size);
@@ -260,24 +288,26 @@ int file_truncate(struct file *file, off_t size) {
     return 0;
 }
 
-static void crash(struct file *file, double keep, long *lost, long *kept) {
+static void crash(struct file *file, double keep, bool truncations, long *lost, long *kept) {
+    if (truncations || keep > 0) commit_truncation(file);
     for (long i = 0; i < file->slots; i++)
         for (struct page *page = file->slot[i]; page; page = page->next) {
             off_t end = (page->number + 1) * PAGE;
-            bool survives = keep > 0 && drand48() < keep && write_page(file, page) == 0;
+            bool survives = keep > 0 && !page->unwritten && drand48() < keep && write_page(file, page) == 0;
             ++*(survives ? kept : lost);
             if (survives && end > file->durable) file->durable = end < file->size ? end : file->size;
         }
-    discard_pages(file);
-    file->size = file->durable;
+    discard_pages(file, DIRTY | UNWRITTEN, 0);
+    file->size = file->visible = file->durable;
+    file_allocate(file, file->size);
 }
 
-void store_crash(double keep, long *lost, long *kept) {
+void store_crash(double keep, bool truncations, long *lost, long *kept) {
     *lost = *kept = 0;
     for (long i = 0; i < BUCKETS; i++)
         for (struct file *file = files[i], *next; file; file = next) {
             next = file->next;
-            crash(file, keep, lost, kept);
+            crash(file, keep, truncations, lost, kept);
             free_if_unused(file);
         }
 }
