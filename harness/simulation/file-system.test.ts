@@ -161,6 +161,33 @@ test('a truncation makes no write durable, and a crash keeps or undoes it as it 
   );
 });
 
+test('a sync makes durable what was written before it began, and nothing else', () => {
+  const step = fc.oneof(fc.tuple(offset, bytes), fc.constantFrom('begin', 'sync'), fc.nat(3));
+  fc.assert(
+    fc.property(fc.array(step, { size: 'medium', maxLength: 16 }), (steps) => {
+      const disk = newFileSystem();
+      const handle = disk.perform(['open', '/a', mode]) as number;
+      const contents = (): Buffer => disk.perform(['read', handle, 1e6, 0]) as Buffer;
+      const running: { operation: FileOperation; at: number; covered: Buffer }[] = [];
+      let latest = { at: -1, covered: contents() };
+      for (const [at, one] of steps.entries())
+        if (Array.isArray(one)) disk.perform(['write', handle, ...one]);
+        else if (one === 'begin')
+          running.push({ operation: disk.begin(['sync', handle]), at, covered: contents() });
+        else {
+          const [ending] =
+            one === 'sync'
+              ? [{ operation: ['sync', handle] as const, at, covered: contents() }]
+              : running.splice(one % running.length, 1);
+          if (ending) disk.perform(ending.operation);
+          if (ending && ending.at > latest.at) latest = ending;
+        }
+      disk.crash({ pages: 0, names: 1 });
+      expect(contents().equals(latest.covered)).toBe(true);
+    }),
+  );
+});
+
 test.each([
   ['a sync and a crash', ['sync', 'crash'], ['ab', 'a\0']],
   ['a sync', ['sync'], ['ab']],

@@ -52,7 +52,8 @@ export type FolderEntry = readonly [name: string, libuvType: number];
 /** A system call. Paths are absolute, and an offset of null is the current position of the handle. */
 export type FileOperation =
   | readonly ['open', path: string, mode: OpenMode]
-  | readonly ['close' | 'sync', handle: number]
+  | readonly ['close', handle: number]
+  | readonly ['sync', handle: number, start?: SyncStart]
   | readonly ['read', handle: number, length: number, offset: number | null]
   | readonly ['write', handle: number, offset: number | null, bytes: Uint8Array]
   | readonly ['truncate', handle: number, size: number]
@@ -95,6 +96,17 @@ interface Durable {
   size: number;
   readonly pages: Map<number, Buffer | undefined>;
   truncation?: Truncation | undefined;
+  /** The number of the latest start whose sync has ended. */
+  syncedStart?: number;
+}
+
+/** What was unsynced in a file when a sync began. */
+interface SyncStart {
+  readonly number: number;
+  readonly durable: Durable | undefined;
+  readonly truncation: Truncation | undefined;
+  readonly size: number;
+  readonly pages: readonly (readonly [index: number, contents: Buffer])[];
 }
 
 /** The truncations of a file since it was synced. */
@@ -139,6 +151,7 @@ export class FileSystem {
   #freePages = 0;
   #lastNumber = 1;
   #syncs = 0;
+  #syncStarts = 0;
 
   constructor(random: Random, wallMs: () => number) {
     this.#random = random;
@@ -163,7 +176,7 @@ export class FileSystem {
         return mode.write ? this.#truncate(inode, operation[2]) : fail('EINVAL');
       }
       case 'sync':
-        return this.#sync(this.#handle(operation[1]).inode);
+        return this.#sync(this.#handle(operation[1]).inode, operation[2]);
       case 'stat':
         return statusOf(this.#inode(operation[1], operation[2]));
       case 'change':
@@ -203,6 +216,23 @@ export class FileSystem {
       case 'rename':
         return this.#rename(operation[1], operation[2]);
     }
+  }
+
+  /** Begin an operation during which others may be performed. Returns what to perform at its end: a sync covers only earlier writes. */
+  begin(operation: FileOperation): FileOperation {
+    if (operation[0] !== 'sync') return operation;
+    const inode = this.#handles.get(operation[1])?.inode;
+    if (inode === undefined) return operation;
+    const durable = this.#unsyncedFiles.get(inode);
+    const pages = [...(durable?.pages.keys() ?? [])].map(
+      (index) => [index, Buffer.from(inode.pages.get(index) as Buffer)] as const,
+    );
+    const number = ++this.#syncStarts;
+    return [
+      'sync',
+      operation[1],
+      { number, durable, truncation: durable?.truncation, size: inode.size, pages },
+    ];
   }
 
   /** Whether the operation waits for the device, and not only for the page cache. */
@@ -402,7 +432,7 @@ export class FileSystem {
     inode.size = size;
   }
 
-  #sync(inode: Inode): void {
+  #sync(inode: Inode, start?: SyncStart): void {
     try {
       this.#mayFail('sync');
     } catch (error) {
@@ -415,7 +445,9 @@ export class FileSystem {
       throw error;
     }
     this.#syncs++;
-    this.#unsyncedFiles.delete(inode);
+    const durable = this.#unsyncedFiles.get(inode);
+    if (!start || !durable || durable.truncation !== start.truncation || commitStart(inode, durable, start))
+      this.#unsyncedFiles.delete(inode);
     this.#namesBeforeSync = this.#unsyncedNames.at(-1) ?? [];
     if (inode.kind !== 'folder') return;
     const last = this.#unsyncedNames.findLastIndex((entries) =>
@@ -558,6 +590,16 @@ function evict(inode: Inode): void {
 function commitTruncation(durable: Durable): void {
   durable.size = durable.truncation?.size ?? durable.size;
   durable.truncation = undefined;
+}
+
+/** Make a file durable as it was when a sync began, unless a later sync has ended first. Returns whether nothing is left unsynced. */
+function commitStart(inode: Inode, durable: Durable, start: SyncStart): boolean {
+  if (durable !== start.durable || start.number < (durable.syncedStart ?? 0)) return false;
+  Object.assign(durable, { size: start.size, truncation: undefined, syncedStart: start.number });
+  for (const [index, page] of start.pages)
+    if (inode.pages.get(index)?.equals(page)) durable.pages.delete(index);
+    else if (durable.pages.has(index)) durable.pages.set(index, page);
+  return durable.pages.size === 0 && durable.size === inode.size;
 }
 
 function checkRemoval({ kind, entries }: Inode, asFolder: boolean): void {

@@ -23,6 +23,8 @@ export const LOOPBACK_MS = 0.05;
 const UNSENT = { fraction: 0.25, ms: 0.2 };
 /** After this share of the power failures, a machine stays off until its program starts. Otherwise its kernel is back at once. */
 const STAYS_OFF = 0.5;
+/** This share of the attempts to connect to a machine that is off fail when ARP gives up. The others are repeated. */
+const UNREACHABLE = { fraction: 0.5, ms: 3000 };
 
 /** A process with sockets. */
 export interface SocketOwner {
@@ -173,6 +175,8 @@ interface Endpoint {
   isOpen: boolean;
   isBroken: boolean;
   hasEnded: boolean;
+  /** Whether its peer waits for the answer to a window probe. */
+  isProbed: boolean;
   /** Set when it has begun to write TLS. */
   records?: TlsRecords;
   /** When it last heard from its peer. */
@@ -258,6 +262,7 @@ export class Tcp {
         return this.#end(endpoint);
       case 'close':
         this.#remove(endpoint);
+        if (endpoint.isProbed) this.#notify(endpoint, 'window-open');
         return endpoint.peer ? this.#end(endpoint) : endpoint.toPeer.discard();
       case 'reset':
         this.#remove(endpoint);
@@ -289,6 +294,7 @@ export class Tcp {
       isOpen: true,
       isBroken: false,
       hasEnded: false,
+      isProbed: false,
       heardAt: this.#network.now,
       nextProbe: undefined,
     };
@@ -320,6 +326,9 @@ export class Tcp {
       listener.owner.deliver(['connection', server.socket, listener.socket, remote, local]);
     };
     client.toPeer.send(0, onRequest, RETRIES.connect);
+    const kernel = this.#streams.kernelOf(to);
+    if (kernel.isOff && owner.name !== CLIENTS && this.#random.fraction() < UNREACHABLE.fraction)
+      this.#network.after(UNREACHABLE.ms, () => kernel.isOff && this.#break(client, 'EHOSTUNREACH'));
   }
 
   /**
@@ -385,11 +394,16 @@ export class Tcp {
     probeAfter(idleMs, 0);
   }
 
-  #notify({ peer, toPeer }: Endpoint, what: 'ended' | 'window-probe' | 'window-open'): void {
+  #notify(from: Endpoint, what: 'ended' | 'window-probe' | 'window-open'): void {
+    const { peer, toPeer } = from;
+    if (what === 'window-open') from.isProbed = false;
     toPeer.send(0, () => {
-      if (peer?.isOpen) peer.owner.deliver([what, peer.socket]);
-      // A writer must not wait for ever.
-      else if (peer && (what === 'window-probe' || isForgotten(peer))) this.#reset(peer);
+      if (peer?.isOpen) {
+        peer.isProbed ||= what === 'window-probe';
+        peer.owner.deliver([what, peer.socket]);
+      } else if (peer && isForgotten(peer)) this.#reset(peer);
+      // A writer must not wait for ever. Its next data gets a reset.
+      else if (peer && what === 'window-probe') this.#notify(peer, 'window-open');
     });
   }
 

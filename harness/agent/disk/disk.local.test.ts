@@ -187,16 +187,19 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
   test.each([
     [0, 1, 'ab'],
     [0, 0, 'abc'],
-  ])('a truncation makes no write durable: keeping %i of pages and %i of names leaves %s', async (pages, names, text) => {
-    const path = join(diskDataIn(folders), 'truncated');
-    writeFileSync(path, 'abc');
-    await disk.markDurable();
-    writeFileSync(path, 'xyz', { flag: 'r+' });
-    truncateSync(path, 2);
-    expect(readFileSync(path, 'utf8')).toBe('xy');
-    await disk.crash({ pages, names });
-    expect(readFileSync(path, 'utf8')).toBe(text);
-  });
+  ])(
+    'a truncation makes no write durable: keeping %i of pages and %i of names leaves %s',
+    async (pages, names, text) => {
+      const path = join(diskDataIn(folders), 'truncated');
+      writeFileSync(path, 'abc');
+      await disk.markDurable();
+      writeFileSync(path, 'xyz', { flag: 'r+' });
+      truncateSync(path, 2);
+      expect(readFileSync(path, 'utf8')).toBe('xy');
+      await disk.crash({ pages, names });
+      expect(readFileSync(path, 'utf8')).toBe(text);
+    },
+  );
 
   test.each([
     ['may lose the data', false, ['new', 'old']],

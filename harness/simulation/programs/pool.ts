@@ -10,8 +10,8 @@ const MAX_SLOW_SHARE = 0.25;
 const MAX_THREADS = 1024;
 
 export interface Job {
-  /** How long the work itself takes, in ms. It is asked when a thread takes the job. */
-  duration(): number;
+  /** Called when a thread takes the job. Returns how long the work itself takes, in ms. */
+  begin(): number;
   /** Do the work. Returns the function that reports its result. */
   perform(): () => void;
 }
@@ -39,8 +39,8 @@ export class Pool {
   submit(job: Job): void {
     if (this.#idleThreads === 0) return void this.#waiting.push(job);
     this.#idleThreads--;
-    const ms = job.duration() + this.#delay();
-    // A job that takes effect at once is unaffected by what follows: a sync then does not cover the writes during it.
+    const ms = job.begin() + this.#delay();
+    // A thread may also be held up between its work and its report.
     let report = this.#random.below(3) === 0 ? job.perform() : undefined;
     if (report === undefined) this.#started.add(job);
     this.#context.after(ms, () => {

@@ -170,9 +170,12 @@ export class SimulatedProcess implements SocketOwner {
       case 'start-pool':
         return this.#pool.start(call[1]);
       case 'job': {
-        const operation = call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined;
+        let operation = call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined;
         return this.#pool.submit({
-          duration: () => (operation ? machine.disk.durationOf(operation) : 0),
+          begin: () => {
+            operation &&= machine.disk.fileSystem.begin(operation);
+            return operation ? machine.disk.durationOf(operation) : 0;
+          },
           perform: () => {
             const done: Event = operation ? this.#accessFile(call[1], operation) : ['done', call[1], null];
             return () => this.deliver(done);

@@ -278,6 +278,34 @@ describe('faults', () => {
     });
   });
 
+  test('an attempt to connect to a machine that is off may fail after 3 s', async () => {
+    const client = `setTimeout(() => { for (let i = 0; i < 20; i++)
+      require('net').connect(80, 'server').on('error', ({ code }) => console.log(code)) }, 2000)`;
+    const printed = await withPrograms({ server, client }, async ({ nodes, sleep }) => {
+      await nodes.server.kill();
+      await nodes.server.disk?.crash({ pages: 0, names: 1 });
+      await sleep(200_000);
+      return nodes.client.printed();
+    });
+    expect(printed).toMatch(/^(EHOSTUNREACH\n)+(ETIMEDOUT\n)+$/);
+  });
+
+  test('a writer that waits for room gets an error when its peer is killed', async () => {
+    const programs = {
+      server: `require('net').createServer({ pauseOnConnect: true }, () => {}).listen(80)`,
+      client: `require('net').connect(80, 'server').on('error', () => {}).resume()
+        .write(Buffer.alloc(5e6), (error) => console.log(error?.code))`,
+    };
+    const printed = await withPrograms(programs, async ({ nodes, sleep }) => {
+      await sleep(5000);
+      const before = nodes.client.printed();
+      await nodes.server.kill();
+      await sleep(5000);
+      return [before, nodes.client.printed()];
+    });
+    expect(printed).toEqual(['', expect.stringMatching(/^(ECONNRESET|EPIPE)\n$/)]);
+  });
+
   test('keep-alive probes break an idle connection after 10 s of a cut, and not before', async () => {
     const idle = `require('net').connect({ port: 80, host: 'server', keepAlive: true, keepAliveInitialDelay: 1000 })
       .on('error', ({ code }) => console.log(code)).resume()`;

@@ -95,6 +95,37 @@ const cases = {
         return reads[0].length === 2 ** 16 ? '64 KiB' : 'less';
       }),
   ],
+  'a long write before the socket is destroyed': [
+    ['whole', 'cut'],
+    () =>
+      connected(async (client, server) => {
+        const reading = readsOf(server);
+        client.write(Buffer.alloc(300_000));
+        client.destroy();
+        return Buffer.concat(await reading).length === 300_000 ? 'whole' : 'cut';
+      }),
+  ],
+  'a buffer that is changed before its write has completed': [
+    ['as it was', 'changed'],
+    () =>
+      connected(async (client, server) => {
+        const [bytes, reading] = [Buffer.alloc(300_000), readsOf(server)];
+        client.end(bytes);
+        bytes.fill(1);
+        return Buffer.concat(await reading).includes(1) ? 'changed' : 'as it was';
+      }),
+  ],
+  'a short write before the socket is destroyed, after many that were read': [
+    ['whole'],
+    () =>
+      connected(async (client, server) => {
+        const reading = readsOf(server);
+        for (let i = 0; i < 8; i++) await write(client, Buffer.alloc(16_384)).then(() => sleep(10));
+        client.write('a');
+        client.destroy();
+        return Buffer.concat(await reading).includes('a') ? 'whole' : 'cut';
+      }),
+  ],
   'a peer that closes with unread data': [
     ['ECONNRESET'],
     () =>

@@ -1,12 +1,17 @@
 /** Plays libuv's TCP handles and the resolver, below Node's own `net`, `http` and `fetch`. The connections are in `../../tcp.ts`. */
 import { AsyncResource } from 'node:async_hooks';
+import { beginsTls } from '../../tls-records.ts';
 import type { Address, Event, SocketEvent } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { internalBinding, type Internal } from './internals.ts';
 import { afterJob, call, clock, launch, ownAddress, refuse, resets, run, soon } from './kernel.ts';
+import { kernelFraction } from './random.ts';
 
-/** After this many bytes, a write completes only when the peer has read them. Linux's buffers grow to about this size. */
-const BUFFER_BYTES = 4 * 2 ** 20;
+/** The kernels take so many bytes that the peer has not read. Most buffers are small at first, and double whenever they were too small. */
+const BUFFER = { smallShare: 0.75, leastBytes: 2 ** 17, mostBytes: 2 ** 22 };
+/** After this many bytes, the writer asks whether the peer has read them. */
+const PROBE_BYTES = BUFFER.leastBytes / 4;
+const NO_BYTES: Uint8Array = new Uint8Array();
 /** The most that Node reads at once. */
 const READ_BYTES = 2 ** 16;
 /** Keep-alive probes, in seconds: those of libuv, and those of Linux, which apply if the program gives no delay. */
@@ -59,7 +64,13 @@ class TCP {
   /** The requests to connect and to write that have not completed. */
   #connecting: Internal;
   #writing: Internal;
+  /** The part of that write which the kernel has not taken. It is the program's own memory. */
+  #unsent = NO_BYTES;
+  #bufferBytes = kernelFraction() < BUFFER.smallShare ? BUFFER.leastBytes : BUFFER.mostBytes;
+  #probeBytes = PROBE_BYTES;
+  /** The bytes that the peer may not have read, and those of them that the unanswered probe has followed. */
   #unconfirmedBytes = 0;
+  #probedBytes = 0;
   #unread: SocketEvent[] = [];
   #keepAlive = '';
   #userBuffer: Uint8Array | undefined;
@@ -188,14 +199,27 @@ class TCP {
       return errorNumber(hasEnded ? 'EPIPE' : this.#error);
     }
     this.bytesWritten += bytes.length;
-    this.#unconfirmedBytes += bytes.length;
-    if (bytes.length > 0) call('write', this.id, bytes);
-    if (this.#unconfirmedBytes < BUFFER_BYTES) return 0;
-    call('window-probe', this.id);
-    this.writeQueueSize = bytes.length;
+    // The length of a handshake is not reproducible, so it must rarely decide anything.
+    if (beginsTls(bytes)) this.#bufferBytes = this.#probeBytes = BUFFER.mostBytes;
+    if (this.#send(bytes)) return 0;
     this.#writing = request ?? { writeStatus: null };
     state[request ? kLastWriteWasAsync : kLastWriteErr] = request ? 1 : 0;
     return request ? 0 : this.#writing;
+  }
+
+  /** Give the kernel as many bytes as it takes. Returns whether these were all. */
+  #send(bytes: Uint8Array): boolean {
+    const taken = Math.min(bytes.length, this.#bufferBytes - this.#unconfirmedBytes);
+    // A copy, because the program may change its buffer before the end of the turn.
+    if (taken > 0) call('write', this.id, Buffer.from(bytes.subarray(0, taken)));
+    this.#unconfirmedBytes += taken;
+    this.writeQueueSize = bytes.length - taken;
+    this.#unsent = taken < bytes.length ? bytes.subarray(taken) : NO_BYTES;
+    if (this.#probedBytes === 0 && this.#unconfirmedBytes >= this.#probeBytes) {
+      this.#probedBytes = this.#unconfirmedBytes;
+      call('window-probe', this.id);
+    }
+    return taken === bytes.length;
   }
 
   shutdown(request: Internal): number {
@@ -242,7 +266,14 @@ class TCP {
       sockets.set(socket.id, socket);
       return this.onconnection(0, socket);
     }
-    if (event[0] === 'connected' || event[0] === 'window-open') return this.#complete(0);
+    if (event[0] === 'connected') return this.#complete(0);
+    if (event[0] === 'window-open') {
+      this.#unconfirmedBytes -= this.#probedBytes;
+      this.#probedBytes = 0;
+      if (this.#writing) this.#bufferBytes = Math.min(2 * this.#bufferBytes, BUFFER.mostBytes);
+      if (this.#send(this.#unsent)) this.#complete(0);
+      return;
+    }
     if (event[0] === 'broken') {
       const wasConnecting = this.#connecting !== undefined;
       this.#error = event[2];
@@ -256,7 +287,8 @@ class TCP {
   #complete(status: number): void {
     const [connecting, writing] = [this.#connecting, this.#writing];
     this.#connecting = this.#writing = undefined;
-    this.#unconfirmedBytes = this.writeQueueSize = 0;
+    this.#unsent = NO_BYTES;
+    this.writeQueueSize = 0;
     connecting?.oncomplete(status, this, connecting, status === 0, status === 0);
     writing?.oncomplete(status);
   }
@@ -284,6 +316,8 @@ class TCP {
         this.onread(undefined);
       }
     }
+    // Also a program that has stopped reading has made room.
+    if (this.#unread[0]?.[0] === 'window-probe' && this.#unread.shift()) call('window-open', this.id);
   }
 }
 
@@ -296,10 +330,7 @@ const ignoreOption = (): number => 0;
 Object.assign(TCP.prototype, {
   bind6: TCP.prototype.bind,
   connect6: TCP.prototype.connect,
-  // A copy, because the program may change its buffer before the end of the turn.
-  writeBuffer(this: TCP, request: unknown, buffer: Uint8Array): unknown {
-    return this.write(request, Buffer.from(buffer));
-  },
+  writeBuffer: TCP.prototype.write,
   writeUtf8String: writeString('utf8'),
   writeAsciiString: writeString('latin1'),
   writeLatin1String: writeString('latin1'),
@@ -326,7 +357,6 @@ export function joinData<Events extends readonly Event[]>(events: Events): Event
   const reads = new Map<unknown, Read>();
   for (const event of events) {
     if (event[0] !== 'data') {
-      if (event[0] === 'window-probe') reads.delete(event[1]);
       joined.push(event);
       continue;
     }
