@@ -5,7 +5,7 @@ import type { Recorder } from '../record/recorder.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Time } from '../time.ts';
 import { docs } from '../support/hints.ts';
-import { LAST_LINES, lastOutputLines, printableLine } from '../support/last-output.ts';
+import { excerptOf, lastOutputLines, printableLine, SEARCHED_LINES } from '../support/last-output.ts';
 import { extendedWhileBusy } from './ready.ts';
 import { messageOf } from './timeout.ts';
 
@@ -32,6 +32,7 @@ export class ClientPrograms {
   /** The workers whose first process has answered `init`, or has failed. */
   readonly #started = new Set<object>();
   readonly #allStarted = Promise.withResolvers<void>();
+  #failedAt = -Infinity;
   #hasWorked = false;
   #firstError: unknown;
 
@@ -52,11 +53,12 @@ export class ClientPrograms {
     const keep = (text: string): void => clientLog?.(`${(time.now() / 1e9).toFixed(3)} ${name}${text}`);
     const output = (line: string): void => {
       keep(`: ${line}`);
-      if (line.trim() !== '' && lastLines.push(printableLine(line)) > LAST_LINES) lastLines.shift();
+      if (line.trim() !== '' && lastLines.push(printableLine(line)) > SEARCHED_LINES) lastLines.shift();
     };
     const failed = (what: string): void => {
       keep(` ${what}`);
-      this.#report(name, what, lastLines);
+      this.#failedAt = time.now();
+      this.#report(name, what, excerptOf(lastLines));
     };
     const began = time.now();
     const onAbort = (): void => {
@@ -69,9 +71,16 @@ export class ClientPrograms {
     return client;
   }
 
-  /** The process of this client is late. `what` completes the words "the client". */
-  hangs(client: object | undefined, what: string): void {
-    if (client) this.#reporters.get(client)?.(what);
+  /** The process of this client is late. `what` completes the words "the client". If a fault is the likely reason, the user is not told. */
+  hangs(client: object | undefined, what: string, mayBeFault: boolean): void {
+    if (!mayBeFault) return client && this.#reporters.get(client)?.(what);
+    if (this.#failedAt === -Infinity) this.#mark('client late', `a client ${what}`);
+    this.#failedAt = this.#request.time.now();
+  }
+
+  /** Whether a process has failed, or has been late, since this time in ns. Then the program may be why no operation has succeeded. */
+  hasFailedSince(time: number): boolean {
+    return this.#failedAt >= time;
   }
 
   /** A worker has got a process, or has failed to get one. */
@@ -96,11 +105,16 @@ export class ClientPrograms {
     const kind = failure.replace(/:.*| to \w+/gs, '').replace(/\d+/g, '0');
     if (this.#reported.has(kind) || this.#reported.size >= MAX_KINDS) return;
     this.#reported.add(kind);
-    const { recorder, log } = this.#request;
+    const { log } = this.#request;
     const what = `${name} ${failure}`;
-    for (const progress of lastOutputLines(what, lastLines)) log({ progress });
+    // Otherwise the verdict is likely to follow at once, and shows it.
+    if (this.#hasWorked) for (const progress of lastOutputLines(what, lastLines)) log({ progress });
+    this.#mark('client failure', what, { lastLines });
+  }
+
+  #mark(name: string, what: string, details?: Readonly<Record<string, unknown>>): void {
     try {
-      recorder.mark('client failure', what, { details: { lastLines: [...lastLines] } });
+      this.#request.recorder.mark(name, what, { details });
     } catch {
       // The history is no longer writable. The load generator gets the same error and stops the run.
     }

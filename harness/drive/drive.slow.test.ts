@@ -819,6 +819,28 @@ test('a system that acknowledges no write after the faults is a violation', asyn
   expect(violationsIn((await driven({ faults })).marks)).toEqual([]);
 });
 
+test('if a client program hangs after the faults, the system is not blamed', async () => {
+  const faults = [scheduled(0, 'kill', 1000, 1000), scheduled(1, 'kill', 4000, 1000)];
+  const hanging = (binding: ClientBinding): ClientBinding => ({
+    ...binding,
+    isProgram: true,
+    async open(connection) {
+      const client = await binding.open(connection);
+      const write = (call: Call) =>
+        connection.time.now() < 4.5e9 ? client['write']?.(call) : new Promise(() => {});
+      return { ...client, write } as typeof client;
+    },
+  });
+  const { marks } = await driven(
+    { faults },
+    { systemFrom: (system) => ({ ...system, clients: system.clients.map(hanging) }) },
+  );
+  expect(violationsIn(marks)).toEqual([]);
+  expect(marks.find(({ name }) => name === 'checked')?.details?.['reason']).toMatch(
+    /^no write succeeded in 30 s.*client program/,
+  );
+});
+
 test('on a busy machine, a system has longer to recover, and on an overloaded one it is not blamed', async () => {
   const faults = [scheduled(0, 'kill', 1000, 1000), scheduled(1, 'kill', 4000, 1000)];
   const violations = async (slowdown: number): Promise<readonly string[]> => {

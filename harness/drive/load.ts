@@ -535,12 +535,11 @@ export class Load {
   /** The worker continues with a new process and client. The old client stays open for a late answer. */
   #onDeadline(operation: Operation): void {
     const reason = `no answer in ${this.#request.deadlineMs} ms`;
-    // Otherwise a fault is the likely reason.
-    if (!this.#request.hadFaults() || this.#phase?.name === 'final')
-      this.#request.programs?.hangs(
-        operation.worker.client,
-        `gave no answer to ${operation.f} in ${this.#request.deadlineMs} ms`,
-      );
+    this.#request.programs?.hangs(
+      operation.worker.client,
+      `gave no answer to ${operation.f} in ${this.#request.deadlineMs} ms`,
+      this.#request.hadFaults() && this.#phase?.name !== 'final',
+    );
     this.#countError(operation.f, reason);
     if (!this.#expectsLateAnswer(operation.f)) return this.#abandon(operation, reason);
     const { worker } = operation;

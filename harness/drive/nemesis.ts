@@ -16,10 +16,12 @@ import type { HealJournal } from '../record/heal-journal.ts';
 import type { MarkExtra } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Cluster, Node } from '../runtime.ts';
+import { exitDescription } from '../support/last-output.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
 import type { Moment, Moments } from './moments.ts';
+import { endingOf } from './node-ending.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { Readiness } from './ready.ts';
 import { ReturningNodes } from './returning-nodes.ts';
@@ -274,8 +276,12 @@ export class Nemesis {
       'The history up to this point can still be checked with `labrys check`. `labrys clean` removes the nodes.';
     const node = await this.#deadNode(fault);
     if (node) {
-      const lastLines = node.lastLines(20);
-      return new NodeError(node.name, `it did not start again after ${scheduled.fault}`, { lastLines, hint });
+      const { exitStatus, lastLines } = await endingOf(node, this.#request.readiness);
+      const ending = exitStatus === undefined ? '' : `, but ended${exitDescription(exitStatus)}`;
+      return new NodeError(node.name, `it did not start again after ${scheduled.fault}${ending}`, {
+        lastLines,
+        hint,
+      });
     }
     const what = `${scheduled.fault} (${injection.what})`;
     return new EnvironmentError(`${what} could not be healed: ${failure ?? 'see run.log'}`, { hint });

@@ -1,6 +1,8 @@
 import type { Recorder } from '../record/recorder.ts';
-import type { Cluster, ExitStatus, Node } from '../runtime.ts';
+import type { Cluster, Node } from '../runtime.ts';
+import { exitDescription, lastOutputLines } from '../support/last-output.ts';
 import type { Leader } from '../system.ts';
+import { endingOf, type NodeEnding } from './node-ending.ts';
 import type { Readiness } from './ready.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
@@ -12,13 +14,10 @@ const timeoutMs = 500;
 const maxIntervalMs = 1500;
 
 /** A node's process ended without a fault. */
-export interface Crash {
+export interface Crash extends NodeEnding {
   readonly node: string;
   /** Nanoseconds since the run began. */
   readonly time: number;
-  /** Undefined if the runtime does not know it. */
-  readonly exitStatus: ExitStatus | undefined;
-  readonly lastLines: readonly string[];
 }
 
 export interface NodeMonitorRequest extends Readiness {
@@ -27,6 +26,8 @@ export interface NodeMonitorRequest extends Readiness {
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
   /** Whether a fault has killed this node, or may have. */
   readonly mayBeDownByFault: (node: string) => boolean;
+  /** All nodes have ended by themselves, and nothing restarts them. */
+  readonly onAllCrashed?: () => void;
 }
 
 /**
@@ -166,26 +167,38 @@ export class NodeMonitor {
 
   /** Record each node that has ended since the last call without a fault that may have killed it. */
   async detectCrashes(): Promise<void> {
-    const { cluster, time, mayBeDownByFault, log } = this.#request;
-    await Promise.all(
+    const { cluster, time, mayBeDownByFault } = this.#request;
+    const found = await Promise.all(
       cluster.nodes.map(async (node: Node) => {
         if (mayBeDownByFault(node.name)) return void this.#dead.delete(node.name);
-        const ask = <T>(request: () => Promise<T>): Promise<T | undefined> =>
-          withTimeout(time, timeoutMs, undefined, request).catch(() => undefined);
-        const state = await ask(() => node.state());
+        const state = await withTimeout(time, timeoutMs, undefined, () => node.state()).catch(
+          () => undefined,
+        );
         // A fault may have killed it in the meantime.
         if (state === undefined || mayBeDownByFault(node.name)) return;
         if (state !== 'dead') return void this.#dead.delete(node.name);
         if (this.#dead.has(node.name)) return;
         this.#dead.add(node.name);
-        const exitStatus = await ask(async () => node.exitStatus?.());
-        const lastLines = node.lastLines(20);
-        this.crashes.push({ node: node.name, time: time.now(), exitStatus, lastLines });
-        log({ node: node.name, message: 'crashed unexpectedly', ...exitStatus, lastLines });
-        const what = `${node.name} crashed unexpectedly${exitDescription(exitStatus)}`;
-        this.#mark('crash', what, node.name, { ...exitStatus, lastLines });
+        return { node: node.name, ...(await endingOf(node, this.#request)) };
       }),
     );
+    if (cluster.nodes.every(({ name, restartedBy }) => this.#dead.has(name) && restartedBy === undefined))
+      this.#request.onAllCrashed?.();
+    for (const crash of found)
+      if (crash)
+        this.recordCrash(crash, `${crash.node} crashed unexpectedly${exitDescription(crash.exitStatus)}`);
+  }
+
+  /** Mark a crash in the history, and tell the user at once. Only the first one is shown with its output. */
+  recordCrash(crash: Omit<Crash, 'time'>, what: string): void {
+    const { time, settings, log } = this.#request;
+    const { node, exitStatus, lastLines } = crash;
+    const count = this.crashes.push({ ...crash, time: time.now() });
+    log({ node, message: 'crashed unexpectedly', ...exitStatus, lastLines });
+    this.#mark('crash', what, node, { ...exitStatus, lastLines });
+    // Otherwise the verdict follows at once, and shows it.
+    if (settings.runtime === 'sim' || this.#dead.size === this.#request.cluster.nodes.length) return;
+    for (const progress of count === 1 ? lastOutputLines(what, lastLines) : [what]) log({ progress });
   }
 
   #mark(name: string, what: string, node: string, details: Readonly<Record<string, unknown>>): void {
@@ -195,9 +208,4 @@ export class NodeMonitor {
       // The history is no longer writable. The load generator gets the same error and stops the run.
     }
   }
-}
-
-function exitDescription({ code, signal }: Partial<ExitStatus> = {}): string {
-  if (signal !== undefined) return ` with signal ${signal}`;
-  return code === undefined ? '' : ` with exit code ${code}`;
 }

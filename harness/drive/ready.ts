@@ -1,8 +1,10 @@
 import { NodeError } from '../errors.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Node } from '../runtime.ts';
+import { exitDescription } from '../support/last-output.ts';
 import type { Settings, System } from '../system.ts';
 import type { Time } from '../time.ts';
+import { endingOf } from './node-ending.ts';
 import { whyRefused } from './refused-connection.ts';
 import { explain, withTimeout } from './timeout.ts';
 
@@ -91,9 +93,9 @@ export async function untilReady(
 ): Promise<void> {
   const start = time.now();
   const waitedMs = (): number => (time.now() - start) / 1e6;
-  const notReady = (reason: string, cause: unknown, hint = ''): NodeError =>
+  const notReady = (reason: string, cause: unknown, hint = '', lastLines = node.lastLines(20)): NodeError =>
     new NodeError(node.name, reason, {
-      lastLines: node.lastLines(20),
+      lastLines,
       hint: `${hint}See nodes/${node.name}/ in the run's folder.`,
       cause,
     });
@@ -116,8 +118,11 @@ export async function untilReady(
       if (error instanceof ReferenceError)
         throw notReady(`the system’s \`ready\` failed: ${explain(error)}`, error);
       // A dead node will not become ready. One that was paused or isolated may.
-      if ((await node.state()) === 'dead')
-        throw notReady(`its process ended before it was ready (${explain(error)})`, error);
+      if ((await node.state()) === 'dead') {
+        const { exitStatus, lastLines } = await endingOf(node, { time, settings });
+        const reason = `its process ended${exitDescription(exitStatus)} before it was ready (${explain(error)})`;
+        throw notReady(reason, error, '', lastLines);
+      }
       if (isOver) {
         const seconds = Number((limitMs / 1000).toPrecision(3));
         const refused = await whyRefused(node, error, signal);

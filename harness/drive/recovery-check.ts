@@ -2,6 +2,7 @@ import type { Operations } from 'knossos-js';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
+import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
 import type { DriveRequest } from './request.ts';
@@ -16,6 +17,7 @@ const catchUpMs = 1000;
 
 export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;
+  readonly programs?: ClientPrograms | undefined;
   readonly runLoad: (phase: Phase, source: OperationGenerator<Operations>) => Promise<void>;
 }
 
@@ -29,7 +31,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *
  * A failure is a violation only with evidence from the same run that the system can do better: it had
  * recovered from earlier faults, or served clients without that node, be it when all nodes had been restarted.
- * On an overloaded machine it is none.
+ * On an overloaded machine it is none, and neither is it if a client program has failed meanwhile.
  */
 export class RecoveryCheck {
   readonly #request: RecoveryCheckRequest;
@@ -42,6 +44,8 @@ export class RecoveryCheck {
   readonly #withoutNode = new Map<string, Map<string, number>>();
   /** The workload has no more operations. */
   #exhausted = false;
+  /** A client program has failed, or hung, while no write succeeded. */
+  #mayBeClient = false;
 
   constructor(request: RecoveryCheckRequest) {
     this.#request = request;
@@ -191,12 +195,17 @@ export class RecoveryCheck {
       if (this.#lastWriteAt >= since || signal.aborted || this.#exhausted) return true;
       await time.sleep(pollMs, signal).catch(() => {});
     }
+    this.#mayBeClient ||= this.#request.programs?.hasFailedSince(since) === true;
     return false;
   }
 
   #mark(kind: string, what: string): void {
     const { recorder, time, log } = this.#request;
     if (isOverloaded(time)) return log({ message: 'this machine is too busy to blame the system', what });
+    if (this.#mayBeClient) {
+      const reason = `${what}. The client program may be the reason, since it failed or gave no answer`;
+      return void recorder.mark('checked', 'recovery', { details: { reason } });
+    }
     recorder.mark('violation', what, { details: { check: 'recovery', kind } });
   }
 }

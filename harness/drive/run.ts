@@ -71,6 +71,8 @@ export class Run {
   readonly #readiness: Readiness;
   /** For each node that is not ready after a fault, the reason. */
   readonly #waitingFor = new Map<string, string>();
+  /** Ends the main phase, in which no operation could succeed any more. */
+  readonly #allCrashed = new AbortController();
   #stage: RunStage = 'main';
   #reportedAt = -Infinity;
 
@@ -107,6 +109,10 @@ export class Run {
     this.#monitor = new NodeMonitor({
       ...request,
       mayBeDownByFault: (node) => this.#nemesis.mayHaveKilled(node),
+      onAllCrashed: () => {
+        if (!isSimulated && !plan.requires.allowCrashes)
+          this.#allCrashed.abort(new Error('all nodes have crashed'));
+      },
     });
     this.#nemesis = new Nemesis({
       ...request,
@@ -158,6 +164,7 @@ export class Run {
     this.#recovery = new RecoveryCheck({
       ...request,
       nemesis: this.#nemesis,
+      programs: this.#programs,
       runLoad: (phase, source) => this.#load.run(phase, source, request.signal),
     });
   }
@@ -216,7 +223,8 @@ export class Run {
         recorder.mark('phase', phase.name);
         const generator = generatorOf(source);
         main ??= { phase, source: generator };
-        const runLoad = (): Promise<void> => this.#load.run(phase, generator, signal);
+        const end = phase.name === 'main' ? AbortSignal.any([signal, this.#allCrashed.signal]) : signal;
+        const runLoad = (): Promise<void> => this.#load.run(phase, generator, end);
         await (phase.faultsAllowed ? this.#withFaults(phase, runLoad) : runLoad());
       }
       return undefined;

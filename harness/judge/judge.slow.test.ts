@@ -154,6 +154,9 @@ test('a cluster that acknowledges no write is undecided, and a violation beyond 
     verdict: 'violation',
     sentence: expect.stringMatching(/^No write was acknowledged/) as string,
   });
+  const late = { type: 'mark', name: 'client late', what: 'a client gave no answer', time: 30e9 } as const;
+  const requires = { ...plan.requires, limits: { silence: 20 } };
+  expect((await judged([...events, late], { requires })).verdict).toBe('undecided');
   expect((await withLimit('any')).sentence).toContain('no operation succeeded');
 });
 

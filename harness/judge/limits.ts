@@ -19,12 +19,16 @@ interface Measured {
 }
 
 /** Whether the nodes have worked as one cluster, and most of the time. No consistency model requires that. */
-export function limitFindings({ requires }: Plan, { health, coverage, coarse }: Survey): Finding[] {
+export function limitFindings(
+  { requires }: Plan,
+  { health, coverage, coarse, hasFailedClient }: Survey,
+): Finding[] {
   const { limits = {}, electionSeconds = 5 } = requires;
   return measure(health, electionSeconds, commonestError(coverage.error)).map(
     ({ limit, standard, what, value, unit, sentence, advice }) => {
       const most = limits[limit] ?? standard;
       const enough = most === 'any' || value <= most;
+      const mayBeClient = hasFailedClient === true && (limit === 'silence' || limit === 'slowdown');
       return {
         what,
         required: most === 'any' ? 'any' : `≤ ${count(most)}${unit}`,
@@ -33,7 +37,10 @@ export function limitFindings({ requires }: Plan, { health, coverage, coarse }: 
         shortfall: `${sentence}.${advice}`,
         reason: sentence,
         // A busy machine may be the reason.
-        ...(!enough && limits[limit] !== undefined && coarse.length === 0 && { isViolation: true }),
+        ...(!enough &&
+          limits[limit] !== undefined &&
+          coarse.length === 0 &&
+          !mayBeClient && { isViolation: true }),
       };
     },
   );

@@ -78,6 +78,7 @@ export function resultOf(judged: JudgedRun): Result {
     ...mapOf(verdicts),
     evidence: evidence.map(({ what, required, seen, enough }) => ({ what, required, seen, enough })),
     ...(survey.errors.length > 0 && { errors: survey.errors }),
+    ...(survey.lastOutput && { lastOutput: survey.lastOutput }),
     metrics: { ...survey.metrics, checkMs },
     environment: plan.versions,
     reproduce: plan.reproduce,

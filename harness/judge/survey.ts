@@ -4,7 +4,7 @@ import type { ModelName } from 'knossos-js';
 import type { Plan } from '../record/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
-import type { Metrics } from '../record/result.ts';
+import type { Metrics, Result } from '../record/result.ts';
 import type { RunSize, Workload } from '../workload.ts';
 import { unavailableIn, type Unavailable } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
@@ -34,6 +34,9 @@ export interface Survey {
   /** The phases that were started, and `end`. Empty if the history records no phases. */
   readonly phases: readonly string[];
   readonly crashes: readonly RecordedCrash[];
+  /** Whether a client program has failed, or has missed a deadline. */
+  readonly hasFailedClient?: boolean;
+  readonly lastOutput?: Result['lastOutput'];
   /** Violations that were found during the run, and not by a check of the history. */
   readonly violations: readonly RecordedViolation[];
   /** The checks during the run that found no violation. */
@@ -75,6 +78,8 @@ export interface CutShort {
   readonly message: string;
   /** The client of the tested system is wrong, so that a violation proves nothing. */
   readonly faultyClient?: boolean;
+  /** The node that has failed, with the end of its output. */
+  readonly output?: { readonly node: string; readonly lastLines: readonly string[] };
 }
 
 export function survey<Options>(
@@ -159,6 +164,8 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
     cutShort,
     phases: marksNamed(marks, 'phase').map(({ what }) => what),
     crashes: marksNamed(marks, 'crash').map(recordedCrash),
+    hasFailedClient: marks.some(({ name }) => name === 'client failure' || name === 'client late'),
+    lastOutput: lastOutputOf(marks),
     violations: marksNamed(marks, 'violation').map(recordedViolation),
     checked: marksNamed(marks, 'checked').map(recordedCheck),
     errors: marksNamed(marks, 'errors').map(({ what }) => what),
@@ -186,6 +193,22 @@ function recordedCrash({ what, time, details }: Mark): RecordedCrash {
   const lines = details?.['lastLines'];
   const output = Array.isArray(lines) ? errorLine(lines.map(String)) : undefined;
   return { what: `${what} at ${moment(time / 1e9)}`, output };
+}
+
+const MAX_OUTPUTS = 3;
+
+/** See {@link Result.lastOutput}. Processes that differ only in names and numbers have failed alike. */
+function lastOutputOf(marks: readonly Mark[]): Result['lastOutput'] {
+  const outputs = marks.flatMap(({ name, what, time, nodes, details }) => {
+    const lines = details?.['lastLines'];
+    if (!Array.isArray(lines) || (name === 'failed' && lines.length === 0)) return [];
+    // The sentence of the verdict says why a run has failed.
+    const title = name === 'failed' ? `${nodes?.[0]} has failed` : `At ${moment(time / 1e9)}, ${what}`;
+    return [{ what: title, lines: lines.map(String), kind: errorLine(lines.map(String)) ?? name }];
+  });
+  const kinds = Map.groupBy(outputs, ({ kind }) => kind.replace(/\d+/g, '0'));
+  const first = [...kinds.values()].flatMap((alike) => alike.slice(0, 1)).slice(0, MAX_OUTPUTS);
+  return first.length === 0 ? undefined : first.map(({ what, lines }) => ({ what, lines }));
 }
 
 function recordedViolation({ what, time, details = {} }: Mark): RecordedViolation {

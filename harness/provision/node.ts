@@ -9,6 +9,7 @@ import { managedGroup } from '../agent/limits/node-group.ts';
 import { agentLimits } from '../agent/limits/node-limits.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
 import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe } from '../runtime.ts';
+import { excerptOf, SEARCHED_LINES } from '../support/last-output.ts';
 import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
 import type { Log } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
@@ -214,7 +215,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
     await sleep(OUTPUT_TIMEOUT_MS);
     const how = status.signal === undefined ? `with exit code ${status.code}` : `by ${status.signal}`;
     throw new NodeError(this.name, `ended at once, ${how}: ${this.request.recipe.command.join(' ')}`, {
-      lastLines: this.lastLines(),
+      lastLines: excerptOf(this.lastLines(SEARCHED_LINES)),
     });
   }
 

@@ -58,12 +58,12 @@ test('endless output takes no more room than twice the limit, and keeps its begi
   );
 });
 
-test('the lines of the stream that was written last come last', () => {
+test('the lines of the stream that was written last come last, and leave room for the other one', () => {
   expect(lastLinesIn(folder)).toEqual([]);
   const [out, err] = [file('stdout', 'one\ntwo\n\nunfinished', 100), file('stderr', 'bad\nworse\n', 200)];
   expect(lastLinesIn(folder, 3)).toEqual(['unfinished', 'bad', 'worse']);
   utimesSync(out, 300, 300);
-  expect(lastLinesIn(folder, 3)).toEqual(['one', 'two', 'unfinished']);
+  expect(lastLinesIn(folder, 3)).toEqual(['worse', 'two', 'unfinished']);
   rmSync(err);
   expect(lastLinesIn(folder)).toEqual(['one', 'two', 'unfinished']);
 });

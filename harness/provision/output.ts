@@ -38,14 +38,17 @@ export async function recordOutput(
   );
 }
 
-/** The last lines in a node's folder, oldest first. Those of the stream that was written last come last. */
+/**
+ * The last lines in a node's folder, oldest first. Those of the stream that was written last come last. They leave up to half of
+ * `count` to the other stream, because a buffered stdout is written after the stack trace on stderr.
+ */
 export function lastLinesIn(folder: string, count = 20): readonly string[] {
-  return streams
+  const [earlier = [], later = []] = streams
     .map((name) => join(folder, `${name}.log`))
     .filter((path) => existsSync(path))
     .toSorted((a, b) => statSync(a).mtimeMs - statSync(b).mtimeMs)
-    .flatMap(tailOf)
-    .slice(-count);
+    .map(tailOf);
+  return [...earlier, ...later.slice(Math.min(earlier.length, count >> 1) - count)].slice(-count);
 }
 
 function tailOf(path: string): readonly string[] {

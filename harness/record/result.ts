@@ -150,6 +150,17 @@ export const Result = record({
    * `174 × read: status 404`.
    */
   errors: v.optional(list(string)),
+  /** The nodes and client programs that ended by themselves or failed otherwise: the first of each kind, and three at most. */
+  lastOutput: v.optional(
+    list(
+      record({
+        /** `At 4.177 s, n2 crashed unexpectedly with exit code 1` */
+        what: string,
+        /** The end of its output. */
+        lines: list(string),
+      }),
+    ),
+  ),
   metrics: Metrics,
   /** The versions from the plan. */
   environment: mapOf(string),

@@ -23,6 +23,7 @@ import {
   formatDuration,
 } from './format.ts';
 import { localCommand } from '../support/hints.ts';
+import { lastOutputLines } from '../support/last-output.ts';
 
 export interface BlockOptions {
   readonly colour: boolean;
@@ -65,6 +66,7 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
       ? []
       : wrapped([{ text: escapeControls(result.unrepeatable), kind: 'plain' }], paint, width),
     sentence(result, paint, width),
+    lastOutput(result),
     reports(result, paint, width),
     figure(result, paint, width),
     chain(result, paint, width),
@@ -120,6 +122,10 @@ function sentence(result: Result, paint: Paint, width: number): string[] {
   ];
   return wrapped(parts, paint, width);
 }
+
+/** Not wrapped, so that a stack trace keeps its form. */
+const lastOutput = ({ lastOutput: all = [] }: Result): string[] =>
+  all.flatMap(({ what, lines }) => lastOutputLines(what, lines).map((line) => `  ${line}`));
 
 /** What the nodes reported. */
 function reports(result: Result, paint: Paint, width: number): string[] {

@@ -4,7 +4,7 @@ import type { History, Mark } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import { drive } from '../drive/drive.ts';
 import type { DriveRequest, DriveSummary, Progress } from '../drive/request.ts';
-import { ClientError, LabrysError } from '../errors.ts';
+import { ClientError, LabrysError, NodeError } from '../errors.ts';
 import { needFailingDisks } from '../fault.ts';
 import { judge, type JudgeOptions } from '../judge/judge.ts';
 import { readHistory, type HistorySource } from '../judge/read-history.ts';
@@ -197,11 +197,13 @@ const failedWith = (error: Error): CutShort => ({
   why: 'failed',
   message: errorMessage(error),
   faultyClient: error instanceof ClientError,
+  ...(error instanceof NodeError && { output: { node: error.node, lastLines: error.lastLines } }),
 });
 
 /** So `labrys check` gives the same verdict later. */
-function markEnd(recorder: Recorder, { why, message, faultyClient }: CutShort): void {
-  recorder.mark(why, message, faultyClient ? { details: { faultyClient } } : undefined);
+function markEnd(recorder: Recorder, { why, message, faultyClient, output }: CutShort): void {
+  if (output) recorder.mark(why, message, { nodes: [output.node], details: { lastLines: output.lastLines } });
+  else recorder.mark(why, message, faultyClient ? { details: { faultyClient } } : undefined);
 }
 
 async function recordEvents(run: Running, recording: Recording): Promise<Recorded> {

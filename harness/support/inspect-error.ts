@@ -29,8 +29,11 @@ export function writeFailure(cause: unknown): string {
  */
 export function errorLine(lines: readonly string[]): string | undefined {
   const nonEmpty = lines.map((line) => line.trim()).filter((line) => line !== '');
-  return nonEmpty.findLast((line) => ERROR_LINE.test(line)) ?? nonEmpty.at(-1);
+  return nonEmpty.findLast(isErrorLine) ?? nonEmpty.at(-1);
 }
+
+/** Whether a line of a program's output looks like the message of an exception or a panic. */
+export const isErrorLine = (line: string): boolean => ERROR_LINE.test(line);
 
 const ERROR_LINE =
   /^(Caused by: |\S+ )?([\w.]*(Error|Exception)( \[\w+\])?|panic|fatal|FATAL|ERROR):? \S|^Kernel pid terminated/;

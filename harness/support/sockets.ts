@@ -9,8 +9,8 @@ export function parseAddress(address: string): { readonly host: string; readonly
 /** The maximum length of a line. A sender that exceeds it is disconnected before it fills the memory. */
 const MAX_LINE_LENGTH = 32 << 20;
 
-/** Call `onLine` for each complete line of a stream, and `tooLong` if a line exceeds 32 MiB. */
-export function onLines(stream: Readable, onLine: (line: string) => void, tooLong: () => void): void {
+/** Call `onLine` for each complete line of a stream, and `tooLong` if a line exceeds 32 MiB. The returned function gives the incomplete line. */
+export function onLines(stream: Readable, onLine: (line: string) => void, tooLong: () => void): () => string {
   let parts: string[] = [];
   let length = 0;
   stream.setEncoding('utf8');
@@ -29,4 +29,5 @@ export function onLines(stream: Readable, onLine: (line: string) => void, tooLon
     length += chunk.length - from;
     if (length > MAX_LINE_LENGTH) tooLong();
   });
+  return () => parts.join('');
 }

@@ -1,13 +1,11 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { parseJsonForPrinting, printJson } from 'knossos-js/results';
 import type { ProgramMonitor } from '../../client.ts';
 import { ExpectedError } from '../../errors.ts';
 import { exitDescription } from '../../support/last-output.ts';
 import { onLines } from '../../support/sockets.ts';
 import type { Body } from '../maelstrom/message.ts';
+import { startProgram, type Program } from '../../support/start-program.ts';
 
-/** How long after the end of a process its last output may arrive. Its children may keep the pipes open. */
-const OUTPUT_TIMEOUT_MS = 200;
 const MAX_QUOTE = 200;
 
 export interface ProcessRequest {
@@ -22,27 +20,23 @@ export interface ProcessRequest {
 /** One process of a client program. It gets one request at a time. If it writes anything but the reply, it is ended. */
 export class ClientProcess {
   readonly #request: ProcessRequest;
-  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #child: Program;
   #pending: { readonly request: Body; readonly settle: (reply: Body | Error) => void } | undefined;
   #lastId = 0;
   #ended: Error | undefined;
 
   constructor(request: ProcessRequest) {
     this.#request = request;
-    const [program = '', ...args] = request.command;
-    const child = (this.#child = spawn(program, args, { detached: true }));
-    child.on('error', (error) => this.#fail(`could not be started: ${error.message}`));
-    child.on('exit', (code, signal) => {
-      const fail = (): void =>
-        this.#fail(`ended${exitDescription({ code: code ?? undefined, signal: signal ?? undefined })}`);
-      child.once('close', fail);
-      setTimeout(fail, OUTPUT_TIMEOUT_MS).unref();
-    });
-    // A process that has closed its stdin ends, or misses its deadline.
-    child.stdin.on('error', () => {});
+    const child = (this.#child = startProgram(request.command));
     const tooLong = (): void => this.#fail('printed a line of more than 32 MiB');
-    onLines(child.stdout, (line) => this.#onLine(line), tooLong);
-    onLines(child.stderr, (line) => this.#output(line), tooLong);
+    const unfinished = [
+      onLines(child.stdout, (line) => this.#onLine(line), tooLong),
+      onLines(child.stderr, (line) => this.#output(line), tooLong),
+    ];
+    void child.ended.then((status) => {
+      for (const rest of unfinished) if (rest() !== '') this.#output(rest());
+      this.#fail(`ended${exitDescription(status)}`);
+    });
   }
 
   /** Send a request, and resolve with the body of its reply, which may be an error. Rejects if the process fails. */
@@ -100,14 +94,7 @@ export class ClientProcess {
   #end(reason: Error): void {
     if (this.#ended) return;
     this.#ended = reason;
-    const { pid, stdin, stdout, stderr } = this.#child;
-    try {
-      if (pid !== undefined) process.kill(-pid, 'SIGKILL');
-    } catch {
-      // All its processes have ended.
-      this.#child.kill('SIGKILL');
-    }
-    for (const stream of [stdin, stdout, stderr]) stream.destroy();
+    this.#child.signal('SIGKILL');
     this.#pending?.settle(reason);
   }
 }

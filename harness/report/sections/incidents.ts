@@ -5,7 +5,9 @@ import { scroll } from './scroll.ts';
 
 /** Events that no fault caused: crashed nodes, errors of clients, and a harness that was too slow for exact times. */
 export function incidents(marks: readonly Mark[]): Html | '' {
-  const found = marks.filter(({ name: kind }) => ['crash', 'coarse', 'errors'].includes(kind));
+  const found = marks.filter(({ name: kind }) =>
+    ['crash', 'client failure', 'coarse', 'errors'].includes(kind),
+  );
   if (found.length === 0) return '';
   return html`<section class="card" id="incidents">
     <h2>Incidents <small>not caused by an injected fault</small></h2>
@@ -26,7 +28,7 @@ export function incidents(marks: readonly Mark[]): Html | '' {
   </section>`;
 }
 
-/** The last lines of a crashed node's log. */
+/** The last lines of a crashed node or client. */
 function lastLines({ details }: Mark): Html | '' {
   const lines = details?.['lastLines'];
   if (!Array.isArray(lines) || lines.length === 0) return '';

@@ -8,6 +8,7 @@ import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
 import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSystem } from '../format.ts';
 import { localCommand } from '../../support/hints.ts';
+import { printableLine } from '../../support/last-output.ts';
 import { checkChip } from './check-chip.ts';
 import { shrinkCommand } from '../shrink-command.ts';
 
@@ -23,7 +24,7 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
         >${chip}
       </p>
       ${result.unrepeatable !== undefined && html`<p class="warn">${escapeControls(result.unrepeatable)}</p>`}
-      ${sentences(result)} ${reports(result)}
+      ${sentences(result)} ${lastOutput(result)} ${reports(result)}
       <ul class="facts">
         ${facts(run, proof).map((fact) => html`<li>${fact}</li>`)}
       </ul>
@@ -44,6 +45,18 @@ function sentences(result: Result): Html {
     ? html`<h1${long(result.sentence) && html` class="long"`}>${sentence}</h1>`
     : html`<h1>${capitalise(result.extent)}</h1>
         <p class="example">${sentence}</p>`;
+}
+
+/** Only the first is open, so that all are on the first screen. */
+function lastOutput({ lastOutput: all = [] }: Result): Html[] {
+  return all.map(({ what, lines }, i) =>
+    lines.length === 0
+      ? html`<div class="reports"><h2>${printableLine(what)}. It printed nothing.</h2></div>`
+      : html`<details class="reports" ${i === 0 && html`open`}>
+          <summary>${printableLine(what)}. Its last output:</summary>
+          <pre class="log" tabindex="0">${lines.map((line) => [printableLine(line), html`<br />`])}</pre>
+        </details>`,
+  );
 }
 
 /** What the nodes reported. */

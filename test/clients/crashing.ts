@@ -1,0 +1,29 @@
+import { defineSystem } from 'labrys';
+import replicas from '../../examples/replicas/system.ts';
+
+/** Ends the node as a Go program does that panics, 1 s after its first write. Much output follows the message. */
+const AFTER_A_WRITE = `
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+(async () => {
+  while (!existsSync('log')) await sleep(50);
+  await sleep(1000);
+  console.error('panic: <index> out of range' + '\\ngoroutine'.repeat(100));
+  process.exit(2);
+})();`;
+
+export default defineSystem({
+  ...replicas,
+  options: {
+    ...replicas.options,
+    crash: { about: 'the nodes that crash, or `start` for all before they are ready', default: '' },
+  },
+  recipe(self, members, settings) {
+    const { crash = '' } = settings.options;
+    if (crash === 'start')
+      return { command: ['node', '-e', 'setTimeout(() => { throw new RangeError("no port") }, 500)'] };
+    const [node = '', ...words] = replicas.recipe(self, members, settings).command;
+    const flags = crash.includes(self.name) ? ['--import', './crash.mjs'] : [];
+    return { command: [node, ...flags, ...words], files: { 'crash.mjs': AFTER_A_WRITE } };
+  },
+});
