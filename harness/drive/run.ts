@@ -27,6 +27,7 @@ import { NodeMonitor } from './node-monitor.ts';
 import { collectReports } from './node-reports.ts';
 import { RecoveryCheck } from './recovery-check.ts';
 import { messageOf, withTimeout } from './timeout.ts';
+import { RollingUpgrade } from './upgrade.ts';
 
 /** After the heal, nodes need time to reconnect before the final operations. */
 const settleMs = 1000;
@@ -67,6 +68,7 @@ export class Run {
   readonly #nemesis: Nemesis;
   readonly #load: Load;
   readonly #programs: ClientPrograms | undefined;
+  readonly #upgrade: RollingUpgrade | undefined;
   readonly #recovery: RecoveryCheck;
   readonly #readiness: Readiness;
   /** For each node that is not ready after a fault, the reason. */
@@ -114,6 +116,12 @@ export class Run {
           this.#allCrashed.abort(new Error('all nodes have crashed'));
       },
     });
+    if (cluster.nodes.some(({ install }) => install))
+      this.#upgrade = new RollingUpgrade({
+        ...request,
+        monitor: this.#monitor,
+        restart: (node) => this.#restart(node),
+      });
     this.#nemesis = new Nemesis({
       ...request,
       journal,
@@ -135,7 +143,7 @@ export class Run {
         delays: cluster.delays,
       },
       clients: () => this.#load.clients,
-      features: featuresOf(request, cluster.nodes),
+      features: { ...featuresOf(request, cluster.nodes), upgrade: this.#upgrade },
     });
     this.#programs = binding.isProgram && new ClientPrograms(request);
     this.#load = new Load(
@@ -208,6 +216,7 @@ export class Run {
     let main: { readonly phase: Phase; readonly source: OperationGenerator<Operations> } | undefined;
     try {
       if (this.#programs) await this.#programs.untilStarted(signal);
+      if (this.#upgrade) await this.#upgrade.begin();
       for (const phase of plan.phases) {
         // The main generator goes on during the recovery, and the final one must know all that it has done.
         if (phase.name === 'final' && !signal.aborted) await this.#recover(main);

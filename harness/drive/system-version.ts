@@ -1,4 +1,5 @@
 import { escapeControls } from 'knossos-js/results';
+import type { Node } from '../runtime.ts';
 import type { DriveRequest } from './request.ts';
 import { explain, withTimeout } from './timeout.ts';
 
@@ -8,16 +9,16 @@ const DIGEST_LENGTH = 'sha256:'.length + 12;
 const MAX_LENGTH = 80;
 
 /** The version of the tested system: as the first node reports it, or else the digest of its image. */
-export async function systemVersion({
-  system,
-  settings,
-  time,
-  cluster,
-  signal,
-  log,
-}: DriveRequest): Promise<string | undefined> {
-  const [node] = cluster.nodes;
-  if (node === undefined) return undefined;
+export async function systemVersion(request: DriveRequest): Promise<string | undefined> {
+  const [node] = request.cluster.nodes;
+  return node && (await versionAt(node, request));
+}
+
+/** The version that a node reports, or else the digest of its image. Rejects only if the run is interrupted. */
+export async function versionAt(
+  node: Node,
+  { system, settings, time, signal, log }: DriveRequest,
+): Promise<string | undefined> {
   try {
     const version = await withTimeout(
       time,

@@ -79,6 +79,7 @@ export function resultOf(judged: JudgedRun): Result {
     evidence: evidence.map(({ what, required, seen, enough }) => ({ what, required, seen, enough })),
     ...(survey.errors.length > 0 && { errors: survey.errors }),
     ...(survey.lastOutput && { lastOutput: survey.lastOutput }),
+    ...(survey.versions && { versions: survey.versions }),
     metrics: { ...survey.metrics, checkMs },
     environment: plan.versions,
     reproduce: plan.reproduce,

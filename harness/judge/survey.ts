@@ -11,6 +11,7 @@ import { sessionMetrics } from './session-metrics.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
 import { recordedFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
+import { recordedVersions } from '../record/recorded-versions.ts';
 import { moment } from './operation-phrases.ts';
 
 /** Facts about a run that do not depend on a consistency model. */
@@ -37,6 +38,7 @@ export interface Survey {
   /** Whether a client program has failed, or has missed a deadline. */
   readonly hasFailedClient?: boolean;
   readonly lastOutput?: Result['lastOutput'];
+  readonly versions?: Result['versions'];
   /** Violations that were found during the run, and not by a check of the history. */
   readonly violations: readonly RecordedViolation[];
   /** The checks during the run that found no violation. */
@@ -166,6 +168,7 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
     crashes: marksNamed(marks, 'crash').map(recordedCrash),
     hasFailedClient: marks.some(({ name }) => name === 'client failure' || name === 'client late'),
     lastOutput: lastOutputOf(marks),
+    versions: recordedVersions(marks),
     violations: marksNamed(marks, 'violation').map(recordedViolation),
     checked: marksNamed(marks, 'checked').map(recordedCheck),
     errors: marksNamed(marks, 'errors').map(({ what }) => what),

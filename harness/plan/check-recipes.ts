@@ -18,7 +18,7 @@ import { problemsOfRecipe } from './plugin-schemas.ts';
 export function checkRecipes(plan: Plan, system: System, settings: Settings): void {
   if (plan.runtime === 'sim' && system.simulation !== undefined) return;
   if (system.compose !== undefined) return;
-  const members = plan.nodes.map((name, i) => exampleMember(name, i + 1, system));
+  const members = exampleMembers(plan, system);
   // All nodes of a container image or an upload have the same files, and listing them takes time.
   for (const self of plan.runtime === 'local' || plan.runtime === 'sim' ? members : members.slice(0, 1)) {
     const recipe = recipeFor(self, members, system, settings);
@@ -74,6 +74,10 @@ function positionOf(system: System, members: readonly Member[], settings: Settin
   recipeFor(traced[0] as Member, traced, system, settings);
   return position;
 }
+
+/** Members like those of the run, whose addresses are not known yet. */
+export const exampleMembers = ({ nodes }: Plan, system: System): readonly Member[] =>
+  nodes.map((name, i) => exampleMember(name, i + 1, system));
 
 function exampleMember(name: string, number: number, { ports }: System): Member {
   const host = `10.0.0.${number}`;

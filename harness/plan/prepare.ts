@@ -8,7 +8,7 @@ import { minOneByOneMs } from './schedule-one-by-one.ts';
 import { printDuration } from './parse.ts';
 import type { Plan, Requirements } from '../record/plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
-import type { Capability, Runtime, RuntimeName } from '../runtime.ts';
+import type { Blueprint, Capability, Runtime, RuntimeName } from '../runtime.ts';
 import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { selectFaults } from './select-faults.ts';
@@ -25,6 +25,7 @@ import {
 } from './select-models.ts';
 import { selectSystem } from './select-system.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
+import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { readConfig } from './load-config.ts';
 import { drawTest } from './draw-test.ts';
@@ -55,6 +56,7 @@ export interface PreparedTest {
   readonly unavailableFaults: readonly string[];
   readonly settings: Settings;
   readonly environment: SelectedRuntime;
+  readonly upgrade?: Blueprint['upgrade'];
 }
 
 /**
@@ -105,7 +107,7 @@ export async function prepare(
   requirePackages(system.packages?.(settings) ?? [], system.name);
   if (runtime === 'kubernetes') requirePackages(['@kubernetes/client-node@2'], '--runtime kubernetes');
   const machines = await selectMachines(runtime, options);
-  const nemesis = options.nemesis ?? 'none';
+  const nemesis = options.nemesis ?? (options.upgrade ? 'upgrade' : 'none');
   // Refuse this before connecting to any machine.
   if (machines?.names !== undefined && nemesis.trim() !== 'none' && options.yes !== true)
     throw new UsageError(`--nemesis ${nemesis} would run as root on ${machines.names.join(', ')}`, {
@@ -128,6 +130,7 @@ export async function prepare(
     workload.intolerantOf ?? [],
     settings.options,
   );
+  requireBoth(faults, options.upgrade, system);
   if (everyFault !== undefined) checkTime(possible, time);
   const preset = typeof alias.with === 'function' ? alias.with(settings.options) : alias.with;
   const chosenOptions = workloadOptions(workload, { ...preset, ...options.with });
@@ -194,6 +197,7 @@ export async function prepare(
     unavailableFaults: unavailable ?? [],
     settings,
     environment,
+    upgrade: options.upgrade && upgradedRecipes(options.upgrade, { plan, system, settings }, faults),
   };
 }
 
@@ -338,7 +342,8 @@ async function loadFaults(
         },
       );
     const variants = fault.variantsOf?.(system) ?? fault.variants;
-    if (variant !== undefined) checkVariant(name, variants, variant, system);
+    if (variant !== undefined)
+      checkVariant(name, [...variants, ...(fault.namedVariants ?? [])], variant, system);
     for (const need of fault.needs) needed.set(need, name);
     faults.set(name, fault);
     possible.push({

@@ -24,6 +24,7 @@ export async function supportedFaults(
     if (!works) return detail;
     if (fault.outsideFaultModel)
       return 'outside the usual fault model, so a violation may not be a bug; request it by name';
+    if (fault.needs.includes('upgrade')) return 'needs a new version from --upgrade; request it by name';
     if (fault.forSimulation && runtime.name !== 'sim') return 'made for the simulation; request it by name';
     if (fault.needs.some((need) => intolerantOf.includes(need)))
       return `${system.name} or its workload does not tolerate it by design; request it by name`;

@@ -192,6 +192,11 @@ export const OPTIONS = {
   ),
   options: row('--option <name=value>', pairs, 'set an option of the system (repeatable)'),
   with: row('--with <name=value>', pairs, 'set an option of the workload (repeatable)'),
+  upgrade: row(
+    '--upgrade <name=value>',
+    pairs,
+    'the new version for --nemesis upgrade: image=app:2, command=/opt/new/server, or an option of the system: version=3.5.16 (repeatable)',
+  ),
   bug: row('--bug <name>', text, 'activate a seeded bug of the system'),
   quorum: row(
     '--quorum <lost>',

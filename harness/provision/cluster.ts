@@ -23,6 +23,7 @@ const mechanisms: Runtime['mechanisms'] = {
   group: 'its control group',
   disk: 'labfs (FUSE)',
   write: 'its data folder',
+  upgrade: 'another command, or a second container with its network and data',
 };
 
 /**
@@ -90,10 +91,10 @@ async function startNodes(
   const recipes = members.map((self) => blueprint.recipe(self, members));
   const nodes = await eachOf(requests, async (request, i) => {
     const { place } = request;
-    const [member, given] = [members[i] as Member, recipes[i] as Recipe];
+    const [member, recipe] = [members[i] as Member, recipes[i] as Recipe];
     const disk = failingDisks ? await mountDisk(place, resources) : undefined;
-    const recipe = (await place.prepare?.(given)) ?? given;
-    const node = new PlacedNode({ ...request, run, member, recipe, disk });
+    const upgraded = blueprint.upgrade?.(member, members);
+    const node = new PlacedNode({ ...request, run, member, recipe, upgraded, disk });
     resources.use(node.clock);
     await node.prepare(members);
     return node;
@@ -138,10 +139,16 @@ function membersAt(
  * The nodes' recipes before their addresses are known, for images, which are needed first. The addresses here are reserved for
  * documentation.
  */
-export function exampleRecipes(blueprint: Blueprint): readonly Recipe[] {
+export const exampleRecipes = (blueprint: Blueprint): readonly Recipe[] =>
+  exampleMembers(blueprint).map((self, _, members) => blueprint.recipe(self, members));
+
+/** The same for their new versions. */
+export const exampleUpgrades = (blueprint: Blueprint): readonly (Recipe | undefined)[] =>
+  exampleMembers(blueprint).map((self, _, members) => blueprint.upgrade?.(self, members));
+
+function exampleMembers(blueprint: Blueprint): readonly Member[] {
   const places = blueprint.nodes.map((_, i) => ({ addresses: [`192.0.2.${i + 1}`], folders: inContainer }));
-  const members = membersAt(blueprint, places);
-  return members.map((self) => blueprint.recipe(self, members));
+  return membersAt(blueprint, places);
 }
 
 /** Like Promise.all, but waits for all promises even if one rejects, so that everything created can be removed. */

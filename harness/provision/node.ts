@@ -8,7 +8,7 @@ import { groupName } from '../agent/limits/local-groups.ts';
 import { managedGroup } from '../agent/limits/node-group.ts';
 import { agentLimits } from '../agent/limits/node-limits.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
-import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe } from '../runtime.ts';
+import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe, Release } from '../runtime.ts';
 import { excerptOf, SEARCHED_LINES } from '../support/last-output.ts';
 import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
 import type { Log } from './docker/engine/progress.ts';
@@ -43,7 +43,7 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   readonly name: string;
   readonly clock: ProcessClocks;
   protected readonly request: Request;
-  protected readonly place: Place;
+  protected place: Place;
   protected readonly agent: Agent;
 
   constructor(request: Request) {
@@ -144,6 +144,8 @@ export interface PlacedNodeRequest extends NodeRequest {
   readonly run: string;
   readonly member: Member;
   readonly recipe: Recipe;
+  /** The recipe of its new version, if it has one. */
+  readonly upgraded?: Recipe;
   readonly disk?: NodeDisk;
 }
 
@@ -151,21 +153,23 @@ export interface PlacedNodeRequest extends NodeRequest {
 export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   readonly member = this.request.member;
   readonly disk = this.request.disk;
-  readonly imageDigest = this.place.imageDigest;
+  readonly install = this.request.upgraded && ((release: Release) => this.#install(release));
   readonly limits = agentLimits(this.agent, this.pids);
   readonly group = managedGroup(
     this.agent,
     groupName(this.request.run, this.name, this.place.container.pid),
     this.pids,
   );
+  /** The recipe of the installed version. */
+  #recipe = this.request.recipe;
+
+  get imageDigest(): string | undefined {
+    return this.place.imageDigest;
+  }
 
   /** Write the recipe's files, and the other nodes' names into its hosts file. Call this once, before the first start. */
   async prepare(members: readonly Member[]): Promise<void> {
-    const { command, env = {}, files = {} } = this.request.recipe;
-    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    const words = [this.member.data, ...variables, '', ...command];
-    await this.#save(`${this.place.folders.hold}/node`, words.map((word) => `${word}\0`).join(''));
-    await this.#saveFiles(files);
+    await this.#use(this.request.recipe);
     // Machines have their own names for each other.
     if (this.place.folders !== inContainer) return;
     const hosts = members.filter((one) => one !== this.member).map(({ name, host }) => `${host} ${name}\n`);
@@ -174,7 +178,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
 
   async start(): Promise<void> {
     if ((await this.#ending()) === undefined) return;
-    const { command } = this.request.recipe;
+    const { command } = this.#recipe;
     await this.logged('start', () => this.#start(command), command);
     this.clock.started();
   }
@@ -214,7 +218,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
     if (status === undefined) return;
     await sleep(OUTPUT_TIMEOUT_MS);
     const how = status.signal === undefined ? `with exit code ${status.code}` : `by ${status.signal}`;
-    throw new NodeError(this.name, `ended at once, ${how}: ${this.request.recipe.command.join(' ')}`, {
+    throw new NodeError(this.name, `ended at once, ${how}: ${this.#recipe.command.join(' ')}`, {
       lastLines: excerptOf(this.lastLines(SEARCHED_LINES)),
     });
   }
@@ -227,9 +231,28 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
 
   /** Fetch the logs that its recipe lists into the run's record. */
   async collectLogs(): Promise<void> {
-    const { recipe, folder, log } = this.request;
-    const paths = (recipe.logs ?? []).map((path) => posix.resolve(this.member.data, path));
+    const { folder, log } = this.request;
+    const paths = (this.#recipe.logs ?? []).map((path) => posix.resolve(this.member.data, path));
     if (paths.length > 0) await collectLogs(this.#fetchArchive, this.name, paths, folder, log);
+  }
+
+  async #install(release: Release): Promise<void> {
+    const { place, recipe, upgraded = recipe } = this.request;
+    this.place = release === 'new' ? { ...place, ...place.upgraded } : place;
+    await this.logged(`${release} version installed`, () =>
+      this.#use(release === 'new' ? upgraded : recipe, this.#recipe.files),
+    );
+  }
+
+  /** Let hold start this recipe from now on. Files that are as in `before` are left alone, because the node may have changed them. */
+  async #use(given: Recipe, before: Recipe['files'] = {}): Promise<void> {
+    this.#recipe = (await this.place.prepare?.(given)) ?? given;
+    const { command, env = {}, files = {} } = this.#recipe;
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const words = [this.member.data, ...variables, '', ...command];
+    await this.#save(`${this.place.folders.hold}/node`, words.map((word) => `${word}\0`).join(''));
+    const changed = Object.entries(files).filter(([path, content]) => before[path] !== content);
+    await this.#saveFiles(Object.fromEntries(changed));
   }
 
   readonly #fetchArchive: FetchArchive = async (path) => {

@@ -31,6 +31,8 @@ export interface Place extends NodeEnd {
   readonly uploadDir?: string;
   /** Make what a recipe names available here. Returns the recipe to start. */
   prepare?(recipe: Recipe): Promise<Recipe>;
+  /** The container for the node's new version, if that has another image. It shares the network namespace and the data folder. */
+  readonly upgraded?: Pick<Place, 'container' | 'start' | 'imageDigest'>;
   /** The digest of its image, if it is known. */
   readonly imageDigest?: string;
   /** Only if Labrys has not started the node itself. Its place has no hold. */

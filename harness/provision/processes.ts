@@ -17,6 +17,13 @@ export async function findContainer(agent: Agent, id: string): Promise<RunningCo
   return { id, pid: Number(pid), started: Number(started) };
 }
 
+/** Find a container that was created for the run, and let it end with the agent. */
+export async function adoptContainer(agent: Agent, id: string): Promise<RunningContainer> {
+  const container = await findContainer(agent, id);
+  await agent.request('adopt', container.pid);
+  return container;
+}
+
 /**
  * Find a container, and let the agent enter its network namespace under this name. If it was created for the run (`isOwn`), it ends
  * with the agent.
@@ -27,8 +34,7 @@ export async function enterContainer(
   id: string,
   isOwn = true,
 ): Promise<RunningContainer> {
-  const container = await findContainer(agent, id);
-  if (isOwn) await agent.request('adopt', container.pid);
+  const container = await (isOwn ? adoptContainer : findContainer)(agent, id);
   await agent.request('enter', name, `/proc/${container.pid}/ns/net`);
   return container;
 }

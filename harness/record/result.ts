@@ -161,6 +161,19 @@ export const Result = record({
       }),
     ),
   ),
+  /** With `--nemesis upgrade`: each version that a node has run, in the order of time. */
+  versions: v.optional(
+    list(
+      record({
+        node: string,
+        release: oneOf('old', 'new'),
+        /** As the node reported it, or else the digest of its image. */
+        version: v.optional(string),
+        /** When it was started, in seconds since the run began. 0 for the first version of each node. */
+        from: number,
+      }),
+    ),
+  ),
   metrics: Metrics,
   /** The versions from the plan. */
   environment: mapOf(string),

@@ -16,6 +16,7 @@ import { origin } from './sections/origin.ts';
 import { consistency } from './sections/consistency.ts';
 import { header } from './sections/header.ts';
 import { verdict } from './sections/verdict.ts';
+import { versions } from './sections/versions.ts';
 import { chainWithoutTimes, counterexampleSection } from './sections/counterexample.ts';
 import { policyFor, renderDocument } from './markup/document.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
@@ -52,7 +53,8 @@ export function reportPage(run: RunFiles): string {
     html`${header(run, sections)}
       <main class="wrap">
         ${verdict(run, proof)} ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)}
-        ${origin(run)} ${explorer(run, faults)} ${faultList(faults, run)} ${consistency(result)}
+        ${origin(run)} ${versions(run)} ${explorer(run, faults)} ${faultList(faults, run)}
+        ${consistency(result)}
         <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
         ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}
       </main>`,

@@ -9,6 +9,7 @@ import { violationExtent, glyphOf, headline } from './headline.ts';
 import { chainSentences } from './counterexample/chain.ts';
 import { proofOf } from './counterexample/proof.ts';
 import { nodeReports } from './nodes/reports.ts';
+import { upgradeSummary } from './nodes/versions.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './counterexample/text-figure.ts';
 import { shrinkCommand } from './shrink-command.ts';
@@ -233,6 +234,7 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
   return [
     ...lines,
     ...metricsLine(result),
+    ...(result.versions ? [`  ${upgradeSummary(result.versions)}`] : []),
     ...broadcastLines(plan, result),
     ...errorLines(result, paint),
     ...missingEvidence(result, paint),

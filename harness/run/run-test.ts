@@ -283,7 +283,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
 }
 
 function provision(prepared: PreparedTest, folder: string, log: Log, signal: AbortSignal): Promise<Cluster> {
-  const { plan, system, settings, faults, environment } = prepared;
+  const { plan, system, settings, faults, environment, upgrade } = prepared;
   return environment.runtime.provision(
     {
       run: plan.run,
@@ -292,6 +292,7 @@ function provision(prepared: PreparedTest, folder: string, log: Log, signal: Abo
       ports: system.ports,
       failingDisks: needFailingDisks(faults.values()),
       recipe: (self, members) => system.recipe(self, members, settings),
+      upgrade,
       log,
     },
     signal,

@@ -133,10 +133,10 @@ function describeWorkload({ name, about, defaults, models }: AnyWorkload): ListE
   };
 }
 
-const describeFault = ({ name, about, variants }: Fault): ListEntry => ({
+const describeFault = ({ name, about, variants, namedVariants = [] }: Fault): ListEntry => ({
   name,
   about,
-  choices: Object.fromEntries(variants.map((variant) => [`${name}:${variant}`, ''])),
+  choices: Object.fromEntries([...variants, ...namedVariants].map((variant) => [`${name}:${variant}`, ''])),
 });
 
 function describeSystem(system: System): ListEntry {

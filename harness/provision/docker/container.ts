@@ -24,6 +24,10 @@ export interface ContainerRequest {
   readonly folder: string;
   /** Gets what waits for the container's last output. */
   readonly resources: AsyncDisposableStack;
+  /** Keep the data in a volume, so that a second container can use them. */
+  readonly sharesData?: boolean;
+  /** For that second container: the id of the first. It gets its network namespace and its volumes. */
+  readonly beside?: string;
 }
 
 type StartedContainer = Pick<Place, 'folders' | 'addresses' | 'start' | 'imageDigest'> & {
@@ -40,8 +44,10 @@ export async function startContainer({
   hold,
   folder,
   resources,
+  sharesData,
+  beside,
 }: ContainerRequest): Promise<StartedContainer> {
-  const containerName = resourceName(run, name);
+  const containerName = resourceName(run, beside === undefined ? name : `${name}-new`);
   try {
     const container = await docker.createContainer({
       name: containerName,
@@ -49,12 +55,18 @@ export async function startContainer({
       Entrypoint: [`${HOLD}/hold`],
       Cmd: [],
       WorkingDir: DATA,
-      Hostname: name,
+      ...(beside === undefined && { Hostname: name }),
+      ...(sharesData && { Volumes: { [DATA]: {} } }),
       Labels: labelsOf(run, { [NODE]: name }),
       AttachStdout: true,
       AttachStderr: true,
       // The engine would keep its own copy of the output, without a limit and up to nine times as long.
-      HostConfig: { NetworkMode: network.name, LogConfig: { Type: 'none', Config: {} } },
+      HostConfig: {
+        ...(beside === undefined
+          ? { NetworkMode: network.name }
+          : { NetworkMode: `container:${beside}`, VolumesFrom: [beside] }),
+        LogConfig: { Type: 'none', Config: {} },
+      },
     });
     // Writable for every user, because the image may run as any.
     const folders = [DATA, HOLD].map((path) => ({

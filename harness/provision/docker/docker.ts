@@ -1,11 +1,12 @@
 import { buffer } from 'node:stream/consumers';
+import { isDeepStrictEqual } from 'node:util';
 import { CLIENTS, type Capability, type Diagnosis, type Runtime } from '../../runtime.ts';
 import { ClientRelay } from '../client-relay.ts';
-import { eachOf, exampleRecipes, placedRuntime, type FindPlaces } from '../cluster.ts';
+import { eachOf, exampleRecipes, exampleUpgrades, placedRuntime, type FindPlaces } from '../cluster.ts';
 import type { Machine } from '../machine.ts';
 import { nodeFolder } from '../output.ts';
 import type { Place } from '../place.ts';
-import { enterContainer } from '../processes.ts';
+import { adoptContainer, enterContainer } from '../processes.ts';
 import { reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
 import { AGENT_IMAGE, agentImage, startContainerAgent } from './agent/agent.ts';
 import { startContainer } from './container.ts';
@@ -55,6 +56,14 @@ export async function clientsOnEngine(
   };
 }
 
+/** The image of a new version, unless it is that of the old one. If only its build differs, it gets a name of its own. */
+function otherImage(old: ImageRequest, next: ImageRequest): ImageRequest | undefined {
+  if (next.image !== old.image) return next;
+  return next.build === undefined || isDeepStrictEqual(next.build, old.build)
+    ? undefined
+    : { ...next, image: `${next.image}-new` };
+}
+
 async function findPlaces(
   engine: Engine,
   ...[blueprint, resources, signal]: Parameters<FindPlaces>
@@ -62,12 +71,17 @@ async function findPlaces(
   const { run, nodes, log, failingDisks } = blueprint;
   const { docker } = engine;
   const images = exampleRecipes(blueprint).map(imageOf);
+  const newImages = exampleUpgrades(blueprint).map(
+    (recipe, i) => recipe && otherImage(images[i] as ImageRequest, imageOf(recipe)),
+  );
   const lastOutput = resources.use(new AsyncDisposableStack());
   resources.defer(() => removeRun(docker, run));
   const network = await createBridgeNetwork(engine, run);
   log({ message: 'network created', name: network.name, subnet: network.subnet, engine: engine.url });
   // One after another, because they often share layers.
-  const distinct = new Map(images.map((request) => [request.image, request]));
+  const distinct = new Map(
+    [...images, ...newImages.filter((one) => one !== undefined)].map((request) => [request.image, request]),
+  );
   for (const request of [agentImage(), ...distinct.values()]) await ensureImage(docker, request, log, signal);
   signal.throwIfAborted();
   const machine = resources.use(await startContainerAgent(engine, run, log, failingDisks));
@@ -76,9 +90,23 @@ async function findPlaces(
   const common = { engine, run, network, hold, resources: lastOutput };
   const places = await eachOf(nodes, async (name, i): Promise<Place> => {
     const [{ image }, folder] = [images[i] as ImageRequest, nodeFolder(blueprint.folder, name)];
-    const { id, ...found } = await startContainer({ ...common, name, image, folder });
+    const next = newImages[i]?.image;
+    const { id, ...found } = await startContainer({
+      ...common,
+      name,
+      image,
+      folder,
+      sharesData: next !== undefined,
+    });
     const container = await enterContainer(machine.agent, name, id);
-    return { name, machine, clients, ...found, container, relay };
+    const place = { name, machine, clients, ...found, container, relay };
+    if (next === undefined) return place;
+    const second = await startContainer({ ...common, name, image: next, folder, beside: id });
+    const { start, imageDigest } = second;
+    return {
+      ...place,
+      upgraded: { start, imageDigest, container: await adoptContainer(machine.agent, second.id) },
+    };
   });
   return { places };
 }

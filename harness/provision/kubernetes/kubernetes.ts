@@ -45,10 +45,10 @@ const LEASE_S = 20;
  * nodes.
  */
 export function kubernetesRuntime(config: KubernetesConfig = {}): Runtime {
-  return {
-    ...placedRuntime('kubernetes', (...given) => findPlaces(config, ...given)),
-    ...(config.selector !== undefined && { capabilities: existingCapabilities }),
-  };
+  const runtime = placedRuntime('kubernetes', (...given) => findPlaces(config, ...given));
+  // A pod has one container for its node.
+  const ofOwnPods = runtime.capabilities.difference(new Set(['upgrade']));
+  return { ...runtime, capabilities: config.selector === undefined ? ofOwnPods : existingCapabilities };
 }
 
 async function findPlaces(

@@ -3,6 +3,8 @@ import type { FaultInterval } from '../../record/result.ts';
 import { formatName, formatTime } from '../format.ts';
 import { html, type Html } from '../markup/html.ts';
 import { formatReport, oneOfEachKind, reportsOf } from '../nodes/reports.ts';
+import { recordedVersions } from '../../record/recorded-versions.ts';
+import { versionLabel, versionsAt } from '../nodes/versions.ts';
 import type { Proof } from './proof.ts';
 import { formatFault } from '../verdict-sentence.ts';
 
@@ -45,6 +47,7 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
       return { at: fault.from, text: html`Fault: <b>${formatFault(fault)}</b>${until}.`, kind: 'event' };
     }),
     ...between('step').map(step('Fault')),
+    ...versionsStep(marks, start),
     ...[...between('role').slice(-MOST_ROLES), ...between('crash')].map(step('Observed')),
     ...oneOfEachKind(reports, anomaly.key).map(({ at, explanation }): ProofStep => ({
       at,
@@ -52,6 +55,13 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
       kind: 'report',
     })),
   ].toSorted((a, b) => a.at - b.at);
+}
+
+/** During an upgrade: the version of each node when the counterexample begins. Later changes are faults. */
+function versionsStep(marks: readonly Mark[], at: number): ProofStep[] {
+  const current = versionsAt(recordedVersions(marks) ?? [], at);
+  const text = current.map((one) => `${formatName(one.node)} (${versionLabel(one)})`).join(', ');
+  return text === '' ? [] : [{ at, text: html`Versions: ${text}.`, kind: 'event' }];
 }
 
 /** A fault that the figure shows. */

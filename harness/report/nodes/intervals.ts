@@ -1,5 +1,6 @@
 import type { Mark } from 'knossos-js';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
+import { recordedVersions } from '../../record/recorded-versions.ts';
 
 /** A node's role or state during an interval. Times are in seconds since the run began. */
 export interface NodeInterval {
@@ -34,10 +35,19 @@ export function nodeIntervals(
         to: fault.to ?? until,
       }));
     });
+  // A node that ends during an upgrade is started with its former version.
+  const replacedAt = (node: string, time: number): number =>
+    recordedVersions(marks)?.find((one) => one.node === node && one.from >= time / 1e9)?.from ?? until;
   const died = marks
     .filter(({ name }) => name === 'crash')
     .flatMap(({ nodes = [], time }) =>
-      nodes.map((node): NodeInterval => ({ node, kind: 'died', label: 'died', from: time / 1e9, to: until })),
+      nodes.map((node): NodeInterval => ({
+        node,
+        kind: 'died',
+        label: 'died',
+        from: time / 1e9,
+        to: replacedAt(node, time),
+      })),
     );
   return [...rolesOf(marks, until).flatMap(splitAtDeposition), ...impaired, ...died];
 }

@@ -1,0 +1,106 @@
+import type { Replacement, Upgrade } from '../fault.ts';
+import type { Node, Release } from '../runtime.ts';
+import { exitDescription } from '../support/last-output.ts';
+import { endingOf } from './node-ending.ts';
+import type { NodeMonitor } from './node-monitor.ts';
+import type { DriveRequest } from './request.ts';
+import { versionAt } from './system-version.ts';
+import { messageOf } from './timeout.ts';
+
+export interface UpgradeRequest extends DriveRequest {
+  readonly monitor: NodeMonitor;
+  /** Start a node and wait until it is ready. */
+  readonly restart: (node: Node) => Promise<void>;
+}
+
+/** Replaces nodes for the fault `upgrade`, and marks in the history which version each one runs. */
+export class RollingUpgrade implements Upgrade {
+  readonly nodes: readonly Node[];
+  readonly failed = new Set<Release>();
+  latest: Upgrade['latest'] = { release: 'new', at: 0 };
+  readonly #request: UpgradeRequest;
+  readonly #releases = new Map<Node, Release>();
+  /** When the faults began, in ns. */
+  #began = 0;
+  #steps = 0;
+
+  constructor(request: UpgradeRequest) {
+    this.#request = request;
+    this.nodes = request.cluster.nodes.filter((node) => node.install !== undefined);
+  }
+
+  /** Call this right before the main phase. */
+  async begin(): Promise<void> {
+    await Promise.all(this.nodes.map((node) => this.#markVersion(node, 0)));
+    this.#began = this.#request.time.now();
+  }
+
+  readonly releaseOf = (node: Node): Release => this.#releases.get(node) ?? 'old';
+
+  /** If nodes need longer than planned, the last steps of the plan are missed. */
+  readonly stepsLeft = (): number => {
+    const { plan, time } = this.#request;
+    const planned = plan.faults.filter(({ fault }) => fault === 'upgrade').map(({ atMs }) => atMs);
+    const nowMs = (time.now() - this.#began) / 1e6;
+    const [firstMs = 0] = planned;
+    const msPerStep = this.#steps === 0 ? 0 : (nowMs - firstMs) / this.#steps;
+    const leftMs = Math.max(1, (plan.phases[0]?.seconds ?? Infinity) * 1000 - nowMs);
+    return Math.min(1 + planned.filter((atMs) => atMs > nowMs + 1).length, Math.ceil(leftMs / msPerStep));
+  };
+
+  async replace(node: Node, release: Release): Promise<Replacement> {
+    const [before, image] = [this.releaseOf(node), node.imageDigest];
+    this.#steps++;
+    this.latest = { release, at: this.#request.time.now() };
+    let started = this.#start(node, release);
+    await started.installed;
+    const how =
+      node.imageDigest === image
+        ? `it is started with the ${release} settings`
+        : `its image changed from ${short(image)} to ${short(node.imageDigest)}`;
+    const settle = async (): Promise<void> => {
+      await started.ready;
+      if (this.releaseOf(node) !== release || (await node.state()) !== 'dead') return;
+      const ending = await endingOf(node, this.#request);
+      const what = `${node.name} ended${exitDescription(ending.exitStatus)} after its start with the ${release} version`;
+      this.#request.monitor.recordCrash({ node: node.name, ...ending }, what);
+      this.failed.add(release);
+      // As an operator would.
+      started = this.#start(node, before);
+      await started.ready;
+    };
+    return { how, settle };
+  }
+
+  /** `ready` never rejects: whoever waits for it asks the node afterwards. */
+  #start(node: Node, release: Release): { readonly installed: Promise<void>; readonly ready: Promise<void> } {
+    const { restart, time, log } = this.#request;
+    const installed = (async () => {
+      await node.install?.(release);
+      this.#releases.set(node, release);
+    })();
+    const ready = installed.then(async () => {
+      const since = time.now();
+      try {
+        await restart(node);
+      } finally {
+        await this.#markVersion(node, since);
+      }
+    });
+    const onError = (error: unknown): void =>
+      log({ node: node.name, message: `is not ready with the ${release} version`, error: messageOf(error) });
+    return { installed, ready: ready.catch(onError) };
+  }
+
+  async #markVersion(node: Node, since: number): Promise<void> {
+    const release = this.releaseOf(node);
+    const version = await versionAt(node, this.#request).catch(() => undefined);
+    const what = `${node.name} runs the ${release} version${version === undefined ? '' : `, ${version}`}`;
+    this.#request.recorder.mark('version', what, {
+      nodes: [node.name],
+      details: { release, version, since },
+    });
+  }
+}
+
+const short = (digest = ''): string => digest.replace('sha256:', '').slice(0, 12);

@@ -1,0 +1,27 @@
+import type { Result } from '../../record/result.ts';
+import { formatName, plural } from '../format.ts';
+
+export type Versions = NonNullable<Result['versions']>;
+
+/** `new: 3.5.16`, or `new` if the node has not told its version. */
+export const versionLabel = ({ release, version }: Versions[number]): string =>
+  version === undefined ? release : `${release}: ${formatName(version, 40)}`;
+
+/** The version of each node at a time in seconds. */
+export const versionsAt = (versions: Versions, time: number): Versions => [
+  ...new Map(versions.filter(({ from }) => from <= time).map((one) => [one.node, one])).values(),
+];
+
+/** `7 replacements, 2 of them back. At the end, 3 of 3 nodes ran the new version (3.4.23 → 3.5.16).` */
+export function upgradeSummary(versions: Versions): string {
+  const last = versionsAt(versions, Infinity);
+  const steps = versions.filter(({ from }) => from > 0);
+  const back = steps.filter(({ release }) => release === 'old').length;
+  const [before, after] = ['old', 'new'].map(
+    (wanted) => versions.find(({ release, version }) => release === wanted && version !== undefined)?.version,
+  );
+  const names =
+    before && after && before !== after ? ` (${formatName(before, 40)} → ${formatName(after, 40)})` : '';
+  const upgraded = last.filter(({ release }) => release === 'new').length;
+  return `${plural(steps.length, 'replacement')}, ${back} of them back. At the end, ${upgraded} of ${plural(last.length, 'node')} ran the new version${names}.`;
+}
