@@ -197,7 +197,9 @@ export async function prepare(
     unavailableFaults: unavailable ?? [],
     settings,
     environment,
-    upgrade: options.upgrade && upgradedRecipes(options.upgrade, { plan, system, settings }, faults),
+    upgrade: project
+      ? undefined
+      : options.upgrade && upgradedRecipes(options.upgrade, { plan, system, settings }, faults),
   };
 }
 

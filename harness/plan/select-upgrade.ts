@@ -28,8 +28,11 @@ export function requireBoth(
   if (!isWanted || upgrade !== undefined) return;
   const { choices = [], default: usual } = system.options?.['version'] ?? {};
   const other = choices.find((version) => version !== usual);
+  const general = system.compose
+    ? '--upgrade SERVICE=IMAGE, or --upgrade VARIABLE=VALUE'
+    : '--upgrade image=IMAGE, --upgrade command=PROGRAM, or an option of the system';
   throw new UsageError('--nemesis upgrade needs the new version', {
-    hint: `Add ${other === undefined ? '--upgrade image=IMAGE, --upgrade command=PROGRAM, or an option of the system' : `--upgrade version=${other}`}. See ${docs(PAGE)}.`,
+    hint: `Add ${other === undefined ? general : `--upgrade version=${other}`}. See ${docs(PAGE)}.`,
   });
 }
 

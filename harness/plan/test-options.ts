@@ -195,7 +195,7 @@ export const OPTIONS = {
   upgrade: row(
     '--upgrade <name=value>',
     pairs,
-    'the new version for --nemesis upgrade: image=app:2, command=/opt/new/server, or an option of the system: version=3.5.16 (repeatable)',
+    'the new version for --nemesis upgrade: image=app:2, command=/opt/new/server, an option of the system, or a compose file’s SERVICE=IMAGE or VARIABLE=VALUE (repeatable)',
   ),
   bug: row('--bug <name>', text, 'activate a seeded bug of the system'),
   quorum: row(

@@ -122,7 +122,14 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
 /** A node that Labrys has not started itself: a pod that was there before the run, or a service of a compose file. */
 export class ExistingNode extends AnyNode implements Node {
   readonly restartedBy = this.place.restarter?.name;
-  readonly imageDigest = this.place.imageDigest;
+  imageDigest = this.place.imageDigest;
+  readonly install =
+    this.place.install &&
+    (async (release: Release): Promise<void> => {
+      this.imageDigest = await this.logged(`${release} version installed`, async () =>
+        this.place.install?.(release),
+      );
+    });
   readonly limits = agentLimits(this.agent, this.pids);
   readonly stop = this.place.restarter?.stop?.bind(this.place.restarter);
   readonly exitStatus = this.place.restarter?.exitStatus?.bind(this.place.restarter);

@@ -1,4 +1,4 @@
-import type { ExitStatus, Recipe } from '../runtime.ts';
+import type { ExitStatus, Recipe, Release } from '../runtime.ts';
 import type { ClientRelay } from './client-relay.ts';
 import type { Machine, Start } from './machine.ts';
 import type { NodeEnd } from './network.ts';
@@ -33,6 +33,8 @@ export interface Place extends NodeEnd {
   prepare?(recipe: Recipe): Promise<Recipe>;
   /** The container for the node's new version, if that has another image. It shares the network namespace and the data folder. */
   readonly upgraded?: Pick<Place, 'container' | 'start' | 'imageDigest'>;
+  /** With a {@link restarter}: replace the node's container by one of this version. Resolves with the digest of its image. */
+  readonly install?: (release: Release) => Promise<string>;
   /** The digest of its image, if it is known. */
   readonly imageDigest?: string;
   /** Only if Labrys has not started the node itself. Its place has no hold. */

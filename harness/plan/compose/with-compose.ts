@@ -21,6 +21,7 @@ import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption }
 import { loadClient, namesOf } from '../plugins.ts';
 import type { TestOptions } from '../test-options.ts';
 import { isJob, requireServices, serversOf, usualClients, usualNodes } from './select-services.ts';
+import { newVersionOf } from './upgraded-services.ts';
 
 /** A connection through the agent is accepted at once, and reset within this time if the node refuses it. */
 const REFUSAL_MS = 200;
@@ -64,7 +65,9 @@ export async function withCompose(
   if (given.client === undefined && system.clients.length === 0) throw await noClient(file, model);
   if (clients.length === 0) throw noServer(file, model, port);
   const targets = [...(given.nemesis ?? '').matchAll(/:@([^,\s]+)/g)].map(([, name = '']) => name);
-  const named = targets.filter((name) => Object.hasOwn(model.services, name));
+  const named = [...targets, ...Object.keys(given.upgrade ?? {})].filter((name) =>
+    Object.hasOwn(model.services, name),
+  );
   requireServices(model, file, named);
   // Clients look for a primary in this order.
   const services = [...new Set([...clients, ...(givenNodes ?? usualNodes(model, clients)), ...named])];
@@ -115,6 +118,14 @@ export async function withCompose(
       model,
       nodes: services,
       jobs: Object.keys(model.services).filter((name) => !services.includes(name) && isJob(model, name)),
+      upgrade:
+        given.upgrade &&
+        (await newVersionOf(given.upgrade, {
+          model,
+          nodes: services,
+          clients,
+          read: (variables) => readModel(file, profiles, variables),
+        })),
     },
     account: account && Object.fromEntries(ACCOUNT.map((name) => [name, option(name) ?? account[name]])),
     client: included ? undefined : given.client,

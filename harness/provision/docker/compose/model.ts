@@ -37,6 +37,7 @@ export interface Service {
   readonly network_mode?: string;
   readonly networks?: Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
   readonly sysctls?: Readonly<Record<string, string>>;
+  readonly tmpfs?: string | readonly string[];
   readonly volumes?: readonly Mount[];
   readonly volumes_from?: readonly string[];
   readonly [other: string]: unknown;
@@ -50,7 +51,11 @@ export interface Mount {
 }
 
 /** Let Compose read a file. Needs no engine. Throws a {@link UsageError} if it is no compose file. */
-export async function readModel(file: string, profiles: readonly string[] = []): Promise<Model> {
+export async function readModel(
+  file: string,
+  profiles: readonly string[] = [],
+  variables?: Readonly<Record<string, string>>,
+): Promise<Model> {
   if (!statSync(file, { throwIfNoEntry: false })?.isFile())
     throw new UsageError(`${file}: no such file`, { hint: 'Check the path of the compose file.' });
   const words = [
@@ -60,7 +65,7 @@ export async function readModel(file: string, profiles: readonly string[] = []):
   ];
   let model: Model;
   try {
-    model = JSON.parse(await compose([...words, '--format', 'json'])) as Model;
+    model = JSON.parse(await compose([...words, '--format', 'json'], { variables })) as Model;
   } catch (cause) {
     if (!(cause instanceof ComposeFailure)) throw cause;
     throw new UsageError(`Compose cannot read ${file}: ${cause.message}`, {

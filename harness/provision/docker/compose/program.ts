@@ -11,6 +11,8 @@ export interface ComposeCall {
   readonly input?: string;
   /** The engine's URL. */
   readonly engine?: string;
+  /** They replace those of this process and of `.env`. */
+  readonly variables?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
 }
 
@@ -46,10 +48,13 @@ export async function compose(words: readonly string[], call: ComposeCall = {}):
 }
 
 /** The program ends with this process. Otherwise it would go on creating containers after `labrys clean`. */
-async function outputOf(command: readonly string[], { input = '', engine, signal }: ComposeCall = {}) {
+async function outputOf(
+  command: readonly string[],
+  { input = '', engine, variables, signal }: ComposeCall = {},
+) {
   signal?.throwIfAborted();
   // Compose does not look for the sockets of rootless Docker and Podman. A context has its own certificates.
-  const env = { ...process.env, ...(engine?.startsWith('unix:') && { DOCKER_HOST: engine }) };
+  const env = { ...process.env, ...variables, ...(engine?.startsWith('unix:') && { DOCKER_HOST: engine }) };
   const program = startProgram(command, { env });
   const kill = (): void => program.signal('SIGKILL');
   signal?.addEventListener('abort', kill);

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EnvironmentError } from '../../../errors.ts';
-import type { Blueprint, Capability, Runtime } from '../../../runtime.ts';
+import type { Blueprint, Capability, Release, Runtime } from '../../../runtime.ts';
 import { eachOf, placedRuntime, type FindPlaces } from '../../cluster.ts';
 import { nodeFolder } from '../../output.ts';
 import { inContainer, type Place } from '../../place.ts';
@@ -23,6 +23,7 @@ import { pathsToCopy } from './mounts.ts';
 import { buildsOf, differencesOf, holderOf, imageIn, privateCopy, PROBE_NETWORK } from './private-copy.ts';
 import { compose, ComposeFailure } from './program.ts';
 import { ServiceContainer } from './service-container.ts';
+import { releasesOf, type NewVersion } from './upgrade.ts';
 
 /** The others need a data folder or a control group that Labrys has created. */
 const CAPABILITIES: readonly Capability[] = [
@@ -34,6 +35,7 @@ const CAPABILITIES: readonly Capability[] = [
   'clock',
   'limit',
   'exec',
+  'upgrade',
 ];
 const POLL_MS = 200;
 /** The engine doubles its delay of 0.1 s with each restart, so these take 25 s. */
@@ -54,6 +56,7 @@ export interface Project {
   readonly nodes: readonly string[];
   /** The services that are expected to end by themselves. */
   readonly jobs: readonly string[];
+  readonly upgrade?: NewVersion;
 }
 
 /**
@@ -73,7 +76,7 @@ export function composeRuntime(project: Project): Runtime {
 type Run = (model: Model, words: readonly string[]) => Promise<string>;
 
 async function findPlaces(
-  { file, model, nodes, jobs }: Project,
+  { file, model, nodes, jobs, upgrade }: Project,
   ...[blueprint, resources, signal]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
   const { run, log } = blueprint;
@@ -101,12 +104,20 @@ async function findPlaces(
   });
   await ensureImage(docker, agentImage(), log, signal);
   await provideImages(engine, model, runCompose, blueprint);
+  if (upgrade) {
+    if (upgrade.model !== model) await provideImages(engine, upgrade.model, runCompose, blueprint);
+    await provideImages(engine, { name: model.name, services: upgrade.services }, runCompose, blueprint);
+  }
 
   // Short, because the names of containers are names in DNS.
   const [project, labels] = [`labrys-${randomBytes(4).toString('hex')}`, labelsOf(run)];
   for (const progress of differencesOf(model)) log({ progress });
   const copies = await copyFiles(engine, pathsToCopy(model), `${project}-files`, labels, signal);
   const copy = privateCopy(model, { project, nodes, labels, copies });
+  const releases = upgrade && (await releasesOf(docker, model, copy, upgrade, labels));
+  for (const name of releases?.nodes ?? [])
+    if (releases?.old.services[name]?.volumes?.length === 0)
+      log({ progress: `${name} has no volume, so an upgrade discards the files that it has written` });
   const machine = resources.use(
     await startContainerAgent(engine, run, log, false, `${project}-labrys-agent`),
   );
@@ -117,7 +128,10 @@ async function findPlaces(
     progress: `starting the nodes ${blueprint.nodes.join(', ')}${others.length > 0 ? `, and without faults ${others.join(', ')}` : ''}`,
   });
   isCreating = true;
-  const failure = await runCompose(copy, ['up', '--detach']).then(() => undefined, onlyComposeFailure);
+  const failure = await runCompose(releases?.old ?? copy, ['up', '--detach']).then(
+    () => undefined,
+    onlyComposeFailure,
+  );
   isCreating = false;
 
   const containers = await containersOf(docker, project);
@@ -133,6 +147,20 @@ async function findPlaces(
   await untilStarted(services, blueprint, signal);
   await awaitOthers(services, jobs, blueprint, signal);
 
+  /** Compose starts the new container, because the engine would omit its configs and hooks. */
+  const recreate = async (name: string, version: Model): Promise<string> => {
+    const all = { ...version.services, [name]: { ...version.services[name], restart: 'no' } };
+    isCreating = true;
+    await runCompose({ ...version, services: all }, [
+      'up',
+      '--detach',
+      '--no-deps',
+      '--force-recreate',
+      name,
+    ]);
+    isCreating = false;
+    return ((await containersOf(docker, project)).get(name) as Docker.ContainerInfo).Id;
+  };
   const endpointsOf = (name: string): readonly Docker.NetworkInfo[] =>
     Object.entries((containers.get(holderOf(name)) as Docker.ContainerInfo).NetworkSettings.Networks)
       .toSorted(([a], [b]) => Number(a.endsWith(PROBE_NETWORK)) - Number(b.endsWith(PROBE_NETWORK)))
@@ -163,6 +191,9 @@ async function findPlaces(
       start: service.start,
       imageDigest: (await service.inspect()).Image,
       restarter: service,
+      ...(releases?.nodes.includes(name) && {
+        install: (release: Release) => service.replace(() => recreate(name, releases[release])),
+      }),
     };
   });
   const takeOver = async (): Promise<void> =>

@@ -30,6 +30,8 @@ export class ServiceContainer implements Restarter {
   #recorded: Promise<void> = Promise.resolve();
   /** When the output that has been recorded ended, in seconds by the engine's clock. */
   #lastOutput = '0';
+  /** Requests wait while the container is being replaced. */
+  #replaced: Promise<unknown> = Promise.resolve();
 
   /** @param folder gets its output */
   constructor(docker: Docker, agent: Agent, id: string, service: string, folder: string) {
@@ -76,6 +78,21 @@ export class ServiceContainer implements Restarter {
     await this.outputRecorded();
     await this.#ask('start', () => this.#container.start());
     await this.find();
+  }
+
+  /** Continue with another container, once this one has ended. `create` resolves with its id. Returns the digest of its image. */
+  async replace(create: () => Promise<string>): Promise<string> {
+    await this.#ending();
+    await this.outputRecorded();
+    const replaced = create().then((id) => {
+      this.#container = this.#docker.getContainer(id);
+      this.#lastOutput = '0';
+    });
+    this.#replaced = replaced.catch(() => {});
+    await replaced;
+    // It may be in `deploy`, too.
+    await this.removeRestartPolicy();
+    return (await this.inspect()).Image;
   }
 
   async stop(timeoutMs: number): Promise<'ended' | 'killed'> {
@@ -137,6 +154,7 @@ export class ServiceContainer implements Restarter {
 
   async #ask<T>(action: string, request: () => Promise<T>): Promise<T> {
     try {
+      await this.#replaced;
       return await request();
     } catch (cause) {
       // It is in that state already.

@@ -1,0 +1,64 @@
+import { isDeepStrictEqual } from 'node:util';
+import { UsageError } from '../../errors.ts';
+import { escaped, type Model, type Service } from '../../provision/docker/compose/model.ts';
+import { imageIn } from '../../provision/docker/compose/private-copy.ts';
+import type { NewVersion } from '../../provision/docker/compose/upgrade.ts';
+import { docs } from '../../support/hints.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
+import type { Pairs } from '../test-options.ts';
+
+interface Request {
+  readonly model: Model;
+  /** The services whose containers are nodes, and those to which clients connect. */
+  readonly nodes: readonly string[];
+  readonly clients: readonly string[];
+  /** Read the file again with these variables. */
+  readonly read: (variables: Readonly<Record<string, string>>) => Promise<Model>;
+}
+
+/**
+ * The version that `--upgrade` describes. A name is a service, whose value is an image; `image` or `command`, for the services of the
+ * clients; or else a variable of the file. Throws a {@link UsageError} if a name changes no node.
+ */
+export async function newVersionOf(
+  upgrade: Pairs,
+  { model, nodes, clients, read }: Request,
+): Promise<NewVersion> {
+  const given = new Map(Object.entries(upgrade).map(([name, value]) => [name, String(value)]));
+  const isService = (name: string): boolean => Object.hasOwn(model.services, name);
+  const variables = [...given].filter(([name]) => !isService(name) && name !== 'image' && name !== 'command');
+  const next = variables.length === 0 ? model : await read(Object.fromEntries(variables));
+  const partsOf = (from: Model, name: string): Service => {
+    const service = from.services[name] ?? (model.services[name] as Service);
+    const { command, entrypoint, environment } = service;
+    return { image: imageIn(from, service), command, entrypoint, environment };
+  };
+  const isChanged = (name: string, parts: Service): boolean =>
+    !isDeepStrictEqual(parts, partsOf(model, name));
+  const unchanged = (words: readonly (readonly [string, string])[]): UsageError =>
+    new UsageError(
+      `--upgrade ${words.map((pair) => pair.join('=')).join(' ')} changes the image, command or environment of no node`,
+      {
+        hint: `Give a service and its new image (${nodes.join(', ')}), or a variable that the file uses. See ${docs('how-to/upgrades.md')}.`,
+      },
+    );
+  if (variables.length > 0 && !nodes.some((name) => isChanged(name, partsOf(next, name))))
+    throw unchanged(variables);
+
+  const upgraded = (name: string): Service => {
+    const parts = partsOf(next, name);
+    const ofClients = (key: string) =>
+      clients.includes(name) && !isService(key) ? given.get(key) : undefined;
+    const words = argumentsOf(ofClients('command') ?? '').map(escaped);
+    return {
+      ...parts,
+      image: given.get(name) ?? ofClients('image') ?? parts.image,
+      ...(words.length > 0 && { command: [...words, ...(parts.command ?? []).slice(words.length)] }),
+    };
+  };
+  const services = nodes
+    .map((name) => [name, upgraded(name)] as const)
+    .filter(([name, parts]) => isChanged(name, parts));
+  if (services.length === 0) throw unchanged([...given]);
+  return { model: next, services: Object.fromEntries(services) };
+}
