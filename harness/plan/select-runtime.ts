@@ -68,7 +68,7 @@ export const needsNamespaces = async (test: Test): Promise<boolean> =>
  */
 async function hasChildProcesses({
   system,
-  options: { runtime = 'local', nemesis = 'none' },
+  options: { runtime = 'local', upgrade, nemesis = upgrade ? 'upgrade' : 'none' },
 }: Test): Promise<boolean> {
   if (runtime !== 'local' || !isProgram(system)) return false;
   if (process.platform !== 'linux') return true;

@@ -155,25 +155,32 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
     },
   );
 
-  test('a service is upgraded by a variable, and keeps its anonymous volume', { timeout: 300_000 }, async () => {
-    using folder = scratch();
-    const db = {
-      build: join(root, 'docker/products/redis'),
-      command: 'redis-server --dir /data --appendonly yes --protected-mode no --logfile /data/${LOG:-old}.log',
-      expose: ['6379'],
-      restart: 'always',
-      volumes: ['/data'],
-    };
-    const file = write(folder.path, { 'compose.yml': JSON.stringify({ services: { db } }) });
-    const results = join(folder.path, 'results');
-    const common = ['test', file, '--client', 'redis', '--results', results];
-    const words = '--upgrade LOG=new --quorum always --time 4s --rate 100 --json'.split(' ');
-    const { code, stdout, stderr } = await labrys(...common, ...words);
-    expect(code, stdout + stderr).toBe(0);
-    expect(JSON.parse(stdout)).toHaveProperty('versions.1.release', 'new');
-    expect(await leftoversIn(results)).toEqual([]);
-    expect((await labrysInProcess(...common, '--upgrade', 'LGO=new')).stderr).toMatch(/LGO=new changes .* no node/);
-  });
+  test(
+    'a service is upgraded by a variable, and keeps its anonymous volume',
+    { timeout: 300_000 },
+    async () => {
+      using folder = scratch();
+      const db = {
+        build: join(root, 'docker/products/redis'),
+        command:
+          'redis-server --dir /data --appendonly yes --protected-mode no --logfile /data/${LOG:-old}.log',
+        expose: ['6379'],
+        restart: 'always',
+        volumes: ['/data'],
+      };
+      const file = write(folder.path, { 'compose.yml': JSON.stringify({ services: { db } }) });
+      const results = join(folder.path, 'results');
+      const common = ['test', file, '--client', 'redis', '--results', results];
+      const words = '--upgrade LOG=new --quorum always --time 4s --rate 100 --json'.split(' ');
+      const { code, stdout, stderr } = await labrys(...common, ...words);
+      expect(code, stdout + stderr).toBe(0);
+      expect(JSON.parse(stdout)).toHaveProperty('versions.1.release', 'new');
+      expect(await leftoversIn(results)).toEqual([]);
+      expect((await labrysInProcess(...common, '--upgrade', 'LGO=new')).stderr).toMatch(
+        /LGO=new changes .* no node/,
+      );
+    },
+  );
 
   test('after kill -9, `labrys clean` removes the containers, the network and the volumes', async () => {
     using folder = scratch();

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { seeded } from '../../random.ts';
-import type { Blueprint, Capability, Cluster, Node, Runtime } from '../../runtime.ts';
+import type { Blueprint, Capability, Cluster, Member, Node, Recipe, Runtime } from '../../runtime.ts';
 import { parseAddress } from '../../support/sockets.ts';
 import { realTime } from '../../support/time-real.ts';
 import type { Settings, SystemContext } from '../../system.ts';
@@ -59,14 +59,21 @@ setsockopt $router, IPPROTO_TCP, TCP_NODELAY, 1;
 open STDIN, '<&', $router; open STDOUT, '>&', $router;
 exec { $ARGV[0] } @ARGV; die "$ARGV[0] cannot be run: $!\\n";`.replaceAll('\n', ' ');
 
-const withPipesOnPort = (blueprint: Blueprint): Blueprint => ({
-  ...blueprint,
-  ports: { pipes: PORT },
-  recipe(self, members) {
-    const recipe = blueprint.recipe(self, members);
-    return { ...recipe, command: ['perl', '-e', ACCEPT, '--', self.host, ...recipe.command] };
-  },
-});
+function withPipesOnPort(blueprint: Blueprint): Blueprint {
+  const accepting = (recipe: Recipe, { host }: Member): Recipe => ({
+    ...recipe,
+    command: ['perl', '-e', ACCEPT, '--', host, ...recipe.command],
+  });
+  return {
+    ...blueprint,
+    ports: { pipes: PORT },
+    recipe: (self, members) => accepting(blueprint.recipe(self, members), self),
+    upgrade(self, members) {
+      const recipe = blueprint.upgrade?.(self, members);
+      return recipe && accepting(recipe, self);
+    },
+  };
+}
 
 /** Resolves when the node's program has answered `init`. */
 export async function initialized(node: Node, { time, signal }: SystemContext): Promise<void> {
