@@ -1,8 +1,8 @@
 /**
- * Measures what the checks during a run cost: the processor time of the harness and its threads for a run on real nodes, with and without
- * them. The nodes' own time is not counted. Then it measures the memory of the excerpts over a million operations and more.
+ * Measures what the checks during a run cost: the processor time of the harness and its threads for a run on real nodes and for a simulated
+ * one, with and without them. The time of real nodes is not counted. Then it measures the memory of the excerpts over a million operations and more.
  *
- * node bench/watching.ts [seconds]
+ * node bench/watching.ts [seconds] [local|sim]
  */
 import { strict as assert } from 'node:assert';
 import { mkdtempDisposableSync } from 'node:fs';
@@ -18,11 +18,18 @@ import { runTest } from '../harness/run/run-test.ts';
 
 enterNamespace();
 const seconds = Number(process.argv[2] ?? 30);
+const runtimes = (['local', 'sim'] as const).filter((each) => each === (process.argv[3] ?? each));
 using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
 
 /** In ms for each 1,000 operations. */
-async function processorTime(system: string, isWatched: boolean, time = seconds * 1000): Promise<number> {
-  const prepared = await prepare(system, { time, seed: 1 });
+async function processorTime(
+  system: string,
+  runtime: 'local' | 'sim',
+  isWatched: boolean,
+  length = seconds,
+): Promise<number> {
+  const time = length * (runtime === 'sim' ? 30_000 : 1000);
+  const prepared = await prepare(system, { time, runtime, seed: 1 });
   const workload = isWatched ? prepared.workload : { ...prepared.workload, hasRegisters: undefined };
   const before = process.cpuUsage();
   const { result, history } = await runTest({ ...prepared, workload }, { results: results.path });
@@ -31,14 +38,16 @@ async function processorTime(system: string, isWatched: boolean, time = seconds 
   return (user + kernel) / history.length;
 }
 
-for (const system of ['raft', 'causal']) {
-  await processorTime(system, true, 5000);
-  const [without, watched] = [await processorTime(system, false), await processorTime(system, true)];
-  const ratio = (watched / without).toFixed(2);
-  console.log(
-    `${system}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`,
-  );
-}
+for (const runtime of runtimes)
+  for (const system of ['raft', 'causal']) {
+    await processorTime(system, runtime, true, 5);
+    const without = await processorTime(system, runtime, false);
+    const watched = await processorTime(system, runtime, true);
+    const ratio = (watched / without).toFixed(2);
+    console.log(
+      `${system}, ${runtime}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`,
+    );
+  }
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;

@@ -124,17 +124,20 @@ test('on a full disk, an error is thrown, and the file is a valid history', asyn
   expect(history.length).toBeGreaterThan(1000);
 });
 
-test('a history in memory is saved once, and an error is thrown if that fails', () => {
+test('a history in memory is saved in steps, and an error is thrown if that fails', () => {
   const folder = scratch();
   const recorder = memoryRecorder(realTime());
   recorder.mark('phase', 'main');
   // More than it keeps in one string.
-  for (let i = 0; i < 60_000; i++) recorder.invoke(i, 'n1', 'write', 'ä', i);
-  recorder.save(folder);
+  for (let i = 1; i <= 60_000; i++) {
+    recorder.invoke(i, 'n1', 'write', 'ä', i);
+    if (i % 20_000 === 0) recorder.save(folder);
+  }
   expect(readFileSync(join(folder, 'history.jsonl'), 'utf8') === recorder.text()).toBe(true);
   expect(readJsonl(recorder.text()).history.length).toBeGreaterThanOrEqual(60_000);
-  expect(() => recorder.save(folder)).toThrow(EnvironmentError);
-  expect(() => recorder.save(join(folder, 'nowhere'))).toThrow(/history\.jsonl cannot be written: ENOENT/);
+  const other = memoryRecorder(realTime());
+  expect(() => other.save(folder)).toThrow(EnvironmentError);
+  expect(() => other.save(join(folder, 'nowhere'))).toThrow(/history\.jsonl cannot be written: ENOENT/);
 });
 
 /** Record in another process. Resolves with its output. */

@@ -5,6 +5,7 @@ import {
   fsyncSync,
   ftruncateSync,
   openSync,
+  truncateSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -127,7 +128,7 @@ export function memoryRecorder(time: Time): Recorder & {
   /** The contents of `history.jsonl` so far. */
   text(): string;
   bytes(): Buffer;
-  /** Write `history.jsonl` to a run's folder. */
+  /** Write `history.jsonl` to a run's folder. A later call adds what has been recorded since. */
   save(folder: string): void;
 } {
   /** Complete parts, outside the heap, because a string has at most 512 MB. */
@@ -139,6 +140,7 @@ export function memoryRecorder(time: Time): Recorder & {
     parts.push(Buffer.from(text));
     text = '';
   };
+  let saved: { parts: number; bytes: number } | undefined;
   const bytes = (): Buffer => Buffer.concat([...parts, Buffer.from(text)]);
   return {
     ...eventWriter(time, append),
@@ -148,9 +150,16 @@ export function memoryRecorder(time: Time): Recorder & {
     save: (folder) => {
       const path = join(folder, 'history.jsonl');
       try {
-        const fd = openSync(path, 'wx');
+        const fd = openSync(path, saved ? 'a' : 'ax');
+        saved ??= { parts: 0, bytes: 0 };
         try {
-          for (const part of [...parts, text]) writeFileSync(fd, part);
+          // An earlier call may have failed in the middle of a part.
+          truncateSync(path, saved.bytes);
+          for (const part of parts.slice(saved.parts)) {
+            writeFileSync(fd, part);
+            saved = { parts: saved.parts + 1, bytes: saved.bytes + part.length };
+          }
+          writeFileSync(fd, text);
         } finally {
           closeSync(fd);
         }

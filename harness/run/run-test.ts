@@ -209,7 +209,7 @@ function markEnd(recorder: Recorder, { why, message, faultyClient, output }: Cut
 async function recordEvents(run: Running, recording: Recording): Promise<Recorded> {
   const { prepared, store, teardown, observer, interrupts } = run;
   const { plan, environment } = prepared;
-  const watch = watchHistory(prepared, recording.recorder, () => store.history());
+  const watch = watchHistory(prepared, recording.recorder, store);
   const { recorder } = watch ?? recording;
   let hasViolation = false;
   const isSimulated = plan.runtime === 'sim';
@@ -229,15 +229,18 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   };
   const { beforeLoad, update } = observer;
 
-  const recorded = await environment.run(async (): Promise<Recorded> => {
+  const watchUntil = (end: AbortSignal): void =>
+    void (
+      watch &&
+      announceViolation(run, watch, { found: () => (hasViolation = true), stop: violation, ended: end })
+    );
+  const left = new AbortController();
+  if (watch?.isBesideSimulation) watchUntil(left.signal);
+
+  const running = environment.run(async (): Promise<Recorded> => {
     const cluster = await provision(prepared, store.logFolder, log, interrupts.abandon);
     teardown.cluster = cluster;
-    if (watch)
-      void announceViolation(run, watch, {
-        found: () => (hasViolation = true),
-        stop: violation,
-        ended: ended.signal,
-      });
+    if (!watch?.isBesideSimulation) watchUntil(ended.signal);
     try {
       const { failure, events } = await driveCluster(
         prepared,
@@ -269,6 +272,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
       if (isSimulated) await teardown.takeDown();
     }
   });
+  const recorded = await running.finally(() => left.abort());
   if (!isSimulated && needsLogs(prepared)) {
     await teardown.killNodes();
     await environment.time.sleep(LAST_OUTPUT_MS);
@@ -331,6 +335,7 @@ async function announceViolation(
   try {
     const explanation = await watch.firstViolation(ended);
     found();
+    if (watch.isBesideSimulation) store.saveHistory();
     store.log({ message: 'violation', explanation });
     const next = stopOnViolation
       ? 'Healing faults and checking the history.'

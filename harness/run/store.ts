@@ -40,6 +40,8 @@ export interface Store extends AsyncDisposable {
   record(): Recording;
   /** The history so far. */
   history(): HistorySource;
+  /** Write the history so far to the folder, so that it outlasts a kill. That of real nodes is there already. Ignores errors. */
+  saveHistory(): void;
   /** All nodes are ready, so the time of the history begins. */
   begin(version: string | undefined): void;
   keepResult(result: Result): void;
@@ -73,6 +75,7 @@ export async function memoryStore(prepared: PreparedTest, logFolder?: string): P
     log: () => {},
     record: () => ({ recorder, [Symbol.dispose]: () => {} }),
     history: () => recorder.bytes(),
+    saveHistory: () => {},
     begin: () => {},
     keepResult: () => {},
     finish: async () => {},
@@ -114,6 +117,13 @@ export function folderStore(prepared: PreparedTest, results: string, print: Prin
       return Object.assign(opened.move(), { recorder, messageLog, journal, clientLog });
     },
     history: () => memory?.bytes() ?? folder,
+    saveHistory() {
+      try {
+        memory?.save(folder);
+      } catch {
+        // The end of the recording tries again, and tells of the error.
+      }
+    },
     begin(version) {
       shiftTimes(folder, plan.nodes, time.restart?.() ?? 0);
       if (version !== undefined) plan = recordVersion(folder, plan, version);

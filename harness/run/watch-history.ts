@@ -1,45 +1,57 @@
 /** The checks of a history while it is being recorded. */
+import { setTimeout } from 'node:timers/promises';
 import { Excerpts } from '../judge/excerpt.ts';
 import { violationSoFar } from '../judge/judge.ts';
-import type { HistorySource } from '../judge/read-history.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Recorder } from '../record/recorder.ts';
+import type { Store } from './store.ts';
 
 /** The time between two checks. */
 const WATCH_MS = 2000;
+/** The interval at which the processor time of a simulation is read. */
+const POLL_MS = 250;
 
 export interface HistoryWatch {
   /** The one through which the driver must record. */
   readonly recorder: Recorder;
   /**
-   * Resolves with a sentence about the first violation that nothing later can excuse. Rejects if a check fails, or when the signal is
-   * aborted. In the simulation, time stands still during a check.
+   * Whether the checks run beside a simulation, in real time, so that they change none of its events. Then {@link firstViolation} must be
+   * called and aborted outside of the simulation. Otherwise they use the run's time, which in a simulation stands still during a check.
    */
+  readonly isBesideSimulation: boolean;
+  /** Resolves with a sentence about the first violation that nothing later can excuse. Rejects if a check fails, or when the signal is aborted. */
   firstViolation(signal: AbortSignal): Promise<string>;
 }
 
 /**
- * Registers on real nodes are always checked while the run goes on, in {@link Excerpts}. Other histories must be read again for each
- * check, and a simulated run is over in seconds, so these are checked only for `--stop-on-violation`. Otherwise returns `undefined`.
+ * Registers are checked while the run goes on, in {@link Excerpts}, unless the run is in memory, where nobody sees it. Other histories
+ * must be read again for each check, so they are checked only for `--stop-on-violation`. Otherwise returns `undefined`.
  */
 export function watchHistory(
   prepared: PreparedTest,
   recorder: Recorder,
-  wholeHistory: () => HistorySource,
+  store: Store,
 ): HistoryWatch | undefined {
   const { plan, workload, environment } = prepared;
   const hasExcerpts = workload.hasRegisters === true && !modelsOf(plan, workload).includes('safe');
-  if (!plan.stopOnViolation && (!hasExcerpts || plan.runtime === 'sim')) return undefined;
+  if (!plan.stopOnViolation && (!hasExcerpts || store.folder === undefined)) return undefined;
   const excerpts = hasExcerpts ? new Excerpts() : undefined;
-  const history = excerpts ? () => Buffer.from(excerpts.next()) : wholeHistory;
+  const isBesideSimulation = plan.runtime === 'sim' && !plan.stopOnViolation;
+  const check = (signal: AbortSignal): Promise<string | undefined> =>
+    violationSoFar(prepared, excerpts ? Buffer.from(excerpts.next()) : store.history(), signal);
+  const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {
+    if (isBesideSimulation) return await afterProcessorTime(WATCH_MS, signal).then(() => check(signal));
+    await environment.time.sleep(WATCH_MS, signal);
+    return await environment.outside(() => check(signal));
+  };
   return {
     recorder: excerpts?.observe(recorder, environment.time) ?? recorder,
+    isBesideSimulation,
     async firstViolation(signal) {
       try {
         for (;;) {
-          await environment.time.sleep(WATCH_MS, signal);
-          const sentence = await environment.outside(() => violationSoFar(prepared, history(), signal));
+          const sentence = await nextCheck(signal);
           if (sentence !== undefined) return sentence;
         }
       } finally {
@@ -47,4 +59,10 @@ export function watchHistory(
       }
     },
   };
+}
+
+/** A short simulation gets no check, however busy the machine is. */
+async function afterProcessorTime(ms: number, signal: AbortSignal): Promise<void> {
+  const before = process.cpuUsage();
+  while (process.cpuUsage(before).user < ms * 1000) await setTimeout(POLL_MS, undefined, { signal });
 }

@@ -140,6 +140,19 @@ function whileStopped<T>(pid: number, look: () => T): T {
   }
 }
 
+/** Every report that exists has every recorded violation. */
+function expectAgreement(folder: string): void {
+  const exists = (name: string): boolean => existsSync(join(folder, 'results', name));
+  const found = violations(folder);
+  const recorded = found['trend.jsonl'] ?? [];
+  expect(recorded).toEqual(expect.arrayContaining([...(found['result.json'] ?? [])]));
+  if (exists('junit.xml')) expect(found['junit.xml']).toEqual(recorded);
+  if (exists('index.html')) expect(found['page']).toEqual([recorded.length]);
+}
+
+/** Each takes a night of its own. */
+const KILLS = Number(process.env['LABRYS_TEST_KILLS'] ?? 3);
+
 const setUp = (path: string): void => writeFileSync(join(path, 'lonely.mjs'), LONELY);
 
 describe('a night never loses a violation', () => {
@@ -178,30 +191,54 @@ describe('a night never loses a violation', () => {
     expect(last.code).toBe(1);
   }, 300_000);
 
-  test('at a hundred random moments and more, every report that exists has every recorded violation', async () => {
+  test('stopped at a hundred random moments and more, every report that exists has every recorded violation', async () => {
     using folder = scratch();
     const { path } = folder;
     setUp(path);
     const tests = [101, 102].map((number) => `${lonely(path, number)} --seed 1`);
     const night = start(['nightly', correct, ...tests, ...options(path)]);
     const random = seeded(1);
-    const exists = (name: string): boolean => existsSync(join(path, 'results', name));
     let [moments, isOver] = [0, false];
     void night.finished.then(() => (isOver = true));
     for (; !isOver; moments++) {
-      const { found, hasPage, hasJunit } = whileStopped(night.process.pid as number, () => ({
-        found: violations(path),
-        hasPage: exists('index.html'),
-        hasJunit: exists('junit.xml'),
-      }));
-      const recorded = found['trend.jsonl'] ?? [];
-      expect(recorded).toEqual(expect.arrayContaining([...(found['result.json'] ?? [])]));
-      if (hasJunit) expect(found['junit.xml']).toEqual(recorded);
-      if (hasPage) expect(found['page']).toEqual([recorded.length]);
+      whileStopped(night.process.pid as number, () => expectAgreement(path));
       await new Promise((resolve) => setTimeout(resolve, random.below(40)));
     }
     expect([moments >= 100, violations(path)['junit.xml']]).toEqual([true, [101, 102]]);
   }, 300_000);
+
+  test(
+    `killed at ${KILLS} random moments, with its test or alone: so has every report that is left`,
+    async () => {
+      /** Returns its exit code. */
+      async function nightKilledAfter(ms: number, kill: (pid: number) => void): Promise<number | null> {
+        using folder = scratch();
+        const { path } = folder;
+        setUp(path);
+        const night = start(['nightly', `${lonely(path, 101)} --seed 1`, ...options(path)]);
+        const timer = setTimeout(() => kill(night.process.pid as number), ms);
+        night.process.once('exit', () => clearTimeout(timer));
+        const { code } = await night.finished;
+        const results = join(path, 'results');
+        await until(
+          () => !existsSync(results) || footprint(results).every((one) => !one.startsWith('process')),
+        );
+        expectAgreement(path);
+        return code;
+      }
+      const began = performance.now();
+      expect(await nightKilledAfter(300_000, killAll)).toBe(1);
+      const whole = performance.now() - began;
+      const random = seeded(1);
+      // One moment in each part of the night.
+      for (let part = 0; part < KILLS; part++)
+        await nightKilledAfter(
+          (whole * (part + random.below(100) / 100)) / KILLS,
+          part % 2 ? killNight : killAll,
+        );
+    },
+    KILLS * 100_000,
+  );
 
   /** Leave the run of a night that was killed after its violation was announced, and before it was judged. Returns its folder. */
   async function interruptedRun(path: string, workload?: object): Promise<string> {

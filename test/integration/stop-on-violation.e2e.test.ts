@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Result } from '../../harness/record/result.ts';
-import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
+import { labrys, noNamespaces, scratch, start, unless } from './labrys.ts';
 
 /** Without a violation, the test would take a minute. */
 async function stopped(...argv: readonly string[]): Promise<Result> {
@@ -81,3 +81,15 @@ test.skipIf(noNamespaces)(
     ]);
   },
 );
+
+test('a long simulated run announces a violation too, and a kill does not lose it', async () => {
+  using results = scratch();
+  const bug = ['raft', '--bug', 'stale-read', '--nemesis', 'partition,kill,pause', '--seed', '1'];
+  const run = start(['test', ...bug, '--runtime', 'sim', '--time', '1h', '--results', results.path]);
+  await run.printed(/^Violation: .* The run goes on/m);
+  run.process.kill('SIGKILL');
+  await run.finished;
+  const [history] = globSync(join(results.path, '2*/history.jsonl'));
+  const { code, stdout } = await labrys('check', dirname(history as string));
+  expect([code, stdout]).toEqual([1, expect.stringContaining('✗ raft')]);
+});
