@@ -1,12 +1,15 @@
-import { defineClient } from 'labrys';
+import { type Connection, defineClient, type Node } from 'labrys';
 import { clients } from '../products/mongodb/clients.ts';
 import { commandOnce } from '../products/mongodb/connection.ts';
 import mongodb from '../products/mongodb/system.ts';
 import { onlyPrimary } from './shared/separate-servers.ts';
 
+/** The servers without a replica set. */
+const standalone = new WeakSet<Node>();
+
 const { version, leaders, packages, promises, options = {} } = mongodb;
 
-/** MongoDB: a replica set that the compose file initiates. One server without it needs `reads=local`, and has no transactions. */
+/** MongoDB: a replica set that the compose file initiates. One server without it has no transactions. */
 export default defineClient({
   ports: { client: 27017 },
   options: Object.fromEntries(
@@ -26,11 +29,22 @@ export default defineClient({
   async setup(nodes, context) {
     await onlyPrimary(nodes, context, async (node) => {
       const hello = await commandOnce(node, { hello: 1 }, context);
+      if (hello['setName'] === undefined && hello['msg'] !== 'isdbgrid') standalone.add(node);
       return hello['isWritablePrimary'] === true;
     });
   },
   version,
   leaders,
-  clients,
+  clients: clients.map((binding) => ({
+    ...binding,
+    open: (connection) => binding.open(withLocalReads(connection)),
+  })),
   promises,
 });
+
+/** A server without a replica set refuses linearizable reads. */
+function withLocalReads(connection: Connection): Connection {
+  const { node, settings } = connection;
+  if (!standalone.has(node)) return connection;
+  return { ...connection, settings: { ...settings, options: { ...settings.options, reads: 'local' } } };
+}

@@ -74,10 +74,13 @@ async function startNodes(
 ): Promise<Pick<Cluster, 'nodes' | 'keepData'>> {
   const { run, log, failingDisks } = blueprint;
   const requests = await eachOf(places, async (place): Promise<NodeRequest> => {
-    const ports = await eachOf(Object.entries(blueprint.ports), async ([name, port]) => {
-      const address = withPort(place.addresses[0] ?? '', port);
-      return [name, (await place.relay?.forward(address)) ?? address];
-    });
+    const ports = await eachOf(
+      Object.entries({ ...blueprint.ports, ...place.ports }),
+      async ([name, port]) => {
+        const address = withPort(place.addresses[0] ?? '', port);
+        return [name, (await place.relay?.forward(address)) ?? address];
+      },
+    );
     const folder = nodeFolder(blueprint.folder, place.name);
     return { place, folder, addresses: Object.fromEntries(ports) as Record<string, string>, log };
   });

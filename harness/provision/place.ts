@@ -35,6 +35,8 @@ export interface Place extends NodeEnd {
   readonly upgraded?: Pick<Place, 'container' | 'start' | 'imageDigest'>;
   /** With a {@link restarter}: replace the node's container by one of this version. Resolves with the digest of its image. */
   readonly install?: (release: Release) => Promise<string>;
+  /** The ports that have another number here than the system says. */
+  readonly ports?: Readonly<Record<string, number>>;
   /** The digest of its image, if it is known. */
   readonly imageDigest?: string;
   /** Only if Labrys has not started the node itself. Its place has no hold. */

@@ -209,6 +209,14 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
     expect(readdirSync(folder.path).toSorted()).toEqual(['killed.yml', 'results']);
   });
 
+  test('without an engine, the hint does not name a runtime that cannot run it', async () => {
+    using folder = scratch();
+    const words = ['test', 'examples/compose/compose.yml', '--client', 'redis', '--nemesis', 'partition'];
+    const run = await start([...words, '--results', folder.path], { DOCKER_HOST: 'unix:///no/engine' })
+      .finished;
+    expect([run.code, run.stdout + run.stderr]).toEqual([3, expect.stringMatching(/docker\s+info/)]);
+  });
+
   const db = (service: object): string => JSON.stringify({ services: { db: { image: IMAGE, ...service } } });
   test.each<[string, string, readonly string[], number, RegExp]>([
     ['another kind of file', 'kind: Pod', [], 64, /Compose cannot read .*kind/],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Model } from '../../provision/docker/compose/model.ts';
-import { serversOf, usualClients, usualNodes } from './select-services.ts';
+import { ownPort, serversOf, shareProtocol, usualClients, usualNodes } from './select-services.ts';
 
 const started = { condition: 'service_started' };
 const model: Model = {
@@ -9,7 +9,7 @@ const model: Model = {
     primary: {
       image: 'postgres',
       ports: [{ target: 5432 }],
-      environment: { STORE: 'http://consensus:2379' },
+      environment: { STORE: 'http://consensus:2379', POSTGRES_DB: 'adminer' },
     },
     standby: { image: 'postgres' },
     etcd: { image: 'etcd', container_name: 'consensus' },
@@ -30,4 +30,27 @@ test('clients connect to the services with the port, and to their replicas', () 
 
 test('the nodes are what those services need, and not what needs them', () => {
   expect(usualNodes(model, ['primary'])).toEqual(['primary', 'standby', 'etcd']);
+});
+
+test('each replica may have a port of its own, and a sentinel is none', () => {
+  const services = {
+    a: { image: 'redis', command: ['redis-server', '--port', '7001'] },
+    b: { image: 'redis', ports: [{ target: 17_002 }, { target: 7002 }] },
+    c: { image: 'redis' },
+    watcher: { image: 'redis', command: ['redis-server', '--sentinel'] },
+  };
+  const redis = { name: 'redis', services };
+  const clients = usualClients(redis, Object.keys(services), 7001);
+  expect(clients.map((name) => [name, ownPort(redis, name, clients, 7001)])).toEqual([
+    ['a', 7001],
+    ['b', 7002],
+    ['c', 7001],
+  ]);
+});
+
+test('a program cannot talk to both a database and its dashboard', () => {
+  expect([
+    shareProtocol(model, ['primary', 'standby']),
+    shareProtocol(model, ['primary', 'adminer']),
+  ]).toEqual([true, false]);
 });

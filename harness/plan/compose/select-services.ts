@@ -10,6 +10,9 @@ import {
 import { didYouMean } from '../../support/did-you-mean.ts';
 import { availableNames } from '../plugin-options.ts';
 
+/** Variables whose values are often the name of another service, and no host. */
+const OF_ACCOUNT = /(USER|USERNAME|PASSWORD|DB|DATABASE)$/;
+
 /** The services that could be nodes: all with an address of their own, but for jobs. */
 export function serversOf(model: Model): readonly string[] {
   const services = Object.keys(model.services).filter(
@@ -27,7 +30,8 @@ export function usualNodes(model: Model, clients: readonly string[]): readonly s
   const needs = (name: string, other: string): boolean => {
     const [service, needed] = [model.services[name], model.services[other]] as [Service, Service];
     const { environment = {}, command, entrypoint, depends_on = {} } = service;
-    const words = JSON.stringify([Object.values(environment), command, entrypoint]).split(/[^\w.-]+/);
+    const values = Object.entries(environment).flatMap(([key, value]) => (OF_ACCOUNT.test(key) ? [] : value));
+    const words = JSON.stringify([values, command, entrypoint]).split(/[^\w.-]+/);
     const isNamed = [other, needed.container_name, needed['hostname']].some((host) =>
       words.includes(host as string),
     );
@@ -60,22 +64,46 @@ export function isJob({ services }: Model, name: string): boolean {
 }
 
 /**
- * The nodes that publish or expose the port, or any port if none is given. Their replicas often do not: those are the nodes with the
- * same image and no port. Without any such node, all that have no other port.
+ * The nodes that have the port, or any port if none is given, and their replicas: the nodes with the same image. Without any such node,
+ * all that have no other port.
  */
 export function usualClients(
   { services }: Model,
   nodes: readonly string[],
   port?: number,
 ): readonly string[] {
-  const portsAt = (name: string): readonly number[] => portsOf(services[name] as Service);
-  const imageAt = (name: string): string => imageOf(services[name] as Service);
-  const serving = nodes.filter((name) => portsAt(name).some((one) => one === (port ?? one)));
-  const isReplica = (name: string): boolean =>
-    portsAt(name).length === 0 &&
-    !/sentinel|arbiter/i.test(name) &&
-    (serving.length === 0 || serving.map(imageAt).includes(imageAt(name)));
+  const at = (name: string): Service => services[name] as Service;
+  const serving = nodes.filter((name) => listensAt(at(name)).some((one) => one === (port ?? one)));
+  const images = serving.map((name) => imageOf(at(name)));
+  const isReplica = (name: string): boolean => {
+    const { command, entrypoint } = at(name);
+    if (/sentinel|arbiter/i.test([name, command, entrypoint].flat().join(' '))) return false;
+    return serving.length === 0 ? listensAt(at(name)).length === 0 : images.includes(imageOf(at(name)));
+  };
   return nodes.filter((name) => serving.includes(name) || isReplica(name));
+}
+
+/** The ports that a server publishes or exposes, or else the one in its command. */
+export function listensAt(service: Service): readonly number[] {
+  const [, port] = /--port[ =]([1-9]\d*)/.exec([service.entrypoint, service.command].flat().join(' ')) ?? [];
+  return portsOf(service).length > 0 || port === undefined ? portsOf(service) : [Number(port)];
+}
+
+/** The port of a service that corresponds to `port` of another. Replicas often have one each: 7001, 7002, 7003. */
+export function ownPort({ services }: Model, name: string, clients: readonly string[], port: number): number {
+  const portsAt = (one: string): readonly number[] => listensAt(services[one] as Service);
+  const usual = clients.map(portsAt).find((ports) => ports.includes(port)) ?? [];
+  if (portsAt(name).includes(port)) return port;
+  return portsAt(name).find((one) => !usual.includes(one) && Math.abs(one - port) < 100) ?? port;
+}
+
+/** Whether one client can probably talk to all these services: they have the same image, or a port in common. */
+export function shareProtocol({ services }: Model, names: readonly string[]): boolean {
+  const [first, ...others] = names.map((name) => services[name]) as [Service, ...Service[]];
+  return others.every(
+    (one) =>
+      imageOf(one) === imageOf(first) || listensAt(one).some((port) => listensAt(first).includes(port)),
+  );
 }
 
 /** Throws a {@link UsageError} unless each name is that of a service which can be a node. */

@@ -2,14 +2,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { UsageError } from '../../errors.ts';
-import {
-  nodesOf,
-  portsOf,
-  readModel,
-  unescaped,
-  type Model,
-  type Service,
-} from '../../provision/docker/compose/model.ts';
+import { nodesOf, readModel, type Model, type Service } from '../../provision/docker/compose/model.ts';
 import { requireSeparable } from '../../provision/docker/compose/private-copy.ts';
 import type { Project } from '../../provision/docker/compose/project.ts';
 import type { Node } from '../../runtime.ts';
@@ -20,7 +13,17 @@ import { parseAddress } from '../../support/sockets.ts';
 import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption } from '../../system.ts';
 import { loadClient, namesOf } from '../plugins.ts';
 import type { TestOptions } from '../test-options.ts';
-import { isJob, requireServices, serversOf, usualClients, usualNodes } from './select-services.ts';
+import { settingsOf, withAccountCheck } from './account.ts';
+import {
+  isJob,
+  listensAt,
+  ownPort,
+  shareProtocol,
+  requireServices,
+  serversOf,
+  usualClients,
+  usualNodes,
+} from './select-services.ts';
 import { newVersionOf } from './upgraded-services.ts';
 
 /** A connection through the agent is accepted at once, and reset within this time if the node refuses it. */
@@ -60,17 +63,23 @@ export async function withCompose(
   const [givenNodes, givenClients] = [list('nodes') ?? compose.nodes, list('clients') ?? compose.clients];
   requireServices(model, file, [...(givenNodes ?? []), ...(givenClients ?? [])]);
   const included = await includedClient(given.client);
-  const [port] = Object.values((included ?? system).ports);
+  const [portName = '', port] = Object.entries((included ?? system).ports).at(0) ?? [];
   const clients = givenClients ?? usualClients(model, givenNodes ?? serversOf(model), port);
   if (given.client === undefined && system.clients.length === 0) throw await noClient(file, model);
   if (clients.length === 0) throw noServer(file, model, port);
+  if (givenClients === undefined && port === undefined && !shareProtocol(model, clients))
+    throw new UsageError(`${file} does not say to which services the client connects`, {
+      hint: `Name them, as in --option clients=${clients[0]}. These have a port: ${portsIn(model).join(', ')}.`,
+    });
   const targets = [...(given.nemesis ?? '').matchAll(/:@([^,\s]+)/g)].map(([, name = '']) => name);
   const named = [...targets, ...Object.keys(given.upgrade ?? {})].filter((name) =>
     Object.hasOwn(model.services, name),
   );
   requireServices(model, file, named);
+  // What an application needs may be named only in its code.
+  const usual = included ? usualNodes(model, clients) : serversOf(model);
   // Clients look for a primary in this order.
-  const services = [...new Set([...clients, ...(givenNodes ?? usualNodes(model, clients)), ...named])];
+  const services = [...new Set([...clients, ...(givenNodes ?? usual), ...named])];
   const nodes = services.flatMap((service) => nodesOf(model, service));
   if (given.nodes !== undefined && given.nodes !== nodes.length)
     throw new UsageError(
@@ -80,12 +89,12 @@ export async function withCompose(
       },
     );
 
-  const declared = (name: string): readonly number[] => portsOf(model.services[name] as Service);
-  const serviceOf = ({ name }: Node): string =>
+  const declared = (name: string): readonly number[] => listensAt(model.services[name] as Service);
+  const serviceOf = ({ name }: Pick<Node, 'name'>): string =>
     services.find((one) => nodesOf(model, one).includes(name)) as string;
   const numbered = Object.fromEntries(clients.flatMap(declared).map((number) => [String(number), number]));
   const own: System = included
-    ? { ...system, ...included }
+    ? withAccountCheck({ ...system, ...included })
     : port !== undefined
       ? system
       : {
@@ -94,7 +103,7 @@ export async function withCompose(
           ready: (node, context) => listens(node, declared(serviceOf(node)), context),
         };
   const [first = ''] = clients;
-  const account = included?.account?.(settingsOf(model.services[first] as Service));
+  const account = included?.account?.(settingsOf(model, model.services[first] as Service));
   return {
     system: {
       ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service)))),
@@ -117,6 +126,8 @@ export async function withCompose(
       file,
       model,
       nodes: services,
+      portsOf: (name) =>
+        port === undefined ? {} : { [portName]: ownPort(model, serviceOf({ name }), clients, port) },
       jobs: Object.keys(model.services).filter((name) => !services.includes(name) && isJob(model, name)),
       upgrade:
         given.upgrade &&
@@ -151,21 +162,32 @@ async function includedClient(word = ''): Promise<IncludedClient | undefined> {
   return { ...client, ports: { [Object.keys(client.ports)[0] as string]: Number(number) } };
 }
 
+/** The included clients by their usual ports. Not S3, whose port many other programs use. */
+async function usualPorts(): Promise<ReadonlyMap<number, string>> {
+  const ports = new Map<number, string>();
+  for (const name of namesOf('client').filter((one) => one !== 's3'))
+    for (const port of Object.values((await loadClient(name)).ports)) ports.set(port, name);
+  return ports;
+}
+
 /** The included client whose usual port a service has, if any. */
 async function likelyClient({ services }: Model): Promise<string | undefined> {
-  const ports = Object.values(services).flatMap(portsOf);
-  for (const name of namesOf('client'))
-    if (Object.values((await loadClient(name)).ports).some((port) => ports.includes(port))) return name;
-  return undefined;
+  const known = await usualPorts();
+  return Object.values(services)
+    .flatMap(listensAt)
+    .flatMap((port) => known.get(port) ?? [])[0];
 }
 
 /** What `labrys init` suggests for a compose file. Throws a {@link UsageError} if Compose cannot read it. */
 export async function guessRoles(file: string) {
   const model = await readModel(file);
-  const clients = usualClients(model, serversOf(model));
-  const [port] = clients.flatMap((name) => portsOf(model.services[name] as Service));
-  const serving = usualClients(model, clients, port);
-  return { client: await likelyClient(model), port, clients: serving, nodes: usualNodes(model, serving) };
+  const nodes = serversOf(model);
+  const services = nodes.map((name) => model.services[name] as Service);
+  // The published ports first. Those of databases need no file.
+  const ports = [...services.filter((one) => one.ports), ...services].flatMap(listensAt);
+  const known = await usualPorts();
+  const port = ports.find((one) => !known.has(one)) ?? ports[0];
+  return { client: await likelyClient(model), port, clients: usualClients(model, nodes, port), nodes };
 }
 
 const noClient = async (file: string, model: Model): Promise<UsageError> =>
@@ -173,23 +195,14 @@ const noClient = async (file: string, model: Model): Promise<UsageError> =>
     hint: `Name an included client and its port, as in --client ${(await likelyClient(model)) ?? 'redis:6379'} (${namesOf('client').join(', ')}), or a program of your own, --client ./client.py. Or write a client in TypeScript: \`${command('init', file)}\`. See ${docs('how-to/compose.md')}.`,
   });
 
-function noServer(file: string, { services }: Model, port: number | undefined): UsageError {
-  const known = Object.entries(services).flatMap(([name, service]) =>
-    portsOf(service).map((one) => `${name}:${one}`),
-  );
+const portsIn = ({ services }: Model): readonly string[] =>
+  Object.entries(services).flatMap(([name, service]) => listensAt(service).map((one) => `${name}:${one}`));
+
+function noServer(file: string, model: Model, port: number | undefined): UsageError {
+  const known = portsIn(model);
   return new UsageError(`no node of ${file} has ${port === undefined ? 'a port' : `the port ${port}`}`, {
     hint: `Give the port inside the containers, not the published one${known.length > 0 ? ` (${known.join(', ')})` : ''}, or name the services: --option clients=a,b`,
   });
-}
-
-function settingsOf({ environment = {}, command: words, entrypoint }: Service) {
-  const variables = Object.entries(environment).flatMap(([name, value]) =>
-    value ? [[name, unescaped(value)] as const] : [],
-  );
-  return {
-    env: Object.fromEntries(variables),
-    command: [...(entrypoint ?? []), ...(words ?? [])].map(unescaped),
-  };
 }
 
 /** The same system, whose clients and questions reach only these nodes. Any other node is ready when it runs. */

@@ -13,6 +13,7 @@ export interface Model {
   readonly services: Readonly<Record<string, Service>>;
   readonly networks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly volumes?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  readonly secrets?: Readonly<Record<string, { readonly file?: string }>>;
 }
 
 export interface Service {
@@ -36,6 +37,7 @@ export interface Service {
   readonly links?: readonly string[];
   readonly network_mode?: string;
   readonly networks?: Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
+  readonly secrets?: readonly { readonly source: string; readonly target?: string }[];
   readonly sysctls?: Readonly<Record<string, string>>;
   readonly tmpfs?: string | readonly string[];
   readonly volumes?: readonly Mount[];

@@ -54,6 +54,8 @@ export interface Project {
   readonly model: Model;
   /** The services whose containers are nodes. */
   readonly nodes: readonly string[];
+  /** The ports of a node that may differ from the system's. */
+  readonly portsOf: (node: string) => Place['ports'];
   /** The services that are expected to end by themselves. */
   readonly jobs: readonly string[];
   readonly upgrade?: NewVersion;
@@ -68,19 +70,27 @@ export function composeRuntime(project: Project): Runtime {
     ...placedRuntime('docker', (...given) => findPlaces(project, ...given)),
     capabilities: new Set(CAPABILITIES),
     subject: 'the services of a compose file',
-    whyUnavailable: dockerRuntime().whyUnavailable,
+    whyUnavailable: dockerRuntime(findEngine).whyUnavailable,
   };
 }
+
+/** Its usual hint names another runtime. */
+const findEngine = (): Promise<Engine> =>
+  connect().catch((cause: Error) => {
+    throw new EnvironmentError(cause.message, {
+      hint: 'A compose file needs one. Start Docker, or set DOCKER_HOST, so that `docker info` works for your user.',
+    });
+  });
 
 /** Runs Compose on a model. */
 type Run = (model: Model, words: readonly string[]) => Promise<string>;
 
 async function findPlaces(
-  { file, model, nodes, jobs, upgrade }: Project,
+  { file, model, nodes, portsOf, jobs, upgrade }: Project,
   ...[blueprint, resources, signal]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
   const { run, log } = blueprint;
-  const engine = await connect();
+  const engine = await findEngine();
   const { docker } = engine;
   // The folder has `.env`, from which secrets and configs may take their values.
   const folder = ['--project-directory', dirname(resolve(file))];
@@ -187,6 +197,7 @@ async function findPlaces(
         name,
         (containers.get(holderOf(name)) as Docker.ContainerInfo).Id,
       ),
+      ports: portsOf(name),
       folders: inContainer,
       start: service.start,
       imageDigest: (await service.inspect()).Image,

@@ -1,0 +1,67 @@
+/** How an included client logs in. */
+import { readFileSync, statSync } from 'node:fs';
+import { posix } from 'node:path';
+import { UsageError } from '../../errors.ts';
+import { unescaped, type Model, type Service } from '../../provision/docker/compose/model.ts';
+import type { System } from '../../system.ts';
+
+/** What PostgreSQL, MySQL, Redis, MongoDB and S3 answer to a wrong account. */
+const REFUSED =
+  /authentication failed|(role|database) ".*" does not exist|password must be a string|access denied for|is not allowed to connect|NOAUTH|WRONGPASS|DENIED Redis|requires authentication|InvalidAccessKeyId|SignatureDoesNotMatch/i;
+/** How long a server that runs may take to create its accounts. */
+const ACCOUNT_MS = 15_000;
+
+/** The variables and the command of a service. `X_FILE` that names a secret also gives `X`, as it does in the official images. */
+export function settingsOf({ secrets = {} }: Model, service: Service) {
+  const { environment = {}, command, entrypoint } = service;
+  const secretAt = (path: string): string | undefined => {
+    const { source = '' } =
+      service.secrets?.find((one) => posix.resolve('/run/secrets', one.target ?? one.source) === path) ?? {};
+    const file = unescaped(secrets[source]?.file ?? '');
+    return statSync(file, { throwIfNoEntry: false })?.isFile()
+      ? readFileSync(file, 'utf8').trimEnd()
+      : undefined;
+  };
+  const env: Record<string, string> = {};
+  for (const [name, value] of Object.entries(environment)) {
+    if (!value) continue;
+    env[name] = unescaped(value);
+    const secret = name.endsWith('_FILE') ? secretAt(value) : undefined;
+    if (secret !== undefined) env[name.slice(0, -'_FILE'.length)] = secret;
+  }
+  return { env, command: [...(entrypoint ?? []), ...(command ?? [])].map(unescaped) };
+}
+
+/** The same system, whose setup throws a {@link UsageError} if a node refuses the account. Waiting until it is ready would take minutes. */
+export function withAccountCheck(system: System): System {
+  const refusal: (...given: Parameters<System['ready']>) => Promise<string | undefined> = async (
+    ...given
+  ) => {
+    try {
+      await system.ready(...given);
+      return undefined;
+    } catch (error) {
+      if (REFUSED.test(String(error))) return (error as Error).message;
+      throw error;
+    }
+  };
+  return {
+    ...system,
+    ready: async (node, context) => void (await refusal(node, context)),
+    async setup(nodes, context) {
+      const { time, signal } = context;
+      const end = time.now() + ACCOUNT_MS * 1e6;
+      for (const node of nodes)
+        for (
+          let reason;
+          (reason = await refusal(node, context).catch(() => undefined));
+          await time.sleep(500, signal)
+        )
+          if (time.now() > end)
+            throw new UsageError(`${node.name} refuses the client’s account: ${reason}`, {
+              hint: 'Give one that may connect over the network: --option user=… --option password=… --option database=…',
+            });
+      await system.setup?.(nodes, context);
+    },
+  };
+}
