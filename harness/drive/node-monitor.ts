@@ -26,8 +26,8 @@ export interface NodeMonitorRequest extends Readiness {
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
   /** Whether a fault has killed this node, or may have. */
   readonly mayBeDownByFault: (node: string) => boolean;
-  /** All nodes have ended by themselves, and nothing restarts them. */
-  readonly onAllCrashed?: () => void;
+  /** All nodes have ended by themselves, and nothing restarts them. Returns whether the run ends now. */
+  readonly onAllCrashed?: () => boolean;
 }
 
 /**
@@ -46,6 +46,7 @@ export class NodeMonitor {
   readonly #answers = new Map<Node, readonly Leader[]>();
   #leaders = new Map<string, Leader>();
   #loggedSilence = false;
+  #isRunOver = false;
 
   constructor(request: NodeMonitorRequest) {
     this.#request = request;
@@ -183,7 +184,7 @@ export class NodeMonitor {
       }),
     );
     if (cluster.nodes.every(({ name, restartedBy }) => this.#dead.has(name) && restartedBy === undefined))
-      this.#request.onAllCrashed?.();
+      this.#isRunOver = this.#request.onAllCrashed?.() === true;
     for (const crash of found)
       if (crash)
         this.recordCrash(crash, `${crash.node} crashed unexpectedly${exitDescription(crash.exitStatus)}`);
@@ -197,7 +198,7 @@ export class NodeMonitor {
     log({ node, message: 'crashed unexpectedly', ...exitStatus, lastLines });
     this.#mark('crash', what, node, { ...exitStatus, lastLines });
     // Otherwise the verdict follows at once, and shows it.
-    if (settings.runtime === 'sim' || this.#dead.size === this.#request.cluster.nodes.length) return;
+    if (settings.runtime === 'sim' || this.#isRunOver) return;
     for (const progress of count === 1 ? lastOutputLines(what, lastLines) : [what]) log({ progress });
   }
 

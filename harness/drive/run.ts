@@ -114,6 +114,7 @@ export class Run {
       onAllCrashed: () => {
         if (!isSimulated && !plan.requires.allowCrashes)
           this.#allCrashed.abort(new Error('all nodes have crashed'));
+        return this.#cannotRun;
       },
     });
     if (cluster.nodes.some(({ install }) => install))
@@ -210,6 +211,11 @@ export class Run {
     };
   }
 
+  /** All nodes have crashed before the first fault. After faults, they are restarted, and the final phase shows what they have kept. */
+  get #cannotRun(): boolean {
+    return this.#allCrashed.signal.aborted && !this.#nemesis.hadFaults;
+  }
+
   /** Run all phases. Resolves with the error that ended them early, if any. */
   async #phases(): Promise<Error | undefined> {
     const { plan, workload, recorder, signal, log } = this.#request;
@@ -218,6 +224,7 @@ export class Run {
       if (this.#programs) await this.#programs.untilStarted(signal);
       if (this.#upgrade) await this.#upgrade.begin();
       for (const phase of plan.phases) {
+        if (this.#cannotRun) return undefined;
         // The main generator goes on during the recovery, and the final one must know all that it has done.
         if (phase.name === 'final' && !signal.aborted) await this.#recover(main);
         if (signal.aborted) return undefined;

@@ -119,12 +119,14 @@ function crashSentences({ survey }: SummaryInput): string {
  * another run.
  */
 function undecided({ checks, findings, survey, cutShort }: SummaryInput): Summary {
+  // A run ends early when all nodes have crashed. That explains whatever else is missing.
+  const crash = cutShort && findings.find(({ what, enough }) => what === 'unexpected crashes' && !enough);
   const unknown = checks.find(({ valid }) => valid === 'unknown');
-  if (unknown !== undefined) {
+  if (unknown !== undefined && !crash) {
     const reason = unknown.reason ?? 'it gave no reason';
     return { sentence: withFullStop(`The ${unknown.checker} check gave no result: ${reason}`), reason };
   }
-  const missing = findings.find(({ enough }) => !enough);
+  const missing = crash ?? findings.find(({ enough }) => !enough);
   if (survey.metrics.operations === 0)
     return {
       sentence: withFullStop(`Nothing was tested: ${cutShort?.message ?? 'the history has no operations'}`),

@@ -15,7 +15,7 @@ test.each([
   [{ ports: { client: 70_000 } }, /^ports\.client: .*65535.*70000/],
   [{ ports: null }, /^ports: .*an object.*null/],
   [{ ready: undefined }, /^ready: .*a function.*absent/],
-  [{ clients: [] }, /^clients: .*at least one clientFor/],
+  [{ clients: 'mine' }, /^clients: .*a list of clientFor/],
   [{ clients: [{ workload: undefined }] }, /^clients\[0\]: .*import register/],
   [{ printedReports: 'yaml' }, /^printedReports: .*'json'.*"yaml"/],
   [{ options: [] }, /^options: .*an object/],

@@ -26,10 +26,7 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   ports: mapOf(port),
   recipe: func,
   ready: func,
-  clients: v.message(
-    v.pipe(v.array(client), v.nonEmpty()),
-    'a list with at least one clientFor(workload, open)',
-  ),
+  clients: v.message(v.array(client), 'a list of clientFor(workload, open)'),
   packages: v.optional(func),
   replacedPackages: v.optional(object),
   setup: v.optional(func),

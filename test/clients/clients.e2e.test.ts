@@ -104,10 +104,11 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'),
       '--with',
       'within=500',
     );
-    expect({ code, stdout }).toMatchObject({ code: expect.toBeOneOf([2, 3]) });
+    expect({ code, stdout }).toMatchObject({ code: 2 });
     expect(stdout).toMatch(
       /n1 crashed unexpectedly with exit code 2\. Its last output:\n +│ panic: <index> out/,
     );
+    expect(stdout).toContain('the run is inconclusive: n1 crashed');
     expect(firstScreen).toMatch(/exit code 2\. Its last output:.*panic: &lt;index/s);
   });
 

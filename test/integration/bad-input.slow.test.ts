@@ -162,14 +162,14 @@ test('all problems of a malformed system file are reported at once', async () =>
   const file = join(folder.path, 'mine.ts');
   writeFileSync(
     file,
-    `export default { name: 'My System', ports: { http: 99999 }, recipe: 'run.sh', ready: async () => {}, clients: [] };\n`,
+    `export default { name: 'My System', ports: { http: 99999 }, recipe: 'run.sh', ready: async () => {} };\n`,
   );
   const { stderr, code } = await labrys('test', file, '--runtime', 'docker');
   expect(code).toBe(64);
   expect(stderr).toMatch(/name: .*"My System"/);
   expect(stderr).toMatch(/recipe: should be a function/);
   expect(stderr).toMatch(/ports\.http: .*99999/);
-  expect(stderr).toMatch(/clients: .*at least one/);
+  expect(stderr).toMatch(/clients: .*a list of clientFor/);
 });
 
 test('a mistake in a recipe is reported with its position before anything is started', async () => {
