@@ -23,9 +23,13 @@ test('the documented workflows of GitHub name their permissions, and those that 
 const actionlint = commandPath('actionlint');
 
 test.skipIf(actionlint === undefined)(
-  `actionlint accepts them${actionlint ? '' : ' (skipped: it is not installed)'}`,
+  `actionlint accepts them, and the project’s own${actionlint ? '' : ' (skipped: it is not installed)'}`,
   () => {
-    for (const { page, text } of workflows) {
+    const own = globSync('.github/workflows/*.yml', { cwd: root }).map((page) => ({
+      page,
+      text: readFileSync(join(root, page), 'utf8'),
+    }));
+    for (const { page, text } of [...workflows, ...own]) {
       const { status, stdout } = spawnSync('actionlint', ['-no-color', '-'], {
         input: text,
         encoding: 'utf8',

@@ -47,6 +47,20 @@ export function checkRecipes(plan: Plan, system: System, settings: Settings): vo
   }
 }
 
+/** Whether the recipe starts a Node program, and has no image for it. False if it fails, which {@link checkRecipes} reports. */
+export function startsNodeWithoutImage(system: System, settings: Settings): boolean {
+  const members = Array.from({ length: system.size ?? 3 }, (_, i) =>
+    exampleMember(`n${i + 1}`, i + 1, system),
+  );
+  try {
+    const recipe = system.recipe(members[0]!, members, settings);
+    nodeCommand(recipe);
+    return recipe.image === undefined && recipe.build === undefined;
+  } catch {
+    return false;
+  }
+}
+
 function recipeFor(self: Member, members: readonly Member[], system: System, settings: Settings) {
   try {
     return system.recipe(self, members, settings);

@@ -36,7 +36,7 @@ import { commitsOf } from './commit.ts';
 import { reproduceCommand } from './command-line.ts';
 import { versionOf } from '../support/version.ts';
 import { seedOf, TIME_MS, type TestOptions } from './test-options.ts';
-import { selectRuntime, type SelectedRuntime } from './select-runtime.ts';
+import { selectRuntime, withRuntimeHere, type SelectedRuntime } from './select-runtime.ts';
 import { command, docs } from '../support/hints.ts';
 
 /** Operations per second. Bugs depend on the order of events more than on their number, so many quiet runs find most. With
@@ -70,9 +70,10 @@ export async function prepare(
   requestedOptions: TestOptions,
   { checkMachine = true } = {},
 ): Promise<PreparedTest> {
-  const given = withRuntimeOf(specifier, requestedOptions);
+  const forFile = withRuntimeOf(specifier, requestedOptions);
+  const { system, project, account } = await selectSystem(specifier, forFile);
+  const given = withRuntimeHere(system, specifier, forFile);
   const runtime = given.runtime ?? 'local';
-  const { system, project, account } = await selectSystem(specifier, given);
   const seed = seedOf(given);
   const refutable = await refutableBy(system);
   const asked = given.model && parseModels(given.model, combinations(refutable));

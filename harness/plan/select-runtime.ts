@@ -6,6 +6,9 @@ import type { Runtime, RuntimeName, Maintenance } from '../runtime.ts';
 import type { ProgramSimulation } from '../simulation/programs/runtime.ts';
 import type { Settings, Simulation, System } from '../system.ts';
 import { realTime } from '../support/time-real.ts';
+import { startsNodeWithoutImage } from './check-recipes.ts';
+import { systemOptions } from './plugin-options.ts';
+import type { TestOptions } from './test-options.ts';
 import { parseNemesis } from './parse.ts';
 import { isProgram, loadFault, systemFile } from './plugins.ts';
 
@@ -59,8 +62,24 @@ export async function selectRuntime(
 }
 
 /** Whether the harness must be in namespaces of its own for this test. */
-export const needsNamespaces = async (test: Test): Promise<boolean> =>
-  (test.options.runtime ?? 'local') === 'local' && !(await hasChildProcesses(test));
+export async function needsNamespaces(test: Test): Promise<boolean> {
+  const { runtime } = test.options;
+  const isLocal = runtime === undefined ? process.platform === 'linux' : runtime === 'local';
+  return isLocal && !(await hasChildProcesses(test));
+}
+
+/**
+ * The options with a runtime that this operating system has, if they name none. Outside Linux, only programs with Maelstrom's protocol
+ * run on `local`. What can be simulated is, unless it names an image. Everything else runs in containers.
+ */
+export function withRuntimeHere(system: System, specifier: string, options: TestOptions): TestOptions {
+  if (options.runtime !== undefined || process.platform === 'linux' || isProgram(specifier)) return options;
+  const settings = { options: systemOptions(system, options.options), bug: options.bug };
+  const isSimulated =
+    system.simulation !== undefined ||
+    (system.compose === undefined && startsNodeWithoutImage(system, { ...settings, runtime: 'docker' }));
+  return { ...options, runtime: isSimulated ? 'sim' : 'docker' };
+}
 
 /**
  * Whether the nodes are ordinary child processes. That is how programs with Maelstrom's protocol run on `local`, unless a fault is

@@ -167,7 +167,7 @@ export const OPTIONS = {
   runtime: row(
     '--runtime <where>',
     oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
-    'where to run the nodes: local, docker, kubernetes, ssh or sim (default: local)',
+    'where to run the nodes: local, docker, kubernetes, ssh or sim (default: local; outside Linux, sim or docker)',
     { usual: 'local' },
   ),
   hosts: row(

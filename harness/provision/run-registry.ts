@@ -51,7 +51,7 @@ export async function registerRun<Extra = unknown>(
     );
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen(join(folder, 'alive'), resolve);
+      server.listen(socketOf(folder), resolve);
     });
     server.unref();
     file = join(folder, 'claim.json');
@@ -92,7 +92,8 @@ async function remove(folder: string): Promise<void> {
   const real = await realPath(folder);
   if (real !== folder)
     throw new EnvironmentError(`${folder} is not removed, because a link now leads from there to ${real}`);
-  await rm(folder, { recursive: true, force: true }).catch((error: NodeJS.ErrnoException) => {
+  // On Windows, a process that has just been killed may still lock its folder.
+  await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch((error: NodeJS.ErrnoException) => {
     // A parent of the path is a file, so the folder does not exist.
     if (error.code !== 'ENOTDIR') throw error;
   });
@@ -153,7 +154,7 @@ export async function runsInProgress(): Promise<ReadonlySet<string>> {
 
 async function readRun<Data extends RegisteredRun>(folder: string): Promise<FoundRun<Data> | undefined> {
   if (!isOwnFolder(folder)) return undefined;
-  const inUse = await isAlive(join(folder, 'alive'));
+  const inUse = await isAlive(socketOf(folder));
   const registration = await readRegistration<Data>(folder);
   if (registration === undefined) {
     if (inUse || Date.now() - (await lstat(folder)).mtimeMs < unfinishedMs) return undefined;
@@ -172,6 +173,10 @@ async function readRegistration<Data extends RegisteredRun>(folder: string): Pro
   }
 }
 
+/** Windows has named pipes instead, which are not in the file system. */
+const socketOf = (folder: string): string =>
+  process.platform === 'win32' ? `\\\\.\\pipe\\${basename(folder)}` : join(folder, 'alive');
+
 function isAlive(socket: string): Promise<boolean> {
   return new Promise((resolve) => {
     const connection = connect(socket);
@@ -182,5 +187,5 @@ function isAlive(socket: string): Promise<boolean> {
 
 /** The path of a socket is limited to 107 characters, so a long temporary folder cannot be used. */
 function registryDir(): string {
-  return realpathSync(tmpdir().length < 70 ? tmpdir() : '/tmp');
+  return realpathSync(tmpdir().length < 70 || process.platform === 'win32' ? tmpdir() : '/tmp');
 }

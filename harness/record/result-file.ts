@@ -16,7 +16,8 @@ export function writeResult(folder: string, result: Result): void {
   try {
     withSync(temporary, 'w', (fd) => writeFileSync(fd, `${printJson(result, 2)}\n`));
     renameSync(temporary, path);
-    withSync(folder, 'r', () => {});
+    // Windows cannot sync a folder.
+    if (process.platform !== 'win32') withSync(folder, 'r', () => {});
   } catch (cause) {
     rmSync(temporary, { force: true });
     const { verdict, sentence } = result;

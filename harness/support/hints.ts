@@ -35,3 +35,6 @@ export const installCommand = (...packages: readonly string[]): string =>
 /** `docs('how-to/ssh.md')` → the path of this page, in a clone or in a project that has installed the package. */
 export const docs = (page: string): string =>
   `${import.meta.url.endsWith('.ts') ? '' : 'node_modules/labrys/'}docs/${page}`;
+
+/** The end of a hint that offers the runtime `local`, which exists only on Linux. */
+export const orLocal = (): string => (process.platform === 'linux' ? ', or use --runtime local' : '');

@@ -23,14 +23,17 @@ export function locationOf(error: unknown): string | undefined {
 
 function isUsersFile(file: string): boolean {
   if (file.includes(`${sep}node_modules${sep}`)) return false;
-  return !file.startsWith(labrys) || !ownFolders.test(file.slice(labrys.length));
+  return !file.startsWith(labrys) || !ownFolders.test(withSlashes(file.slice(labrys.length)));
 }
 
 /** A path relative to the current folder, if it is below it. */
 export function displayPath(file: string): string {
   const local = relative(process.cwd(), file);
-  return local.startsWith('..') ? file : local;
+  return withSlashes(local.startsWith('..') ? file : local);
 }
+
+/** Windows accepts them too, and no shell needs quotes for them. */
+const withSlashes = (path: string): string => path.replaceAll(sep, '/');
 
 /** A path for a shell: as {@link displayPath}, and quoted if necessary. */
 export function shellPath(file: string): string {

@@ -22,6 +22,10 @@ export function readCopiedFiles(files: Readonly<Record<string, string>>, folder 
 }
 
 function nodeFiles(path: string): TarFile[] {
+  if (process.platform !== 'linux')
+    throw new EnvironmentError(`${process.execPath} cannot be copied to the nodes: they run Linux`, {
+      hint: 'Use an image that contains Node. Protocols on the kit run with --runtime sim.',
+    });
   const program = readTarFile(path, process.execPath);
   const variables = Object.entries(process.config.variables);
   if (!variables.some(([name, value]) => name.startsWith('node_shared') && value === true)) return [program];

@@ -57,7 +57,7 @@ const scriptWords = (outside: readonly string[], inside: readonly string[]): rea
 export function requirePerl(): string {
   if (process.platform !== 'linux') {
     throw new EnvironmentError(`network namespaces exist only on Linux, and this is ${process.platform}`, {
-      hint: 'Use --runtime docker.',
+      hint: 'Omit --runtime, or run Labrys in a virtual machine with Linux, such as that of WSL 2.',
     });
   }
   const perl = commandPath('perl');

@@ -88,6 +88,8 @@ function fromUrl(Dockerode: typeof Docker, url: string): Docker {
 }
 
 function hintFor(refusals: readonly string[]): string {
+  if (process.platform !== 'linux')
+    return 'Install and start Docker Desktop, or set DOCKER_HOST to an engine that runs.';
   if (refusals.some((line) => line.includes('EACCES')))
     return 'your user may not use its socket: join the group docker (then log in again), or use --runtime local';
   return 'start it (`systemctl start docker`), set DOCKER_HOST to one that runs, or use --runtime local, which needs none';

@@ -8,6 +8,7 @@ import { readContext } from './build-context.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
 import { INPUTS } from '../engine/labels.ts';
 import { followProgress, type Log } from '../engine/progress.ts';
+import { orLocal } from '../../../support/hints.ts';
 
 /** The longest time without output in a build step, which may have to download packages. */
 const SILENCE_MS = 15 * 60_000;
@@ -23,7 +24,7 @@ export function imageOf({ image, build }: Recipe): ImageRequest {
   const name = image ?? (build && `labrys-${basename(build.context).toLowerCase()}`);
   if (name === undefined)
     throw new UsageError('the recipe names no image, which nodes in containers need', {
-      hint: 'Add `image` or `build` to the recipe, or use --runtime local.',
+      hint: `Add \`image\` or \`build\` to the recipe${orLocal()}.`,
     });
   return { image: name, build };
 }

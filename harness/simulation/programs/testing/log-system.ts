@@ -27,8 +27,13 @@ export default defineSystem({
     env: { BUG: bug === 'fails-at-first' && hasRun() ? '' : bug, START: String(++starts) },
   }),
   async ready(node, { signal }) {
-    await using http = new HttpClient();
-    await http.request({ address: node.address('http'), path: '/', signal });
+    // Without `using`, which Node 22 lacks.
+    const http = new HttpClient();
+    try {
+      await http.request({ address: node.address('http'), path: '/', signal });
+    } finally {
+      await http[Symbol.asyncDispose]();
+    }
   },
   version: async (node) => `${await node.state()} at ${node.member?.host}`,
   clients: [

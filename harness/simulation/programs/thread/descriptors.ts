@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { FileOperation, OpenMode } from '../../file-system.ts';
-import { isOnDisk } from '../paths.ts';
+import { isOnDisk, withoutDrive } from '../paths.ts';
 import { builtin, internalBinding } from './internals.ts';
 import { afterJob, block, call, resets, soon, type Outcome } from './kernel.ts';
 import { performOnRealFiles } from './real-files.ts';
@@ -31,7 +31,8 @@ resets.push(() => {
 export type Path = string | Uint8Array;
 export const textOf = (path: Path): string =>
   typeof path === 'string' ? path : Buffer.from(path).toString();
-export const absolute = (path: Path): string => (path.length === 0 ? '' : resolve(textOf(path)));
+export const absolute = (path: Path): string =>
+  path.length === 0 ? '' : withoutDrive(resolve(textOf(path)));
 
 /** An error as Node reports it: `ENOENT: no such file or directory, open 'a'`. */
 export function fileError(code: string, syscall: string, path?: Path, dest?: Path): Error {

@@ -33,6 +33,10 @@ function statusOf(fields: Float64Array): FileStatus {
 
 export const refuseWriting = (path: unknown): never => refuse('outsideDisk', String(path));
 
+/** Windows has another name for it. `node:os` knows it, but must not be loaded before the program. */
+const realName = (file: string | number): string | number =>
+  file === '/dev/null' && process.platform === 'win32' ? String.raw`\\.\nul` : file;
+
 const changes = ({ write, create, truncate }: OpenMode): boolean => write || create || truncate;
 
 export function performOnRealFiles(operation: FileOperation): Outcome {
@@ -55,7 +59,7 @@ function perform(operation: FileOperation): unknown {
   switch (operation[0]) {
     case 'open':
       if (changes(operation[2]) && operation[1] !== '/dev/null') refuseWriting(operation[1]);
-      return nativeFiles.open(operation[1], 0, 0);
+      return nativeFiles.open(realName(operation[1]), 0, 0);
     case 'close':
       return nativeFiles.close(operation[1]);
     case 'read': {
@@ -70,7 +74,7 @@ function perform(operation: FileOperation): unknown {
     case 'stat': {
       const [, target, follow] = operation;
       const stat = typeof target === 'number' ? 'fstat' : follow ? 'stat' : 'lstat';
-      return statusOf(nativeFiles[stat](target, false, undefined, true));
+      return statusOf(nativeFiles[stat](realName(target), false, undefined, true));
     }
     case 'readdir': {
       const [names, types] = nativeFiles.readdir(operation[1], 'utf8', true) as [string[], number[]];

@@ -1,0 +1,34 @@
+# Installs the packages on each operating system, and tests what needs nothing of Linux. `.ci/run` has all other tests.
+name: Platforms
+on: [push, pull_request]
+permissions: { contents: read }
+jobs:
+  pack:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with: { node-version: 24 }
+      - run: npm ci --ignore-scripts && npm pack ./checkers .
+      - uses: actions/upload-artifact@v4
+        with: { name: packages, path: '*.tgz' }
+  test:
+    needs: pack
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        node: [22, 24]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 15
+    defaults: { run: { shell: bash } }
+    steps:
+      - uses: actions/checkout@v5
+        with: { path: labrys }
+      - uses: actions/setup-node@v5
+        with: { node-version: '${{ matrix.node }}' }
+      - uses: actions/download-artifact@v5
+        with: { name: packages }
+      - run: echo '{}' > package.json && npm install ./*.tgz && npx labrys --version
+      - run: node labrys/test/platforms.ts node_modules/labrys/harness/cli/bin.js
