@@ -66,7 +66,8 @@ async function prepareCluster({ system, settings, time, cluster, signal, log }: 
       cause,
     });
   }
-  if (cluster.takeOver) await cluster.takeOver();
+  // Services may end and restart until those that they need are up. That is no crash.
+  for (const node of cluster.nodes) if (node.hasRestarted) await node.hasRestarted();
   log({ message: 'all nodes are ready' });
 }
 

@@ -223,9 +223,12 @@ export class Nemesis {
 
   /** Whether a fault has killed this node, or is being injected and may have. */
   mayHaveKilled(node: string): boolean {
+    return this.#injecting > 0 || this.#killFailed || this.isTarget(node);
+  }
+
+  /** Whether a fault that can end a node is known to affect this one. */
+  isTarget(node: string): boolean {
     return (
-      this.#injecting > 0 ||
-      this.#killFailed ||
       this.#activeFaults.nodesAffectedBy(['kill']).has(node) ||
       this.#request.time.now() < (this.#mayExitUntil.get(node) ?? 0)
     );

@@ -10,6 +10,8 @@ const intervalMs = 200;
 /** Checking processes is more expensive than asking for the leader. */
 const stateIntervalMs = 1000;
 const timeoutMs = 500;
+/** An answer about restarts that comes later is lost. */
+const restartsTimeoutMs = 10_000;
 /** A node that answers slowly is asked less often, but at least this often. */
 const maxIntervalMs = 1500;
 
@@ -28,6 +30,8 @@ export interface NodeMonitorRequest extends Readiness {
   readonly mayBeDownByFault: (node: string) => boolean;
   /** All nodes have ended by themselves, and nothing restarts them. Returns whether the run ends now. */
   readonly onAllCrashed?: () => boolean;
+  /** The same, but false while it is only unknown which nodes a new fault affects. */
+  readonly isTargetOfFault?: (node: string) => boolean;
 }
 
 /**
@@ -171,6 +175,8 @@ export class NodeMonitor {
     const { cluster, time, mayBeDownByFault } = this.#request;
     const found = await Promise.all(
       cluster.nodes.map(async (node: Node) => {
+        if (node.hasRestarted && (await this.#hasRestarted(node)))
+          return { node: node.name, ...(await endingOf(node, this.#request)) };
         if (mayBeDownByFault(node.name)) return void this.#dead.delete(node.name);
         const state = await withTimeout(time, timeoutMs, undefined, () => node.state()).catch(
           () => undefined,
@@ -188,6 +194,16 @@ export class NodeMonitor {
     for (const crash of found)
       if (crash)
         this.recordCrash(crash, `${crash.node} crashed unexpectedly${exitDescription(crash.exitStatus)}`);
+  }
+
+  /** Whether a restart policy has started a node that had ended without a fault. */
+  async #hasRestarted(node: Node): Promise<boolean> {
+    const { time, mayBeDownByFault, isTargetOfFault } = this.#request;
+    const isTarget = isTargetOfFault?.(node.name) ?? false;
+    // The node remembers its restart until the targets are known.
+    if (mayBeDownByFault(node.name) && !isTarget) return false;
+    const asked = withTimeout(time, restartsTimeoutMs, undefined, async () => node.hasRestarted?.());
+    return (await asked.catch(() => false)) === true && !isTarget;
   }
 
   /** Mark a crash in the history, and tell the user at once. Only the first one is shown with its output. */

@@ -111,6 +111,7 @@ export class Run {
     this.#monitor = new NodeMonitor({
       ...request,
       mayBeDownByFault: (node) => this.#nemesis.mayHaveKilled(node),
+      isTargetOfFault: (node) => this.#nemesis.isTarget(node),
       onAllCrashed: () => {
         if (!isSimulated && !plan.requires.allowCrashes)
           this.#allCrashed.abort(new Error('all nodes have crashed'));
@@ -334,6 +335,8 @@ export class Run {
     await withTimeout(time, startLimitMs(node), undefined, () => node.start());
     // An interrupted run does not need the node to be ready.
     if (!signal.aborted) await untilReady(this.#readiness, node, signal);
+    // It may have needed several attempts to start, while what it needs was down.
+    if (node.hasRestarted) await node.hasRestarted();
   }
 
   #note(what: string, nodes: readonly string[]): void {

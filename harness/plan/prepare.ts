@@ -147,6 +147,8 @@ export async function prepare(
   };
   const plan = createPlan({
     ...options,
+    // Of one or two services, none could fail without the majority.
+    ...(project && (system.size ?? 0) < 3 && options.quorum !== 'never' && { quorum: 'always' }),
     now: new Date(),
     seed,
     system: {

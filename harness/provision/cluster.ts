@@ -34,9 +34,7 @@ export type FindPlaces = (
   blueprint: Blueprint,
   resources: AsyncDisposableStack,
   signal: AbortSignal,
-) => Promise<
-  { readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] } & Pick<Cluster, 'takeOver'>
->;
+) => Promise<{ readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] }>;
 
 /** A runtime whose nodes have places. Runtimes differ only in how they find them. */
 export const placedRuntime = (name: Runtime['name'], find: FindPlaces): Runtime => ({
@@ -50,13 +48,13 @@ export const placedRuntime = (name: Runtime['name'], find: FindPlaces): Runtime 
 async function startCluster(blueprint: Blueprint, signal: AbortSignal, find: FindPlaces): Promise<Cluster> {
   const resources = new AsyncDisposableStack();
   try {
-    const { places, takeOver, setCuts = filteredLinks(places) } = await find(blueprint, resources, signal);
+    const { places, setCuts = filteredLinks(places) } = await find(blueprint, resources, signal);
     signal.throwIfAborted();
     const network = resources.use(new PlacedNetwork(places, setCuts));
     const started = await startNodes(blueprint, places, resources, signal);
     const machines = places.flatMap(({ machine, clients }) => [machine, clients.machine]);
     const lost = AbortSignal.any(machines.map(({ agent }) => agent.gone));
-    return { network, lost, takeOver, ...started, [Symbol.asyncDispose]: () => resources.disposeAsync() };
+    return { network, lost, ...started, [Symbol.asyncDispose]: () => resources.disposeAsync() };
   } catch (cause) {
     // The first error is the one to report, not one of the clean-up.
     await resources.disposeAsync().catch((error: unknown) => {

@@ -133,6 +133,12 @@ export class ExistingNode extends AnyNode implements Node {
   readonly limits = agentLimits(this.agent, this.pids);
   readonly stop = this.place.restarter?.stop?.bind(this.place.restarter);
   readonly exitStatus = this.place.restarter?.exitStatus?.bind(this.place.restarter);
+  readonly hasRestarted = this.place.restarter?.hasRestarted?.bind(this.place.restarter);
+
+  override async kill(): Promise<void> {
+    await this.place.restarter?.kill?.();
+    await super.kill();
+  }
 
   override async state(): Promise<NodeState> {
     const state = await super.state();

@@ -53,6 +53,9 @@ export interface Restarter {
   restarted(): Promise<void>;
   /** Whether a node without processes is between two attempts to start. */
   isComingBack?(): Promise<boolean>;
+  hasRestarted?(): Promise<boolean>;
+  /** Kill it so that no restart policy applies. */
+  kill?(): Promise<void>;
   stop?(timeoutMs: number): Promise<'ended' | 'killed'>;
   exitStatus?(): Promise<ExitStatus | undefined>;
 }

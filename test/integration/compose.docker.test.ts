@@ -39,6 +39,7 @@ while (my $client = $listener->accept) {
   while (<$client>) { $length = $1 if /^content-length: (\\d+)/i; last if /^\\r$/ }
   read($client, my $body, $length) == $length or next;
   if ($method eq 'PUT') { open my $file, '>', "/data/$ENV{HOSTNAME}"; print $file $body; close $file; rename "/data/$ENV{HOSTNAME}", "/data$key.json" }
+  if ($method eq 'PUT' && $ENV{CRASH} && mkdir '/tmp/crashed') { die "the first write\\n" }
   my $file;
   print $client "HTTP/1.1 200 OK\\r\\nconnection: close\\r\\n\\r\\n", open($file, '<', "/data$key.json") ? <$file> : '{"value":null}';
 }`;
@@ -111,7 +112,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
   );
 
   test(
-    'the system of `labrys init` runs: replicas, a job, a profile, and an inline Dockerfile',
+    'the system of `labrys init` runs: replicas, a restart policy, a job, a profile, and an inline Dockerfile',
     { timeout: 300_000 },
     async () => {
       using folder = scratch();
@@ -121,6 +122,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
           build: { dockerfile_inline: `FROM ${IMAGE}\nCMD ["perl", "/server.pl"]` },
           init: true,
           restart: 'always',
+          environment: ['CRASH'],
           expose: ['8000'],
           deploy: { replicas: 2 },
           depends_on: { prepare: { condition: 'service_completed_successfully' } },
@@ -152,6 +154,21 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       expect(run.code, run.stdout + run.stderr).toBe(0);
       expect(run.stderr).toContain('starting the nodes app-1, app-2, and without faults prepare\n');
       expect(await leftoversIn(results)).toEqual([]);
+      // Each node ends once. That is reported, and its policy restarts it.
+      const options = [
+        '--nemesis',
+        'none',
+        '--allow-crashes',
+        '--time',
+        '5s',
+        '--rate',
+        '100',
+        '--results',
+        results,
+      ];
+      const crashing = await start([...words, ...options], { CRASH: '1' }).finished;
+      expect(crashing.code, crashing.stdout + crashing.stderr).toBe(0);
+      expect(crashing.stdout).toMatch(/app-\d\s+crashed\s+unexpectedly/);
     },
   );
 

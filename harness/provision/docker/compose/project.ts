@@ -207,9 +207,7 @@ async function findPlaces(
       }),
     };
   });
-  const takeOver = async (): Promise<void> =>
-    void (await eachOf(blueprint.nodes, async (name) => services.get(name)?.removeRestartPolicy()));
-  return { places, takeOver };
+  return { places };
 }
 
 function onlyComposeFailure(error: unknown): ComposeFailure {

@@ -25,6 +25,8 @@ export class ServiceContainer implements Restarter {
   readonly #folder: string;
   #container: Docker.Container;
   #running: RunningContainer | undefined;
+  /** How often its restart policy has started it. The engine counts from 0 after any other start. */
+  #restarts = 0;
   /** The start whose output is being recorded. */
   #followed: string | undefined;
   #recorded: Promise<void> = Promise.resolve();
@@ -57,7 +59,7 @@ export class ServiceContainer implements Restarter {
   async find(): Promise<RunningContainer | undefined> {
     if ((await processesOf(this.#agent, this.#running)).size > 0) return this.#running;
     const { Id, State } = await this.inspect();
-    if (!State.Running) return undefined;
+    if (!State.Running || State.Restarting) return undefined;
     // It may have ended in the meantime.
     return (this.#running = await findContainer(this.#agent, Id).catch(() => undefined));
   }
@@ -68,14 +70,27 @@ export class ServiceContainer implements Restarter {
     return State.Running && !['no', '', undefined].includes(HostConfig.RestartPolicy?.Name);
   }
 
-  /** From now on it stays down until it is {@link restarted}. */
-  async removeRestartPolicy(): Promise<void> {
-    await this.#ask('update', () => this.#container.update({ RestartPolicy: { Name: 'no' } }));
+  async hasRestarted(): Promise<boolean> {
+    const before = this.#restarts;
+    this.#restarts = (await this.inspect()).RestartCount;
+    return this.#restarts > before;
+  }
+
+  /** After the engine's own kill, it stays down until it is {@link restarted}. */
+  async kill(): Promise<void> {
+    await this.#ask('kill', () =>
+      this.#container.kill().catch((cause: unknown) => {
+        // It has no process now, but its restart policy may be about to start it.
+        if (statusOf(cause) === 409) return this.#container.stop({ t: 0 });
+        throw cause;
+      }),
+    );
   }
 
   async restarted(): Promise<void> {
-    if ((await this.#ending()) === undefined) return;
+    if ((await this.isComingBack()) || (await this.#ending()) === undefined) return;
     await this.outputRecorded();
+    this.#restarts = 0;
     await this.#ask('start', () => this.#container.start());
     await this.find();
   }
@@ -90,8 +105,8 @@ export class ServiceContainer implements Restarter {
     });
     this.#replaced = replaced.catch(() => {});
     await replaced;
-    // It may be in `deploy`, too.
-    await this.removeRestartPolicy();
+    // A version that does not start must be noticed. The policy may be in `deploy`, too.
+    await this.#ask('update', () => this.#container.update({ RestartPolicy: { Name: 'no' } }));
     return (await this.inspect()).Image;
   }
 
@@ -133,7 +148,7 @@ export class ServiceContainer implements Restarter {
     const check = async () => {
       if (await this.find()) return { code: undefined };
       const { State } = await this.inspect();
-      return !State.Running && { code: State.ExitCode };
+      return (!State.Running || State.Restarting) && { code: State.ExitCode };
     };
     const found = await poll(check, END_TIMEOUT_MS, POLL_MS);
     if (!found) throw new Error(`${this.#service}: the engine does not notice its end`);
