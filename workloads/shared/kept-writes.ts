@@ -5,7 +5,8 @@
 import { modelImplies, type History, type ModelName, type Operation, type Operations } from 'knossos-js';
 import type { RunSize } from '../../harness/workload.ts';
 
-type Evidence<Ops extends Operations> = Record<string, (history: History<Ops>) => boolean>;
+/** Predicates on the whole history, by description. */
+export type Evidence<Ops extends Operations> = Record<string, (history: History<Ops>) => boolean>;
 
 /** How reads show writes: by values, such as unique numbers. */
 export interface Values<Ops extends Operations> {

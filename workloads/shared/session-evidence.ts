@@ -1,7 +1,7 @@
 import { SESSION_MODELS, type History, type ModelName, type Operations } from 'knossos-js';
 import type { RunSize } from '../../harness/workload.ts';
+import type { Evidence } from './kept-writes.ts';
 
-type Evidence<Ops extends Operations> = Record<string, (history: History<Ops>) => boolean>;
 
 /** Whether one of the models is a session guarantee or a kind of causal consistency. Nodes that never replicate keep these until a session moves. */
 export function needMovingSessions(models: readonly ModelName[]): boolean {
