@@ -2,7 +2,6 @@ import { SESSION_MODELS, type History, type ModelName, type Operations } from 'k
 import type { RunSize } from '../../harness/workload.ts';
 import type { Evidence } from './kept-writes.ts';
 
-
 /** Whether one of the models is a session guarantee or a kind of causal consistency. Nodes that never replicate keep these until a session moves. */
 export function needMovingSessions(models: readonly ModelName[]): boolean {
   return models.some((model) => model !== 'sequential' && SESSION_MODELS.includes(model));
