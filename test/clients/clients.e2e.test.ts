@@ -16,7 +16,12 @@ async function run(...words: readonly string[]) {
   const read = (name: string): string =>
     readFileSync(globSync(`${results.path}/2*/${name}`)[0] as string, 'utf8');
   const [firstScreen] = /id="verdict".*?<\/section>/s.exec(read('index.html')) ?? [];
-  return { ...finished, firstScreen, result: JSON.parse(read('result.json')) as Result };
+  return {
+    ...finished,
+    firstScreen,
+    page: read('index.html'),
+    result: JSON.parse(read('result.json')) as Result,
+  };
 }
 
 const lacking = (...programs: readonly string[]): string | undefined =>
@@ -114,12 +119,15 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'),
 
   test('is shown if its new version does not start, and it continues with the old one', async () => {
     const words = '--nodes 1 --upgrade crash=start --quorum always --time 3s --with within=500'.split(' ');
-    const { code, stdout, result } = await run(CRASHING, ...words);
+    const { code, stdout, result, page } = await run(CRASHING, ...words);
     expect({ code, stdout }).toMatchObject({ code: 2 });
     expect(stdout).toMatch(
       /n1 ended with exit code 1 after its start with the new version\. Its last output:.*RangeError/s,
     );
     expect(result.versions?.map(({ release }) => release)).toEqual(['old', 'new', 'old']);
+    expect(page).toMatch(
+      /id="versions".*2 replacements, 1 of them back.*n1, from [\d.]+ s to [\d.]+ s: new/s,
+    );
   });
 
   test('is shown if it never becomes ready', async () => {

@@ -8,6 +8,7 @@ import type { RunFiles } from '../run-files.ts';
 import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
 import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSystem } from '../format.ts';
 import { localCommand } from '../../support/hints.ts';
+import { isErrorLine } from '../../support/inspect-error.ts';
 import { printableLine } from '../../support/last-output.ts';
 import { checkChip } from './check-chip.ts';
 import { shrinkCommand } from '../shrink-command.ts';
@@ -54,9 +55,18 @@ function lastOutput({ lastOutput: all = [] }: Result): Html[] {
       ? html`<div class="reports"><h2>${printableLine(what)}. It printed nothing.</h2></div>`
       : html`<details class="reports" ${i === 0 && html`open`}>
           <summary>${printableLine(what)}. Its last output:</summary>
-          <pre class="log" tabindex="0">${lines.map((line) => [printableLine(line), html`<br />`])}</pre>
+          ${outputBox(lines)}
         </details>`,
   );
+}
+
+/** It scrolls. It begins at its end, unless the error message is near the top. */
+function outputBox(lines: readonly string[]): Html {
+  const error = lines.findLastIndex(isErrorLine);
+  const start = error >= 0 && error < lines.length / 2 ? 'from-top' : 'from-end';
+  return html`<div class="output ${start}" tabindex="0" role="group" aria-label="Last output">
+    <pre class="log">${lines.map((line) => [printableLine(line), html`<br />`])}</pre>
+  </div>`;
 }
 
 /** What the nodes reported. */
