@@ -128,6 +128,11 @@ export const REASONS = {
     why: 'native code would use the real clock, disk and network',
     instead: REAL_NODES,
   },
+  replacement: {
+    what: 'a package of `replacedPackages`',
+    why: 'it cannot be found from the system’s file',
+    instead: 'Install it in the project of that file.',
+  },
   nativeCode: {
     what: 'native code',
     why: 'it would use the real clock, disk and network',

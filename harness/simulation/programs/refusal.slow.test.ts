@@ -53,3 +53,16 @@ test('an add-on belongs to the package that contains it, not to the one that loa
     expect.stringContaining("replacedPackages: { bcrypt: 'bcryptjs' }"),
   ]);
 });
+
+test('a stream to a file outside of the disk is refused where it is created', async () => {
+  const [message] = await refusalOf({
+    'main.mjs': `import fs from 'fs';\nfs.createWriteStream('/var/log/app');`,
+  });
+  expect(message).toMatch(/for writing .\/var\/log\/app.*It asks at main.mjs:2$/);
+});
+
+test('a replacement that is not installed is named', async () => {
+  await expect(runProgram('', { replacedPackages: { a: 'not-installed' } })).rejects.toThrow(
+    '`replacedPackages` (not-installed)',
+  );
+});

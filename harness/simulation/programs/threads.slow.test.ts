@@ -83,16 +83,21 @@ test.each(['module', 'commonjs'])(
         @((_: unknown, name: string) => console.log(name)) dry() {}
       }
       console.log(new Paint(Color.Green), typeof require, readdirSync('/simulated/tmp'));
+      setInterval(() => {}, 1000);
       import('./wrong.js').catch((error) => console.log(/wrong.ts:1:6/.test(error.message)));`,
     };
     for (const [path, text] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
-    expect(await runProgram(['--import', 'tsx', join(folder, 'src/main.ts')])).toMatchObject({
-      stdout: `dry\nPaint { color: 1 } ${type === 'module' ? 'undefined' : 'function'} []\ntrue\n`,
-      stderr: '',
-      code: 0,
-    });
+    const reuse = { threads: 0 };
+    const run = () =>
+      withPrograms(
+        { n1: ['--import', 'tsx', join(folder, 'src/main.ts')] },
+        ({ nodes: { n1 }, sleep }) => sleep(100).then(() => n1.printed() + n1.printed('stderr')),
+        { reuse },
+      );
+    const printed = `dry\nPaint { color: 1 } ${type === 'module' ? 'undefined' : 'function'} []\ntrue\n`;
+    expect([await run(), await run(), reuse.threads]).toEqual([printed, printed, 1]);
   },
 );

@@ -402,4 +402,14 @@ export function reloadFs(): void {
     Object.getOwnPropertyDescriptors(module.compileForInternalLoader()),
   ))
     if (typeof value === 'function') first[name] = value;
+  // The stream opens its file in a later tick, when a refusal could not name the caller.
+  const { createWriteStream } = first;
+  first.createWriteStream = module.exports.createWriteStream = (
+    path: unknown,
+    options?: Internal,
+  ): unknown => {
+    const at = typeof path === 'string' && options?.fd === undefined && !options?.fs ? absolute(path) : '';
+    if (at !== '' && !isOnDisk(at) && !at.startsWith('/dev/')) refuseWriting(at);
+    return createWriteStream(path, options);
+  };
 }

@@ -3,7 +3,7 @@ import { registerHooks } from 'node:module';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { builtin, type Internal } from './internals.ts';
-import { launch } from './kernel.ts';
+import { launch, refuse } from './kernel.ts';
 
 export const exists = (path: string): boolean => builtin('fs').existsSync(path);
 
@@ -28,12 +28,14 @@ function parentOf(name: string, main: string | undefined): string {
 
 function replacePackages(): void {
   const fromSystem = builtin('module').createRequire(launch.systemUrl);
-  const urls = new Map(
-    Object.entries(launch.replacedPackages).map(([name, other]) => [
-      name,
-      pathToFileURL(fromSystem.resolve(other)).href,
-    ]),
-  );
+  const urlOf = (name: string): string => {
+    try {
+      return pathToFileURL(fromSystem.resolve(name)).href;
+    } catch {
+      refuse('replacement', name);
+    }
+  };
+  const urls = new Map(Object.entries(launch.replacedPackages).map(([name, other]) => [name, urlOf(other)]));
   registerHooks({
     resolve(name, context, next) {
       const url = urls.get(name);

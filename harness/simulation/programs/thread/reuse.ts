@@ -33,7 +33,7 @@ const SETTINGS: Readonly<Record<string, (exports: Internal) => unknown>> = {
   net: (net) => [net.getDefaultAutoSelectFamily(), net.getDefaultAutoSelectFamilyAttemptTimeout()],
   dns: (dns) => dns.getDefaultResultOrder(),
   'dns/promises': (dns) => dns.getDefaultResultOrder(),
-  module: (module) => [module.getSourceMapsSupport(), process.hasUncaughtExceptionCaptureCallback()],
+  module: () => process.hasUncaughtExceptionCaptureCallback(),
 };
 /** Whether the settings of a loaded module are as they were at first. */
 const areUnchanged: (() => boolean)[] = [];
@@ -74,6 +74,8 @@ export function watchForReuse(): void {
 
 const storages = new Set<Internal>();
 const { Module } = builtin('internal/modules/cjs/loader');
+/** tsx turns them on. */
+const sourceMaps = Module.getSourceMapsSupport();
 /** The arguments of each `require` of this life. */
 const required: (readonly [request: string, parent: object])[] = [];
 
@@ -139,6 +141,7 @@ export function reset(): boolean {
   storages.clear();
   for (const hook of builtin('internal/async_hooks').getHookArrays()[0].slice()) hook.disable();
   forgetModules();
+  Module.setSourceMapsSupport(sourceMaps.enabled, sourceMaps);
   performance.clearMarks();
   performance.clearMeasures();
   performance.clearResourceTimings();
