@@ -62,6 +62,12 @@ test('a new process gets the topology before any message of another node', async
   await expect.poll(() => again.bodies().map(({ type }) => type)).toEqual(['init', 'topology', 'gossip']);
 });
 
+test('a service answers a request of an unknown type with an error', async () => {
+  const { n0 } = twoNodes();
+  n0.send('lin-tso', { type: { toString: 1 } as never, msg_id: 1 });
+  await expect.poll(() => n0.bodies()[1]).toMatchObject({ type: 'error', code: 10, in_reply_to: 1 });
+});
+
 test('a message gets an `id`, and keeps all digits of its numbers', async () => {
   const { n0, n1 } = twoNodes();
   n0.stdout.write('{"src":"n0","dest":"n1","body":{"at":1700000000000000001}}\r\n');

@@ -193,7 +193,7 @@ export class Router {
       this.#record(from, 'sent', id, dest, type);
       this.#afterLatency(() => {
         const { src, body: request } = this.#received(line);
-        const reply = { ...service(src, request), in_reply_to: request['msg_id'] };
+        const reply = { ...service(src, { ...request, type }), in_reply_to: request['msg_id'] };
         const answer = this.#lineOf({ src: dest, dest: from, body: reply });
         this.#record(from, 'answered', id, dest, type);
         this.#afterLatency(() => this.#deliver(from, answer, false));
@@ -221,12 +221,19 @@ export class Router {
       setImmediate(() => stdin.uncork());
     }
     stdin.write(`${line}\n`);
-    if (stdin.writableLength > MAX_UNREAD_BYTES / this.#names.length)
+    if (
+      stdin.writableLength > MAX_UNREAD_BYTES / this.#names.length &&
+      this.#unreadBytes() > MAX_UNREAD_BYTES
+    )
       this.#fail(
         `${node} does not keep up with its messages: ${Math.round(stdin.writableLength / 1e6)} MB wait for it`,
         'Do the nodes forward or repeat messages without end? Otherwise, lower --rate.',
       );
     return true;
+  }
+
+  #unreadBytes(): number {
+    return this.#processes.values().reduce((sum, { stdin }) => sum + stdin.writableLength, 0);
   }
 
   #afterLatency(then: () => void): void {

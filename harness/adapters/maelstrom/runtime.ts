@@ -88,6 +88,7 @@ export async function initialized(node: Node, { time, signal }: SystemContext): 
   }
   const answer = router.processOf(node.name)?.initialized;
   const reply = await Promise.race([answer, time.sleep(INIT_WAIT_MS, signal)]);
+  if (!router.processOf(node.name)) throw new Error('it has not answered `init`');
   if (!reply)
     throw new Error('it has not answered `init`; a reply ends with a line break, and must be flushed');
   if (reply.type !== 'init_ok')

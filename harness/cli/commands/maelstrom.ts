@@ -23,9 +23,6 @@ export async function maelstromTest(args: readonly string[], flags: MaelstromFla
   return 0;
 }
 
-/** Maelstrom waits this long before the final reads. */
-const RECOVERY_MS = 10_000;
-
 /** The options of `labrys test` that mean the same. Throws a {@link UsageError} that names Maelstrom's flag. */
 export function translate(args: readonly string[], flags: MaelstromFlags): GivenOptions {
   const { workload, nemesis, availability, results, config } = flags;
@@ -98,12 +95,12 @@ function workloadOptions({ workload, keyCount, maxTxnLength, maxWritesPerKey }: 
   const all: Readonly<Record<string, Pairs>> = {
     echo: {},
     'unique-ids': {},
-    broadcast: { read: 0.5, within: RECOVERY_MS },
+    broadcast: { read: 0.5 },
     'g-set': { read: 0.5 },
     'g-counter': { read: 0.5 },
     'pn-counter': { read: 0.5 },
     'lin-kv': {},
-    kafka: { logs: keys || 10, perLog: writes, read: 0.2, commit: 0.15, within: RECOVERY_MS },
+    kafka: { logs: keys || 10, perLog: writes, read: 0.2, commit: 0.15 },
     'txn-list-append': transactions,
     'txn-rw-register': transactions,
   };
