@@ -217,6 +217,23 @@ test.each([
   expect(new Set(outcomes)).toEqual(new Set(possible));
 });
 
+test('if a failed sync loses the data of another handle, the next sync of that handle fails', () => {
+  const outcomes = Array.from({ length: 20 }, (_, seed) => {
+    const disk = newFileSystem(seed);
+    const open = (): number => disk.perform(['open', '/a', mode]) as number;
+    const sync = (handle: number) => outcomeOf(() => void disk.perform(['sync', handle])) ?? 'ok';
+    const [failing, writer] = [open(), open()];
+    disk.perform(['write', writer, 0, Buffer.from('a')]);
+    disk.setFault('sync', { error: 'EIO' });
+    sync(failing);
+    disk.setFault('sync', {});
+    const results = [writer, writer, failing, open()].map(sync).map(String);
+    disk.crash({ pages: 0, names: 1 });
+    return `${results.join(' ')}: ${String(disk.perform(['read', open(), 9, 0]))}`;
+  });
+  expect(new Set(outcomes)).toEqual(new Set(['ok ok ok ok: a', 'EIO ok ok ok: \0']));
+});
+
 test.each<[string, (file: number) => FileOperation, string[]]>([
   ['a folder', () => ['mkdir', '/new', 0o755], ['ENOSPC']],
   ['a write to a hole', (file) => ['write', file, 0, Buffer.alloc(1)], ['ENOSPC']],

@@ -84,6 +84,8 @@ interface Inode {
   readonly pages: Map<number, Buffer>;
   /** The durable contents of the pages that a failed sync has marked as clean. No later sync writes them. */
   readonly unwritten: Map<number, Buffer | undefined>;
+  /** The number of such syncs. */
+  losses: number;
   size: number;
   /** Of a folder. */
   readonly entries: Map<string, Inode>;
@@ -121,6 +123,8 @@ interface Truncation {
 
 interface Handle {
   readonly inode: Inode;
+  /** The losses of its file that were before it was opened, or that it has reported. */
+  losses: number;
   readonly mode: OpenMode;
   position: number;
 }
@@ -176,7 +180,7 @@ export class FileSystem {
         return mode.write ? this.#truncate(inode, operation[2]) : fail('EINVAL');
       }
       case 'sync':
-        return this.#sync(this.#handle(operation[1]).inode, operation[2]);
+        return this.#sync(this.#handle(operation[1]), operation[2]);
       case 'stat':
         return statusOf(this.#inode(operation[1], operation[2]));
       case 'change':
@@ -345,7 +349,7 @@ export class FileSystem {
     if (inode.kind === 'folder' && mode.write) fail('EISDIR');
     if (mode.truncate && inode.size > 0) this.#truncate(inode, 0);
     inode.handles++;
-    this.#handles.set(++this.#lastNumber, { inode, mode, position: 0 });
+    this.#handles.set(++this.#lastNumber, { inode, mode, position: 0, losses: inode.losses });
     return this.#lastNumber;
   }
 
@@ -400,7 +404,7 @@ export class FileSystem {
     inode.size = Math.max(inode.size, end);
     this.#touch(inode);
     if (offset === null) handle.position = end;
-    if (mode.sync) this.#sync(inode);
+    if (mode.sync) this.#sync(handle);
     return bytes.length;
   }
 
@@ -432,7 +436,13 @@ export class FileSystem {
     inode.size = size;
   }
 
-  #sync(inode: Inode, start?: SyncStart): void {
+  #sync(handle: Handle, start?: SyncStart): void {
+    const { inode } = handle;
+    // As since Linux 4.13, each handle that was open reports lost pages once.
+    if (handle.losses < inode.losses) {
+      handle.losses = inode.losses;
+      fail('EIO');
+    }
     try {
       this.#mayFail('sync');
     } catch (error) {
@@ -441,6 +451,7 @@ export class FileSystem {
       if (pages && pages.size > 0 && this.#effects.below(2) === 0) {
         for (const [index, page] of pages) inode.unwritten.set(index, page);
         pages.clear();
+        handle.losses = ++inode.losses;
       }
       throw error;
     }
@@ -540,6 +551,7 @@ export class FileSystem {
       handles: 0,
       pages: new Map(),
       unwritten: new Map(),
+      losses: 0,
       size: 0,
       entries: new Map(),
       target: '',

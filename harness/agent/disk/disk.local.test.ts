@@ -222,6 +222,22 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     expect(outcomes).toEqual(possible);
   });
 
+  test('if a failed sync loses the data of another descriptor, the next sync of that one fails', async () => {
+    const outcomes = await outcomesOf(async (path) => {
+      writeFileSync(path, 'old', { flush: true });
+      const [failing, writer] = [openSync(path, 'r+'), openSync(path, 'r+')];
+      writeSync(writer, 'new', 0);
+      await disk.setFault('sync', { error: 'EIO' });
+      expect(() => fsyncSync(failing)).toThrow('EIO');
+      await disk.setFault('sync', {});
+      const results = [writer, writer, failing].map((fd) => outcomeOf(() => fsyncSync(fd)));
+      for (const fd of [failing, writer]) closeSync(fd);
+      await disk.crash({ pages: 0, names: 1 });
+      return `${results.join(' ')}: ${readFileSync(path, 'utf8')}`;
+    });
+    expect(outcomes).toEqual(['EIO ok ok: old', 'ok ok ok: new']);
+  });
+
   test.each<[string, (from: string, to: string) => void]>([
     ['a file', (_, to) => closeSync(openSync(to, 'w'))],
     ['a link', linkSync],
@@ -231,14 +247,9 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     const outcomes = await outcomesOf(async (path) => {
       writeFileSync(`${path}.old`, '');
       await disk.setFault('allocate', { error: 'ENOSPC' });
-      try {
-        create(`${path}.old`, path);
-        return 'ok';
-      } catch (error) {
-        return String((error as NodeJS.ErrnoException).code);
-      } finally {
-        await disk.setFault('allocate', {});
-      }
+      const outcome = outcomeOf(() => create(`${path}.old`, path));
+      await disk.setFault('allocate', {});
+      return outcome;
     });
     expect(outcomes).toEqual(['ENOSPC', 'ok']);
   });
@@ -345,6 +356,16 @@ function apply(root: string, step: Exclude<Step, { does: 'crash' | 'mark-durable
   if (step.does === 'write') writeSync(fd, step.text, step.at, 'latin1');
   else ftruncateSync(fd, step.size);
   closeSync(fd);
+}
+
+/** `ok`, or the code of the error. */
+function outcomeOf(work: () => void): string {
+  try {
+    work();
+    return 'ok';
+  } catch (error) {
+    return String((error as NodeJS.ErrnoException).code);
+  }
 }
 
 function sync(path: string): void {

@@ -22,10 +22,17 @@
 static int below = -1;
 static ino_t root;
 
+struct handle {
+    struct file *file;
+    /* The losses of the file that were before it was opened, or that it has reported. */
+    long losses;
+};
+
 /* Paths are resolved relative to the open folder, so that mounting over it or moving it has no effect. */
 static const char *relative(const char *path) { return path[1] ? path + 1 : "."; }
 static int status(int result) { return result < 0 ? -errno : 0; }
-static struct file *file_of(struct fuse_file_info *info) { return (struct file *)(uintptr_t)info->fh; }
+static struct handle *handle_of(struct fuse_file_info *info) { return (struct handle *)(uintptr_t)info->fh; }
+static struct file *file_of(struct fuse_file_info *info) { return handle_of(info)->file; }
 /* Files outside of the node's folder belong to the harness. */
 static bool is_of_node(const char *path) { return strchr(path + 1, '/') != NULL; }
 
@@ -149,9 +156,14 @@ static int open_with(const char *path, int flags, mode_t mode, struct fuse_file_
     struct file *file = file_open(fd, is_of_node(path));
     int error = file ? 0 : -errno;
     if (file && empty) error = file_truncate(file, 0);
+    if (file) {
+        struct handle *handle = malloc(sizeof *handle);
+        if (!handle) abort();
+        *handle = (struct handle){file, file_losses(file)};
+        info->fh = (uintptr_t)handle;
+    }
     unlock();
     close(fd);
-    info->fh = (uintptr_t)file;
     return error;
 }
 
@@ -162,6 +174,7 @@ static int fs_release(const char *path, struct fuse_file_info *info) {
     lock();
     file_close(file_of(info));
     unlock();
+    free(handle_of(info));
     return 0;
 }
 
@@ -185,6 +198,13 @@ static int fs_read(const char *path, char *into, size_t size, off_t offset, stru
     return result;
 }
 
+/* As since Linux 4.13, each handle that was open reports lost pages once. Call with the lock. */
+static int sync_handle(struct handle *handle) {
+    if (handle->losses == file_losses(handle->file)) return file_sync(handle->file);
+    handle->losses = file_losses(handle->file);
+    return -EIO;
+}
+
 static int fs_write(const char *path, const char *from, size_t size, off_t offset, struct fuse_file_info *info) {
     (void)path;
     bool synced = info->flags & (O_SYNC | O_DSYNC), of_node = file_is_of_node(file_of(info));
@@ -198,7 +218,7 @@ static int fs_write(const char *path, const char *from, size_t size, off_t offse
     if (error) return error;
     lock();
     ssize_t result = file_write(file_of(info), from, size, offset);
-    if (result >= 0 && synced && (error = file_sync(file_of(info)))) result = error;
+    if (result >= 0 && synced && (error = sync_handle(handle_of(info)))) result = error;
     unlock();
     return result;
 }
@@ -222,9 +242,10 @@ static int fs_fsync(const char *path, int data_only, struct fuse_file_info *info
     (void)path, (void)data_only;
     int error = fault_apply(SYNC, file_is_of_node(file_of(info)));
     lock();
-    if (!error) error = file_sync(file_of(info));
+    if (!error) error = sync_handle(handle_of(info));
     /* Linux marks the pages as clean, whether or not they have reached the disk. */
     else if (drand48() < 0.5) file_mark_clean(file_of(info));
+    handle_of(info)->losses = file_losses(file_of(info));
     unlock();
     return error;
 }

@@ -40,6 +40,8 @@ void file_extend(struct file *file, off_t size);
 int file_sync(struct file *file);
 /* No sync writes the pages that are unsynced now, unless they are modified again. */
 void file_mark_clean(struct file *file);
+/* How often that has happened. */
+long file_losses(const struct file *file);
 
 /* Sync all files. */
 int store_sync(void);

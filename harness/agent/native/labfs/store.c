@@ -41,8 +41,8 @@ struct file {
     /* The file has blocks up to here. Holes count as allocated. */
     off_t allocated;
     bool of_node;
-    /* Whether a failed sync has ever left unwritten pages. */
-    bool has_failed;
+    /* The number of failed syncs that have left unwritten pages. */
+    long losses;
     long pages, slots; /* number of pages in the hash table, and its size */
     struct page **slot;
     struct file *next;
@@ -124,7 +124,7 @@ static void free_if_unused(struct file *file) {
 
 void file_close(struct file *file) {
     /* The page cache drops the clean pages, so the next reader sees what is on the disk. */
-    if (--file->users == 0 && file->has_failed) discard_pages(file, UNWRITTEN, 0);
+    if (--file->users == 0 && file->losses > 0) discard_pages(file, UNWRITTEN, 0);
     free_if_unused(file);
 }
 
@@ -134,6 +134,7 @@ void file_unlinked(const struct stat *about) {
 }
 
 off_t file_size(const struct file *file) { return file->size; }
+long file_losses(const struct file *file) { return file->losses; }
 int file_descriptor(const struct file *file) { return file->fd; }
 bool file_is_of_node(const struct file *file) { return file->of_node; }
 
@@ -265,8 +266,9 @@ int file_sync(struct file *file) {
 }
 
 void file_mark_clean(struct file *file) {
+    if (file->pages > 0) file->losses++;
     for (long i = 0; i < file->slots; i++)
-        for (struct page *page = file->slot[i]; page; page = page->next) page->unwritten = file->has_failed = true;
+        for (struct page *page = file->slot[i]; page; page = page->next) page->unwritten = true;
 }
 
 void file_extend(struct file *file, off_t size) {
