@@ -51,8 +51,23 @@ describe('a thread is used for another life', () => {
     expect(reuse.threads).toBe(3);
   });
 
+  const block = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1e7)';
+
   test.each([
-    ['is in the middle of a function', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1e7)'],
+    ['was killed in the middle of a function', block],
+    ['has called exit', 'process.exit(1)'],
+    ['has aborted', 'process.abort()'],
+  ])('also if the program %s, and nothing more of it has an effect', async (_, end) => {
+    const source = `const fs = require('fs');
+      console.log('up', fs.existsSync('late'));
+      setImmediate(() => { try { ${end}; } finally { console.log('late'); fs.writeFileSync('late', ''); } });`;
+    const reuse = { threads: 0 };
+    const printed = 'up false\nup false\n';
+    expect([await lives(source, reuse), reuse.threads]).toEqual([[printed, printed], 3]);
+  });
+
+  test.each([
+    ['never leaves a function', `for (;;) try { ${block} } catch {}`],
     ['has changed a global for good', 'Object.defineProperty(globalThis, "a", { value: 1 })'],
     ['has an observer', 'new PerformanceObserver(() => {}).observe({ type: "http" })'],
     ['uses domains', 'require("domain").create().on("error", () => {}).run(() => setTimeout(() => a.b))'],

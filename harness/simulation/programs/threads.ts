@@ -28,7 +28,7 @@ export class Thread {
   readonly #attachments: MessagePort;
   /** Its key in {@link idle}, if it may be reused. */
   readonly #key: string | undefined;
-  /** Whether its program is in the event loop, and not in the middle of a function. */
+  /** Whether it waits for a turn, after one that has ended normally. */
   #isWaiting = false;
 
   /** A thread that is ready for this launch, or starts in the background. `options` are those of `node`. */
@@ -61,7 +61,8 @@ export class Thread {
       workerData: { memory: this.#mailbox.memory, attachments: port2 },
       transferList: [port2],
       execArgv: ['--expose-internals', ...options],
-      env: {},
+      // Otherwise each thread would translate its own files and the system's. The program does not see the variable.
+      env: { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '' },
       // V8's default grows to 192 MB in each thread.
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
       stdout: true,
@@ -77,7 +78,7 @@ export class Thread {
     let since: NodeJS.CpuUsage | undefined;
     for (let seconds = 0; seconds < MAX_SILENCE_SECONDS || isDebugged(); seconds++) {
       const calls = this.#mailbox.receive(1000);
-      this.#isWaiting = calls?.at(-1)?.[0] === 'wait';
+      this.#isWaiting = ['wait', 'block', 'exit'].includes(calls?.at(-1)?.[0] ?? '');
       if (calls) return calls;
       since ??= process.cpuUsage();
       if (process.cpuUsage(since).user > MAX_TURN_SECONDS * 1e6 && !isDebugged()) break;

@@ -2,7 +2,7 @@
 import type { Event } from '../protocol.ts';
 import type { Replacements } from './bindings.ts';
 import { builtin, internalBinding, type Internal } from './internals.ts';
-import { clock, messages, queued, requests, run, waitUntil } from './kernel.ts';
+import { clock, hasEnded, messages, queued, requests, run, waitUntil } from './kernel.ts';
 import { kernelFraction } from './random.ts';
 import { joinData } from './sockets.ts';
 
@@ -102,11 +102,12 @@ export function* runEventLoop(
       while (immediateInfo[OUTSTANDING]);
     for (const callback of queued.closed.splice(0)) callback();
     if (!isAlive()) run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
+    if (hasEnded()) return 'killed';
     if (!isAlive()) return 'ended';
     const isBusy = immediateInfo[COUNT] + immediateInfo[REFERENCED] > 0 || hasCallbacks();
     if (isBusy && iterations < MAX_ITERATIONS && kernelFraction() >= SLOW_ITERATIONS) continue;
     events = waitUntil(isBusy ? Math.min(timerDue, clock.monotonic + BUSY_MS) : timerDue);
-    if (events[0]?.[0] === 'forget') return 'killed';
+    if (hasEnded()) return 'killed';
     iterations = 0;
   }
 }

@@ -36,6 +36,15 @@ export const messages = { areDue: false };
 let calls: Call[] = [];
 /** How often the program has read a clock in this turn. */
 let clockReads = 0;
+/** Set when the life has ended in the middle of a function: how many more requests it may make on its way back to the event loop. */
+let requestsLeft: number | undefined;
+const MAX_LATE_REQUESTS = 1000;
+
+/**
+ * Whether the life has ended. A thread that is to be used again lets the program's functions return, so that Node's library is not left
+ * in the middle of one. Nothing that they do leaves the thread.
+ */
+export const hasEnded = (): boolean => requestsLeft !== undefined;
 
 /** Make a system call without a result. It takes effect at the end of the turn. */
 export function call(...message: Call): void {
@@ -45,6 +54,7 @@ export function call(...message: Call): void {
 /** Wait for the start of a life. What the last one has asked for is dropped. */
 export function awaitLaunch(isFirst: boolean): void {
   calls = [];
+  requestsLeft = undefined;
   requests.clear();
   messages.areDue = false;
   queued.completed.length = queued.closed.length = clock.monotonic = 0;
@@ -67,6 +77,7 @@ function endTurn(last: LastCall): readonly Event[] {
   all.push(last);
   mailbox.send(all);
   const events = receive();
+  if (events[0]?.[0] === 'forget') requestsLeft = MAX_LATE_REQUESTS;
   return events[0]?.[0] === 'terminate' ? endTurn(['exit', 1, null]) : events;
 }
 
@@ -86,6 +97,17 @@ export function callers(): string {
   const { stack = '' } = new Error('callers');
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
   return stack;
+}
+
+/** End the process. Returns only if the thread is to be used again: see {@link hasEnded}. */
+export function endProcess(code: number | null, signal: string | null): void {
+  if (!hasEnded()) endTurn(['exit', code, signal]);
+}
+
+/** Leave the current function of a life that has ended. */
+export function unwind(): never {
+  if (requestsLeft === undefined || requestsLeft-- === 0) halt('exit', null, null);
+  throw new Error('the process has ended');
 }
 
 /** End the run. The program gets no error, because how it handles one would be judged as its own behaviour. */
@@ -118,9 +140,12 @@ export function afterJob(onDone: (outcome: Outcome) => void, operation: FileOper
 
 /** Make a synchronous request. Time passes meanwhile, and the process may be killed. */
 export function block(make: (id: number) => Call): Outcome {
-  calls.push(make(++lastRequest));
-  const [done] = endTurn(['block', lastRequest]) as [Extract<Event, { 0: 'done' }>];
-  return [done[2], done[3]];
+  if (!hasEnded()) {
+    calls.push(make(++lastRequest));
+    const [done] = endTurn(['block', lastRequest]);
+    if (done?.[0] === 'done') return [done[2], done[3]];
+  }
+  unwind();
 }
 
 export const sleep = (ms: number): void => void block((id) => ['sleep', id, ms]);

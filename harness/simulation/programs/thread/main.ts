@@ -100,7 +100,7 @@ function replaceOperatingSystem(): void {
   builtin('module').syncBuiltinESMExports();
 }
 
-/** Run the program. Returns only if it has been killed. */
+/** Run the program. Returns only if the thread is to be used again. */
 function* live(): RealIterations<void> {
   onMessage = undefined;
   earlyMessages.length = 0;
@@ -116,7 +116,7 @@ function* live(): RealIterations<void> {
     hasActiveWorkers();
   if ((yield* runEventLoop(onEvent, hasHandles)) === 'killed') return;
   run(() => process.exit());
-  (process as Internal).reallyExit(0);
+  run(() => (process as Internal).reallyExit(0));
 }
 
 function onEvent(event: Event): void {

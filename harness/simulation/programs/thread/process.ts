@@ -4,7 +4,7 @@ import { inspect, parseEnv } from 'node:util';
 import type { Replacements } from './bindings.ts';
 import { fileError } from './descriptors.ts';
 import { builtin, define, internalBinding, type Internal } from './internals.ts';
-import { call, callers, halt, launch, messages, refuse, soon } from './kernel.ts';
+import { call, callers, endProcess, hasEnded, launch, messages, refuse, soon, unwind } from './kernel.ts';
 import { betterSqlite3 } from './sqlite/better-sqlite3.ts';
 
 /** Signals that do not end a process without a listener. */
@@ -28,15 +28,24 @@ function dlopen(module: Internal, file: string): void {
   throw Object.assign(new Error(message), { code: 'ERR_DLOPEN_FAILED' });
 }
 
-function exit(code: number): never {
-  if (code !== 0 && missingAddOn !== undefined) refuse('addOn', ...missingAddOn);
-  halt('exit', code & 0xff, null);
+function exit(code: number): void {
+  if (!hasEnded() && code !== 0 && missingAddOn !== undefined) refuse('addOn', ...missingAddOn);
+  endProcess(code & 0xff, null);
+}
+
+/** Nothing handles the exceptions of a life that has ended. */
+function dropException(): true {
+  builtin('internal/async_hooks').clearAsyncIdStack();
+  return true;
 }
 
 export function onSignal(name: string): void {
   if (name !== 'SIGKILL' && process.listenerCount(name) > 0)
     (process as Internal).emit(name, name, internalBinding('constants').os.signals[name]);
-  else if (!IGNORED_SIGNALS.test(name)) halt('exit', null, name);
+  else if (!IGNORED_SIGNALS.test(name)) {
+    endProcess(null, name);
+    unwind();
+  }
 }
 
 function kill(pid: number | string, signal: string | number = 'SIGTERM'): true {
@@ -59,10 +68,17 @@ export function processFunctions(): Replacements {
       dlopen,
       kill,
       _kill: kill,
-      reallyExit: exit,
-      abort: () => halt('exit', null, 'SIGABRT'),
+      reallyExit(code: number) {
+        exit(code);
+        unwind();
+      },
+      abort() {
+        endProcess(null, 'SIGABRT');
+        unwind();
+      },
       _rawDebug: (...values: unknown[]) => console.error(...values),
       _fatalException(error: unknown, isFromPromise: boolean, how?: 'caught') {
+        if (hasEnded()) return dropException();
         // In a thread, V8 reports the exception of a microtask twice.
         const isRepeated = reported.delete(error);
         reported.clear();
@@ -79,6 +95,7 @@ export function processFunctions(): Replacements {
         if (launch.threadId === 0) call('output', 'stderr', `${inspect(error)}\n`);
         else call('uncaught', builtin('internal/error_serdes').serializeError(error));
         exit(Number(process.exitCode ?? 1));
+        return dropException();
       },
       cwd: () => cwd,
       chdir(path: string) {

@@ -146,6 +146,7 @@ export function reset(): boolean {
   performance.clearMeasures();
   performance.clearResourceTimings();
   process.exitCode = undefined;
+  (process as Internal)._exiting = false;
   for (const one of resets) one();
   return true;
 }
