@@ -5,10 +5,7 @@ import { powerFault } from './shared/power-fault.ts';
  * file is not enough. A program that renames a new version over the old one without syncing the folder may
  * find the old version after a power failure, or none. Most current file systems guarantee more; see labfs.
  */
-export default powerFault(
-  {
-    name: 'lost-names',
-    about: 'like power-failure, and also reverts file names whose folder was not synced',
-  },
-  (random) => ({ pages: 0, names: random.fraction() < 0.5 ? 0 : random.fraction() }),
-);
+export default powerFault({
+  name: 'lost-names',
+  about: 'like power-failure, and also reverts file names whose folder was not synced',
+});

@@ -5,12 +5,8 @@ import { powerFault } from './shared/power-fault.ts';
  * two other outcomes that ext4 allows: a file keeps its first unsynced pages, and the changes to names since the last sync
  * of any file are lost. The last unsynced page of a file never survives, so a missing sync shows in every failure.
  */
-export default powerFault(
-  {
-    name: 'power-failure',
-    about:
-      'kills nodes, and discards their unsynced writes; if simulated, also tears writes and undoes renames',
-  },
-  () => ({ pages: 0, names: 1 }),
-  (random) => ({ pages: 0, names: random.pick([0, 1]) }),
-);
+export default powerFault({
+  name: 'power-failure',
+  about:
+    'kills nodes, and discards their unsynced writes; if simulated, also tears writes and undoes renames',
+});

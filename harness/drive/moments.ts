@@ -94,8 +94,9 @@ export class Moments {
         return (kind) => kind === drawn;
       }
       case 'unusual': {
-        // Every write for a late message is unusual.
-        const share = this.#reaction === 'late write' ? 1 : UNUSUAL.share;
+        // Every write for a late message is unusual, and so is every one that can be torn.
+        const share =
+          this.#reaction === 'late write' || this.#reaction === 'further write' ? 1 : UNUSUAL.share;
         return (kind) =>
           this.#kinds.countOf(kind) <= share * this.count &&
           random.fraction() < Math.min(UNUSUAL.chance, (UNUSUAL.count / this.#kinds.countOf(kind)) ** 2);

@@ -15,7 +15,7 @@ import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
 import type { MarkExtra } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
-import type { Cluster, Node } from '../runtime.ts';
+import type { Cluster, Node, Reaction } from '../runtime.ts';
 import { exitDescription } from '../support/last-output.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
@@ -31,6 +31,9 @@ import { messageOf, withTimeout } from './timeout.ts';
 const injectTimeoutMs = 25_000;
 /** In addition to the time that a restart may take. */
 const healTimeoutMs = 30_000;
+/** The power of a simulated Node program fails at one of its system calls, or at any other event. */
+const POWER_FAULTS = new Set(['power-failure', 'torn-writes', 'lost-names']);
+const DISK_EVENTS = ['write', 'write', 'sync', undefined] as const;
 /**
  * When all faults are healed, the time from the start of one heal to the next. They overlap, because one may
  * need another.
@@ -70,7 +73,8 @@ export interface NemesisRequest {
   readonly journal: HealJournal;
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
   readonly monitor: NodeMonitor;
-  readonly moments: Moments;
+  /** The events that a fault can aim at: these reactions if the nodes have any, and otherwise messages, operations and changes of role. */
+  readonly eventsOf: (at?: Reaction) => Moments;
   readonly readiness: Readiness;
   /** Start a node and wait until it is ready. */
   readonly restart: (node: Node) => Promise<void>;
@@ -327,7 +331,10 @@ export class Nemesis {
 
   /** Wait for a moment. If the fault hits one node, it is that of the moment, unless that is down. */
   async #aim(due: DueFault, signal: AbortSignal): Promise<DueFault> {
-    const moment = await this.#request.moments.next('any', aimMs, due.random.fork('moment'), signal);
+    const { eventsOf, scenario } = this.#request;
+    const aimsAtDisk = scenario.tolerated.has('disk') && POWER_FAULTS.has(due.fault);
+    const events = eventsOf(aimsAtDisk ? due.random.fork('event').pick(DISK_EVENTS) : undefined);
+    const moment = await events.next('any', aimMs, due.random.fork('moment'), signal);
     if (moment === undefined) return due;
     const isDown = this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(moment.node);
     const targets = this.#request.cluster.nodes.filter(({ name }) => name === moment.node);
@@ -522,7 +529,7 @@ export class Nemesis {
   }
 
   #contextFor(scheduled: DueFault, signal: AbortSignal): FaultContext {
-    const { cluster, time, monitor, moments, restart, features, scenario } = this.#request;
+    const { cluster, time, monitor, eventsOf, restart, features, scenario } = this.#request;
     const { random, quorum, targets = cluster.nodes } = scheduled;
     const spared = cluster.nodes.filter((node) => !targets.includes(node)).map(({ name }) => name);
     return {
@@ -550,8 +557,7 @@ export class Nemesis {
       scenario: {
         ...scenario,
         async next(kind, ms, at) {
-          const events = at && cluster.watchReactions ? moments.ofReaction(at) : moments;
-          return (await events.next(kind, ms, random, signal))?.node;
+          return (await eventsOf(at).next(kind, ms, random, signal))?.node;
         },
       },
     };

@@ -51,7 +51,9 @@ function toleratedIn({
 }: DriveRequest): ReadonlySet<Tolerated> {
   if (settings.runtime !== 'sim') return new Set();
   const ofSystem = intolerancesOf(system, settings.options);
-  const tolerated = (['cut', 'shape', 'pause', 'clock'] as const).filter(
+  // Each kill of a node of the kit loses unsynced data already.
+  const disk = system.simulation ? [] : (['disk'] as const);
+  const tolerated = (['cut', 'shape', 'pause', 'clock', ...disk] as const).filter(
     (need) => !ofSystem.includes(need) && !intolerantOf.includes(need),
   );
   const hasWallClock = tolerated.includes('clock') || (system.monotonicLeases && !ofSystem.includes('clock'));
@@ -129,6 +131,11 @@ export class Run {
       journal,
       monitor: this.#monitor,
       readiness: this.#readiness,
+      eventsOf: (at) => {
+        const isReported =
+          request.system.simulation || at === 'further write' || (at && moments.ofReaction(at).count > 0);
+        return at && cluster.watchReactions && isReported ? moments.ofReaction(at) : moments;
+      },
       restart: (node) => this.#restart(node),
       restartMs: () =>
         Math.max(...cluster.nodes.map(startLimitMs)) + readySeconds(request.system, request.time) * 1000,

@@ -63,6 +63,7 @@ export function resultOf(judged: JudgedRun): Result {
       missing: plan.requires.evidence === 'basic' ? evidence.find(({ enough }) => !enough) : undefined,
       survey,
       cutShort,
+      swarm: plan.swarm,
       extents: violated?.verdict.extents ?? [],
       violation: shown,
     }),

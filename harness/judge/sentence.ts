@@ -1,5 +1,6 @@
 import type { Anomaly, Extent, Verdict } from 'knossos-js';
 import { describeExtent } from 'knossos-js/results';
+import type { SwarmTotals } from '../record/plan.ts';
 import type { ShownOperation, RunVerdict } from '../record/result.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import type { Finding } from './finding.ts';
@@ -23,6 +24,8 @@ export interface SummaryInput {
   readonly cutShort: CutShort | undefined;
   /** How much the violation affects, the worst first. */
   readonly extents: readonly Extent[];
+  /** The swarm that this run stands for. */
+  readonly swarm?: SwarmTotals | undefined;
   /** False for a history file, which does not tell whether faults were injected. Default: true. */
   readonly areFaultsKnown?: boolean;
   /** The anomaly to describe, with its operations. */
@@ -47,6 +50,7 @@ export function summarize(input: SummaryInput): Summary {
     case 'undecided':
       return undecided(input);
     case 'pass':
+      if (input.swarm) return { sentence: `${swarmSentences(input.swarm)}${crashSentences(input)}` };
       return {
         sentence: `${passSentence(input)}${sessionSentence(input)}${input.survey.storesNothing ? NOTHING_STORED : ''}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
       };
@@ -61,6 +65,20 @@ function violationSummary({ violation, checks, extents }: SummaryInput): Summary
   return extent === undefined
     ? { sentence: example }
     : { sentence: `${extent[0]?.toUpperCase()}${extent.slice(1)}. ${example}`, extent };
+}
+
+function swarmSentences({ tests, undecided: open, operations, ok, faults }: SwarmTotals): string {
+  const kinds = Object.entries(faults).toSorted(([, a], [, b]) => b - a);
+  const injected = kinds.flatMap(([name, times]) => (times > 0 ? `${count(times)} × ${name}` : []));
+  const never = kinds.flatMap(([name, times]) => (times === 0 ? name : []));
+  return [
+    `${plural(tests, 'test')} with ${plural(operations, 'operation')} (${count(ok)} ok) found no violation${open > 0 ? `; ${count(open)} of them had no verdict` : ''}.`,
+    injected.length > 0 ? `Faults, with the steps of scenarios: ${injected.join(', ')}.` : [],
+    never.length > 0 ? `Never occurred: ${never.join(', ')}.` : [],
+    'This does not prove that no violation exists. The rest of this report is about one of the tests.',
+  ]
+    .flat()
+    .join(' ');
 }
 
 function passSentence({ checks, survey, areFaultsKnown = true }: SummaryInput): string {

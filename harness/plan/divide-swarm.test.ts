@@ -32,7 +32,8 @@ test('expensive tests end a swarm sooner, but it has at least twelve', () => {
   expect(testsOf(usual)).toBe(100);
   for (const more of [{ events: 13_500 }, { elements: 400_000 }, { marks: 910 }])
     expect(testsOf({ ...usual, ...more })).toBe(50);
-  expect(testsOf({ ...usual, ofPrograms: true })).toBe(12);
+  expect(testsOf({ ...usual, ofPrograms: true })).toBe(69);
+  expect(testsOf({ ...usual, events: 200_000 })).toBe(12);
 });
 
 test.each([

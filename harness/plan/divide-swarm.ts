@@ -11,6 +11,8 @@ const BUDGET = {
   perOperation: 5,
   perElement: 1 / 40,
 } as const;
+/** The same for Node programs. Their messages take several times as long, and so do their swarms. Each restart loads the program again. */
+const OF_PROGRAMS = { perTest: 3000, perMark: 40, perOperation: 8 } as const;
 const MIN_TESTS = 12;
 
 /**
@@ -32,7 +34,7 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   }));
 }
 
-/** What a simulated test has cost. Node programs are a hundred times as expensive as protocols on the kit. */
+/** What a simulated test has cost. */
 export interface Work {
   readonly events: number;
   readonly operations: number;
@@ -48,16 +50,13 @@ export interface Work {
  * measuring time, so that a seed has the same result on every machine.
  */
 export function isBudgetSpent(done: readonly Work[]): boolean {
-  const spent = done.reduce(
-    (sum, { events, operations, marks, elements, ofPrograms }) =>
-      sum +
-      BUDGET.perTest +
-      BUDGET.perMark * marks +
-      BUDGET.perElement * elements +
-      (events + BUDGET.perOperation * operations) * (ofPrograms ? 100 : 1),
-    0,
-  );
+  const spent = done.reduce((sum, work) => sum + costOf(work), 0);
   return done.length >= MIN_TESTS && spent >= BUDGET.messages;
+}
+
+function costOf({ events, operations, marks, elements, ofPrograms }: Work): number {
+  const { perTest, perMark, perOperation } = ofPrograms ? OF_PROGRAMS : BUDGET;
+  return perTest + perMark * marks + BUDGET.perElement * elements + events + perOperation * operations;
 }
 
 /** With a larger share of undecided tests, all together are undecided. A few are normal, because the seed draws each test. */

@@ -31,6 +31,8 @@ const SIMULATED_MIX: Shape = {
   clients: anyClients,
   rates: [10, 30, 30, 30, 30, 50, 50, 100, 300],
 };
+/** An operation of a Node program costs as much as dozens on the kit. */
+const MIX_OF_PROGRAMS: Shape = { ...SIMULATED_MIX, rates: [10, 30, 30, 30, 50, 50, 100] };
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
 /**
@@ -50,7 +52,8 @@ export async function drawTest(
   const random = seeded(seed).fork('test');
   const target = swarmTarget(system, runtime);
   const hasScenario = wantsScenario(seed, target);
-  const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : SIMULATED_MIX;
+  const mix = target === 'kit' ? SIMULATED_MIX : MIX_OF_PROGRAMS;
+  const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : mix;
   const draw = (workloads: readonly string[]) =>
     drawWorkload(workloads, target === 'real', random.fork('workload'));
   // A model narrows the workloads, and the workload may narrow the options.

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UsageError } from '../errors.ts';
 import { argumentsOf } from '../support/shell-words.ts';
@@ -70,4 +71,14 @@ test('a swarm leaves alone what the command line says, and what a system does no
 test('an invalid option of a protocol on the kit is refused before the test starts', async () => {
   for (const runtime of ['sim', 'local'] as const)
     await expect(prepare('nwr', { runtime, options: { w: '4' } })).rejects.toThrow(UsageError);
+});
+
+test.each([
+  ['raft', true],
+  ['swim', false],
+  [join(import.meta.dirname, '../simulation/programs/testing/store-system.ts'), false],
+])('a swarm of %s has outages: %s', async (system, outages) => {
+  const options = system.endsWith('.ts') ? { tolerates: 'nothing' } : undefined;
+  const { plan } = await prepare(system, { runtime: 'sim', nemesis: 'swarm', seed: 1, options });
+  expect([plan.outages === true, plan.reproduce.includes('--outages')]).toEqual([outages, outages]);
 });

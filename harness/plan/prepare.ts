@@ -9,7 +9,14 @@ import { printDuration } from './parse.ts';
 import type { Plan, Requirements } from '../record/plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
 import type { Blueprint, Capability, Runtime, RuntimeName } from '../runtime.ts';
-import { maxElectionMs, rolesOf, type Limits, type Settings, type System } from '../system.ts';
+import {
+  intolerancesOf,
+  maxElectionMs,
+  rolesOf,
+  type Limits,
+  type Settings,
+  type System,
+} from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { selectFaults } from './select-faults.ts';
 import {
@@ -54,6 +61,8 @@ export interface PreparedTest {
   readonly faults: ReadonlyMap<string, Fault>;
   /** With `--nemesis all`: the faults that are unavailable here, with the reason. */
   readonly unavailableFaults: readonly string[];
+  /** With `--nemesis swarm`: the faults, other than scenarios, that it has drawn from. */
+  readonly faultKinds?: readonly string[] | undefined;
   readonly settings: Settings;
   readonly environment: SelectedRuntime;
   readonly upgrade?: Blueprint['upgrade'];
@@ -120,7 +129,7 @@ export async function prepare(
     nemesis,
   });
   const { nodes = machines?.nodes, time = TIME_MS.test } = options;
-  const { faults, possible, everyFault, unavailable } = await loadFaults(
+  const { faults, possible, everyFault, unavailable, kinds } = await loadFaults(
     nemesis,
     checkMachine
       ? environment.runtime
@@ -137,18 +146,22 @@ export async function prepare(
   const chosenOptions = workloadOptions(workload, { ...preset, ...options.with });
   // Faults of files call it. The first call loads a module that uses `Math.random`, which a running simulation forbids.
   if (runtime === 'sim' && needFailingDisks(faults.values())) matchesGlob('', '');
+  // Outages are kills, during which the others must acknowledge a write. Without stored data, writes may be seconds apart.
+  const outages =
+    options.outages && !workload.storesNothing && !intolerancesOf(system, settings.options).includes('kill');
   const repeating = {
     ...options,
     seed,
     workload: requested,
     model: asked,
     nemesis: everyFault ?? (possible.map(nameOf).join(',') || undefined),
-    outages: options.outages && possible.length > 0,
+    outages: outages && possible.length > 0,
   };
   const plan = createPlan({
     ...options,
     // Of one or two services, none could fail without the majority.
     ...(project && (system.size ?? 0) < 3 && options.quorum !== 'never' && { quorum: 'always' }),
+    outages,
     now: new Date(),
     seed,
     system: {
@@ -198,6 +211,7 @@ export async function prepare(
     workloadFile: file,
     faults,
     unavailableFaults: unavailable ?? [],
+    faultKinds: kinds,
     settings,
     environment,
     upgrade: project
@@ -309,7 +323,7 @@ async function loadFaults(
   options: Settings['options'],
 ) {
   const { capabilities, whyUnavailable } = runtime;
-  const { named, everyFault, unavailable } = await selectFaults(
+  const { named, everyFault, unavailable, kinds } = await selectFaults(
     nemesis,
     runtime,
     system,
@@ -369,7 +383,7 @@ async function loadFaults(
         hint: `Omit this fault, or choose another runtime. \`${command('doctor')}\` shows what works here.`,
       });
   }
-  return { faults, possible, everyFault, unavailable };
+  return { faults, possible, everyFault, unavailable, kinds };
 }
 
 function versions(system: string): Record<string, string> {

@@ -10,6 +10,8 @@ import { drawFaults, swarmTarget } from './swarm.ts';
 /** The faults that `--nemesis` selects. */
 export interface SelectedFaults {
   readonly named: readonly NamedFault[];
+  /** With `swarm`: the names of the faults, other than scenarios, that it has drawn from. */
+  readonly kinds?: readonly string[];
   /** With `all`: the value of `--nemesis`, and for each unavailable fault the reason. */
   readonly everyFault?: string;
   readonly unavailable?: readonly string[];
@@ -40,11 +42,17 @@ export async function selectFaults(
       : [];
     const target = swarmTarget(system, runtime.name);
     // To a simulated node of the kit, a fault of its disk is a kill or a slow sync, and the swarm has those already.
-    const applicable = supported.filter(
-      ({ minNodes = 1, needs }) => minNodes <= nodes && !(target === 'kit' && needs.includes('disk')),
-    );
+    // A single Node program has no links to shape.
+    const isIdle = ({ needs }: Fault): boolean =>
+      target === 'kit'
+        ? needs.includes('disk')
+        : target === 'programs' && nodes === 1 && needs.includes('shape');
+    const applicable = supported.filter((fault) => (fault.minNodes ?? 1) <= nodes && !isIdle(fault));
     const named = drawFaults([...applicable, ...wallClock], seed, target, nodes);
     return {
+      kinds: [...applicable, ...wallClock].flatMap(({ name, injectionMs }) =>
+        injectionMs === undefined ? name : [],
+      ),
       named: named.flatMap((fault): readonly NamedFault[] =>
         wallClock.includes(fault)
           ? wallClockVariants.map((variant) => ({ name: fault.name, variant }))

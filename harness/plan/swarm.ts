@@ -12,7 +12,7 @@ export const swarmTarget = ({ simulation }: Pick<System, 'simulation'>, runtime:
  * This share of the tests has one scenario, and the others a mix of plain faults. Scenarios find more for their cost. Mixes get
  * a larger share where a swarm has few tests, so that it still has some of them.
  */
-const SCENARIO_SHARE = { kit: 0.9, programs: 0.75, real: 0.65 } as const;
+const SCENARIO_SHARE = { kit: 0.9, programs: 0.85, real: 0.65 } as const;
 
 /** Whether the test with this seed has a scenario, provided that the system supports one. */
 export const wantsScenario = (seed: number, target: SwarmTarget): boolean =>
@@ -37,8 +37,9 @@ export function drawFaults(
       target === 'real' ? realWeight : (one: Fault) => simulatedWeight(one, nodes, hasElections);
     return [pickWeighted(scenarios, weightOf, random)];
   }
-  const mix = plain.filter((fault) => random.fraction() < chanceInMix(fault));
-  return mix.length > 0 || plain.length === 0 ? mix : [pickWeighted(plain, chanceInMix, random)];
+  const chance = target === 'programs' ? chanceForPrograms : chanceInMix;
+  const mix = plain.filter((fault) => random.fraction() < chance(fault));
+  return mix.length > 0 || plain.length === 0 ? mix : [pickWeighted(plain, chance, random)];
 }
 
 function chanceInMix({ name }: Fault): number {
@@ -47,6 +48,12 @@ function chanceInMix({ name }: Fault): number {
   // Each of these runs code that no other fault does, or widens the time in which a crash interrupts a write.
   if (['membership', 'reset', 'clock', 'slow-disk', 'message-crash'].includes(name)) return 0.35;
   return 0.1;
+}
+
+/** A kill of a Node program keeps its unsynced data, unlike one on the kit. */
+function chanceForPrograms(fault: Fault): number {
+  if (fault.name === 'power-failure') return 0.7;
+  return fault.needs.includes('disk') ? 0.3 : chanceInMix(fault);
 }
 
 /** A real product needs seconds for an election. `shifting-leaders` makes the most of the few that fit into a test. */

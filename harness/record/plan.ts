@@ -38,6 +38,19 @@ export const ScheduledFault = record({
 });
 export type ScheduledFault = TypeOf<typeof ScheduledFault>;
 
+/** The sums over all tests of a simulated swarm. */
+const SwarmTotals = record({
+  tests: wholeFrom(0),
+  /** The tests without a verdict. */
+  undecided: wholeFrom(0),
+  operations: wholeFrom(0),
+  /** The operations that have succeeded. */
+  ok: wholeFrom(0),
+  /** For each fault that the swarm could draw, how often it has occurred, also as a step of a scenario. */
+  faults: mapOf(wholeFrom(0)),
+});
+export type SwarmTotals = TypeOf<typeof SwarmTotals>;
+
 /** A part of a run. The next phase begins when all operations of this one have completed. */
 export const Phase = record({
   name: oneOf('main', 'final'),
@@ -140,6 +153,8 @@ export const Plan = record({
    * derives the seed of the run from that seed.
    */
   night: v.optional(record({ name: text, test: text, seed: v.optional(seed) })),
+  /** The totals of the simulated swarm that has passed, and that this run stands for. */
+  swarm: v.optional(SwarmTotals),
   options: mapOf(string),
   bug: v.optional(text),
   /** With `inSystem`, the file of the system has the workload of this name. */

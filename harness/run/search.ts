@@ -13,6 +13,8 @@ import { runTest, type Run, type RunOptions } from './run-test.ts';
 /** A test of a swarm, and its run. */
 export interface SwarmTest extends Run {
   readonly options: TestOptions;
+  /** See {@link PreparedTest.faultKinds}. */
+  readonly faultKinds: readonly string[];
 }
 
 /**
@@ -25,7 +27,7 @@ export async function* searchSwarm({ system, options: swarm }: Test): AsyncGener
     if (swarm.time === undefined && isBudgetSpent(done)) return;
     const prepared = await prepare(system, options);
     const run = await tryTest(prepared);
-    yield { ...run, options };
+    yield { ...run, options, faultKinds: prepared.faultKinds ?? [] };
     if (run.result.verdict === 'violation' || run.failure !== undefined) return;
     done.push({
       events: run.events,

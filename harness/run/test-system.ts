@@ -12,6 +12,7 @@ import { interrupts } from '../support/interrupt.ts';
 import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
 import { searchSwarm } from './search.ts';
 import type { Print } from './store.ts';
+import { NO_TESTS, withTest } from './swarm-totals.ts';
 
 /** A run with a folder. */
 export type RecordedRun = Run & { readonly folder: string };
@@ -36,7 +37,7 @@ export async function testSystem(
   const onVerdict: Observer['onVerdict'] = (known) =>
     void (isRepeated(known.result) && observer.onVerdict?.(known));
   const run = await recordTest(
-    { ...prepared, plan: { ...prepared.plan, night } },
+    { ...prepared, plan: { ...prepared.plan, night, swarm: selected.swarm } },
     options,
     { ...observer, onVerdict },
     { began, needsMap },
@@ -55,7 +56,7 @@ const isFailure = (verdict: RunVerdict | undefined): boolean =>
   verdict === 'violation' || verdict === 'could-not-run';
 
 /** A test, with its result if it has run in memory. */
-interface Selected {
+interface Selected extends Pick<Plan, 'swarm'> {
   readonly options: TestOptions;
   readonly verdict?: RunVerdict;
   readonly sentence?: string;
@@ -64,16 +65,21 @@ interface Selected {
 async function selectTest(swarm: Test, print: Print): Promise<Selected> {
   const tests = divideSwarm(swarm.options);
   if (tests.length === 1) return { options: tests[0] as TestOptions };
-  const count = `${swarm.options.time === undefined ? 'at most ' : ''}${tests.length}`;
-  const done: Required<Selected>[] = [];
-  for await (const { options, plan, result } of searchSwarm(swarm)) {
+  // Without a time, the work that the tests take decides how many there are.
+  const count = swarm.options.time === undefined ? '' : ` of ${tests.length}`;
+  const done: Required<Omit<Selected, 'swarm'>>[] = [];
+  let totals = NO_TESTS;
+  for await (const test of searchSwarm(swarm)) {
+    const { options, plan, result } = test;
     const { verdict, sentence } = result;
     done.push({ options, verdict, sentence });
+    totals = withTest(totals, test);
     const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
     if (verdict !== 'violation')
-      print(`${outcome} in test ${done.length} of ${count}: ${localCommand(plan.reproduce)}`);
+      print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
   }
-  return recordedOf(done);
+  const recorded = recordedOf(done);
+  return recorded.verdict === 'pass' ? { ...recorded, swarm: totals } : recorded;
 }
 
 /** {@link runTest} with a folder, and with the signals of this process as its interrupts. It first prints how to repeat it. */

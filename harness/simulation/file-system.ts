@@ -244,6 +244,11 @@ export class FileSystem {
     return name === 'sync' || (name === 'write' && this.#handles.get(handle)?.mode.sync === true);
   }
 
+  /** How many pages of an open file have changed since it was synced. */
+  unsyncedPages(handle: number): number {
+    return this.#unsyncedFiles.get(this.#handle(handle).inode)?.pages.size ?? 0;
+  }
+
   /** By how many ms the current faults delay the operation. */
   delayOf(operation: FileOperation): number {
     const [name] = operation;

@@ -98,8 +98,11 @@ export default scenario({
     const { random, nodes, time, tolerated, keepsMajority } = cluster;
     const end = time.now() + DURATION_MS * 1e6;
     const happens = (share: number): boolean => random.fraction() < share;
+    // A single Node program is paused as well, so that its requests arrive together.
+    const isUseful = (needs: Tolerated): boolean =>
+      nodes.length > 1 || (needs === 'pause' && tolerated.has('disk'));
     const possible = STEPS.filter(
-      ({ needs }) => needs === undefined || (tolerated.has(needs) && nodes.length > 1),
+      ({ needs }) => needs === undefined || (tolerated.has(needs) && isUseful(needs)),
     );
     const steps = [random.pick(possible), ...possible.filter(() => happens(0.35))];
     const [gapMs, longestMs] = [random.pick(GAPS_MS), random.pick(LONGEST_MS)];

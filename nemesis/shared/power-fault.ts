@@ -1,24 +1,18 @@
-import type { Evidence, Fault, FaultContext, Injection } from '../../harness/fault.ts';
+import type { Evidence, Fault, Injection } from '../../harness/fault.ts';
 import type { Node, UnsyncedData } from '../../harness/runtime.ts';
 import { diskOf } from './disk-fault.ts';
 import { confirmed, evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
+import { drawSurvivors, type PowerLoss } from './power-loss.ts';
 import { restartAll } from './restart-all.ts';
 import { randomTargets, targetVariants } from './targets.ts';
 
 /**
  * Make a fault of lost power: the processes die, and unsynced data is lost, except for a share of its pages.
  * With `kill -9`, data that was handed to the operating system survives.
- *
- * @param draw chooses the shares of unsynced pages and of unsynced name changes that survive, from 0 to 1.
- * @param drawAfterWriteBack replaces `draw` on disks that have {@link NodeDisk.writeBack}, which is then called first.
  */
-export function powerFault(
-  about: Pick<Fault, 'name' | 'about'>,
-  draw: (random: FaultContext['random']) => UnsyncedData,
-  drawAfterWriteBack?: typeof draw,
-): Fault {
+export function powerFault(about: { readonly name: PowerLoss; readonly about: string }): Fault {
   return {
     ...about,
     confirmedBy: 'unsynced writes to a file of the harness on the same disk, counted afterwards',
@@ -30,14 +24,13 @@ export function powerFault(
       if ('none' in targets) return nothing(targets.none);
       const { nodes } = targets;
       const names = nodes.map((node) => node.name);
-      const afterWriteBack = nodes.every(({ disk }) => disk?.writeBack) ? drawAfterWriteBack : undefined;
-      const keep = (afterWriteBack ?? draw)(context.random.fork('keep'));
+      const { keep, writesBack } = drawSurvivors(about.name, nodes, context.random.fork('keep'));
       const written = new Map<Node, UnsyncedData>();
       const gone = { pages: 0, names: 0 };
       let isTorn = false;
       const refused = await forEachNode(nodes, async (node) => {
         await node.kill();
-        if (afterWriteBack && (await diskOf(node).writeBack?.())) isTorn = true;
+        if (writesBack && (await diskOf(node).writeBack?.())) isTorn = true;
         // On a full disk the probe's file cannot be written, and the effect remains unconfirmed.
         await diskOf(node)
           .writeUnsynced()

@@ -18,9 +18,11 @@ import {
 } from '../../harness/runtime.ts';
 import type { MemberRole } from '../../harness/system.ts';
 import { evidenceOfSkew, readClocks } from './clock-evidence.ts';
+import { diskOf } from './disk-fault.ts';
 import { confirmed, evidenceOfState, indeterminate, messageOf } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { drawLateMessages, type LateKinds } from './late-messages.ts';
+import { losePower, type PowerLoss } from './power-loss.ts';
 import { allLinks } from './shapes.ts';
 import { leaderAmong } from './targets.ts';
 
@@ -41,7 +43,15 @@ export interface ScenarioCluster
    */
   pause(...nodes: readonly Node[]): Promise<void>;
   resume(...nodes: readonly Node[]): Promise<void>;
+  /** Where `disk` is {@link tolerated}, a share of the kills are power failures, and some nodes crash again while they restart. */
   kill(...nodes: readonly Node[]): Promise<void>;
+  /** Kill a node in this way, by default by a power failure of a random kind. `disk` must be {@link tolerated}. */
+  crash(node: Node, how?: Crash): Promise<void>;
+  /**
+   * Let the disk of a node fail or be full until `ms` after the first call that fails, and resolve then. Its program may exit meanwhile, so kill and restart
+   * it afterwards. `disk` must be {@link tolerated}.
+   */
+  failDisk(node: Node, ms: number): Promise<void>;
   /**
    * Let the syncs of these nodes hang for `ms`, and wait that long. Nodes of the kit that are killed right afterwards lose all that they have
    * written meanwhile. Does nothing unless pauses are {@link tolerated}.
@@ -129,6 +139,15 @@ const electionTimeoutMs = ({ maxElectionMs, electionsMs }: ScenarioContext): num
 const WRITES_MS = 3000;
 const BLOCKED_RESTART_MS = 10_000;
 const POLL_MS = 15;
+/** Each injection draws the share of its kills that are power failures. After a plain kill, a node reads data that is not yet durable. */
+const POWER_SHARES = [0.3, 0.6, 0.6, 1] as const;
+/** This share of the restarts is interrupted by another crash, at a write of the recovery or after about `ms`. */
+const SECOND_CRASH = { share: 0.2, ms: 10 } as const;
+const POWER_LOSSES = ['power-failure', 'power-failure', 'torn-writes', 'lost-names'] as const;
+/** A log of short records needs a new block only every few seconds. */
+const FAILED_CALL_MS = 2500;
+
+type Crash = 'kill' | PowerLoss;
 
 /**
  * Open a {@link ScenarioCluster}. `undoAll` reverts everything still in effect and returns what could not be
@@ -195,7 +214,24 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     if (some.length > 0) note(verb, some);
   };
 
+  const crashes = tolerated.has('disk') ? random.fork('crashes') : undefined;
+  const powerShare = crashes?.pick(POWER_SHARES) ?? 0;
+  const drawCrash = (): Crash =>
+    crashes && crashes.fraction() < powerShare ? crashes.pick(POWER_LOSSES) : 'kill';
+  const crash = (node: Node, how: Crash): Promise<void> =>
+    how === 'kill' ? node.kill() : losePower(node, how, random);
+  const kill = (on: readonly Node[], how: Crash): Promise<void> =>
+    takeDown(how, on, 'dead', (node) => crash(node, how), restart);
+
   const restart = async (node: Node): Promise<void> => {
+    if (crashes && crashes.fraction() < SECOND_CRASH.share && !signal.aborted) {
+      await node.start();
+      note('start', [node]);
+      await scenario.next('any', SECOND_CRASH.ms, 'write');
+      const how = drawCrash();
+      await crash(node, how);
+      note(how, [node]);
+    }
     // A link that cannot be unblocked stays pending, and `undoAll` reports it.
     const timer = time.after(BLOCKED_RESTART_MS, () => void Promise.allSettled(unblocks.map((one) => one())));
     await context.restart(node).finally(() => timer.cancel());
@@ -283,7 +319,24 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         (node) => node.resume(),
       ),
     resume: (...on) => bringBack('resume', on),
-    kill: (...on) => takeDown('kill', on, 'dead', (node) => node.kill(), restart),
+    kill: (...on) => kill(on, drawCrash()),
+    crash: (node, how = random.pick(POWER_LOSSES)) => kill([node], how),
+    failDisk: async (node, ms) => {
+      const disk = diskOf(node);
+      const [name, operation, trouble] = random.pick([
+        ['disk-full', 'allocate', { error: 'ENOSPC', freePages: random.pick([0, 0, 0, 1]) }],
+        ['disk-error', random.pick(['write', 'sync', 'sync'] as const), { error: 'EIO', share: 0.5 }],
+      ] as const);
+      await disk.setFault(operation, trouble);
+      note(operation === 'allocate' ? name : `${name} in ${operation}s of`, [node]);
+      try {
+        const hasFailed = async () => (await disk.faultHits(operation)) > 0 || undefined;
+        if (await until('a failed call', hasFailed, FAILED_CALL_MS).catch(orGiveUp)) await sleep(ms);
+      } finally {
+        await disk.setFault(operation, {});
+        note('repair the disk of', [node]);
+      }
+    },
     killWhileSending: async (node, peers, ms) => {
       if (node.mute && peers.length > 0) {
         node.mute(peers.map(({ name }) => name));

@@ -1,4 +1,4 @@
-import type { ExitStatus } from '../../runtime.ts';
+import type { ExitStatus, Reaction } from '../../runtime.ts';
 import type { Clocks } from '../clocks.ts';
 import type { LinkContext } from '../context.ts';
 import type { Disk } from '../disk.ts';
@@ -13,6 +13,7 @@ export interface MachineContext extends LinkContext {
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
   readonly reuse: Reuse | undefined;
   sendDatagram(sender: string, datagram: Datagram): void;
+  readonly onReaction: ((event: Reaction, kind: string, node: string) => void) | undefined;
   nextPid(): number;
   trace(text: string, data?: Uint8Array | string): void;
   withoutFolders(text: string): string;

@@ -1,12 +1,13 @@
 /** Plays the kernel's scheduler for one life of a program: when it runs, and which events it gets. */
 import { EnvironmentError } from '../../errors.ts';
-import type { ExitStatus } from '../../runtime.ts';
+import { CLIENTS, type ExitStatus } from '../../runtime.ts';
 import { FileError, type FileOperation } from '../file-system.ts';
 import type { SocketOwner } from '../tcp.ts';
 import type { ProcessContext } from './context.ts';
 import { Pool } from './pool.ts';
 import type { Call, Event, Launch, SocketCall } from './protocol.ts';
 import { refusal } from './refusal.ts';
+import { reportReaction } from './reactions.ts';
 import { MAX_TURN_SECONDS, Thread } from './threads.ts';
 import { ThreadGroup } from './thread-group.ts';
 import { transform } from './transform.ts';
@@ -220,6 +221,7 @@ export class SimulatedProcess implements SocketOwner {
     if (operation[0] === 'write') world.trace(`${this.name} writes to a file`, operation[3]);
     try {
       const result = disk.fileSystem.perform(operation);
+      if (this.name !== CLIENTS) reportReaction(this.#machine, operation);
       return result === undefined ? ['done', request, null] : ['done', request, null, result];
     } catch (error) {
       if (!(error instanceof FileError)) throw error;

@@ -54,6 +54,8 @@ const LOCAL: ReadonlySet<string> = new Set<keyof System>([
   'workloads',
   'promises',
   'swarmWorkloads',
+  'intolerantOf',
+  'nodeNames',
   'printedReports',
   'specification',
   'traceEvent',

@@ -114,6 +114,7 @@ function startCluster(
   return {
     nodes,
     ...world.asCluster(),
+    watchReactions: (onEvent) => void (world.onReaction = onEvent),
     [Symbol.asyncDispose]: async () => {
       world[Symbol.dispose]();
       if (blueprint.folder === '') return;

@@ -5,6 +5,7 @@ import { SimulatedNetwork } from '../network.ts';
 import { Tcp } from '../tcp.ts';
 import type { Timeline } from '../timeline.ts';
 import { sendDatagram } from '../udp.ts';
+import type { MachineContext } from './context.ts';
 import { ProgramMachine, type Program } from './machine.ts';
 import type { Datagram, Launch } from './protocol.ts';
 import type { Reuse } from './threads.ts';
@@ -31,6 +32,8 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
   /** What is the same for all programs. */
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
   readonly reuse: Reuse | undefined;
+  /** See {@link Cluster.watchReactions}. */
+  onReaction: MachineContext['onReaction'];
   readonly #trace: Trace;
   readonly #systemFile: string;
   #lastPid = 100;

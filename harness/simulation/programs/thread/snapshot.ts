@@ -49,7 +49,8 @@ export class Snapshot {
     this.#seen.add(object);
     if (entries) this.#watched.add(object);
     // Half of all objects are frozen. Only the entries of a map can change then.
-    if (entries || !isFrozen(object)) this.#saved.set(object, { prototype: getPrototypeOf(object), properties, entries });
+    if (entries || !isFrozen(object))
+      this.#saved.set(object, { prototype: getPrototypeOf(object), properties, entries });
     for (const key of keys)
       if (!this.#isIgnored(object, key))
         properties.set(key, getOwnPropertyDescriptor(object, key) as PropertyDescriptor);

@@ -1,0 +1,37 @@
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { divideSwarm } from '../../plan/divide-swarm.ts';
+import { prepare } from '../../plan/prepare.ts';
+import { runTest, type Run } from '../../run/run-test.ts';
+
+// They only compute, which takes long on a busy machine.
+vi.setConfig({ testTimeout: 900_000 });
+
+const system = join(import.meta.dirname, 'testing/store-system.ts');
+
+/** The first tests of `--nemesis swarm --seed 1`, up to a violation. None is repeated in new threads, which would take most of the time. */
+async function swarm(tests: number, bug?: string): Promise<readonly Run[]> {
+  const runs: Run[] = [];
+  for (const options of divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1, bug }).slice(0, tests)) {
+    const prepared = await prepare(system, options);
+    prepared.environment.reuseThreads?.();
+    runs.push(await runTest(prepared, { needsMap: false }));
+    if (runs.at(-1)?.result.verdict === 'violation') break;
+  }
+  return runs;
+}
+
+test('a correct server passes, although scenarios cut its power and break its disk', async () => {
+  const runs = await swarm(10);
+  expect(runs.map(({ result }) => result.verdict)).not.toContain('violation');
+  const steps = runs.flatMap(({ marks }) => marks.filter(({ name }) => name === 'step'));
+  expect([...new Set(steps.map(({ what }) => what.split(' ')[0]))]).toEqual(
+    expect.arrayContaining(['kill', 'power-failure', 'torn-writes', 'lost-names', 'disk-error']),
+  );
+});
+
+// Each needs a fault at another moment.
+test.each(['no-sync-at-start', 'keeps-torn-end', 'ignores-sync-error', 'replays-twice'])(
+  'a swarm finds the bug %s',
+  async (bug) => expect((await swarm(70, bug)).at(-1)?.result.verdict).toBe('violation'),
+);
