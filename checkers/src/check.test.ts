@@ -38,6 +38,21 @@ test('an array needs no indexes, times or limits', async () => {
   );
 });
 
+test.each([
+  [{ value: 1 }, null, 'unknown'],
+  ['1', null, 'unknown'],
+  ['not-found', null, true],
+  ['none', 'none', true],
+  ['blank', 'blank', true],
+  [2, null, false],
+])('a first read of %j from a register that begins with %j is %s', async (value, initial, valid) => {
+  const events = [...done(1, 'read', undefined, value), ...fresh];
+  const checker = linearizable({ ...register, initial });
+  expect((await check(events, checker)).valid).toBe(valid);
+  // An answer that is understood hides no violation.
+  expect((await check([...events, ...stale], checker)).valid).toBe(valid === 'unknown' ? valid : false);
+});
+
 test('the limits reach the checker', async () => {
   const checker = linearizable(register);
   const seen: unknown[] = [];

@@ -1,8 +1,12 @@
 import { availableMemory } from './available-memory.ts';
 import type { CheckContext, Checker, Verdict } from './checker.ts';
+import { descriptionOf } from './define-checker.ts';
 import { describeAnomaly } from './describe-anomaly.ts';
-import type { AnyHistory } from './history.ts';
+import type { AnyHistory, History } from './history.ts';
 import { historyOf } from './history/tabulate.ts';
+import { checkers } from './named-checkers.ts';
+import { whyMalformed } from './supported-operations.ts';
+import { unlikeWritten, withNullForNothing } from './unlike-written.ts';
 import { verdictFrom } from './verdict-from.ts';
 
 /** The limits of a check. A search that reaches one answers `unknown`. */
@@ -15,14 +19,14 @@ export interface CheckOptions extends Partial<Omit<CheckContext, 'deadline'>> {
 
 /**
  * Checks a history: `await check(events, linearizable(register))`. The verdict refers to operations by their ids, which count the
- * invocations from 0. It is `unknown` if no operation could have shown a violation. Rejects with an `Error` that names the
+ * invocations from 0. It is `unknown` if no operation could have shown a violation, or if an answer has an unexpected shape. Rejects with an `Error` that names the
  * first malformed event.
  */
 export async function check(events: AnyHistory, checker: Checker, options?: CheckOptions): Promise<Verdict> {
   const history = historyOf(events);
   if (typeof checker?.check !== 'function')
     throw new TypeError('the second argument must be a checker, such as linearizable(model) or causal()');
-  const verdict = await checker.check(history, contextOf(options));
+  const verdict = await understood(history, checker, contextOf(options));
   if (verdict.valid !== true || (history.length > 0 && checker.couldRefute?.(history) !== false))
     return verdict;
   const reason =
@@ -30,6 +34,18 @@ export async function check(events: AnyHistory, checker: Checker, options?: Chec
       ? 'no successful operation read anything, so no violation could be seen; read what was written'
       : 'the history holds no operation';
   return verdictFrom(verdict.checker, { reason, facts: verdict.facts });
+}
+
+/** The checkers of this package expect reads to return what was written, or a word for nothing. Others may expect anything. */
+async function understood(history: History, checker: Checker, context: CheckContext): Promise<Verdict> {
+  const { id, initial } = descriptionOf(checker);
+  if (checker.description === undefined || !checkers.has(id)) return checker.check(history, context);
+  const plain = initial === undefined ? withNullForNothing(history) : history;
+  const verdict = await checker.check(plain, context);
+  const unlike = verdict.valid === false ? unlikeWritten(plain, initial) : undefined;
+  return unlike
+    ? verdictFrom(verdict.checker, { reason: whyMalformed(unlike, id), facts: { operations: history.length } })
+    : verdict;
 }
 
 /**

@@ -25,6 +25,8 @@ export interface CheckerDescription {
   readonly defaultLevel?: (history: History) => Level;
   /** Whether its objects are registers, so that `--initial` applies. Other objects have a fixed initial state. */
   readonly hasInitialValue?: boolean;
+  /** What a read returns before any write, if a model has replaced the usual value. */
+  readonly initial?: unknown;
   /** Whether a history that translates to one of registers is checked as that, even if the user names this checker. */
   readonly prefersRegisters?: boolean;
 }

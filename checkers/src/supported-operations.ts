@@ -32,12 +32,11 @@ export function findMisunderstood(
       if (history.outcome[id] !== 1 && unsupported.has(history.f[id])) rows.push(id);
     return { rows, reason: whyUnsupported(names, checker) };
   }
-  return (
-    malformed && {
-      rows,
-      reason: `operation ${malformed.id} has an unknown meaning: the model ${checker.id} expects ${malformed.expected}, found ${print(malformed.found)}`,
-    }
-  );
+  return malformed && { rows, reason: whyMalformed(malformed, checker.id) };
+}
+
+export function whyMalformed({ id, expected, found }: MalformedOperation, model: string): string {
+  return `operation ${id} has an unknown meaning: the model ${model} expects ${expected}, found ${print(found)}`;
 }
 
 function whyUnsupported(operations: readonly string[], checker: CheckerDescription): string {

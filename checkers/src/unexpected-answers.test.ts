@@ -3,11 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { check } from './check.ts';
 import { checkFile } from './cli/check-file.ts';
 import { parseOptions } from './cli/options.ts';
 import { descriptionOf } from './define-checker.ts';
 import type { History, HistoryEvent } from './history.ts';
-import { printEvent } from './history/format/jsonl.ts';
+import { printEvent, readJsonl } from './history/format/jsonl.ts';
 import { MalformedHistory } from './history/format/malformed.ts';
 import { runs } from './linearizable/testing/reference-comparison.ts';
 import { checkerCases } from './testing/checker-cases.ts';
@@ -78,6 +79,13 @@ test.each(cases)(
           if (answers.length === 0 || (model === 'unique-ids' && Array.isArray(shape))) return;
           expect(await judge(withShape([answers[which % answers.length]]), model)).not.toBe('violation');
           expect(await judge(withShape(answers), model)).toMatch(/refused|undecided/);
+          const library = (chosen: readonly HistoryEvent[]): Promise<unknown> =>
+            check(readJsonl(withShape(chosen)).history, checker).then(
+              ({ valid }) => valid,
+              () => 'unknown',
+            );
+          expect(await library([answers[which % answers.length]])).not.toBe(false);
+          expect(await library(answers)).toBe('unknown');
         },
       ),
       { numRuns: runs(6) },

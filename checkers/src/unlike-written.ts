@@ -15,7 +15,7 @@ const READS = new Set(['read', 'get', 'dequeue', 'pop', 'take', 'drain', 'receiv
  * The first answer that has the form of nothing written: a row instead of its value, a value with its version, all values
  * instead of the last, or a status such as `timeout`. It is no evidence against the system, because its meaning is unknown. Linear.
  */
-export function unlikeWritten(history: History): MalformedOperation | undefined {
+export function unlikeWritten(history: History, initial?: unknown): MalformedOperation | undefined {
   const written = new Map<string, unknown>();
   const statuses = new Set<unknown>();
   let hasAdds = false;
@@ -27,11 +27,12 @@ export function unlikeWritten(history: History): MalformedOperation | undefined 
       if (isStatus(value)) statuses.add(value);
     }
   if (written.size === 0) return undefined;
+  const isInitial = (value: unknown): boolean => initial !== undefined && canonical(value) === canonical(initial);
   const isAlike = (value: unknown): boolean =>
     isStatus(value) ? statuses.has(value) : written.has(formOf(value));
   for (const operation of history)
     for (const [name, , found] of operation.outcome === 'ok' ? accessesOf(operation) : []) {
-      if (!READS.has(name) || isMissing(found)) continue;
+      if (!READS.has(name) || isMissing(found) || isInitial(found)) continue;
       const isList = Array.isArray(found) && (hasAdds || name === 'drain');
       if (isList ? found.every(isAlike) : isAlike(found)) continue;
       const example = [...written.values()].find((value) => value !== null) ?? null;

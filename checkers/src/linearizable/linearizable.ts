@@ -61,6 +61,7 @@ export function linearizable<
     name: 'linearizable',
     id: known?.name,
     ...known?.description,
+    ...(known && model.initial !== known.initial && { initial: model.initial }),
     isSafety: true,
     check: (history, context) => check(history, ownModel, options, context),
   });
