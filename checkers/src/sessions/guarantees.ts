@@ -12,7 +12,7 @@
  * ```
  *
  * A write follows those that it depends on, and a node that has it has them too. A node keeps its writes, so a read must also know
- * what the writes depend on that its session has read at the same node. A node orders a write after what the session wrote or read
+ * what the writes depend on that its session has read at the same node, unless that was seen to roll back in between. A node orders a write after what the session wrote or read
  * there. The guarantees hold if each read has an order in which it returned the last write that it must know. With monotonic
  * reads, all reads of a session must have the same order.
  */

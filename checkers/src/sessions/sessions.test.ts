@@ -48,6 +48,15 @@ test.for<readonly [string, ...string[]]>([
   ['A w x 1 n1, A w x 2 n2, B r x 2 n1, B r x 1 n1', 'monotonic writes', 'PRAM'],
   // A rollback, as in MongoDB with the read concern `local`.
   ['A w x 1, A w? x 2, B r x 2, B r x 1', 'monotonic reads', 'PRAM'],
+  // n1 has lost a write together with its dependant. In the last two, n2 has, or n1 at another time.
+  ['A w x 1 n1, A w y 2 n1, B r y 2 n1, B r x - n1, B r y - n1', 'monotonic reads', 'PRAM'],
+  ['A w x 1 n1, B r x 1 n1, B w y 2 n1, C r y 2 n1, C r x - n1, C r y - n1', 'monotonic reads', 'PRAM'],
+  ['A w x 1 n1, B r x 1 n1, A w x 2 n1, B r x 2 n1, B r x 1 n1', 'monotonic reads', 'PRAM'],
+  ['A w x 1 n1, A w x 2 n1, A r x 2 n1, A r x - n1', 'read your writes', 'monotonic reads', 'PRAM'],
+  ['A w x 1 n1, A w y 2 n1, C r y 2 n2, B r y 2 n1, B r x - n1, D r y - n2', 'monotonic writes', 'PRAM'],
+  ['A w x 1 n1, A w y 2 n1, B r y 2 n1, B r x - n1, C r y 2 n1, D r y - n1', 'monotonic writes', 'PRAM'],
+  // A later write has outlasted the rollback of its dependency, as in MongoDB with the write concern 1.
+  ['A w x 1 n1, C r x 1 n1, D r x - n1, A w y 2 n1, B r y 2 n1, B r x - n1', 'monotonic writes', 'PRAM'],
   ['A w x 1, A w y 2, B r y 2, B r x -', 'monotonic writes', 'PRAM'],
   ['A w x 1, B r x 1, B w y 2, C r y 2, C r x -', 'writes follow reads'],
   ['A r x 1, A w y 2, B r y 2, B w x 1', 'writes follow reads'],

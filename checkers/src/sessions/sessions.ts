@@ -17,7 +17,8 @@ import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 import { hasLists, NO_READS } from '../transactions/verdict.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { verdictFrom } from '../verdict-from.ts';
-import { SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
+import { hasDependencies, SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
+import { withRollbacks } from './rollbacks.ts';
 import { findViolation } from './violation.ts';
 
 export type Guarantee = SessionGuarantee | 'PRAM';
@@ -71,8 +72,9 @@ export function checkSessions(
   const judge = (name: Guarantee | typeof TOGETHER): Verdict => {
     const required = name === TOGETHER ? asked : name === 'PRAM' ? SESSION_GUARANTEES.slice(0, 3) : [name];
     const check = (unique: Transactions): Verdict => checkUnique(unique, name, required, context);
+    const reliesOnNodes = hasDependencies(required) && !required.includes('monotonic reads');
     return judgeSources(
-      txns,
+      reliesOnNodes ? withRollbacks(txns) : txns,
       { name, check, isCausal: required.length === SESSION_GUARANTEES.length },
       context,
     );

@@ -14,7 +14,7 @@ export interface View {
   readonly readers: readonly number[];
 }
 
-/** A view for each session that reads and is not explained otherwise. If only a node vouches for what a session saw, a view for each session and node. */
+/** A view for each session that reads and is not explained otherwise. If only a node vouches for what a session saw, a view for each session and node, until that rolls back. */
 export function* viewsOf(
   base: CausalBase,
   guarantees: readonly SessionGuarantee[],
@@ -22,7 +22,7 @@ export function* viewsOf(
 ): Generator<View> {
   const { txns, members, sessionStart } = base;
   const isByNode = hasDependencies(guarantees) && !guarantees.includes('monotonic reads');
-  const placeOf = (t: number): number => (isByNode ? nodeOf(txns, t) : -1);
+  const placeOf = (t: number): number => (isByNode ? (txns.period?.[txns.operation[t]] ?? nodeOf(txns, t)) : -1);
   for (let chain = 0; chain < base.sessions; chain++) {
     const own = Array.from(members.subarray(sessionStart[chain], sessionStart[chain + 1]));
     const readers = own.filter((t) => readsOthers(base, t));

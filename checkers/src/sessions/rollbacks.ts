@@ -1,0 +1,65 @@
+import { firstWhere } from '../tools/binary-search.ts';
+import { groupBy } from '../tools/groups.ts';
+import { FAIL, INITIAL, nodeOf, OK, READ, WRITE, type Transactions } from '../transactions/columns.ts';
+import { asRegisters } from '../transactions/registers/initial-writes.ts';
+
+/** Two positions between which a node has lost a write. */
+type Span = readonly [from: number, to: number];
+
+/**
+ * The history with its {@link Transactions.period periods}. A node has rolled back if a register there returns to a value that it had left,
+ * and that was written only once. A node that lacks a write after a rollback may lack its dependants too, which breaks only monotonic reads.
+ * O(n log n).
+ */
+export function withRollbacks(txns: Transactions): Transactions {
+  if (!txns.timed || txns.node === undefined) return txns;
+  const readers = [...txns.outcome.keys()].filter((t) => txns.outcome[t] === OK && nodeOf(txns, t) >= 0);
+  const registers = asRegisters(txns);
+  const isRepeated = repeatedValues(registers);
+  const period = new Int32Array(txns.node.length).fill(-1);
+  let periods = 0;
+  for (const atNode of groupBy(readers, (t) => nodeOf(txns, t)).values()) {
+    const spans = rollbacksOf(registers, atNode, isRepeated);
+    const first = periods;
+    periods += spans.length + 1;
+    for (const t of atNode) {
+      const next = firstWhere(0, spans.length, (i) => spans[i][1] >= txns.return[t]);
+      const isDuring = next < spans.length ? spans[next][0] < txns.return[t] : false;
+      const isAcross = next > 0 && txns.call[t] < spans[next - 1][1];
+      period[txns.operation[t]] = isDuring || isAcross ? periods++ : first + next;
+    }
+  }
+  return { ...txns, period };
+}
+
+/** A number for the key and value of a step. */
+const valueAt = ({ value, key, versions }: Transactions, m: number): number =>
+  value[m] === INITIAL ? versions + key[m] : value[m];
+
+/** The initial value counts as written. */
+function repeatedValues(txns: Transactions): (m: number) => boolean {
+  const writes = new Int32Array(txns.versions + txns.keys.length).fill(1, txns.versions);
+  for (let t = 0; t < txns.length; t++)
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+      if (txns.kind[m] === WRITE && txns.outcome[t] !== FAIL) writes[valueAt(txns, m)]++;
+  return (m) => writes[valueAt(txns, m)] > 1;
+}
+
+/** In order. Spans that overlap count as one rollback, for which the first to end stands. */
+function rollbacksOf(txns: Transactions, atNode: number[], isRepeated: (m: number) => boolean): Span[] {
+  const { start, kind, key, value, call, return: returned } = txns;
+  const lastRead = new Map<number, { readonly t: number; readonly value: number }>();
+  const seen = new Set<number>();
+  const spans: Span[] = [];
+  for (const t of atNode.sort((a, b) => returned[a] - returned[b]))
+    for (let m = start[t]; m < start[t + 1] && kind[m] !== WRITE; m++) {
+      const last = lastRead.get(key[m]);
+      if (kind[m] !== READ || (last && returned[last.t] > call[t])) continue;
+      const wasLeft = value[m] === INITIAL || seen.has(value[m]);
+      const isBack = last !== undefined && last.value !== value[m] && wasLeft && !isRepeated(m);
+      if (isBack && call[last.t] >= (spans.at(-1)?.[1] ?? -1)) spans.push([call[last.t], returned[t]]);
+      seen.add(value[m]);
+      lastRead.set(key[m], { t, value: value[m] });
+    }
+  return spans;
+}
