@@ -4,6 +4,7 @@ import { extentsOfSessions } from '../sessions/sessions.ts';
 import { READ, WRITE, type Transactions } from '../transactions/columns.ts';
 import { extentsOfTransactions } from '../transactions/extents.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
+import { withInterleavings } from '../sources/interleavings.ts';
 import { unlessLinearizable } from '../sources/linearizable.ts';
 import { SO, WR, WW } from '../transactions/graph/graph.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
@@ -62,15 +63,17 @@ export interface CausalOptions {
  * refused compare-and-sets add a search for the write that each read returned.
  */
 export function causal(options: CausalOptions = {}): Checker {
+  const { level = 'CCv' } = options;
+  const name = CAUSAL_NAMES[level];
   return defineChecker({
-    name: CAUSAL_NAMES[options.level ?? 'CCv'],
+    name,
     id: 'causal',
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) =>
-      unlessLinearizable(history, context, { name: CAUSAL_NAMES[options.level ?? 'CCv'] }, (txns) =>
-        checkCausal(txns, options, context),
+      unlessLinearizable(history, context, { name }, (txns) =>
+        withInterleavings(txns, context, { name, isConvergent: level === 'CCv' }, (limits) => checkCausal(txns, options, limits)),
       ),
   });
 }

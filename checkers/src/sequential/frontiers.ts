@@ -1,4 +1,5 @@
-import type { Budget } from '../tools/budget.ts';
+import { Budget, type Limits } from '../tools/budget.ts';
+import { minimise } from '../tools/minimise.ts';
 import {
   FAIL,
   INITIAL,
@@ -9,6 +10,8 @@ import {
   type Transactions,
 } from '../transactions/columns.ts';
 import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
+import { asRegisters } from '../transactions/registers/initial-writes.ts';
+import { closedParts } from '../transactions/registers/sub-history.ts';
 
 /**
  * The number of operations that each session has executed, and the resulting values of the registers:
@@ -94,6 +97,24 @@ export function searchFrontiers(txns: Transactions, budget: Budget): number[] | 
       if (nextOf(frontier, s) !== undefined) stack.push([frontier, s]);
   }
   return false;
+}
+
+/** Longer histories are not minimised, because that takes longer than the check. */
+const MINIMISED_MAX = 400;
+/** The memory for checking a part while a violation is minimised. */
+const MINIMISING_BYTES = 1e7;
+
+/** Of a history that no interleaving explains: as few transactions as the limits allow, of which the same is true. */
+export function withoutInterleaving(recorded: Transactions, limits: Limits): readonly number[] {
+  const partOf = closedParts(recorded);
+  const budget = new Budget(limits);
+  const failing = (part: readonly number[]): readonly number[] | undefined =>
+    searchFrontiers(asRegisters(partOf(part)), new Budget({ ...limits, memoryBytes: MINIMISING_BYTES })) ===
+    false
+      ? part
+      : undefined;
+  const isOver = (): boolean => recorded.length > MINIMISED_MAX || budget.isOver();
+  return minimise(Array.from(recorded.operation.keys()), failing, isOver).members;
 }
 
 function orderOf(last: Frontier): number[] {

@@ -10,13 +10,11 @@ import { defineChecker } from '../define-checker.ts';
 import { verdictFrom } from '../verdict-from.ts';
 import { count } from '../phrases.ts';
 import { Budget, whyUnknown } from '../tools/budget.ts';
-import { closedParts } from '../transactions/registers/sub-history.ts';
 import { describeAll } from '../transactions/anomaly-phrases.ts';
 import { extentOfExamples } from '../extent.ts';
 import { mayHaveOpenReads } from '../sources/judge-sources.ts';
 import { bySources } from './by-sources.ts';
-import { searchFrontiers } from './frontiers.ts';
-import { minimise } from '../tools/minimise.ts';
+import { searchFrontiers, withoutInterleaving } from './frontiers.ts';
 import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 
 /**
@@ -79,10 +77,6 @@ export function checkSequential(
   };
 }
 
-/** Longer histories are not minimised, because that takes longer than the check. */
-const MINIMISED_MAX = 400;
-/** The memory for checking a part while a violation is minimised. */
-const MINIMISING_BYTES = 1e7;
 /** Up to this number of operations are described one by one. */
 const DESCRIBED_MAX = 12;
 
@@ -98,17 +92,7 @@ function byFrontiers(
   const advice = 'more time or memory, or a workload that writes every value once';
   if (order === undefined)
     return verdictFrom('sequential', { reason: whyUnknown({ ...budget.reached(), advice }) });
-  const partOf = closedParts(recorded);
-  const failing = (part: readonly number[]): readonly number[] | undefined =>
-    searchFrontiers(asRegisters(partOf(part)), new Budget({ ...limits, memoryBytes: MINIMISING_BYTES })) ===
-    false
-      ? part
-      : undefined;
-  const { members } = minimise(
-    Array.from(txns.operation.keys()),
-    failing,
-    () => txns.length > MINIMISED_MAX || budget.isOver(),
-  );
+  const members = withoutInterleaving(recorded, limits);
   const anomalies = [
     {
       kind: 'not sequential',

@@ -10,6 +10,7 @@ import { judgeSources, withCertainSources } from '../sources/judge-sources.ts';
 import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
+import { withInterleavings } from '../sources/interleavings.ts';
 import { unlessLinearizable } from '../sources/linearizable.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
 import { registerReads } from '../transactions/registers/register-reads.ts';
@@ -39,18 +40,16 @@ export interface SessionOptions {
  * spans. Deletes, repeated values and refused compare-and-sets add a search.
  */
 export function sessions(options: SessionOptions = {}): Checker {
+  const names = { name: nameOf(options), parts: options.guarantees ?? SESSION_GUARANTEES };
   return defineChecker({
-    name: nameOf(options),
+    name: names.name,
     id: 'sessions',
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) =>
-      unlessLinearizable(
-        history,
-        context,
-        { name: nameOf(options), parts: options.guarantees ?? SESSION_GUARANTEES },
-        (txns) => checkSessions(txns, options, context),
+      unlessLinearizable(history, context, names, (txns) =>
+        withInterleavings(txns, context, names, (limits) => checkSessions(txns, options, limits)),
       ),
   });
 }

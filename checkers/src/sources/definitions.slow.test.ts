@@ -7,6 +7,8 @@ import { withWeaker, type RegisterPromise } from '../registers/map/inferred.ts';
 import { sequential } from '../sequential/sequential.ts';
 import { SESSION_GUARANTEES, type SessionGuarantee } from '../sessions/guarantees.ts';
 import { sessions } from '../sessions/sessions.ts';
+import { transactionsOf } from '../transactions/from-history.ts';
+import { byInterleavings } from './interleavings.ts';
 import {
   causalByForce,
   guaranteesByForce,
@@ -50,9 +52,20 @@ const MODELS = {
 const registers = smallHistories(fc.subarray([...FEATURES]));
 const lists = smallHistories(
   fc
-    .subarray(['unknown outcomes', 'transactions', 'nodes'] as const)
+    .subarray(['repeated values', 'unknown outcomes', 'transactions', 'nodes'] as const)
     .map((features) => ['lists', ...features]),
-);
+).filter(hasFewSources);
+
+/** The definitions try every append for every element that was read. */
+function hasFewSources(operations: readonly SmallOperation[]): boolean {
+  const appends = operations.flatMap(({ writes }) => writes);
+  const counts = operations
+    .flatMap(({ reads }) => reads)
+    .flatMap(({ key, elements = [] }) =>
+      elements.map((element) => appends.filter((one) => one.key === key && one.value === element).length),
+    );
+  return counts.reduce((product, count) => product * count, 1) <= 300;
+}
 
 const verdictOf = (checker: Checker, operations: readonly SmallOperation[]): Verdict =>
   checker.check(historyOfSmall(operations), unlimited()) as Verdict;
@@ -102,6 +115,20 @@ describe('with lists, the verdict is that of the definition:', () => {
   test.for(['causal', 'causal memory', 'weak causal'] as const)('%s', (name) =>
     expect(agreedVerdicts(lists, fc.constant(MODELS[name]), 400)).toEqual(BOTH),
   );
+});
+
+test('what the interleavings of the sessions decide is true of causal consistency', () => {
+  const answers = new Set<unknown>();
+  fc.assert(
+    fc.property(registers.filter(observes), (operations) => {
+      const txns = transactionsOf(historyOfSmall(operations));
+      const { valid } = byInterleavings(txns, unlimited(), { name: 'causal', isConvergent: true }) ?? {};
+      answers.add(valid);
+      expect([undefined, holds(causalByForce('CCv'), operations)], printSmall(operations)).toContain(valid);
+    }),
+    { numRuns: Math.max(runs(600), 300) },
+  );
+  expect(answers).toEqual(new Set([true, false, undefined]));
 });
 
 test('a model that holds implies the weaker ones of the consistency map, and causal models imply the guarantees together', () => {

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import { checkCausal } from '../causal/causal.ts';
+import { causal, checkCausal } from '../causal/causal.ts';
+import { check } from '../check.ts';
 import type { Verdict } from '../checker.ts';
 import { checkSequential } from '../sequential/sequential.ts';
-import { checkSessions } from '../sessions/sessions.ts';
+import { checkSessions, sessions } from '../sessions/sessions.ts';
 import { replicatedHistory, type ReplicatedLoad } from '../testing/replicated-history.ts';
 import { fromSimulation, type SimulatedTransaction } from '../testing/transaction-history.ts';
 import type { Transactions } from '../transactions/columns.ts';
@@ -24,13 +25,13 @@ function withDeletes(store: ReplicatedLoad['store']): SimulatedTransaction[] {
   return rows;
 }
 
-test.for(MODELS)('%s is proven for a store of %s with deletes and timeouts', ([, store, check]) => {
-  expect(check(fromSimulation(withDeletes(store))).valid).toBe(true);
+test.for(MODELS)('%s is proven for a store of %s with deletes and timeouts', ([, store, judge]) => {
+  expect(judge(fromSimulation(withDeletes(store))).valid).toBe(true);
 });
 
 test.for(MODELS.filter(([name]) => name !== 'weak causal'))(
   '%s is refuted if a value comes back in a store of %s, whichever delete was read',
-  ([, store, check]) => {
+  ([, store, judge]) => {
     const rows = withDeletes(store);
     const steps = [
       ['w', 0, -1],
@@ -45,9 +46,44 @@ test.for(MODELS.filter(([name]) => name !== 'weak causal'))(
       e: 1e4 + 2 * i + 1,
       ops: [[...step]],
     }));
-    const { valid, anomalies } = check(fromSimulation([...rows, ...added]));
+    const { valid, anomalies } = judge(fromSimulation([...rows, ...added]));
     expect(valid).toBe(false);
     expect(anomalies[0].operations).toEqual(expect.arrayContaining([3000, 3001, 3002]));
     expect(anomalies[0].operations.length).toBeLessThanOrEqual(12);
   },
 );
+
+/** Operations one after the other, each as session, name, input and output. */
+const eventsOf = (operations: readonly (readonly [number, string, unknown, unknown?])[]) =>
+  operations.flatMap(([process, f, input, output]) => [
+    { process, f, key: 'x', type: 'invoke', value: input },
+    { process, f, key: 'x', type: 'ok', value: output },
+  ]);
+
+test.for([
+  [[1, 2, 1], true],
+  [[1, 1, 2], true],
+  [[2, 1, 1], false],
+  [[1, 2, 1, 1], false],
+] as const)('after appends of 1 and 2, and of 1 by another session, a read of %j is %s', async ([list, valid]) => {
+  const events = eventsOf([
+    [1, 'append', 1],
+    [0, 'append', 1],
+    [0, 'append', 2],
+    [0, 'read', undefined, list],
+  ]);
+  for (const checker of [causal(), sessions()]) expect((await check(events, checker)).valid).toBe(valid);
+});
+
+test('a session cannot read more changes than were written, however many writes fit each read', async () => {
+  const changes = (length: number) => Array.from({ length }, (_, i) => i % 5);
+  const verdicts = [30, 31].map((reads) => {
+    let ticks = 0;
+    const events = eventsOf([
+      ...changes(30).map((value) => [0, 'write', value] as const),
+      ...changes(reads).map((value) => [1, 'read', undefined, value] as const),
+    ]);
+    return check(events, causal(), { now: () => ticks++ });
+  });
+  expect(await Promise.all(verdicts)).toMatchObject([{ valid: true }, { valid: false }]);
+});

@@ -1,4 +1,4 @@
-import type { Anomaly, CheckContext, Verdict } from '../checker.ts';
+import type { CheckContext, Verdict } from '../checker.ts';
 import { extentOfExamples } from '../extent.ts';
 import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import { firstWhere } from '../tools/binary-search.ts';
@@ -14,6 +14,8 @@ import { guessAll, type Guesser } from './likely-sources.ts';
 import { listsAsRegisters } from './lists.ts';
 import { OpenReads, UNDECIDED } from './open-reads.ts';
 import { partOf } from './part.ts';
+import { refutation } from './refutation.ts';
+import { judgeRepeatedElements } from './repeated-elements.ts';
 
 /** A model that ignores real time, and that a part of a history satisfies if the whole does. */
 export interface ModelOfUniqueValues {
@@ -81,17 +83,20 @@ function judgeLists(
 ): Verdict {
   return withinBudget(
     () => {
-      const { txns, hasRepetitions } = listsAsRegisters(lists, new Budget(context));
-      const verdict = judgeSources(txns, model, context);
-      const anomalies = verdict.anomalies.map(({ key, ...anomaly }) => ({
-        ...anomaly,
-        ...(key !== undefined && { key: txns.listParts?.get(key)?.list ?? key }),
-      }));
-      const repeated =
-        'an element was appended twice to one list, so its place is unknown; make elements unique';
+      const budget = new Budget(context);
+      const verdict = judgeRepeatedElements(lists, budget, (unique) => {
+        const txns = listsAsRegisters(unique, budget);
+        const found = judgeSources(txns, model, context);
+        const anomalies = found.anomalies.map(({ key, ...anomaly }) => ({
+          ...anomaly,
+          ...(key !== undefined && { key: txns.listParts?.get(key)?.list ?? key }),
+        }));
+        return { ...found, anomalies };
+      });
+      const { anomalies, reason } = verdict;
       return verdictFrom(verdict.checker, {
         anomalies,
-        reason: verdict.reason ?? (hasRepetitions ? repeated : undefined),
+        reason,
         extents: extentOfExamples(anomalies, lists.length, 'operations'),
         facts: { transactions: lists.length, sessions: lists.processes.length },
       });
@@ -116,8 +121,6 @@ export function mayHaveOpenReads(txns: Transactions): boolean {
 /** The number of transactions in the shortest window, and the factor to the next length. */
 const SHORTEST_WINDOW = 512;
 const GROWTH = 8;
-/** Up to this number of operations, an anomaly has those that exclude the other sources as well. */
-const MOST_SHOWN = 12;
 
 class Search {
   readonly #open: OpenReads;
@@ -170,7 +173,7 @@ class Search {
       this.#conflicts++;
       suspects = this.#coreOf(verdict, members);
       const proofs = this.#choices.exclude(this.#openReadsIn(suspects), verdict, () => this.#step());
-      if (proofs) return this.#refutation(proofs);
+      if (proofs) return refutation(proofs, this.#open.txns.length);
     }
   }
 
@@ -213,21 +216,5 @@ class Search {
   /** Reads the clock, because a step may take long. */
   #step(): void {
     this.#budget.step(1e6);
-  }
-
-  /** The violation after all sources were excluded. It explains one choice. */
-  #refutation(proofs: readonly Verdict[]): Verdict {
-    // That a compare-and-set without effect was read says nothing about the system.
-    const verdict = proofs.find(({ anomalies }) => anomalies[0].kind !== 'G1a') ?? proofs[0];
-    const [first] = verdict.anomalies;
-    const all = new Set([...first.operations, ...proofs.flatMap(({ anomalies }) => anomalies[0].operations)]);
-    const anomaly: Anomaly = {
-      ...first,
-      operations: all.size <= MOST_SHOWN ? [...all] : first.operations,
-      explanation: `${first.explanation} Some of these results fit several writes, but every other choice leads to a contradiction too.`,
-      summary: first.summary ?? first.explanation,
-    };
-    const extents = extentOfExamples([anomaly], this.#open.txns.length, 'operations');
-    return { ...verdict, anomalies: [anomaly], extents };
   }
 }

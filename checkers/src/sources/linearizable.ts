@@ -7,15 +7,20 @@ import { transactionsOf } from '../transactions/from-history.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { verdictFrom } from '../verdict-from.ts';
 
+/** The name of a verdict, and those of its parts. */
+export interface Names {
+  readonly name: string;
+  readonly parts?: readonly string[];
+}
+
 /**
  * Calls `check` unless the history is linearizable, which implies every model of sessions. With few values that is much easier to
- * prove, key by key, than the source of each read is to find. It is tried only then, for a quarter of the time. `parts` are the names of
- * the verdict's parts.
+ * prove, key by key, than the source of each read is to find. It is tried only then, for a quarter of the time.
  */
 export function unlessLinearizable(
   history: History<UntypedOperations>,
   context: CheckContext,
-  { name, parts }: { readonly name: string; readonly parts?: readonly string[] },
+  names: Names,
   check: (txns: Transactions) => Verdict,
 ): Verdict {
   const txns = transactionsOf(history);
@@ -25,17 +30,22 @@ export function unlessLinearizable(
     ...context,
     deadline,
   }) as Verdict;
-  if (valid !== true) return check(txns);
+  return valid === true ? implied(names, txns, 'it is linearizable') : check(txns);
+}
+
+/** The pass of a model that follows from a stronger one. */
+export function implied({ name, parts }: Names, txns: Transactions, algorithm: string): Verdict {
   const verdict = parts
     ? combine(
         name,
         parts.map((part) => verdictFrom(part, {})),
       )
     : verdictFrom(name, {});
-  return { ...verdict, facts: { operations: txns.length, algorithm: 'it is linearizable' } };
+  return { ...verdict, facts: { operations: txns.length, algorithm } };
 }
 
-function hasFewValues(txns: Transactions): boolean {
+/** Whether a value other than nothing was written twice, or a compare-and-set was refused. */
+export function hasFewValues(txns: Transactions): boolean {
   for (let m = 0; m < txns.kind.length; m++) if (isRefusal(txns, m)) return true;
   const { ambiguous, ambiguities } = writersOf(txns);
   return ambiguities > 0 && ambiguous.some((isRepeated, v) => isRepeated && txns.versionValue[v] !== null);

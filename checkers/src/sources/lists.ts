@@ -15,25 +15,20 @@ import {
 } from '../transactions/columns.ts';
 import { writersOf } from '../transactions/writers.ts';
 
+/** The memory that a check needs for each step. */
+const BYTES_PER_STEP = 60;
+
 /**
- * A history of lists as one of registers that satisfies the same causal models and session guarantees:
+ * A history of lists with unique elements, as one of registers that satisfies the same causal models and session guarantees:
  *
  * ```
  *   a register for each element                     its append writes it. Every read of the list reads it, or finds nothing
  *   one for each pair of neighbours in a read       both appends write it. That read returns the second, so the first precedes it
  * ```
+ *
+ * Takes time and memory in the product of the reads and the appends of each list.
  */
-export interface ListRegisters {
-  readonly txns: Transactions;
-  /** Whether an element was appended twice to one list. Its number and position are then ignored, so nothing can be proved. */
-  readonly hasRepetitions: boolean;
-}
-
-/** The memory that a check needs for each step. */
-const BYTES_PER_STEP = 60;
-
-/** Takes time and memory in the product of the reads and the appends of each list. */
-export function listsAsRegisters(txns: Transactions, budget: Budget): ListRegisters {
+export function listsAsRegisters(txns: Transactions, budget: Budget): Transactions {
   const { start, kind, key, value, size, elements } = txns;
   const registers = new Registers(txns);
   const appended = grouped(txns.keys.length, (add) =>
@@ -70,7 +65,7 @@ export function listsAsRegisters(txns: Transactions, budget: Budget): ListRegist
   const containedBy = new Int32Array(txns.versions).fill(-1);
   const addRead = (m: number): void => {
     listAt(m).forEach((v, i, list) => {
-      const isDuplicate = containedBy[v] === m && !registers.isRepeated[v];
+      const isDuplicate = containedBy[v] === m;
       containedBy[v] = m;
       addVersion(READ, isDuplicate ? registers.secondCopy(v) : registers.element(v));
       const later = i > 0 ? registers.pair(list[i - 1], v) : undefined;
@@ -91,7 +86,6 @@ export function listsAsRegisters(txns: Transactions, budget: Budget): ListRegist
     starts[t + 1] = steps;
   }
   return {
-    txns: {
       ...txns,
       start: starts,
       kind: to.kind.subarray(0, steps),
@@ -103,8 +97,6 @@ export function listsAsRegisters(txns: Transactions, budget: Budget): ListRegist
       versionKey: Int32Array.from(registers.versionKey),
       versionValue: registers.versionValue,
       listParts: registers.listParts,
-    },
-    hasRepetitions: appended.members.some((v) => registers.isRepeated[v]),
   };
 }
 
@@ -114,7 +106,6 @@ class Registers {
   readonly versionKey: number[];
   readonly versionValue: unknown[];
   readonly listParts = new Map<Key, ListPart>();
-  readonly isRepeated: Uint8Array;
   readonly #txns: Transactions;
   readonly #isAppended: (v: number) => boolean;
   readonly #written: number[][] = [];
@@ -126,7 +117,6 @@ class Registers {
     this.keys = [...txns.keys];
     this.versionKey = [...txns.versionKey];
     this.versionValue = [...txns.versionValue];
-    this.isRepeated = writers.ambiguous;
     this.#isAppended = (v) => writers.of[v] >= 0;
   }
 
@@ -146,8 +136,7 @@ class Registers {
 
   /** The version that `second` writes to the register of a pair. None if the pair says nothing about two appends. */
   pair(first: number, second: number): number | undefined {
-    const isUnique = (v: number): boolean => this.#isAppended(v) && !this.isRepeated[v];
-    if (first === second || !isUnique(first) || !isUnique(second)) return undefined;
+    if (first === second || !this.#isAppended(first) || !this.#isAppended(second)) return undefined;
     const next = this.versionKey.length;
     const version = this.#pairs.add(first, second, next);
     if (version !== next) return version;

@@ -1,0 +1,72 @@
+import type { CheckContext, Verdict } from '../checker.ts';
+import { extentOfExamples } from '../extent.ts';
+import { searchFrontiers, withoutInterleaving } from '../sequential/frontiers.ts';
+import { Budget } from '../tools/budget.ts';
+import { groupBy } from '../tools/groups.ts';
+import { keyName } from '../transactions/anomaly-phrases.ts';
+import type { Transactions } from '../transactions/columns.ts';
+import { asRegisters, listsAsValues } from '../transactions/registers/initial-writes.ts';
+import { selectTransactions } from '../transactions/select.ts';
+import { hasLists } from '../transactions/verdict.ts';
+import { verdictFrom } from '../verdict-from.ts';
+import { hasFewValues, implied, type Names } from './linearizable.ts';
+
+interface Model extends Names {
+  /** Whether all sessions have the same order of writes. */
+  readonly isConvergent?: boolean;
+}
+
+/** Longer histories have too many interleavings. */
+const MAX_OPERATIONS = 2000;
+/** The time of the first search for sources, whose explanations are better, and that for minimising a violation. */
+const QUICK_MS = 2000;
+
+/**
+ * With few values, the search for the source of each read is exponential in the reads, but that for an interleaving only in the sessions.
+ * So if `search` does not end soon, {@link byInterleavings} gets a quarter of the time.
+ */
+export function withInterleavings(
+  txns: Transactions,
+  context: CheckContext,
+  model: Model,
+  search: (limits: CheckContext) => Verdict,
+): Verdict {
+  if (txns.length > MAX_OPERATIONS || hasLists(listsAsValues(txns)) || !hasFewValues(txns))
+    return search(context);
+  const limits = quarterOf(context, QUICK_MS);
+  const quick = search(limits);
+  if (quick.valid !== 'unknown' || context.now() <= limits.deadline) return quick;
+  return byInterleavings(txns, quarterOf(context), model) ?? search(context);
+}
+
+/**
+ * A legal interleaving of all sessions proves every model of sessions. If all sessions have one order of writes, then the single reads
+ * and writes of each register have an interleaving, so a register without one is a violation.
+ */
+export function byInterleavings(txns: Transactions, context: CheckContext, model: Model): Verdict | undefined {
+  const searchOf = (part: Transactions): ReturnType<typeof searchFrontiers> =>
+    searchFrontiers(asRegisters(part), new Budget(context));
+  const isSingle = txns.start.every((m, t) => t === 0 || m - txns.start[t - 1] <= 1);
+  const singles = [...txns.outcome.keys()].filter((t) => isSingle && txns.start[t] < txns.start[t + 1]);
+  for (const [k, rows] of model.isConvergent ? groupBy(singles, (t) => txns.key[txns.start[t]]) : []) {
+    const register = selectTransactions(txns, Int32Array.from(rows)).transactions;
+    if (searchOf(register) !== false) continue;
+    const members = withoutInterleaving(register, quarterOf(context, QUICK_MS));
+    const anomalies = [
+      {
+        kind: 'conflicting orders',
+        key: txns.keys[k],
+        operations: members.map((t) => register.operation[t]),
+        explanation: `No single order of the writes to ${keyName(txns, k)} explains these reads, whichever write of its value each of them returned. Causal consistency requires that all sessions see the writes to a key in one order, which respects the order of each session.`,
+      },
+    ];
+    const extents = extentOfExamples(anomalies, txns.length, 'operations');
+    return verdictFrom(model.name, { anomalies, extents, facts: { operations: txns.length } });
+  }
+  return searchOf(txns) ? implied(model, txns, 'it is sequentially consistent') : undefined;
+}
+
+function quarterOf(context: CheckContext, mostMs = Infinity): CheckContext {
+  const now = context.now();
+  return { ...context, deadline: now + Math.min(mostMs, (context.deadline - now) / 4) };
+}

@@ -1,0 +1,20 @@
+import type { Anomaly, Verdict } from '../checker.ts';
+import { extentOfExamples } from '../extent.ts';
+
+/** Up to this number of operations, an anomaly has those that exclude the other sources as well. */
+const MOST_SHOWN = 12;
+
+/** The violation after all sources were excluded, in a history of this many operations. It explains one choice. */
+export function refutation(proofs: readonly Verdict[], operations: number): Verdict {
+  // That a compare-and-set without effect was read says nothing about the system.
+  const verdict = proofs.find(({ anomalies }) => anomalies[0].kind !== 'G1a') ?? proofs[0];
+  const [first] = verdict.anomalies;
+  const all = new Set([...first.operations, ...proofs.flatMap(({ anomalies }) => anomalies[0].operations)]);
+  const anomaly: Anomaly = {
+    ...first,
+    operations: all.size <= MOST_SHOWN ? [...all] : first.operations,
+    explanation: `${first.explanation} Some of these results fit several writes, but every other choice leads to a contradiction too.`,
+    summary: first.summary ?? first.explanation,
+  };
+  return { ...verdict, anomalies: [anomaly], extents: extentOfExamples([anomaly], operations, 'operations') };
+}

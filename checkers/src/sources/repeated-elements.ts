@@ -1,0 +1,133 @@
+import type { Verdict } from '../checker.ts';
+import type { Budget } from '../tools/budget.ts';
+import { groupBy } from '../tools/groups.ts';
+import { APPEND, FAIL, LIST, transactionOf, UNREAD, type Transactions } from '../transactions/columns.ts';
+import { writersOf } from '../transactions/writers.ts';
+import { Choices } from './choices.ts';
+import { refutation } from './refutation.ts';
+
+/**
+ * Judges lists to which an element may have been appended several times. They satisfy a model if they do so with some append for each
+ * copy that was read. `judge` gets histories in which every append has an element of its own. The search begins with the order of
+ * invocation, and takes a check of the whole history for each conflict. Without repetitions, it is one check.
+ */
+export function judgeRepeatedElements(
+  txns: Transactions,
+  budget: Budget,
+  judge: (unique: Transactions) => Verdict,
+): Verdict {
+  const { ambiguous, ambiguities } = writersOf(txns);
+  if (ambiguities === 0) return judge(txns);
+  const copies = new Copies(txns, ambiguous);
+  const choices = new Choices<Verdict>(copies.sources, {
+    likely: (copy) => copies.appendsOf(copy).map((source, cost) => ({ source, cost })),
+    possible: (copy) => copies.appendsOf(copy),
+  });
+  for (;;) {
+    const verdict = judge(copies.history());
+    if (verdict.valid !== false) return verdict;
+    const ids = new Set(verdict.anomalies[0].operations);
+    const isShown = (m: number): boolean => ids.has(txns.operation[transactionOf(txns, m)]);
+    const shown = new Set(txns.value.filter((_, m) => txns.kind[m] === APPEND && isShown(m)));
+    const cores: Part[] = [{ hasRead: isShown, hasElement: (v) => shown.has(v) }, { hasRead: isShown }];
+    const conflict = copies.in(cores.find((core) => judge(copies.history(core)).valid === false) ?? {});
+    if (conflict.length === 0) return verdict;
+    const proofs = choices.exclude(conflict, verdict, () => budget.step(1e6));
+    if (proofs) return refutation(proofs, txns.length);
+  }
+}
+
+/** Some reads, and some of the repeated elements. Default: all. What a part violates, the whole history violates with the same sources. */
+interface Part {
+  readonly hasRead?: (m: number) => boolean;
+  readonly hasElement?: (version: number) => boolean;
+}
+
+/** A repeated element in the result of a read. */
+interface Copy {
+  readonly read: number;
+  readonly position: number;
+  readonly version: number;
+  /** The number of equal ones before it. */
+  readonly rank: number;
+}
+
+class Copies {
+  /** The append of each copy, as a micro-operation. */
+  readonly sources: Int32Array;
+  readonly #txns: Transactions;
+  readonly #copies: Copy[] = [];
+  /** For each repeated element, the appends that did not fail, in order of invocation. */
+  readonly #appends: ReadonlyMap<number, readonly number[]>;
+
+  constructor(txns: Transactions, isRepeated: Uint8Array) {
+    const { kind, value, outcome, call } = txns;
+    const steps = [...kind.keys()];
+    const of = (m: number): number => transactionOf(txns, m);
+    const appends = steps.filter((m) => kind[m] === APPEND && isRepeated[value[m]] && outcome[of(m)] !== FAIL);
+    this.#txns = txns;
+    this.#appends = groupBy(
+      appends.sort((a, b) => call[of(a)] - call[of(b)]),
+      (m) => value[m],
+    );
+    for (const read of steps.filter((m) => kind[m] === LIST)) {
+      const ranks = new Map<number, number>();
+      for (const [position, version] of this.#listAt(read).entries()) {
+        const rank = ranks.get(version) ?? 0;
+        ranks.set(version, rank + 1);
+        if (this.#appends.has(version)) this.#copies.push({ read, position, version, rank });
+      }
+    }
+    this.sources = Int32Array.from(this.#copies.keys(), (copy) => this.appendsOf(copy)[0]);
+  }
+
+  /** The likely ones first: the second copy mostly comes from the second append. */
+  appendsOf(copy: number): readonly number[] {
+    const { version, rank } = this.#copies[copy];
+    const appends = this.#appends.get(version) ?? [];
+    return [...appends.slice(rank), ...appends.slice(0, rank).reverse()];
+  }
+
+  in({ hasRead = () => true, hasElement = () => true }: Part): number[] {
+    return this.#copies.flatMap(({ read, version }, copy) => (hasRead(read) && hasElement(version) ? copy : []));
+  }
+
+  /** Linear in the elements that were read. */
+  history(part: Part = {}): Transactions {
+    const txns = this.#txns;
+    const [kind, value, size] = [txns.kind.slice(), txns.value.slice(), txns.size.slice()];
+    const [versionKey, versionValue] = [[...txns.versionKey], [...txns.versionValue]];
+    for (const [version, appends] of this.#appends)
+      for (const m of appends) {
+        if (part.hasElement?.(version) === false) [kind[m], size[m]] = [UNREAD, 0];
+        versionKey.push(txns.key[m]);
+        value[m] = versionValue.push(txns.versionValue[version]) - 1;
+      }
+    const copiesByRead = groupBy(this.in(part), (copy) => this.#copies[copy].read);
+    const elements: number[] = [];
+    for (let m = 0; m < kind.length; m++) {
+      if (kind[m] !== LIST) continue;
+      const list = this.#listAt(m).map((version) => (this.#appends.has(version) ? -1 : version));
+      for (const copy of copiesByRead.get(m) ?? []) list[this.#copies[copy].position] = value[this.sources[copy]];
+      value[m] = elements.length;
+      if (part.hasRead?.(m) === false) kind[m] = UNREAD;
+      else for (const version of list) if (version >= 0) elements.push(version);
+      size[m] = elements.length - value[m];
+    }
+    return {
+      ...txns,
+      kind,
+      value,
+      size,
+      elements: Int32Array.from(elements),
+      versions: versionKey.length,
+      versionKey: Int32Array.from(versionKey),
+      versionValue,
+    };
+  }
+
+  #listAt(m: number): Int32Array {
+    const { elements, value, size } = this.#txns;
+    return elements.subarray(value[m], value[m] + size[m]);
+  }
+}
