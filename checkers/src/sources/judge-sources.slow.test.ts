@@ -87,3 +87,13 @@ test('a session cannot read more changes than were written, however many writes 
   });
   expect(await Promise.all(verdicts)).toMatchObject([{ valid: true }, { valid: false }]);
 });
+
+test('a read of what a transaction wrote does not confirm a compare-and-set of unknown outcome', async () => {
+  const cas = { process: 1, f: 'cas', key: 'x', value: [null, 2] };
+  const before = eventsOf([
+    [0, 'txn', [['w', 'x', 2]], [['w', 'x', 2]]],
+    [1, 'read', undefined, 2],
+  ]);
+  const events = [...before, { ...cas, type: 'invoke' }, { ...cas, type: 'info' }];
+  expect((await check(events, causal())).valid).toBe(true);
+});

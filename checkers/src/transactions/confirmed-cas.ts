@@ -1,5 +1,6 @@
 import type { History, Key } from '../history.ts';
 import { canonical } from '../history/values.ts';
+import { stepsIn } from '../supported-operations.ts';
 
 interface CasOperation {
   readonly id: number;
@@ -38,7 +39,9 @@ export function confirmedCas(history: History): ReadonlySet<number> {
       : name === 'write' || name === 'put'
         ? valueId(key, input)
         : undefined;
-    if (written !== undefined) writers.set(written, (writers.get(written) ?? 0) + 1);
+    const steps = (stepsIn(output) ?? stepsIn(input) ?? []).filter(([step]) => step === 'w' || step === 'write');
+    for (const one of [written, ...steps.map(([, of, value]) => valueId(of as Key, value))])
+      if (one !== undefined) writers.set(one, (writers.get(one) ?? 0) + 1);
     if (pair && unknown.has(id))
       operations.push({ id, expected: valueId(key, pair[0]), written: written as string });
     else if (result === 'ok' && pair) observed.add(valueId(key, pair[0]));
