@@ -13,13 +13,13 @@ type Span = readonly [from: number, to: number];
  */
 export function withRollbacks(txns: Transactions): Transactions {
   if (!txns.timed || txns.node === undefined) return txns;
-  const readers = [...txns.outcome.keys()].filter((t) => txns.outcome[t] === OK && nodeOf(txns, t) >= 0);
+  const located = [...txns.outcome.keys()].filter((t) => nodeOf(txns, t) >= 0);
   const registers = asRegisters(txns);
   const isRepeated = repeatedValues(registers);
   const period = new Int32Array(txns.node.length).fill(-1);
   let periods = 0;
-  for (const atNode of groupBy(readers, (t) => nodeOf(txns, t)).values()) {
-    const spans = rollbacksOf(registers, atNode, isRepeated);
+  for (const atNode of groupBy(located, (t) => nodeOf(txns, t)).values()) {
+    const spans = rollbacksOf(registers, atNode.filter((t) => txns.outcome[t] === OK), isRepeated);
     const first = periods;
     periods += spans.length + 1;
     for (const t of atNode) {

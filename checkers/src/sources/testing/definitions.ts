@@ -5,6 +5,8 @@ import type { SmallOperation } from './small-histories.ts';
 /** An operation that took effect, with the writes that each of its reads returned. */
 interface Event extends SmallOperation {
   readonly index: number;
+  /** The same for operations of one node, unless it rolled back between them or around one of them. */
+  readonly period: string;
   sources: (readonly Event[])[];
 }
 
@@ -13,7 +15,7 @@ export type Definition = (events: readonly Event[]) => boolean;
 
 /** Whether the definition holds for some operations of unknown outcome and some sources. */
 export function holds(definition: Definition, operations: readonly SmallOperation[]): boolean {
-  const all = operations.map((operation, index): Event => ({ ...operation, index, sources: [] }));
+  const all = operations.map((operation, index): Event => ({ ...operation, index, period: periodOf(operations, index), sources: [] }));
   const effects = all.map((event) => ({ ok: [[event]], fail: [[]], info: [[], [event]] })[event.outcome]);
   return combinations<Event[]>(effects).some((chosen) => {
     const events = chosen.flat();
@@ -25,6 +27,29 @@ export function holds(definition: Definition, operations: readonly SmallOperatio
       return definition(events);
     });
   });
+}
+
+/** A rollback lasts from a read to the next of its key at that node, which returns to a value that was written once. */
+function periodOf(operations: readonly SmallOperation[], index: number): string {
+  const { node, outcome } = operations[index];
+  const reads = operations.flatMap((one, at) =>
+    one.node === node && one.outcome === 'ok'
+      ? one.reads.flatMap(({ key, value }) => (value === undefined ? [] : { key, value, at }))
+      : [],
+  );
+  const writes = operations.flatMap((one) => (one.outcome === 'fail' ? [] : one.writes));
+  let [rollbacks, end] = [0, -1];
+  for (const { key, value, at } of reads) {
+    const earlier = reads.filter((other) => other.key === key && other.at < at);
+    const last = earlier.at(-1);
+    const times = writes.filter((write) => write.key === key && write.value === value).length;
+    const isBack = value === null ? times === 0 : times <= 1 && earlier.some((other) => other.value === value);
+    if (!last || last.value === value || !isBack || last.at <= end) continue;
+    if ((last.at <= index || outcome === 'info') && index <= at) return `only ${index}`;
+    rollbacks += Number(at < index);
+    end = at;
+  }
+  return `${node} after ${rollbacks}`;
 }
 
 function sourcesOf(
@@ -142,7 +167,7 @@ export const guaranteesByForce =
       const own = writes.filter((write) => ownWrites && inSession(write, reader));
       const seen = writes.filter(
         (write) =>
-          hasDependencies && hadRead(write, reader, (read) => monotonicReads || read.node === reader.node),
+          hasDependencies && hadRead(write, reader, (read) => monotonicReads || read.period === reader.period),
       );
       const mustKnow = (write: Event): boolean =>
         own.includes(write) ||

@@ -11,7 +11,7 @@ export interface SmallOperation {
   readonly node: number;
   readonly outcome: 'ok' | 'fail' | 'info';
   /** A read of a list has its elements. That of a register accepts the values that explain the answer. */
-  readonly reads: { key: string; elements?: readonly number[]; accepts?: (value: Value) => boolean }[];
+  readonly reads: { key: string; elements?: readonly number[]; value?: unknown; accepts?: (value: Value) => boolean }[];
   readonly writes: { key: string; value: Value }[];
   /** How it is recorded. */
   call: Pick<HistoryEvent, 'f' | 'key' | 'value'>;
@@ -89,6 +89,7 @@ function record(
   const isRefused = call.f === 'cas' && outcome === 'ok' && refuses;
   if (!isList)
     for (const [i, read] of reads.entries()) read.accepts = (value) => (value === results[i]) !== isRefused;
+  if (!isRefused) for (const [i, read] of reads.entries()) read.value = results[i];
   const steps = (values: readonly unknown[]): unknown[] => [
     ...reads.map(({ key }, i) => ['r', key, values[i] ?? null]),
     ...writes.map(({ key, value }) => [isList ? 'append' : 'w', key, value]),
