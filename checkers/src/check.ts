@@ -44,7 +44,10 @@ async function understood(history: History, checker: Checker, context: CheckCont
   const verdict = await checker.check(plain, context);
   const unlike = verdict.valid === false ? unlikeWritten(plain, initial) : undefined;
   return unlike
-    ? verdictFrom(verdict.checker, { reason: whyMalformed(unlike, id), facts: { operations: history.length } })
+    ? verdictFrom(verdict.checker, {
+        reason: whyMalformed(unlike, id),
+        facts: { operations: history.length },
+      })
     : verdict;
 }
 

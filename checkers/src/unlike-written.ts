@@ -27,7 +27,8 @@ export function unlikeWritten(history: History, initial?: unknown): MalformedOpe
       if (isStatus(value)) statuses.add(value);
     }
   if (written.size === 0) return undefined;
-  const isInitial = (value: unknown): boolean => initial !== undefined && canonical(value) === canonical(initial);
+  const isInitial = (value: unknown): boolean =>
+    initial !== undefined && canonical(value) === canonical(initial);
   const isAlike = (value: unknown): boolean =>
     isStatus(value) ? statuses.has(value) : written.has(formOf(value));
   for (const operation of history)

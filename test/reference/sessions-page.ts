@@ -43,8 +43,19 @@ has reached the session's token, and fails if that takes 200 ms. [The models](..
 |---|---|---|${'---|'.repeat(MODELS.length)}---|
 ${rows.join('\n')}
 
-MongoDB's rows with failover equal [the table in its manual](https://www.mongodb.com/docs/manual/core/causal-consistency-read-write-concerns/), except that
-the manual does not promise what is marked with †. Without tokens, every server still applies the writes in one order, so two guarantees hold.
+Without tokens, every server still applies the writes in one order, so two guarantees hold. A failover breaks those too, if a session goes on
+writing after a write that it made or read was lost. No cell contradicts the vendor's documentation:
+
+| system | what is documented | in the table |
+|---|---|---|
+| etcd | [Serializable reads may be stale](https://etcd.io/docs/v3.5/learning/api_guarantees/). Revisions order all writes, and nothing is read before it is durable | so a revision is a safe token, also in a failover |
+| ZooKeeper | [A client never sees an older view](https://zookeeper.apache.org/doc/r3.10.0/developer/programmers-guide/consistency-guarantees/) if it keeps its ZooKeeper session | our sessions change it with the node, so that promise is not tested. With \`tokens=on\`, they compare the zxid themselves |
+| MongoDB | [A table](https://www.mongodb.com/docs/manual/core/causal-consistency-read-write-concerns/) of the guarantees for each pair of concerns | the rows with failover equal it, except that it does not promise what is marked with † |
+| PostgreSQL | [A standby is eventually consistent](https://www.postgresql.org/docs/current/hot-standby.html), and shows a transaction once its commit is replayed | so waiting for the position is enough, and necessary |
+| Patroni | [Asynchronous mode may lose committed transactions](https://patroni.readthedocs.io/en/latest/replication_modes.html) | so a failover violates every model |
+| MySQL | [\`WAIT_FOR_EXECUTED_GTID_SET\`](https://dev.mysql.com/doc/refman/8.4/en/gtid-functions.html) waits for each transaction of the set | so the token of a lost write is never reached |
+| MariaDB | [\`MASTER_GTID_WAIT\`](https://mariadb.com/kb/en/master_gtid_wait/) waits for the same or a higher sequence number in each domain | so the token of a lost write is reached |
+| Valkey | [Acknowledged writes may be lost in a failover](https://valkey.io/topics/replication/). We found no promise about offsets as tokens | so a failover violates every model |
 
 \`npm run docs:sessions\` runs every row and writes this page. \`npm run docs:sessions -- valkey failover\` runs only the rows with these words.
 [session-guarantees.jsonl](session-guarantees.jsonl) has each run. A run does not count if it is undecided, or if the primary was

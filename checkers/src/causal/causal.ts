@@ -73,7 +73,9 @@ export function causal(options: CausalOptions = {}): Checker {
     isSafety: true,
     check: (history, context) =>
       unlessLinearizable(history, context, { name }, (txns) =>
-        withInterleavings(txns, context, { name, isConvergent: level === 'CCv' }, (limits) => checkCausal(txns, options, limits)),
+        withInterleavings(txns, context, { name, isConvergent: level === 'CCv' }, (limits) =>
+          checkCausal(txns, options, limits),
+        ),
       ),
   });
 }

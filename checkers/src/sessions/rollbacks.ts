@@ -19,7 +19,11 @@ export function withRollbacks(txns: Transactions): Transactions {
   const period = new Int32Array(txns.node.length).fill(-1);
   let periods = 0;
   for (const atNode of groupBy(located, (t) => nodeOf(txns, t)).values()) {
-    const spans = rollbacksOf(registers, atNode.filter((t) => txns.outcome[t] === OK), isRepeated);
+    const spans = rollbacksOf(
+      registers,
+      atNode.filter((t) => txns.outcome[t] === OK),
+      isRepeated,
+    );
     const first = periods;
     periods += spans.length + 1;
     for (const t of atNode) {

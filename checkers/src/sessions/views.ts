@@ -22,7 +22,8 @@ export function* viewsOf(
 ): Generator<View> {
   const { txns, members, sessionStart } = base;
   const isByNode = hasDependencies(guarantees) && !guarantees.includes('monotonic reads');
-  const placeOf = (t: number): number => (isByNode ? (txns.period?.[txns.operation[t]] ?? nodeOf(txns, t)) : -1);
+  const placeOf = (t: number): number =>
+    isByNode ? (txns.period?.[txns.operation[t]] ?? nodeOf(txns, t)) : -1;
   for (let chain = 0; chain < base.sessions; chain++) {
     const own = Array.from(members.subarray(sessionStart[chain], sessionStart[chain + 1]));
     const readers = own.filter((t) => readsOthers(base, t));

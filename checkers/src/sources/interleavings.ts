@@ -43,7 +43,11 @@ export function withInterleavings(
  * A legal interleaving of all sessions proves every model of sessions. If all sessions have one order of writes, then the single reads
  * and writes of each register have an interleaving, so a register without one is a violation.
  */
-export function byInterleavings(txns: Transactions, context: CheckContext, model: Model): Verdict | undefined {
+export function byInterleavings(
+  txns: Transactions,
+  context: CheckContext,
+  model: Model,
+): Verdict | undefined {
   const searchOf = (part: Transactions): ReturnType<typeof searchFrontiers> =>
     searchFrontiers(asRegisters(part), new Budget(context));
   const isSingle = txns.start.every((m, t) => t === 0 || m - txns.start[t - 1] <= 1);

@@ -65,15 +65,18 @@ test.for([
   [[1, 1, 2], true],
   [[2, 1, 1], false],
   [[1, 2, 1, 1], false],
-] as const)('after appends of 1 and 2, and of 1 by another session, a read of %j is %s', async ([list, valid]) => {
-  const events = eventsOf([
-    [1, 'append', 1],
-    [0, 'append', 1],
-    [0, 'append', 2],
-    [0, 'read', undefined, list],
-  ]);
-  for (const checker of [causal(), sessions()]) expect((await check(events, checker)).valid).toBe(valid);
-});
+] as const)(
+  'after appends of 1 and 2, and of 1 by another session, a read of %j is %s',
+  async ([list, valid]) => {
+    const events = eventsOf([
+      [1, 'append', 1],
+      [0, 'append', 1],
+      [0, 'append', 2],
+      [0, 'read', undefined, list],
+    ]);
+    for (const checker of [causal(), sessions()]) expect((await check(events, checker)).valid).toBe(valid);
+  },
+);
 
 test('a session cannot read more changes than were written, however many writes fit each read', async () => {
   const changes = (length: number) => Array.from({ length }, (_, i) => i % 5);

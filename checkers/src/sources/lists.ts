@@ -86,17 +86,17 @@ export function listsAsRegisters(txns: Transactions, budget: Budget): Transactio
     starts[t + 1] = steps;
   }
   return {
-      ...txns,
-      start: starts,
-      kind: to.kind.subarray(0, steps),
-      key: to.key.subarray(0, steps),
-      value: to.value.subarray(0, steps),
-      size: to.size.subarray(0, steps),
-      keys: registers.keys,
-      versions: registers.versionKey.length,
-      versionKey: Int32Array.from(registers.versionKey),
-      versionValue: registers.versionValue,
-      listParts: registers.listParts,
+    ...txns,
+    start: starts,
+    kind: to.kind.subarray(0, steps),
+    key: to.key.subarray(0, steps),
+    value: to.value.subarray(0, steps),
+    size: to.size.subarray(0, steps),
+    keys: registers.keys,
+    versions: registers.versionKey.length,
+    versionKey: Int32Array.from(registers.versionKey),
+    versionValue: registers.versionValue,
+    listParts: registers.listParts,
   };
 }
 

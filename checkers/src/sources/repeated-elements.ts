@@ -64,7 +64,9 @@ class Copies {
     const { kind, value, outcome, call } = txns;
     const steps = [...kind.keys()];
     const of = (m: number): number => transactionOf(txns, m);
-    const appends = steps.filter((m) => kind[m] === APPEND && isRepeated[value[m]] && outcome[of(m)] !== FAIL);
+    const appends = steps.filter(
+      (m) => kind[m] === APPEND && isRepeated[value[m]] && outcome[of(m)] !== FAIL,
+    );
     this.#txns = txns;
     this.#appends = groupBy(
       appends.sort((a, b) => call[of(a)] - call[of(b)]),
@@ -89,7 +91,9 @@ class Copies {
   }
 
   in({ hasRead = () => true, hasElement = () => true }: Part): number[] {
-    return this.#copies.flatMap(({ read, version }, copy) => (hasRead(read) && hasElement(version) ? copy : []));
+    return this.#copies.flatMap(({ read, version }, copy) =>
+      hasRead(read) && hasElement(version) ? copy : [],
+    );
   }
 
   /** Linear in the elements that were read. */
@@ -108,7 +112,8 @@ class Copies {
     for (let m = 0; m < kind.length; m++) {
       if (kind[m] !== LIST) continue;
       const list = this.#listAt(m).map((version) => (this.#appends.has(version) ? -1 : version));
-      for (const copy of copiesByRead.get(m) ?? []) list[this.#copies[copy].position] = value[this.sources[copy]];
+      for (const copy of copiesByRead.get(m) ?? [])
+        list[this.#copies[copy].position] = value[this.sources[copy]];
       value[m] = elements.length;
       if (part.hasRead?.(m) === false) kind[m] = UNREAD;
       else for (const version of list) if (version >= 0) elements.push(version);

@@ -39,7 +39,9 @@ export function confirmedCas(history: History): ReadonlySet<number> {
       : name === 'write' || name === 'put'
         ? valueId(key, input)
         : undefined;
-    const steps = (stepsIn(output) ?? stepsIn(input) ?? []).filter(([step]) => step === 'w' || step === 'write');
+    const steps = (stepsIn(output) ?? stepsIn(input) ?? []).filter(
+      ([step]) => step === 'w' || step === 'write',
+    );
     for (const one of [written, ...steps.map(([, of, value]) => valueId(of as Key, value))])
       if (one !== undefined) writers.set(one, (writers.get(one) ?? 0) + 1);
     if (pair && unknown.has(id))

@@ -15,7 +15,12 @@ export type Definition = (events: readonly Event[]) => boolean;
 
 /** Whether the definition holds for some operations of unknown outcome and some sources. */
 export function holds(definition: Definition, operations: readonly SmallOperation[]): boolean {
-  const all = operations.map((operation, index): Event => ({ ...operation, index, period: periodOf(operations, index), sources: [] }));
+  const all = operations.map((operation, index): Event => ({
+    ...operation,
+    index,
+    period: periodOf(operations, index),
+    sources: [],
+  }));
   const effects = all.map((event) => ({ ok: [[event]], fail: [[]], info: [[], [event]] })[event.outcome]);
   return combinations<Event[]>(effects).some((chosen) => {
     const events = chosen.flat();
@@ -43,7 +48,8 @@ function periodOf(operations: readonly SmallOperation[], index: number): string 
     const earlier = reads.filter((other) => other.key === key && other.at < at);
     const last = earlier.at(-1);
     const times = writes.filter((write) => write.key === key && write.value === value).length;
-    const isBack = value === null ? times === 0 : times <= 1 && earlier.some((other) => other.value === value);
+    const isBack =
+      value === null ? times === 0 : times <= 1 && earlier.some((other) => other.value === value);
     if (!last || last.value === value || !isBack || last.at <= end) continue;
     if ((last.at <= index || outcome === 'info') && index <= at) return `only ${index}`;
     rollbacks += Number(at < index);
@@ -167,7 +173,8 @@ export const guaranteesByForce =
       const own = writes.filter((write) => ownWrites && inSession(write, reader));
       const seen = writes.filter(
         (write) =>
-          hasDependencies && hadRead(write, reader, (read) => monotonicReads || read.period === reader.period),
+          hasDependencies &&
+          hadRead(write, reader, (read) => monotonicReads || read.period === reader.period),
       );
       const mustKnow = (write: Event): boolean =>
         own.includes(write) ||

@@ -11,7 +11,12 @@ export interface SmallOperation {
   readonly node: number;
   readonly outcome: 'ok' | 'fail' | 'info';
   /** A read of a list has its elements. That of a register accepts the values that explain the answer. */
-  readonly reads: { key: string; elements?: readonly number[]; value?: unknown; accepts?: (value: Value) => boolean }[];
+  readonly reads: {
+    key: string;
+    elements?: readonly number[];
+    value?: unknown;
+    accepts?: (value: Value) => boolean;
+  }[];
   readonly writes: { key: string; value: Value }[];
   /** How it is recorded. */
   call: Pick<HistoryEvent, 'f' | 'key' | 'value'>;
