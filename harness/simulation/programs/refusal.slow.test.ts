@@ -29,12 +29,12 @@ test('a refusal names the package and the line that asked, the reason, and what 
       'main.mjs': `import config from 'config';\nError.stackTraceLimit = 0;\nconfig.load();`,
       'node_modules/config/package.json': '{ "version": "1.2.3" }',
       'node_modules/config/index.js': `exports.load = () => require('@acme/watch')();`,
-      'node_modules/@acme/watch/package.json': '{ "version": "4.5.6" }',
-      'node_modules/@acme/watch/index.js': `\nmodule.exports = () => require('fs').watch('.');`,
+      'node_modules/config/node_modules/@acme/watch/package.json': '{ "version": "4.5.6" }',
+      'node_modules/config/node_modules/@acme/watch/index.js': `\nmodule.exports = () => require('fs').watch('.');`,
     }),
   ).toEqual([
     'n1 uses fs.watch or fs.watchFile (fs_event_wrap.FSEvent). This cannot be simulated, because the simulated disk reports no changes. ' +
-      'The package @acme/watch 4.5.6 asks at node_modules/@acme/watch/index.js:2, called from main.mjs:3 through config 1.2.3',
+      'The package @acme/watch 4.5.6 asks at node_modules/config/node_modules/@acme/watch/index.js:2, called from main.mjs:3 through config 1.2.3',
     'Turn off the watching of files in the configuration of the program.',
   ]);
 });

@@ -81,7 +81,7 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
         (rest, folder) => rest.replaceAll(`${pathToFileURL(folder).href}/`, '').replaceAll(`${folder}/`, ''),
         text,
       )
-      .replaceAll(/(?:file:\/\/)?\/[^\s()]*?\/(?=node_modules\/)/g, '');
+      .replaceAll(/(?<![\w.@+-])(?:file:\/\/)?\/[^\s()]*?\/(?=node_modules\/)/g, '');
   }
 
   /** End all threads. */

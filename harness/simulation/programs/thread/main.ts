@@ -28,6 +28,7 @@ import { onSignal, processFunctions, replaceOutput, startProcess } from './proce
 import { fraction, seedRandom } from './random.ts';
 import { reset, watchForReuse } from './reuse.ts';
 import { hasActiveSockets, network, onSocketEvent } from './sockets.ts';
+import { supplyAddOn } from './sqlite/better-sqlite3.ts';
 import { sqlite } from './sqlite/database.ts';
 import { threadPool } from './thread-pool.ts';
 import { pipes, replaceEsbuild } from './tsx.ts';
@@ -51,6 +52,16 @@ function combined(parts: readonly Replacements[]): Replacements {
   const replace = (name: string) => (native: unknown) =>
     Object.assign({}, ...parts.map((part) => part[name]?.(native))) as Record<string, unknown>;
   return Object.fromEntries(parts.flatMap((part) => Object.keys(part)).map((name) => [name, replace(name)]));
+}
+
+/** Two packages get their native parts from the simulation. */
+function replaceModules(): void {
+  const { prototype } = builtin('module');
+  const compile = prototype['_compile'];
+  define(prototype, '_compile', function (this: Internal, source: string, file: string, ...rest: unknown[]) {
+    supplyAddOn(this, file);
+    return replaceEsbuild(this, file) ? undefined : compile.call(this, source, file, ...rest);
+  });
 }
 
 function replaceOperatingSystem(): void {
@@ -93,7 +104,7 @@ function replaceOperatingSystem(): void {
   replaceEngine();
   replaceAtomics();
   replaceWorkers();
-  replaceEsbuild();
+  replaceModules();
   reloadFs();
   replaceOutput();
   define(process, Symbol.for('labrys.simulation'), channel);

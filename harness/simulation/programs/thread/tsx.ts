@@ -1,7 +1,7 @@
 /** Lets `tsx` run unchanged, with its own resolution of imports. Only its two ways out of the process are replaced. */
 import { dirname, join } from 'node:path';
 import type { Replacements } from './bindings.ts';
-import { builtin, define, type Internal } from './internals.ts';
+import { builtin, type Internal } from './internals.ts';
 import { block, launch, refuse, soon } from './kernel.ts';
 import { exists, located } from './program.ts';
 import { errorNumber } from './sockets.ts';
@@ -42,14 +42,12 @@ function configureTsx(): void {
   if (path !== undefined) env['TSX_TSCONFIG_PATH'] = located(path);
 }
 
-export function replaceEsbuild(): void {
-  const { prototype } = builtin('module');
-  const compile = prototype['_compile'];
-  define(prototype, '_compile', function (this: Internal, source: string, file: string, ...rest: unknown[]) {
-    if (!ESBUILD.test(file)) return compile.call(this, source, file, ...rest);
-    configureTsx();
-    this.exports = exportsOf(file);
-  });
+/** Returns whether the module is esbuild, and has got other exports. */
+export function replaceEsbuild(module: Internal, file: string): boolean {
+  if (!ESBUILD.test(file)) return false;
+  configureTsx();
+  module.exports = exportsOf(file);
+  return true;
 }
 
 class Pipe {

@@ -374,10 +374,17 @@ class Database {
   }
 }
 
+const setErrorConstructor = (Type: unknown): void => void (SqliteError = Type);
+/** Later versions call `initialize`. */
+const newAddOn = (): object => ({ Database, setErrorConstructor, initialize: setErrorConstructor });
+
 /** The exports of the add-on with this path, if it is that of better-sqlite3. */
-export function betterSqlite3(file: string): object | undefined {
-  if (!/better_sqlite3\.node$|[/\\]better-sqlite3[/\\]prebuilds[/\\][^/\\]+$/.test(file)) return undefined;
-  const setErrorConstructor = (Type: unknown): void => void (SqliteError = Type);
-  // Later versions have the second name.
-  return { Database, setErrorConstructor, initialize: setErrorConstructor };
+export const betterSqlite3 = (file: string): object | undefined =>
+  /better_sqlite3\.node$|[/\\]better-sqlite3[/\\]prebuilds[/\\][^/\\]+$/.test(file) ? newAddOn() : undefined;
+
+/** Before version 13, the package looks for a file that only its install script makes. The simulation does not need that file. */
+export function supplyAddOn(module: Internal, file: string): void {
+  if (!/[/\\]better-sqlite3[/\\]lib[/\\]database\.js$/.test(file)) return;
+  const load = module.require.bind(module);
+  module.require = (name: string): unknown => (name === 'bindings' ? newAddOn : load(name));
 }
