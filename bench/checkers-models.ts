@@ -17,12 +17,14 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type * as Knossos from 'knossos-js';
 import { replicatedHistory, type ReplicatedLoad } from '../checkers/src/testing/replicated-history.ts';
-import type { SimulatedTransaction } from '../checkers/src/testing/transaction-history.ts';
+import { simulatedTransactions, type SimulatedTransaction } from '../checkers/src/testing/transaction-history.ts';
 import { timeCommand } from './commands.ts';
 import { writeLines } from './write-lines.ts';
 
 interface Row {
   readonly load: Omit<ReplicatedLoad, 'transactions' | 'seed'>;
+  /** Default: `replicatedHistory`. */
+  readonly history?: (load: ReplicatedLoad) => SimulatedTransaction[];
   readonly checker: (knossos: typeof Knossos) => Knossos.Checker;
   /** The name of the level in AWDIT. */
   readonly awdit?: string;
@@ -38,6 +40,21 @@ const FOUR_GUARANTEES = [
   'monotonic writes',
   'writes follow reads',
 ] as const;
+
+/** Appends to lists under snapshot isolation, with write skew. Lists grow, so there are ten keys at a time, each for 32 appends. */
+function listHistory(load: ReplicatedLoad): SimulatedTransaction[] {
+  const { transactions, seed, clients = 10, timeouts: crashed } = load;
+  const history = simulatedTransactions({ kind: 'append', isolation: 'snapshot', transactions, seed, clients, crashed });
+  if (!load.hasViolation) return history;
+  const fracturedRead: SimulatedTransaction['ops'][] = [
+    [['a', -1, 1], ['a', -2, 1]],
+    [['r', -1, [1]], ['r', -2, []]],
+  ];
+  const end = 2 * history.length;
+  return history.concat(
+    fracturedRead.map((ops, k) => ({ p: end + k, t: 'ok', i: end + 2 * k, e: end + 2 * k + 1, ops })),
+  );
+}
 
 const rows: Readonly<Record<string, Row>> = {
   linearizable: {
@@ -72,6 +89,11 @@ const rows: Readonly<Record<string, Row>> = {
     load: { store: 'snapshot', steps: 4 },
     checker: ({ rwRegister }) => rwRegister({ level: 'snapshot isolation' }),
     beside: 'serializable',
+  },
+  'list-append, snapshot isolation': {
+    load: { store: 'snapshot', steps: 4 },
+    history: listHistory,
+    checker: ({ listAppend }) => listAppend({ level: 'snapshot isolation' }),
   },
   'causal transactions': {
     load: { store: 'CCv', steps: 4 },
@@ -211,7 +233,7 @@ async function measureSize(transactions: number, folder: string): Promise<void> 
   for (const [name, row] of Object.entries(rows)) {
     if (!new RegExp(positionals[0] ?? '').test(name)) continue;
     const load = { transactions, seed: 1, keys: 1000, timeouts: 0.02, ...row.load, ...shape };
-    const history = replicatedHistory({ ...load, hasViolation: values.violation });
+    const history = (row.history ?? replicatedHistory)({ ...load, hasViolation: values.violation });
     await writeLines(file, linesOf(history, (load.steps ?? 1) === 1));
     const inCheckout = (checkout: string): Measured =>
       median(
