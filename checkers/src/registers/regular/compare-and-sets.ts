@@ -8,9 +8,9 @@
 import type { Anomaly, Extent } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
+import { rowsByKey } from '../../history/table.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, keyPhrase, subject, writeOf } from '../../phrases.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { valueWrittenBy, VisibleWrites, type Look, type Tolerance } from './visible-writes.ts';
 
@@ -30,13 +30,14 @@ export interface Register {
   readonly comparisons: readonly Comparison[];
 }
 
-/** The registers of a history. None if it has no compare-and-set. n log n. */
-export function registersOf(history: History, initial: unknown, tolerance: Tolerance): Register[] {
-  if (!history.names.includes('cas')) return [];
-  return Array.from(groupBy([...history], ({ key }) => key).values(), (operations) => {
+/** The registers of a history, one at a time. None if it has no compare-and-set. n log n. */
+export function* registersOf(history: History, initial: unknown, tolerance: Tolerance): Generator<Register> {
+  if (!history.names.includes('cas')) return;
+  for (const { rows } of rowsByKey(history)) {
+    const operations = Array.from(rows, (row) => history.operation(row));
     const writes = new VisibleWrites(operations, initial, tolerance);
-    return { operations, writes, comparisons: comparisonsOf(operations, writes) };
-  });
+    yield { operations, writes, comparisons: comparisonsOf(operations, writes) };
+  }
 }
 
 function comparisonsOf(operations: readonly Operation[], writes: VisibleWrites): Comparison[] {
@@ -81,33 +82,22 @@ export function* otherValues(writes: VisibleWrites, comparison: Comparison): Gen
 
 /** Judges each compare-and-set by itself. With `isSafe`, an operation that overlaps another write may have found anything. */
 export function judgeComparisons(
-  registers: readonly Register[],
+  registers: Iterable<Register>,
   isSafe = false,
 ): { readonly judged: number; readonly anomalies: Anomaly[]; readonly extents: readonly Extent[] } {
-  const judged = registers.flatMap(({ writes, comparisons }) =>
-    comparisons.flatMap((comparison) =>
-      isSafe && (comparison.shownBy.length > 0 || !writes.overlapping(comparison).next().done)
-        ? []
-        : { writes, comparison },
-    ),
-  );
-  const wrong = judged.filter(({ writes, comparison }) =>
-    comparison.isRefused
-      ? otherValues(writes, comparison).next().done
-      : !writes.mayHaveSeen(comparison, comparison.expected),
-  );
-  return {
-    judged: judged.length,
-    anomalies: wrong
-      .slice(0, EXPLAINED_PER_KIND)
-      .map(({ writes, comparison }) => explain(writes, comparison)),
-    extents: extent(
-      wrong.length,
-      judged.length,
-      'compare-and-sets',
-      'found values that the register could not hold',
-    ),
-  };
+  const anomalies: Anomaly[] = [];
+  let [judged, wrong] = [0, 0];
+  for (const { writes, comparisons } of registers)
+    for (const comparison of comparisons) {
+      if (isSafe && (comparison.shownBy.length > 0 || !writes.overlapping(comparison).next().done)) continue;
+      judged++;
+      const isWrong = comparison.isRefused
+        ? otherValues(writes, comparison).next().done
+        : !writes.mayHaveSeen(comparison, comparison.expected);
+      if (isWrong && wrong++ < EXPLAINED_PER_KIND) anomalies.push(explain(writes, comparison));
+    }
+  const effect = 'found values that the register could not hold';
+  return { judged, anomalies, extents: extent(wrong, judged, 'compare-and-sets', effect) };
 }
 
 function explain(writes: VisibleWrites, comparison: Comparison): Anomaly {

@@ -1,7 +1,7 @@
 import type { CheckContext, Checker, Verdict } from '../../checker.ts';
 import type { History } from '../../history.ts';
 import { checkReads, type Condition } from './check-reads.ts';
-import { judgeComparisons, registersOf } from './compare-and-sets.ts';
+import { judgeComparisons, registersOf, type Register } from './compare-and-sets.ts';
 import { linearizableVerdict, withRefusalsAsReads, withSuccessesAsReads } from './comparisons-as-reads.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { verdictFrom } from '../../verdict-from.ts';
@@ -81,8 +81,8 @@ function checkWithComparisons(
   { initial = null }: RegularOptions,
   context: CheckContext,
 ): Verdict {
-  const registers = registersOf(history, initial, { k: 1, deltaMs: Infinity });
-  const { judged, anomalies, extents } = judgeComparisons(registers, name === 'safe');
+  const eachRegister = (): Iterable<Register> => registersOf(history, initial, { k: 1, deltaMs: Infinity });
+  const { judged, anomalies, extents } = judgeComparisons(eachRegister(), name === 'safe');
   const judge = (part: History): Verdict => checkReads(name, part, initial, judged > 0);
   const verdict = judge(history);
   if (anomalies.length > 0)
@@ -93,6 +93,7 @@ function checkWithComparisons(
       facts: verdict.facts,
     });
   if (name !== 'strongly regular' || judged === 0 || verdict.valid === false) return verdict;
+  const registers = [...eachRegister()];
   const withReads = withSuccessesAsReads(registers, judge);
   return withReads.valid !== true || linearizableVerdict(history, initial, context).valid === true
     ? withReads

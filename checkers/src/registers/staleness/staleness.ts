@@ -73,7 +73,7 @@ export function staleness(options: StalenessOptions = {}): Checker {
 }
 
 function checkWithComparisons(history: History, limits: StalenessLimits, context: CheckContext): Verdict {
-  const registers = registersOf(history, limits.initial, limits);
+  const registers = [...registersOf(history, limits.initial, limits)];
   const { judged, anomalies: wrong, extents } = judgeComparisons(registers);
   const judge = (part: History): Verdict => check(part, limits, context, judged > 0);
   if (judged === 0) return judge(history);
