@@ -15,6 +15,8 @@ export interface ReplicatedLoad extends Partial<Replication> {
   readonly keys?: number;
   /** The fraction of steps that write. Default 0.5. */
   readonly writes?: number;
+  /** The fraction of writes that delete. Default 0. */
+  readonly deletes?: number;
   /** The fraction of transactions that time out. Half of them take effect. A new session replaces the client. */
   readonly timeouts?: number;
   /**
@@ -27,20 +29,21 @@ export interface ReplicatedLoad extends Partial<Replication> {
 /** A history that satisfies the model of its store and, if it is long enough, no stronger one. */
 export function replicatedHistory(load: ReplicatedLoad): SimulatedTransaction[] {
   const { transactions, steps = 1, clients = 10, keys = 100, writes = 0.5, timeouts = 0 } = load;
-  const { replicas = 5, lag = 100, partition = 0 } = load;
+  const { replicas = 5, lag = 100, partition = 0, deletes = 0 } = load;
   const random = seededRandom(load.seed);
   const store = new ReplicatedStore({ store: load.store, replicas, lag, partition }, random);
   const rows: SimulatedTransaction[] = [];
   let [events, lastValue, sessions] = [0, 0, clients];
   const read = (key: number): Steps[number] => ['r', key, undefined];
   const write = (key: number): Steps[number] => ['w', key, ++lastValue];
+  const update = (key: number): Steps[number] => (deletes > 0 && random() < deletes ? ['w', key, null] : write(key));
   const call = (session: number, ops: Steps): SimulatedTransaction =>
     rows[rows.push({ p: session, t: 'info', i: events++, e: null, ops }) - 1];
 
   const randomSteps = (): Steps => {
     const chosen = new Set<number>();
     while (chosen.size < Math.min(steps, keys)) chosen.add(Math.floor(random() * keys));
-    return Array.from(chosen, (key) => (random() < writes ? write(key) : read(key)));
+    return Array.from(chosen, (key) => (random() < writes ? update(key) : read(key)));
   };
 
   const violate = (): void => {
