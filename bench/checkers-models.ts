@@ -17,7 +17,10 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type * as Knossos from 'knossos-js';
 import { replicatedHistory, type ReplicatedLoad } from '../checkers/src/testing/replicated-history.ts';
-import { simulatedTransactions, type SimulatedTransaction } from '../checkers/src/testing/transaction-history.ts';
+import {
+  simulatedTransactions,
+  type SimulatedTransaction,
+} from '../checkers/src/testing/transaction-history.ts';
 import { timeCommand } from './commands.ts';
 import { writeLines } from './write-lines.ts';
 
@@ -44,11 +47,24 @@ const FOUR_GUARANTEES = [
 /** Appends to lists under snapshot isolation, with write skew. Lists grow, so there are ten keys at a time, each for 32 appends. */
 function listHistory(load: ReplicatedLoad): SimulatedTransaction[] {
   const { transactions, seed, clients = 10, timeouts: crashed } = load;
-  const history = simulatedTransactions({ kind: 'append', isolation: 'snapshot', transactions, seed, clients, crashed });
+  const history = simulatedTransactions({
+    kind: 'append',
+    isolation: 'snapshot',
+    transactions,
+    seed,
+    clients,
+    crashed,
+  });
   if (!load.hasViolation) return history;
   const fracturedRead: SimulatedTransaction['ops'][] = [
-    [['a', -1, 1], ['a', -2, 1]],
-    [['r', -1, [1]], ['r', -2, []]],
+    [
+      ['a', -1, 1],
+      ['a', -2, 1],
+    ],
+    [
+      ['r', -1, [1]],
+      ['r', -2, []],
+    ],
   ];
   const end = 2 * history.length;
   return history.concat(

@@ -36,7 +36,8 @@ export function replicatedHistory(load: ReplicatedLoad): SimulatedTransaction[] 
   let [events, lastValue, sessions] = [0, 0, clients];
   const read = (key: number): Steps[number] => ['r', key, undefined];
   const write = (key: number): Steps[number] => ['w', key, ++lastValue];
-  const update = (key: number): Steps[number] => (deletes > 0 && random() < deletes ? ['w', key, null] : write(key));
+  const update = (key: number): Steps[number] =>
+    deletes > 0 && random() < deletes ? ['w', key, null] : write(key);
   const call = (session: number, ops: Steps): SimulatedTransaction =>
     rows[rows.push({ p: session, t: 'info', i: events++, e: null, ops }) - 1];
 
