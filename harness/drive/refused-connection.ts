@@ -1,4 +1,5 @@
 import type { Node } from '../runtime.ts';
+import type { System } from '../system.ts';
 
 /** The state LISTEN in /proc/net/tcp. */
 const LISTEN = '0A';
@@ -11,6 +12,7 @@ const LISTEN = '0A';
  *   listens at an unexpected address: a database may create its files for a minute before it opens a port.
  */
 export async function whyRefused(
+  { compose }: Pick<System, 'compose'>,
   node: Node,
   error: unknown,
   signal: AbortSignal,
@@ -38,7 +40,10 @@ export async function whyRefused(
   // A server may open ports for its own use, with any numbers, long before the one for clients.
   const mayOpenIt = whileStarting && !listens?.some((one) => one.endsWith(`:${port}`));
   const correct = mayOpenIt ? 'It may still be starting. If not, correct' : 'Correct';
-  return `${refused} ${others} ${correct} \`ports\`, or the address that the recipe passes to it.`;
+  const setting = compose
+    ? 'the client’s port, the address at which the service listens, or the choice of services: --option clients=a,b'
+    : '`ports`, or the address that the recipe passes to it.';
+  return `${refused} ${others} ${correct} ${setting}`;
 }
 
 /** In containers, Docker answers DNS queries there. */

@@ -18,6 +18,8 @@ test('a system needs no clients of its own if a program is given', async () => {
 test.each([
   ['./no-such-client --flag', 'no such program'],
   ['examples/clients/replicas.go', 'is not an executable file'],
+  ['etcd', 'only for compose files'],
+  ['postgres:5433', 'only for compose files'],
 ])('--client %s is refused', async (client, message) => {
   await expect(selectClient(system, { client })).rejects.toThrow(message);
 });

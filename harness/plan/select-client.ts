@@ -1,6 +1,22 @@
 import { UsageError } from '../errors.ts';
 import type { System } from '../system.ts';
+import { namesOf } from './plugins.ts';
 import type { TestOptions } from './test-options.ts';
+
+/** Other names of the included clients. Each is also a program, and often a folder beside the compose file. */
+const ALIASES = new Map([
+  ['postgres', 'postgresql'],
+  ['mariadb', 'mysql'],
+  ['mongo', 'mongodb'],
+  ['valkey', 'redis'],
+  ['minio', 's3'],
+]);
+
+/** The parts of a `--client` such as `redis` or `postgres:5433`. Undefined for a path or a command line. */
+export function parseClient(word = ''): { readonly name: string; readonly port?: string } | undefined {
+  const [, name, port] = /^([\w-]+)(?::(.*))?$/.exec(word) ?? [];
+  return name === undefined ? undefined : { name: ALIASES.get(name) ?? name, port };
+}
 
 /** The system with the clients that `--client` names. Throws a {@link UsageError} if they cannot be used. */
 export async function selectClient(system: System, { client, runtime }: TestOptions): Promise<System> {
@@ -10,6 +26,11 @@ export async function selectClient(system: System, { client, runtime }: TestOpti
       hint: 'Add at least one clientFor(workload, open) to its `clients`, or name a program: --client ./client.py',
     });
   }
+  // As a program, `etcd` or `postgres` would start a server on this machine.
+  if (namesOf('client').includes(parseClient(client)?.name ?? ''))
+    throw new UsageError(`--client ${client}: the included clients are only for compose files`, {
+      hint: `Omit it, to use the clients of ${system.name}. For a program of your own, give its path: --client ./client.py`,
+    });
   if (runtime === 'sim')
     throw new UsageError('--client: a program cannot connect to simulated nodes', {
       hint: 'Omit --runtime sim.',

@@ -31,6 +31,7 @@ const lines: readonly (readonly [argv: readonly string[], says: RegExp, code: nu
   [['check', './examples/toykv/system.ts'], /is a program, not a history\n.*labrys test/, 64],
   [['test', './nothing'], /\.\/nothing: no such file\n.*Maelstrom/s, 64],
   [['test', './examples'], /\.\/examples is a folder\n.*\.\/examples\/my-system\.ts/, 64],
+  [['test', './examples/compose'], /is a folder\n.*\.\/examples\/compose\/compose\.yml/, 64],
   [['test', './README.md'], /README\.md is not an executable.*\n.*chmod \+x/s, 64],
   [
     ['test', 'examples/maelstrom/tell-once.py', '-w', 'bank'],

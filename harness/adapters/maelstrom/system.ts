@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError, type Recipe, usesImages, type Settings, type System } from '../../index.ts';
@@ -63,10 +63,12 @@ function checkProgram(path: string, program: string): void {
     throw new UsageError(`${path}: no such file`, {
       hint: 'A system is a TypeScript file that exports one, or a program that uses Maelstrom’s protocol.',
     });
-  if (statSync(program).isDirectory())
+  if (statSync(program).isDirectory()) {
+    const compose = readdirSync(program).find((name) => /^(docker-)?compose\.ya?ml$/.test(name));
     throw new UsageError(`${path} is a folder`, {
-      hint: `Name the file in it that is the system: ${path.replace(/\/$/, '')}/my-system.ts`,
+      hint: `Name the file in it that is the system: ${path.replace(/\/$/, '')}/${compose ?? 'my-system.ts'}`,
     });
+  }
   try {
     accessSync(program, constants.X_OK);
   } catch (cause) {

@@ -89,6 +89,16 @@ export function listensAt(service: Service): readonly number[] {
   return portsOf(service).length > 0 || port === undefined ? portsOf(service) : [Number(port)];
 }
 
+/** Whether a port is published on the host, and no service declares it inside its containers. */
+export function isOnlyPublished({ services }: Model, port: string | undefined): boolean {
+  const all = Object.values(services);
+  return (
+    port !== undefined &&
+    all.some(({ ports }) => ports?.some(({ published }) => published === port)) &&
+    !all.flatMap(listensAt).includes(Number(port))
+  );
+}
+
 /** The port of a service that corresponds to `port` of another. Replicas often have one each: 7001, 7002, 7003. */
 export function ownPort({ services }: Model, name: string, clients: readonly string[], port: number): number {
   const portsAt = (one: string): readonly number[] => listensAt(services[one] as Service);

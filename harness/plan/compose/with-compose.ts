@@ -12,10 +12,12 @@ import { command, docs } from '../../support/hints.ts';
 import { parseAddress } from '../../support/sockets.ts';
 import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption } from '../../system.ts';
 import { loadClient, namesOf } from '../plugins.ts';
+import { parseClient } from '../select-client.ts';
 import type { TestOptions } from '../test-options.ts';
 import { settingsOf, withAccountCheck } from './account.ts';
 import {
   isJob,
+  isOnlyPublished,
   listensAt,
   ownPort,
   shareProtocol,
@@ -66,7 +68,9 @@ export async function withCompose(
   const [portName = '', port] = Object.entries((included ?? system).ports).at(0) ?? [];
   const clients = givenClients ?? usualClients(model, givenNodes ?? serversOf(model), port);
   if (given.client === undefined && system.clients.length === 0) throw await noClient(file, model);
-  if (clients.length === 0) throw noServer(file, model, port);
+  // Services that declare no port would be taken for the servers, and waited for.
+  const isMistaken = !givenClients && isOnlyPublished(model, parseClient(given.client)?.port);
+  if (clients.length === 0 || isMistaken) throw noServer(file, model, port);
   if (givenClients === undefined && port === undefined && !shareProtocol(model, clients))
     throw new UsageError(`${file} does not say to which services the client connects`, {
       hint: `Name them, as in --option clients=${clients[0]}. These have a port: ${portsIn(model).join(', ')}.`,
@@ -150,7 +154,7 @@ const listOption = (about: string, names: readonly string[]): SystemOption => ({
 
 /** The client that a word such as `redis` or `redis:6380` names. Undefined for a program. */
 async function includedClient(word = ''): Promise<IncludedClient | undefined> {
-  const [, name, number] = /^([\w-]+)(?::(.*))?$/.exec(word) ?? [];
+  const { name, port: number } = parseClient(word) ?? {};
   if (name === undefined) return undefined;
   if (!namesOf('client').includes(name) && (existsSync(word) || commandPath(word))) return undefined;
   const client = await loadClient(name);
