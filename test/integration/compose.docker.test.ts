@@ -239,7 +239,13 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
     ['another kind of file', 'kind: Pod', [], 64, /Compose cannot read .*kind/],
     ['an unknown service', db({}), ['--option', 'nodes=bd'], 64, /no service called "bd"[^]*db/],
     ['an unknown client', db({}), ['--client', 'reddis'], 64, /no included client[^]*redis/],
-    ['a client by the name of its server', db({ expose: [6379] }), ['--client', 'postgres'], 64, /has the port 5432/],
+    [
+      'a client by the name of its server',
+      db({ expose: [6379] }),
+      ['--client', 'postgres'],
+      64,
+      /has the port 5432/,
+    ],
     [
       'a published port',
       JSON.stringify({ services: { db: { image: IMAGE, ports: ['7000:6379'] }, worker: { image: IMAGE } } }),

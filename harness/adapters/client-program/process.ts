@@ -24,6 +24,7 @@ export class ClientProcess {
   #pending: { readonly request: Body; readonly settle: (reply: Body | Error) => void } | undefined;
   #lastId = 0;
   #ended: Error | undefined;
+  #isRefused = false;
 
   constructor(request: ProcessRequest) {
     this.#request = request;
@@ -64,21 +65,28 @@ export class ClientProcess {
   }
 
   #onLine(line: string): void {
-    if (this.#ended || line.trim() === '') return;
+    if (this.#ended || this.#isRefused || line.trim() === '') return;
     const reply = bodyOf(line);
     const pending = this.#pending;
     const quote = line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : line;
     if (reply === undefined)
-      return this.#fail(
-        `printed something on stdout that is not a message (logs belong on stderr): ${quote}`,
-      );
-    if (pending === undefined) return this.#fail(`replied without a request: ${quote}`);
+      return this.#refuse('printed something on stdout that is not a message (logs belong on stderr)', quote);
+    if (pending === undefined) return this.#refuse('replied without a request', quote);
     const problem =
       reply['in_reply_to'] === this.#lastId
         ? this.#request.problemOf(pending.request, reply)
         : `its in_reply_to should be ${this.#lastId}`;
     if (problem === undefined) pending.settle(reply);
-    else this.#fail(`gave a wrong reply to ${pending.request.type} (${problem}): ${quote}`);
+    else this.#refuse(`gave a wrong reply to ${pending.request.type} (${problem})`, quote);
+  }
+
+  /** Fail because of a line on stdout. What was logged before it may still be in the other pipe, which is read first. */
+  #refuse(what: string, line: string): void {
+    this.#isRefused = true;
+    setImmediate(() => {
+      this.#output(line);
+      this.#fail(`${what}: ${line}`);
+    });
   }
 
   #output(line: string): void {
