@@ -8,19 +8,14 @@ import {
   type ModelName,
 } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type {
-  Afterwards,
-  Invocation,
-  Observation,
-  OperationGenerator,
-  Turn,
-  Workload,
-} from '../harness/workload.ts';
+import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
 import { MAX_TRIES } from './shared/final-reads.ts';
+import { Joins } from './shared/joins.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName, RotatingKeys } from './shared/rotating-keys.ts';
 import { sessionsMet, sessionsMoved } from './shared/session-evidence.ts';
+import { read, remember, write, type Step } from './shared/steps.ts';
 
 export type SessionOps = {
   /** Returns `null` if the key was never written, or was deleted. */
@@ -46,14 +41,6 @@ export interface SessionsOptions {
   readonly within: number;
 }
 
-interface Step {
-  readonly f: keyof SessionOps;
-  readonly key: Key;
-  readonly afterwards?: Afterwards;
-  /** Of a delete: a key that was written after the deleted one. To a session that has seen it, `null` can only be the delete. */
-  readonly witness?: Key;
-}
-
 /** An update at a node, and keys that its session had just written or read. A session that sees the update must see these, too. */
 interface Dependency extends Pick<Step, 'witness'> {
   readonly node: string;
@@ -68,8 +55,8 @@ interface User {
   session: number;
   node: string;
   script: Step[];
-  /** The step that was invoked last. */
-  step?: Step;
+  /** The step that was invoked last, and what it writes. */
+  step?: Step & { readonly written?: unknown };
   /** The keys that the session has written or seen, the latest last. */
   used: Key[];
 }
@@ -84,6 +71,8 @@ const MAX_KEYS = 3000;
 const REPLAYED_KEYS = Array.from({ length: 50 }, (_, i) => keyName(i));
 /** Of the updates of a key that is also deleted. */
 const DELETE_SHARE = 0.3;
+/** Of the scripts of brief sessions. */
+const JOIN_SHARE = 0.8;
 
 const workload: Workload<SessionOps, SessionsOptions> = {
   name: 'sessions',
@@ -135,10 +124,13 @@ function mustAgree(models: readonly ModelName[]): boolean {
  *   session 2            └─► read x, write y ─┐
  *   session 3                                 └─► read y, read x      must not miss the write of x
  * ```
+ *
+ * Half of the clients have brief sessions, most of which perform {@link Joins}.
  */
 class Chains implements OperationGenerator<SessionOps> {
   readonly #options: SessionsOptions;
   readonly #keys: RotatingKeys<{ readonly key: Key; readonly isDeleted: boolean }>;
+  readonly #joins: Joins;
   readonly #byProcess = new Map<number, User>();
   readonly #bySession = new Map<number, User>();
   /** The latest acknowledged updates, the latest last. */
@@ -150,6 +142,10 @@ class Chains implements OperationGenerator<SessionOps> {
 
   constructor(options: SessionsOptions, random: Random) {
     this.#options = options;
+    this.#joins = new Joins(() => this.#unusedKey(), {
+      deletes: Math.sqrt(options.deletes),
+      moves: options.sticky ? 0 : 0.15,
+    });
     this.#keys = new RotatingKeys({ ...options, zipf: 0 }, random, () => ({
       key: this.#unusedKey(),
       isDeleted: random.fraction() < options.deletes,
@@ -167,17 +163,20 @@ class Chains implements OperationGenerator<SessionOps> {
     const { script } = user;
     if (written !== undefined) script.unshift(read(written), read(written));
     if (readOnly && script[0]?.f !== 'read') script.unshift(...this.#readerScript(user, random));
-    if (script.length === 0)
-      script.push(
-        ...(random.fraction() < 0.5 ? this.#writerScript(user, random) : this.#readerScript(user, random)),
-      );
-    const step = (user.step = script.shift() as Step);
-    return this.#invocation(user.isBrief && script.length === 0 ? { ...step, afterwards: 'end' } : step);
+    if (script.length === 0) script.push(...this.#script(user, random));
+    const step = script.shift() as Step;
+    const isLast = user.isBrief && script.length === 0;
+    const invocation = this.#invocation(isLast ? { ...step, afterwards: 'end' } : step);
+    user.step = { ...step, written: invocation.value };
+    return invocation;
   }
 
   observe({ process, type, f, key, value }: Observation<SessionOps>): void {
     const user = this.#byProcess.get(process);
-    if (type !== 'ok' || key === undefined || user === undefined || (f === 'read' && value === null)) return;
+    if (type !== 'ok' || key === undefined || user === undefined) return;
+    const result = (f === 'read' ? value : user.step?.written) ?? null;
+    user.script.unshift(...(user.step?.onSuccess?.(result as number | null, user.node) ?? []));
+    if (f === 'read' && value === null) return;
     const { node, used } = user;
     const witness = user.step?.witness;
     const causes = used
@@ -201,6 +200,11 @@ class Chains implements OperationGenerator<SessionOps> {
     this.#byProcess.set(process, user);
     this.#bySession.set(session, user);
     return user;
+  }
+
+  #script(user: User, random: Random): readonly Step[] {
+    if (user.isBrief && random.fraction() < JOIN_SHARE) return this.#joins.script(user.node, random);
+    return random.fraction() < 0.5 ? this.#writerScript(user, random) : this.#readerScript(user, random);
   }
 
   /**
@@ -261,13 +265,7 @@ class Chains implements OperationGenerator<SessionOps> {
   }
 }
 
-const read = (key: Key, afterwards?: Afterwards): Step => ({ f: 'read', key, afterwards });
-const write = (key: Key, afterwards?: Afterwards): Step => ({ f: 'write', key, afterwards });
 const ownKey = (session: number): string => `s${session}`;
-
-function remember<T>(latest: T[], item: T, limit: number): void {
-  if (latest.push(item) > limit) latest.shift();
-}
 
 /** The final phase with `ownKeys`: each client reads the key of its session several times. */
 function ownReads(): OperationGenerator<SessionOps> {

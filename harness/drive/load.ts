@@ -354,9 +354,9 @@ export class Load {
       }
       return this.#connect(worker);
     }
-    // Replicas may be behind for a millisecond only, so a session that has moved does not wait for an arrival.
+    // Replicas may be behind for a millisecond only, so a session that has moved or hurries does not wait for an arrival.
     if (
-      this.#sessions?.takeMove(worker) &&
+      this.#sessions?.takeHurry(worker) &&
       !this.clients.isLimited(this.#time.now()) &&
       this.#tryInvoke(worker)
     )

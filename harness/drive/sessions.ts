@@ -81,8 +81,8 @@ interface Surroundings {
 export class Sessions {
   readonly #rules: SessionRules;
   readonly #surroundings: Surroundings;
-  /** The workers that have moved since their last operation. */
-  readonly #moved = new Set<Worker>();
+  /** The workers whose next operation follows at once. */
+  readonly #inHurry = new Set<Worker>();
   #nextId: number;
   #hasMoved = false;
   #hadToStay = false;
@@ -112,6 +112,7 @@ export class Sessions {
   /** An operation has succeeded. `then` is what its workload has asked for, or else its kind. */
   succeeded(worker: Worker, then: Afterwards | 'read' | 'write'): void {
     if (then === 'end') this.beginAnother(worker);
+    else if (then === 'hurry') this.#inHurry.add(worker);
     else this.mayMove(worker, then);
   }
 
@@ -139,11 +140,11 @@ export class Sessions {
     worker.targetNode = random.pick(
       suspects.length > 0 && random.fraction() < TO_SUSPECT ? suspects : others,
     );
-    if (after !== 'failure') this.#moved.add(worker);
+    if (after !== 'failure') this.#inHurry.add(worker);
   }
 
-  /** Whether the worker has moved after a successful operation, since the last call. */
-  takeMove(worker: Worker): boolean {
-    return this.#moved.delete(worker);
+  /** Whether the worker has moved after a successful operation, or was asked to hurry, since the last call. */
+  takeHurry(worker: Worker): boolean {
+    return this.#inHurry.delete(worker);
   }
 }

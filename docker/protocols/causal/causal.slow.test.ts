@@ -1,6 +1,8 @@
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 import type { Bug } from './bugs.ts';
+import { bugs as bugsOfCops } from './testing/cops.ts';
 
 const BROKEN_BY: Readonly<Record<string, Bug>> = {
   'read-your-writes': 'reads-before-own-writes',
@@ -22,5 +24,17 @@ test.each(Object.entries(BROKEN_BY))(
       [broken]: 'violation',
       causal: 'violation',
     });
+  },
+);
+
+test.each([undefined, ...Object.keys(bugsOfCops)])(
+  'a store with explicit dependencies passes only if it tracks them all: %s',
+  async (bug) => {
+    const system = fileURLToPath(new URL('testing/cops-system.ts', import.meta.url));
+    const trial = { nemesis: 'partition:bridge', time: '15s', with: { sticky: true } };
+    const verdicts = new Set<string>();
+    for (let seed = 1; seed <= (bug ? 6 : 1) && !verdicts.has('violation'); seed++)
+      verdicts.add((await simulatedTrial(system, trial, seed, bug)).result.verdict);
+    expect(verdicts).toContain(bug ? 'violation' : 'pass');
   },
 );
