@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
+import { sqliteStores } from './sqlite.mjs';
 
 const [name, host, port, ...peers] = process.argv.slice(2);
 const file = `${process.cwd()}/store.json`;
@@ -14,10 +15,11 @@ const readKeys = () => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')
 
 /**
  * Each function gets a package's exports, and opens a store with default settings. `add` resolves when the package reports the
- * write as done. An embedded store returns it with the keys that it has `loaded`. A replicated one returns `put` and `get`,
+ * write as done. An embedded store returns it with the keys that it has `loaded`, or a function that reads its `keys`. A replicated one returns `put` and `get`,
  * and a queue `put` and `take`.
  */
 const stores = {
+  ...sqliteStores,
   async '@seald-io/nedb'({ default: Datastore }) {
     const db = new Datastore({ filename: file });
     await db.loadDatabaseAsync();
@@ -180,7 +182,7 @@ const store = await stores[name](await import(name));
 const acknowledged = new Set(store.loaded);
 const actions = {
   HEAD() {},
-  GET: (key) => (key ? store.get(key) : [...acknowledged]),
+  GET: (key) => (key ? store.get(key) : (store.keys?.() ?? [...acknowledged])),
   PUT: (key, value) => store.put(key, value),
   DELETE: (key) => store.take(key),
   async POST(key) {
