@@ -76,7 +76,7 @@ test('an invalid option of a protocol on the kit is refused before the test star
 test.each([
   ['raft', true],
   ['swim', false],
-  [join(import.meta.dirname, '../simulation/programs/testing/store-system.ts'), false],
+  [join(import.meta.dirname, '../simulation/programs/testing/log-system.ts'), false],
 ])('a swarm of %s has outages: %s', async (system, outages) => {
   const options = system.endsWith('.ts') ? { tolerates: 'nothing' } : undefined;
   const { plan } = await prepare(system, { runtime: 'sim', nemesis: 'swarm', seed: 1, options });

@@ -51,6 +51,15 @@ describe('a thread is used for another life', () => {
     expect(reuse.threads).toBe(3);
   });
 
+  test('which may be the first to use SQLite', async () => {
+    const source = `const fs = require('fs');
+      if (fs.existsSync('lived')) console.log(new (require('node:sqlite').DatabaseSync)('db').isOpen);
+      fs.writeFileSync('lived', '');`;
+    const reuse = { threads: 0 };
+    const printed = expect.stringMatching(/^true\n/) as string;
+    expect([await lives(source, reuse), reuse.threads]).toEqual([[printed, printed], 3]);
+  });
+
   const block = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1e7)';
 
   test.each([

@@ -11,6 +11,8 @@ export default defineSystem({
   name: 'log',
   size: 1,
   ports: { http: 80 },
+  options: { tolerates: { about: 'crashes, or nothing', default: 'crashes' } },
+  intolerantOf: (options) => (options['tolerates'] === 'nothing' ? ['kill', 'disk'] : []),
   bugs: {
     'no-sync': 'additions are acknowledged before they are durable',
     'child-process': 'the server starts a program',

@@ -14,9 +14,7 @@ export default defineSystem({
   ports: { http: 80 },
   options: {
     calls: { about: 'whether its calls of `fs` are sync or async', default: 'async' },
-    tolerates: { about: 'crashes, or nothing', default: 'crashes' },
   },
-  intolerantOf: (options) => (options['tolerates'] === 'nothing' ? ['kill', 'disk'] : []),
   bugs: {
     'answers-before-sync': 'a write is acknowledged while its sync runs',
     'answers-next-batch': 'a sync also acknowledges the writes that have arrived meanwhile',
