@@ -2,11 +2,12 @@
 // Queues have `PUT /KEY/VALUE` and `DELETE /KEY`.
 // Usage: node server.mjs PACKAGE HOST PORT PEER..., in the data folder.
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
+import { networked } from './networked.mjs';
 import { sqliteStores } from './sqlite.mjs';
 
 const [name, host, port, ...peers] = process.argv.slice(2);
@@ -20,6 +21,37 @@ const readKeys = () => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')
  */
 const stores = {
   ...sqliteStores,
+  ...networked,
+  // One document, whose address is kept in a file.
+  async '@automerge/automerge-repo'({ Repo }) {
+    const { NodeFSStorageAdapter } = await import('@automerge/automerge-repo-storage-nodefs');
+    const repo = new Repo({ storage: new NodeFSStorageAdapter('documents') });
+    const [url] = readKeys();
+    const handle = url ? await repo.find(url) : repo.create({});
+    if (!url) {
+      await repo.flush();
+      writeFileSync(file, JSON.stringify([handle.url]));
+    }
+    return {
+      loaded: Object.keys(handle.doc()),
+      add(key) {
+        handle.change((document) => (document[key] = true));
+        return repo.flush();
+      },
+    };
+  },
+  async '@keyv/sqlite'({ default: KeyvSqlite }) {
+    const { Keyv } = await import('keyv');
+    const db = new Keyv(new KeyvSqlite('sqlite://store.db'));
+    const loaded = [];
+    for await (const [key] of db.iterator()) loaded.push(key);
+    return {
+      loaded,
+      async add(key) {
+        if (!(await db.set(key, 1))) throw new Error('not stored');
+      },
+    };
+  },
   async '@seald-io/nedb'({ default: Datastore }) {
     const db = new Datastore({ filename: file });
     await db.loadDatabaseAsync();
@@ -164,6 +196,16 @@ const stores = {
       get: (key) =>
         get(key).catch((error) => (/Key not found/.test(error.message) ? null : Promise.reject(error))),
     };
+  },
+  // With its driver for db0, on node:sqlite.
+  async unstorage({ createStorage }) {
+    const [{ default: driver }, { createDatabase }, { default: sqlite }] = [
+      await import('unstorage/drivers/db0'),
+      await import('db0'),
+      await import('db0/connectors/node-sqlite'),
+    ];
+    const db = createStorage({ driver: driver({ database: createDatabase(sqlite({ path: 'store.db' })) }) });
+    return { loaded: await db.getKeys(), add: (key) => db.setItem(key, 1) };
   },
   'write-file-atomic'({ default: write }) {
     const keys = readKeys();

@@ -1,6 +1,7 @@
 // Packages from npm behind one server. docs/bugs-found.md has the commands to install and test them, and the results.
 import { join } from 'node:path';
 import { clientFor, defineSystem, NotApplied, type Node } from 'labrys';
+import membership from 'labrys/workloads/membership';
 import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
@@ -14,14 +15,24 @@ async function request(node: Node, method: string, path: string, signal: AbortSi
 
 const numberIn = (json: string): number | null => (json === 'null' ? null : Number(JSON.parse(json)));
 
+/** Their state is in memory, so a crash loses it. */
+const IN_MEMORY = /^(aedes|coap|@connectrpc|@grpc|liferaft|sharedb|skiff|socket.io|tinybase)/;
+
 export default defineSystem({
   name: 'npm-packages',
-  about:
-    'stores from npm: -w register for skiff and liferaft, -w queue for file-queue, -w set for the others',
+  about: 'packages from npm; docs/bugs-found.md names the workload for each',
   size: 1,
   rate: 20,
   ports: { http: 8080, raft: 9490 },
-  options: { package: { about: 'one of the stores in server.mjs', default: 'lowdb' } },
+  options: {
+    package: { about: 'one of the stores in server.mjs and networked.mjs', default: 'lowdb' },
+    durable: { about: 'whether swarms have power failures and failing disks: yes or no', default: 'yes' },
+  },
+  intolerantOf({ package: name = '', durable }) {
+    if (IN_MEMORY.test(name)) return ['kill', 'stop', 'disk'];
+    return durable === 'no' ? ['disk'] : [];
+  },
+  limits: { isolatedWrites: 'any' },
   replacedPackages: { leveldown: 'memdown' },
   recipe(self, members, { options }) {
     const server = join(import.meta.dirname, 'server.mjs');
@@ -41,6 +52,15 @@ export default defineSystem({
       enqueue: async ({ key, value, signal }) => void (await request(node, 'PUT', `${key}/${value}`, signal)),
       dequeue: async ({ key, signal }) => numberIn(await request(node, 'DELETE', `${key}`, signal)),
     })),
+    clientFor(membership, ({ node }) => {
+      const members = async ({ signal }: { signal: AbortSignal }) =>
+        JSON.parse(await request(node, 'GET', 'members', signal)) as string[];
+      return {
+        members,
+        settled: members,
+        silence: async ({ value, signal }) => void (await request(node, 'PUT', `silence/${value}`, signal)),
+      };
+    }),
     clientFor(register, ({ node }) => ({
       write: async ({ key, value, signal }) => void (await request(node, 'PUT', `${key}/${value}`, signal)),
       read: async ({ key, signal }) => numberIn(await request(node, 'GET', `${key}`, signal)),
