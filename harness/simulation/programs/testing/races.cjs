@@ -37,7 +37,12 @@ const readsOf = (socket) =>
     socket.resume();
   });
 const endOf = (socket) =>
-  new Promise((resolve) => socket.on('error', ({ code }) => resolve(code)).on('end', () => resolve('end')).resume());
+  new Promise((resolve) =>
+    socket
+      .on('error', ({ code }) => resolve(code))
+      .on('end', () => resolve('end'))
+      .resume(),
+  );
 const write = (socket, bytes) => new Promise((resolve) => socket.write(bytes, resolve));
 const hash = (done) => crypto.pbkdf2('a', 'b', 1, 8, 'sha1', done);
 const stat = (done) => fs.stat('.', done);
@@ -91,7 +96,8 @@ const cases = {
         const [bytes, reading] = [crypto.randomBytes(150_000), readsOf(server)];
         client.end(bytes);
         const reads = await reading;
-        if (!Buffer.concat(reads).equals(bytes) || reads.some(({ length }) => length > 2 ** 16)) return 'wrong';
+        if (!Buffer.concat(reads).equals(bytes) || reads.some(({ length }) => length > 2 ** 16))
+          return 'wrong';
         return reads[0].length === 2 ** 16 ? '64 KiB' : 'less';
       }),
   ],
@@ -156,7 +162,12 @@ const cases = {
       connected(async (client, server) => {
         client.resetAndDestroy();
         await connected(() => sleep(10));
-        return (await write(server.on('error', () => {}), 'a'))?.code;
+        return (
+          await write(
+            server.on('error', () => {}),
+            'a',
+          )
+        )?.code;
       }),
   ],
   'data before a reset': [
@@ -208,7 +219,10 @@ const cases = {
   ],
 
   'two hashes': [['a b', 'b a'], () => order({ a: hash, b: hash })],
-  'a file and a name': [['stat lookup', 'lookup stat'], () => order({ stat, lookup: (done) => dns.lookup('localhost', done) })],
+  'a file and a name': [
+    ['stat lookup', 'lookup stat'],
+    () => order({ stat, lookup: (done) => dns.lookup('localhost', done) }),
+  ],
   'compression and a timer': [
     ['gzip timer', 'timer gzip'],
     () => order({ gzip: (done) => zlib.gzip('a', done), timer: (done) => setTimeout(() => done(), 1) }),
