@@ -1,5 +1,6 @@
-import { type SystemContext, deadline, defineSystem, type Leader, type Member, type Node } from 'labrys';
+import { type SystemContext, deadline, defineSystem, type Member, type Node } from 'labrys';
 import { debianImage } from '../debian-image.ts';
+import { leadersAmong } from '../http-api.ts';
 import { ConsulApi } from './api.ts';
 import { clients } from './clients.ts';
 import { watchClient } from './watch.ts';
@@ -53,14 +54,13 @@ export default defineSystem({
     if (!Servers.some((server) => server.Node === node.name && server.Voter))
       throw new Error('Autopilot has not made it a voter yet');
   },
-  version: async (node, context) => (await agentAt(node, context)).Config.Version,
-  async leaders(nodes, context) {
-    const found = await Promise.all(nodes.map((node) => agentAt(node, context).catch(() => undefined)));
-    return nodes.flatMap(({ name }, i): Leader[] => {
-      const { state, term } = found[i]?.Stats.raft ?? {};
-      return state === 'Leader' ? [{ node: name, term: Number(term) }] : [];
-    });
-  },
+  version: async (node, context) => (await get<Agent>(node, 'agent/self', context)).Config.Version,
+  /** Not from `agent/self`, which also has the term: a new leader may not answer that for half a minute. See README.md. */
+  leaders: (nodes, context) =>
+    leadersAmong(nodes, async (node) => {
+      const { Servers } = await get<RaftConfiguration>(node, 'operator/raft/configuration?stale', context);
+      return Servers.some((server) => server.Node === node.name && server.Leader);
+    }),
   clients: [...clients, watchClient],
   // A blocking query returns the current state, however many changes led to it.
   workloads: { watch: { workload: 'watch', with: { events: 'coalesced' } } },
@@ -91,15 +91,11 @@ function configOf(self: Member, members: readonly Member[], raftMultiplier: numb
 
 interface Agent {
   readonly Config: { readonly Version: string };
-  readonly Stats: { readonly raft?: { readonly state: string; readonly term: string } };
 }
 
 interface RaftConfiguration {
-  readonly Servers: readonly { readonly Node: string; readonly Voter: boolean }[];
+  readonly Servers: readonly { readonly Node: string; readonly Voter: boolean; readonly Leader: boolean }[];
 }
-
-/** What the agent on this node tells about itself. */
-const agentAt = (node: Node, context: SystemContext): Promise<Agent> => get(node, 'agent/self', context);
 
 async function get<T>(node: Node, path: string, context: SystemContext): Promise<T> {
   using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
