@@ -100,6 +100,11 @@ const rows: Readonly<Record<string, Row>> = {
     checker: ({ sessions }) => sessions({ guarantees: FOUR_GUARANTEES }),
     beside: 'causal',
   },
+  'session guarantees, replicas diverge': {
+    load: { store: 'CM' },
+    checker: ({ sessions }) => sessions({ guarantees: FOUR_GUARANTEES }),
+    beside: 'causal',
+  },
   serializable: { load: { store: 'serializable', steps: 4 }, checker: ({ rwRegister }) => rwRegister() },
   'snapshot isolation': {
     load: { store: 'snapshot', steps: 4 },

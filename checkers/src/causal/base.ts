@@ -24,6 +24,8 @@ export interface CausalBase {
   readonly sessionStart: Int32Array;
   /** For each session, the transaction after which it branches off, or −1. */
   readonly branchedFrom: Int32Array;
+  /** For each session, a number that it shares with its branches. See {@link rootOf}. */
+  readonly root: Int32Array;
   /**
    * The readers of transaction `t`, once per read, and the first members of sessions that branch off after
    * it: `readers[readersStart[t]] …`.
@@ -59,11 +61,14 @@ export function causalBase(
 function splitIntoChains(
   txns: Transactions,
   committed: Uint8Array,
-): { readonly txns: Transactions; readonly branchedFrom: Int32Array } {
+): Pick<CausalBase, 'txns' | 'branchedFrom' | 'root'> {
   const previous = sessionOrder(txns);
   const process = new Int32Array(txns.length);
   const names: number[] = [];
   const branchedFrom: number[] = [];
+  const root: number[] = [];
+  // For each client whose last transaction has neither a predecessor nor an answer, the root of that one.
+  const unanswered = new Int32Array(txns.processes.length).fill(-1);
   const last = new Int32Array(txns.processes.length);
   for (let t = 0; t < txns.length; t++) if (committed[t]) last[txns.process[t]] = t;
   for (let t = 0; t < txns.length; t++) {
@@ -73,16 +78,22 @@ function splitIntoChains(
     if (chain < 0 || (!precedesLaterOnes(txns, t) && t !== last[txns.process[t]])) {
       chain = names.push(txns.processes[txns.process[t]]) - 1;
       branchedFrom.push(before);
+      const first = unanswered[txns.process[t]];
+      root.push(before >= 0 ? root[process[before]] : first >= 0 ? first : chain);
     }
+    unanswered[txns.process[t]] = before < 0 && !precedesLaterOnes(txns, t) ? root[chain] : -1;
     process[t] = chain;
   }
-  return { txns: { ...txns, process, processes: names }, branchedFrom: Int32Array.from(branchedFrom) };
+  return {
+    txns: { ...txns, process, processes: names },
+    branchedFrom: Int32Array.from(branchedFrom),
+    root: Int32Array.from(root),
+  };
 }
 
-/** The session of a transaction, or the one from which that branches off. */
-export function rootOf({ txns, branchedFrom }: CausalBase, t: number): number {
-  const from = branchedFrom[txns.process[t]];
-  return txns.process[from < 0 ? t : from];
+/** The session of a transaction, or the one from which that branches off. If that begins with a branch, the branch stands for both. */
+export function rootOf({ txns, root }: CausalBase, t: number): number {
+  return root[txns.process[t]];
 }
 
 /** The next transaction of the same session, or −1. */

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../linearizable/testing/reference-comparison.ts';
+import { Suspects } from '../sessions/suspects.ts';
 import { replicatedHistory } from '../testing/replicated-history.ts';
 import { fromSimulation } from '../testing/transaction-history.ts';
 import { Budget } from '../tools/budget.ts';
@@ -59,6 +60,24 @@ test.for(['CM', 'PRAM'] as const)('%s judges each session like the fixed point o
         expect(isExplained).toBe(explainsByClosure(base, transactions, { follows }));
         if (!isExplained && model === 'CM') describeSession(history, order, session, model);
       }
+    }),
+    { numRuns: runs(40) },
+  );
+});
+
+test('the sessions that may violate a guarantee are those that the fixed point on sets does not explain', () => {
+  fc.assert(
+    fc.property(histories, ({ history: { base } }) => {
+      const own = Array.from(base.branchedFrom, (_, s) => [
+        ...base.members.subarray(base.sessionStart[s], base.sessionStart[s + 1]),
+      ]);
+      const suspects = new Suspects(base);
+      expect(suspects.of(['monotonic reads'], new Budget())).toEqual(
+        [...own.keys()].filter((s) => !explainsByClosure(base, own[s], { isTransitive: false })),
+      );
+      expect(suspects.of(['monotonic writes'], new Budget())).toEqual(
+        [...own.keys()].filter((s) => own[s].some((t) => !explainsByClosure(base, [t]))),
+      );
     }),
     { numRuns: runs(40) },
   );

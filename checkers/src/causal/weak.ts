@@ -33,7 +33,7 @@ export interface WeakViolations {
 }
 
 export function weakViolations(history: RankedHistory, budget: Budget): WeakViolations | undefined {
-  const cycles = cyclesOfReads(history, budget);
+  const cycles = cyclesOfReads(history, readersByDistance(history), budget);
   const first = cycles.next();
   if (first.done) return undefined;
   budget.startExtraBudget();
@@ -48,6 +48,16 @@ export function weakViolations(history: RankedHistory, budget: Budget): WeakViol
   return { first: violationOf(history, first.value), readers, isComplete };
 }
 
+/** The ranks that violate CC, among those that `isJudged` selects. */
+export function weakViolators(
+  history: RankedHistory,
+  isJudged: (p: number) => boolean,
+  budget: Budget,
+): number[] {
+  const cycles = cyclesOfReads(history, readersByDistance(history).filter(isJudged), budget);
+  return Array.from(cycles, ([{ reader }]) => reader);
+}
+
 /** A read that may be part of a cycle. */
 interface Candidate extends RankedRead {
   /** All such reads of its transaction. */
@@ -57,9 +67,12 @@ interface Candidate extends RankedRead {
 }
 
 /** One cycle for each transaction that has any. */
-function* cyclesOfReads(history: RankedHistory, budget: Budget): Generator<readonly Candidate[]> {
+function* cyclesOfReads(
+  history: RankedHistory,
+  readers: Int32Array,
+  budget: Budget,
+): Generator<readonly Candidate[]> {
   const pasts = new SkippedPasts(history);
-  const readers = readersByDistance(history);
   const queue: Candidate[] = [];
   for (let next = 0; next < readers.length || queue.length > 0;) {
     // Readers at another distance begin at the first rank again, and get another sweep.

@@ -7,16 +7,22 @@ import { asRegisters } from '../transactions/registers/initial-writes.ts';
 type Span = readonly [from: number, to: number];
 
 /**
- * The history with its {@link Transactions.period periods}. A node has rolled back if a register there returns to a value that it had left,
+ * The history with its {@link Transactions.periodOf periods}. A node has rolled back if a register there returns to a value that it had left,
  * and that was written only once. A node that lacks a write after a rollback may lack its dependants too, which breaks only monotonic reads.
- * O(n log n).
+ * O(n log n), when the first period is asked for.
  */
 export function withRollbacks(txns: Transactions): Transactions {
-  if (!txns.timed || txns.node === undefined) return txns;
+  const { timed, node } = txns;
+  if (!timed || node === undefined) return txns;
+  let periods: Int32Array | undefined;
+  return { ...txns, periodOf: (operation) => (periods ??= periodsOf(txns, node.length))[operation] };
+}
+
+function periodsOf(txns: Transactions, operations: number): Int32Array {
   const located = [...txns.outcome.keys()].filter((t) => nodeOf(txns, t) >= 0);
   const registers = asRegisters(txns);
   const isRepeated = repeatedValues(registers);
-  const period = new Int32Array(txns.node.length).fill(-1);
+  const period = new Int32Array(operations).fill(-1);
   let periods = 0;
   for (const atNode of groupBy(located, (t) => nodeOf(txns, t)).values()) {
     const spans = rollbacksOf(
@@ -33,7 +39,7 @@ export function withRollbacks(txns: Transactions): Transactions {
       period[txns.operation[t]] = isDuring || isAcross ? periods++ : first + next;
     }
   }
-  return { ...txns, period };
+  return period;
 }
 
 /** A number for the key and value of a step. */

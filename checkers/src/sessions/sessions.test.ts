@@ -81,6 +81,20 @@ test('a violation of several guarantees together names them', () => {
   );
 });
 
+test('a session that reads its own future through an unanswered compare-and-set violates every guarantee', () => {
+  const events: HistoryEvent[] = [
+    { index: 0, time: 0, process: 0, type: 'invoke', f: 'cas', key: 'x', value: [1, 2] },
+    { index: 1, time: 1, process: 0, type: 'info', f: 'cas', key: 'x' },
+    { index: 2, time: 2, process: 0, type: 'invoke', f: 'read', key: 'x' },
+    { index: 3, time: 3, process: 0, type: 'ok', f: 'read', key: 'x', value: 2 },
+    { index: 4, time: 4, process: 0, type: 'invoke', f: 'write', key: 'x', value: 1 },
+    { index: 5, time: 5, process: 0, type: 'ok', f: 'write', key: 'x' },
+  ];
+  expect(brokenIn(sessions().check(tabulate(events).history, unlimited()) as Verdict)).toEqual(
+    SESSION_GUARANTEES,
+  );
+});
+
 test('a thin-air read violates every guarantee', () => {
   const { valid, anomalies } = checkSessions(transactionsIn('w 0 1\n=====\nr 0 7'));
   expect([valid, anomalies.map(({ kind }) => kind)]).toEqual([false, ['thin-air read']]);

@@ -1,4 +1,4 @@
-import { causalBase, type CausalBase } from '../causal/base.ts';
+import { causalBase } from '../causal/base.ts';
 import { withSessionNames } from '../causal/explain.ts';
 import { pramViolation } from '../causal/pram.ts';
 import { smallest } from '../causal/smallest.ts';
@@ -18,8 +18,9 @@ import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 import { hasLists, NO_READS } from '../transactions/verdict.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { verdictFrom } from '../verdict-from.ts';
-import { hasDependencies, SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
+import { SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
 import { withRollbacks } from './rollbacks.ts';
+import { Suspects } from './suspects.ts';
 import { findViolation } from './violation.ts';
 
 export type Guarantee = SessionGuarantee | 'PRAM';
@@ -36,8 +37,8 @@ export interface SessionOptions {
  * Checks the session guarantees (Terry et al., 1994; see docs/consistency.md) of registers and lists, single or in transactions. The
  * verdict has a part for each guarantee. If they hold one by one but not together, it has one more, `session guarantees`.
  *
- * Takes as long as causal convergence if that holds. Otherwise each session takes time linear in the part of the history that it
- * spans. Deletes, repeated values and refused compare-and-sets add a search.
+ * Takes as long as causal convergence if that holds, and a little longer if each session has an order of its own. Any other session
+ * takes time linear in the part of the history that it spans. Deletes, repeated values and refused compare-and-sets add a search.
  */
 export function sessions(options: SessionOptions = {}): Checker {
   const names = { name: nameOf(options), parts: options.guarantees ?? SESSION_GUARANTEES };
@@ -68,12 +69,16 @@ export function checkSessions(
 ): Verdict {
   const { guarantees = SESSION_GUARANTEES } = options;
   const asked = SESSION_GUARANTEES.filter((each) => guarantees.includes(each));
+  const located = withRollbacks(txns);
+  let last: Prepared | undefined;
   const judge = (name: Guarantee | typeof TOGETHER): Verdict => {
     const required = name === TOGETHER ? asked : name === 'PRAM' ? SESSION_GUARANTEES.slice(0, 3) : [name];
-    const check = (unique: Transactions): Verdict => checkUnique(unique, name, required, context);
-    const reliesOnNodes = hasDependencies(required) && !required.includes('monotonic reads');
+    const check = (unique: Transactions): Verdict => {
+      if (last?.txns !== unique) last = prepare(unique);
+      return checkUnique(last, name, required, context);
+    };
     return judgeSources(
-      reliesOnNodes ? withRollbacks(txns) : txns,
+      located,
       { name, check, isCausal: required.length === SESSION_GUARANTEES.length },
       context,
     );
@@ -107,34 +112,45 @@ export function extentsOfSessions(
   return extents ? { extents } : {};
 }
 
-/** Checks a history in which each version has one writer. */
+/** What the checks of all guarantees share, for a history in which each version has one writer. */
+interface Prepared {
+  readonly txns: Transactions;
+  readonly reads: number;
+  /** The verdict on reads of what was not written, if there are any. */
+  readonly unwritten: Verdict | undefined;
+  readonly suspects: Suspects;
+}
+
+function prepare(txns: Transactions): Prepared {
+  const findings = new Findings();
+  const reads = registerReads(txns, writersOf(txns), findings);
+  if (!reads.isInternallyConsistent) internalAnomalies(txns, findings);
+  const unwritten = readsOfNothingWritten(txns, findings, reads.reads);
+  return { txns, reads: reads.reads, unwritten, suspects: new Suspects(causalBase(txns, reads)) };
+}
+
 function checkUnique(
-  txns: Transactions,
+  { reads, unwritten, suspects }: Prepared,
   name: Guarantee | typeof TOGETHER,
   required: readonly SessionGuarantee[],
   context: CheckContext | undefined,
 ): Verdict {
-  const findings = new Findings();
-  const reads = registerReads(txns, writersOf(txns), findings);
-  if (reads.reads === 0) return verdictFrom(name, { reason: NO_READS });
-  if (!reads.isInternallyConsistent) internalAnomalies(txns, findings);
-  const unwritten = readsOfNothingWritten(txns, findings, reads.reads);
+  if (reads === 0) return verdictFrom(name, { reason: NO_READS });
   if (unwritten) return unwritten;
-  const base = causalBase(txns, reads);
   const budget = new Budget(context);
   return withinBudget(
     () => {
-      if (name === 'PRAM') return checkPram(base, required, budget);
-      if (name === TOGETHER) return checkTogether(base, required, budget);
-      const found = findViolation(base, required, name, budget);
+      if (name === 'PRAM') return checkPram(suspects, required, budget);
+      if (name === TOGETHER) return checkTogether(suspects, required, budget);
+      const found = findViolation(suspects, required, name, budget);
       if (!found) return verdictFrom(name, {});
       const anomaly = smallest(
-        base,
+        suspects.base,
         found.anomaly,
-        (part) => findViolation(part, required, name, new Budget())?.anomaly,
+        (part) => findViolation(new Suspects(part), required, name, new Budget())?.anomaly,
       );
       const { readers, isComplete } = found.count();
-      const extents = extent(readers, reads.reads, 'reads', EFFECTS[name], name);
+      const extents = extent(readers, reads, 'reads', EFFECTS[name], name);
       return verdictFrom(name, { anomalies: [anomaly], extents: isComplete ? extents : atLeast(extents) });
     },
     (reached) => verdictFrom(name, { reason: whyUnknown(reached) }),
@@ -150,15 +166,17 @@ const EFFECTS: Readonly<Record<SessionGuarantee, string>> = {
 };
 
 /** The anomaly names the fewest guarantees that its operations violate together. */
-function checkTogether(base: CausalBase, guarantees: readonly SessionGuarantee[], budget: Budget): Verdict {
-  const find = (part: CausalBase, some: readonly SessionGuarantee[]): Anomaly | undefined =>
+function checkTogether(suspects: Suspects, guarantees: readonly SessionGuarantee[], budget: Budget): Verdict {
+  const { base } = suspects;
+  const find = (part: Suspects, some: readonly SessionGuarantee[]): Anomaly | undefined =>
     findViolation(part, some, TOGETHER, budget)?.anomaly;
-  const first = find(base, guarantees);
+  const first = find(suspects, guarantees);
   if (!first) return verdictFrom(TOGETHER, {});
-  let shown = base;
+  let shown = suspects;
   const anomaly = smallest(base, first, (part) => {
-    const found = find(part, guarantees);
-    if (found) shown = part;
+    const inPart = new Suspects(part);
+    const found = find(inPart, guarantees);
+    if (found) shown = inPart;
     return found;
   });
   let needed = guarantees;
@@ -176,11 +194,12 @@ function checkTogether(base: CausalBase, guarantees: readonly SessionGuarantee[]
 }
 
 /** The guarantees that PRAM implies show most violations, and take less time. */
-function checkPram(base: CausalBase, implied: readonly SessionGuarantee[], budget: Budget): Verdict {
-  const find = (part: CausalBase): Anomaly | undefined =>
-    findViolation(part, implied, 'PRAM', budget)?.anomaly ?? pramViolation(part, budget);
-  const found = find(base);
-  const anomalies = found ? [smallest(base, found, find)] : [];
+function checkPram(suspects: Suspects, implied: readonly SessionGuarantee[], budget: Budget): Verdict {
+  const { base } = suspects;
+  const find = (part: Suspects): Anomaly | undefined =>
+    findViolation(part, implied, 'PRAM', budget)?.anomaly ?? pramViolation(part.base, budget);
+  const found = find(suspects);
+  const anomalies = found ? [smallest(base, found, (part) => find(new Suspects(part)))] : [];
   return verdictFrom('PRAM', {
     anomalies,
     extents: extentOfExamples(anomalies, base.txns.length, 'operations'),

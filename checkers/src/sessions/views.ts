@@ -14,20 +14,20 @@ export interface View {
   readonly readers: readonly number[];
 }
 
-/** A view for each session that reads and is not explained otherwise. If only a node vouches for what a session saw, a view for each session and node, until that rolls back. */
+/** A view for each of these sessions that reads. If only a node vouches for what a session saw, a view for each session and node, until that rolls back. */
 export function* viewsOf(
   base: CausalBase,
   guarantees: readonly SessionGuarantee[],
-  isExplained: (session: number) => boolean,
+  sessions: readonly number[],
 ): Generator<View> {
   const { txns, members, sessionStart } = base;
   const isByNode = hasDependencies(guarantees) && !guarantees.includes('monotonic reads');
   const placeOf = (t: number): number =>
-    isByNode ? (txns.period?.[txns.operation[t]] ?? nodeOf(txns, t)) : -1;
-  for (let chain = 0; chain < base.sessions; chain++) {
+    isByNode ? (txns.periodOf?.(txns.operation[t]) ?? nodeOf(txns, t)) : -1;
+  for (const chain of sessions) {
     const own = Array.from(members.subarray(sessionStart[chain], sessionStart[chain + 1]));
     const readers = own.filter((t) => readsOthers(base, t));
-    if (readers.length === 0 || isExplained(chain)) continue;
+    if (readers.length === 0) continue;
     const earlier: number[] = [];
     for (let t = predecessor(base, own[0]); t >= 0; t = predecessor(base, t)) earlier.push(t);
     const transactions = earlier.reverse().concat(own);

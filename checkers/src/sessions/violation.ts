@@ -1,17 +1,14 @@
-import { arbitrate } from '../causal/arbitration/arbitration.ts';
-import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
-import { rootOf, type CausalBase } from '../causal/base.ts';
-import { orderCycle, type CausalStep } from '../causal/commit-order.ts';
+import { causalBase, rootOf, type CausalBase } from '../causal/base.ts';
+import { orderCycle } from '../causal/commit-order.ts';
 import { describeCycle, type ChainModel } from '../causal/explain.ts';
-import { RankedHistory } from '../causal/ranked-history.ts';
-import { SessionOrder } from '../causal/session-order.ts';
 import type { Anomaly } from '../checker.ts';
 import { withinBudget, type Budget } from '../tools/budget.ts';
-import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
 import { WR } from '../transactions/graph/graph.ts';
+import { NOT_EXTERNAL } from '../transactions/registers/register-reads.ts';
 import { contradictions } from './contradictions.ts';
 import { anomalyOf } from './evidence.ts';
-import { hasDependencies, type SessionGuarantee } from './guarantees.ts';
+import type { SessionGuarantee } from './guarantees.ts';
+import type { Suspects } from './suspects.ts';
 import { viewsOf } from './views.ts';
 import { writeOrders } from './write-order.ts';
 
@@ -23,28 +20,23 @@ export interface Violation {
 
 /** A violation of these guarantees together, if there is one. It is explained as one of `model`. */
 export function findViolation(
-  base: CausalBase,
+  suspects: Suspects,
   guarantees: readonly SessionGuarantee[],
   model: ChainModel,
   budget: Budget,
 ): Violation | undefined {
-  const ordering = new IncrementalOrder(base);
-  const isCyclic = ordering.order.length < base.members.length;
-  const rank = new Int32Array(base.txns.length).fill(ordering.order.length);
-  ordering.order.forEach((t, i) => (rank[t] = i));
+  const { base, rank, isCyclic } = suspects;
   if (isCyclic) {
-    const cycle = guarantees.includes('writes follow reads')
-      ? orderCycle(base, undefined, WR)
-      : ownCycle(base);
+    const followed = guarantees.includes('writes follow reads') ? base : withinSessions(base);
+    const cycle = orderCycle(followed, undefined, WR);
     if (cycle)
       return { anomaly: describeCycle(base, model, cycle), count: () => ({ readers: 1, isComplete: false }) };
   }
-  // Causal convergence implies all guarantees, and does not follow the dependencies once for each session.
-  else if (hasDependencies(guarantees) && arbitrate(base, ordering, budget).holds === true) return undefined;
+  const sessions = suspects.of(guarantees, budget);
+  if (sessions.length === 0) return undefined;
   const orders = writeOrders(base, guarantees);
   const problem = { base, guarantees, dependencies: orders.dependencies, rank, budget };
-  const isExplained = !isCyclic && hasDependencies(guarantees) ? byCausalMemory(base, budget) : () => false;
-  const views = viewsOf(base, guarantees, isExplained);
+  const views = viewsOf(base, guarantees, sessions);
   const found = contradictions(problem, views, (session) => orders.seenBy(session));
   const first = found.next();
   if (first.done) return undefined;
@@ -66,21 +58,16 @@ export function findViolation(
   };
 }
 
-/** Returns whether causal memory holds for a session, which implies all guarantees and takes less time. */
-function byCausalMemory(base: CausalBase, budget: Budget): (session: number) => boolean {
-  const order = new SessionOrder(new RankedHistory(base, new IncrementalOrder(base)), 'CM');
-  return (session) => order.explains(order.readersOf(session), budget);
-}
-
-/** A read that returned a later write of its own session. */
-function ownCycle(base: CausalBase): Pick<CausalStep, 'from' | 'to' | 'micro'>[] | undefined {
-  const { txns, source, members } = base;
-  for (const reader of members)
-    for (const writer of source.subarray(txns.start[reader], txns.start[reader + 1]))
-      if (writer > reader && rootOf(base, writer) === rootOf(base, reader) && precedesLaterOnes(txns, reader))
-        return [
-          { from: reader, to: writer, micro: undefined },
-          { from: writer, to: reader, micro: undefined },
-        ];
-  return undefined;
+/** The history without what sessions read from each other. In a cycle of it, a session has read its own future. */
+function withinSessions(base: CausalBase): CausalBase {
+  const { txns, members } = base;
+  const source = base.source.slice();
+  const process = new Int32Array(txns.length);
+  for (const t of members) {
+    process[t] = rootOf(base, t);
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+      if (source[m] >= 0 && rootOf(base, source[m]) !== process[t]) source[m] = NOT_EXTERNAL;
+  }
+  const committed = Uint8Array.from(base.position, (position) => Number(position >= 0));
+  return causalBase({ ...txns, process }, { source, committed });
 }

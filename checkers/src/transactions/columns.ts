@@ -39,7 +39,7 @@ export interface Transactions {
   /** The node that answered each operation of the original history, by id. See {@link nodeOf}. */
   readonly node?: Int32Array;
   /** A number for each operation, by id. Those with the same were answered by one node, and it was not seen to lose a write between them. */
-  readonly period?: Int32Array;
+  readonly periodOf?: (operation: number) => number;
   /** For explanations, if lists are checked as registers: what each of these keys stands for. */
   readonly listParts?: ReadonlyMap<Key, ListPart>;
   /** For explanations, if refused compare-and-sets are checked as reads: the expected value of each, by operation. */

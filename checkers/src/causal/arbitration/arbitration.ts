@@ -37,17 +37,22 @@ const MAX_ROUNDS = 100;
 /** Vector clocks cost about as much as a sweep over the history for each session, and at least as much as so many. */
 const MIN_SWEEPS = 100;
 
-/** `ordering` must contain all transactions. It is modified. */
+/**
+ * `ordering` must contain all transactions. It is modified. `onSkip` gets writes that reads skipped, among them all that the initial order
+ * has after the one that was returned.
+ */
 export function arbitrate(
   base: CausalBase,
   ordering: IncrementalOrder,
   budget: Budget = new Budget(),
+  onSkip?: (micro: number, skipped: number) => void,
 ): Arbitration {
   const { order, rank } = ordering;
   const constraints = noConstraints();
   let stale: { micro: number; skipped: number } | undefined;
   let outOfOrder: Segment[] = [];
   const onSkipped = (micro: number, source: number, skipped: number): void => {
+    onSkip?.(micro, skipped);
     if (source === INITIAL_WRITER) {
       stale ??= { micro, skipped };
       return;
@@ -74,13 +79,13 @@ export function arbitrate(
 }
 
 /** Positions `from` to `to` of an order, both inclusive. */
-interface Segment {
+export interface Segment {
   readonly from: number;
   readonly to: number;
 }
 
 /** Merges overlapping segments and sorts them. */
-function mergeOverlapping(segments: readonly Segment[]): Segment[] {
+export function mergeOverlapping(segments: readonly Segment[]): Segment[] {
   const merged: { from: number; to: number }[] = [];
   for (const { from, to } of segments.toSorted((a, b) => a.from - b.from)) {
     const last = merged.at(-1);

@@ -186,7 +186,11 @@ export const guaranteesByForce =
         (seen.includes(write) &&
           (isReadBy(write, reader) || (write.outcome === 'ok' && sources.some(mustKnow))));
     };
-    if (events.some((a) => events.some((b) => inSession(a, b) && isReadBy(b, a)))) return false;
+    const withinSession = closure(
+      events,
+      (a, b) => inSession(a, b) || (a.session === b.session && isReadBy(a, b)),
+    );
+    if (events.some((event) => withinSession(event, event))) return false;
     return (monotonicReads ? sessionsOf(events) : events.map((event) => [event])).every((readers) => {
       const atOneNode: Relation = (a, b) =>
         (inSession(a, b) && a.node === b.node) ||

@@ -1,0 +1,83 @@
+import { arbitrate, type Segment } from '../causal/arbitration/arbitration.ts';
+import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
+import type { CausalBase } from '../causal/base.ts';
+import { RankedHistory } from '../causal/ranked-history.ts';
+import { weakViolators } from '../causal/weak.ts';
+import type { Budget } from '../tools/budget.ts';
+import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
+import type { SessionGuarantee } from './guarantees.ts';
+import { OwnOrder } from './own-order.ts';
+
+/**
+ * The sessions that may violate a guarantee. Causal models, which are faster to check, clear all others, once for all guarantees:
+ *
+ * ```
+ *   causal convergence                              clears all sessions
+ *   causal convergence of one session's reads       clears that session
+ *   causal consistency (CC) of each of its reads    clears it, except for monotonic reads
+ * ```
+ */
+export class Suspects {
+  readonly base: CausalBase;
+  /** Whether session order and reads-from have a cycle. Then no session is cleared. */
+  readonly isCyclic: boolean;
+  /** Never decreases along session order and reads-from. */
+  readonly rank: Int32Array;
+  readonly #order: Int32Array;
+  #unused: IncrementalOrder | undefined;
+  #ranked: RankedHistory | undefined;
+  #withoutOwnOrder: readonly number[] | undefined;
+  #notCausal: readonly number[] | undefined;
+
+  constructor(base: CausalBase) {
+    const { order } = (this.#unused = new IncrementalOrder(base));
+    this.base = base;
+    this.isCyclic = order.length < base.members.length;
+    this.#order = order.slice();
+    this.rank = new Int32Array(base.txns.length).fill(order.length);
+    for (let i = 0; i < order.length; i++) this.rank[order[i]] = i;
+  }
+
+  /** In ascending order. */
+  of(guarantees: readonly SessionGuarantee[], budget: Budget): readonly number[] {
+    if (this.isCyclic) return Array.from({ length: this.base.sessions }, (_, session) => session);
+    const sessions = (this.#withoutOwnOrder ??= this.#findWithoutOwnOrder(budget));
+    if (sessions.length === 0 || guarantees.includes('monotonic reads')) return sessions;
+    return (this.#notCausal ??= this.#findNotCausal(new Set(sessions), budget));
+  }
+
+  get #history(): RankedHistory {
+    return (this.#ranked ??= new RankedHistory(this.base, { order: this.#order, rank: this.rank }));
+  }
+
+  #findWithoutOwnOrder(budget: Budget): number[] {
+    const { base, rank } = this;
+    const { txns, source, members, sessionStart } = base;
+    const ordering = this.#unused ?? new IncrementalOrder(base);
+    this.#unused = undefined;
+    const highestSkipped = new Int32Array(source.length).fill(-1);
+    const { holds } = arbitrate(base, ordering, budget, (micro, skipped) => {
+      highestSkipped[micro] = Math.max(highestSkipped[micro], rank[skipped]);
+    });
+    if (holds === true) return [];
+    const ownOrder = new OwnOrder(this.#history);
+    const hasOwnOrder = (session: number): boolean => {
+      const skips: Segment[] = [];
+      for (let i = sessionStart[session]; i < sessionStart[session + 1]; i++)
+        for (let m = txns.start[members[i]]; m < txns.start[members[i] + 1]; m++) {
+          if (highestSkipped[m] < 0) continue;
+          if (source[m] === INITIAL_WRITER) return false;
+          if (highestSkipped[m] > rank[source[m]])
+            skips.push({ from: rank[source[m]], to: highestSkipped[m] });
+        }
+      return skips.length === 0 || ownOrder.exists(session, skips, budget);
+    };
+    return [...base.branchedFrom.keys()].filter((session) => !hasOwnOrder(session));
+  }
+
+  #findNotCausal(sessions: ReadonlySet<number>, budget: Budget): number[] {
+    const sessionOf = (p: number): number => this.base.txns.process[this.#order[p]];
+    const readers = weakViolators(this.#history, (p) => sessions.has(sessionOf(p)), budget);
+    return [...new Set(readers.map(sessionOf))].sort((a, b) => a - b);
+  }
+}
