@@ -1,6 +1,7 @@
 import { groupBy } from '../tools/groups.ts';
 import { INITIAL, nodeOf, OK } from '../transactions/columns.ts';
 import type { Alternative } from './choices.ts';
+import { horizonsOf } from './horizon.ts';
 import type { Guesser } from './likely-sources.ts';
 import { UNDECIDED, type OpenReads } from './open-reads.ts';
 
@@ -14,8 +15,6 @@ export const byCausalPast: Guesser = (open, sources) => {
   return (read) => past.guess(read);
 };
 
-/** A write that began more transactions ago than this has probably reached the reader. */
-const LOOK_BACK = 30_000;
 /** The number of unknown writes that are compared, of the oldest and of the latest, and that of their causes that are counted. */
 const MOST_COMPARED = 6;
 const MOST_COUNTED = 400;
@@ -33,6 +32,7 @@ class Past {
   readonly #sources: Int32Array;
   readonly #place: Int32Array;
   readonly #atNode: Int32Array;
+  readonly #horizonOf: (t: number) => number;
   /** The state of each transaction, plus `#zero`. Lower marks are those of earlier walks. */
   readonly #mark: Int32Array;
   #zero = 0;
@@ -48,6 +48,7 @@ class Past {
     this.#place = new Int32Array(open.order.length);
     open.order.forEach((t, i) => (this.#place[t] = i));
     this.#atNode = previousAtNode(open);
+    this.#horizonOf = horizonsOf(open, this.#place);
     this.#mark = new Int32Array(open.order.length);
   }
 
@@ -58,10 +59,15 @@ class Past {
     const alternatives: Alternative[] = [];
     const unknown: number[] = [];
     const older = new Set<number>();
+    const horizon = this.#place[reader] - this.#horizonOf(reader);
     let knowsWrite = false;
     for (const source of open.writesBefore(read)) {
       const writer = open.transactionOf[source];
-      const isOld = this.#place[writer] < this.#place[reader] - LOOK_BACK;
+      const isOld = this.#place[writer] < horizon;
+      if (isOld && open.txns.outcome[writer] !== OK) {
+        if (open.explains(source, read)) alternatives.push({ source, cost: 1 });
+        continue;
+      }
       if (!isOld) this.#walkTo(writer, key);
       const state = isOld ? KNOWN : this.#mark[writer] - this.#zero;
       if (knowsWrite) older.add(source);

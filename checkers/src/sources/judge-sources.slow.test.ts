@@ -29,6 +29,20 @@ test.for(MODELS)('%s is proven for a store of %s with deletes and timeouts', ([,
   expect(judge(fromSimulation(withDeletes(store))).valid).toBe(true);
 });
 
+test('with many keys, a read is not explained by a delete that is much older than the lag of the store', () => {
+  const load = {
+    store: 'CCv',
+    transactions: 60_000,
+    keys: 1000,
+    timeouts: 0.02,
+    deletes: 0.1,
+    seed: 1,
+  } as const;
+  const { valid, facts } = checkCausal(fromSimulation(replicatedHistory(load)));
+  expect(valid).toBe(true);
+  expect(facts['conflicts of sources'] ?? 0).toBeLessThan(3);
+});
+
 test.for(MODELS.filter(([name]) => name !== 'weak causal'))(
   '%s is refuted if a value comes back in a store of %s, whichever delete was read',
   ([, store, judge]) => {
