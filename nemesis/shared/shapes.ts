@@ -123,7 +123,7 @@ function oneWay(nodes: readonly string[], few: number, how: 'deaf' | 'mute'): Sh
   return {
     cut: between(from, to),
     hit: some,
-    what: `${to.toSorted().join(' ')} does not receive from ${from.toSorted().join(' ')}`,
+    what: `messages from ${from.toSorted().join(' ')} to ${to.toSorted().join(' ')} are lost`,
   };
 }
 
@@ -133,8 +133,8 @@ function fromClients(nodes: readonly string[], how: 'both' | 'deaf' | 'mute'): S
   const [deaf, mute] = [between([CLIENTS], nodes), between(nodes, [CLIENTS])];
   if (how === 'both') return { cut: [...deaf, ...mute], hit: nodes, what: `clients | ${names}` };
   return how === 'deaf'
-    ? { cut: deaf, hit: nodes, what: `${names} does not receive from clients` }
-    : { cut: mute, hit: nodes, what: `clients do not receive from ${names}` };
+    ? { cut: deaf, hit: nodes, what: `requests to ${names} are lost` }
+    : { cut: mute, hit: nodes, what: `answers from ${names} are lost` };
 }
 
 function between(from: readonly string[], to: readonly string[]): Link[] {
