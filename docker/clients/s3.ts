@@ -18,9 +18,10 @@ export default defineClient({
   ready: (node, context) => onBucket(product, node, context, (bucket) => bucket.create(context.signal)),
   async setup(nodes, context) {
     const { signal } = context;
+    // A store may keep empty objects in its index, before its storage is ready.
     for (const node of nodes)
       await eventually(context, `${node.name} stores objects`, () =>
-        onBucket(product, node, context, (bucket) => bucket.put(`ready/${node.name}`, '', signal)),
+        onBucket(product, node, context, (bucket) => bucket.put(`ready/${node.name}`, node.name, signal)),
       );
     await untilAllSee(nodes, context, (node) =>
       onBucket(

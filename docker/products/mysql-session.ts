@@ -53,6 +53,8 @@ export async function connectTo(
     client = await untilAborted(signal, close, async () => {
       const opened = await createConnection({
         ...account,
+        // MySQL's default authentication encrypts a password with a key that the server sends. The network is the test's own.
+        ...(account.password && { allowPublicKeyRetrieval: true }),
         stream: () => socket,
         connectTimeout: CONNECT_MS,
       });
