@@ -104,7 +104,7 @@ async function initCompose(file: string, to: string, json: boolean): Promise<num
   );
   const [system = ''] = files;
   const faults = ['--nemesis', nodes.length > 1 ? 'partition,kill,pause' : 'kill,pause'];
-  const test = command('test', isAbsolute(system) ? system : `./${system}`, '--runtime', 'docker', ...faults);
+  const test = command('test', isAbsolute(system) ? system : `./${system}`, ...faults);
   const withoutCode = client && command('test', file, '--client', client, ...faults);
   printOut(
     json
