@@ -141,9 +141,38 @@ test.each([
       ports: { client: 8000, peer: 8001 },
       ready: () => (time.now() < 14e9 ? Promise.reject(refused) : Promise.resolve()),
     } as unknown as System;
-    const exec = async () => ({ stdout: time.now() < 7e9 ? '' : `0: ${address} 00000000:0000 0A 0` });
-    const node = { name: 'n1', state: async () => 'running', exec } as unknown as Node;
+    const sockets = async () => ({
+      table: time.now() < 7e9 ? '' : `0: ${address} 00000000:0000 0A 0`,
+      ports: [8000, 8001],
+    });
+    const node = { name: 'n1', state: async () => 'running', sockets } as unknown as Node;
     const settings = { options: {}, bug: undefined, runtime: 'local' } as const;
+    const lines: unknown[] = [];
+    const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
+    await time.run(() =>
+      untilAllReady({ system, settings, time, log }, [node], new AbortController().signal),
+    );
+    expect(lines).toEqual(advice);
+  },
+);
+
+test.each([
+  ['another port', '00000000:18EB', [expect.stringContaining('port 8000. db listens at *:6379. It may')]],
+  ['localhost only', '0100007F:1F40', [expect.stringContaining('db listens at 127.0.0.1:8000. Correct')]],
+  ['its port', '00000000:1F40', []],
+])(
+  'if a client only times out, and its service listens at %s, the advice is the same',
+  async (_, address, advice) => {
+    const time = virtualTime();
+    const system = {
+      compose: { file: 'compose.yml' },
+      // A replica may have another port than the system.
+      ports: { client: 7999 },
+      ready: () => (time.now() < 14e9 ? Promise.reject(new Error('gave up')) : Promise.resolve()),
+    } as unknown as System;
+    const sockets = async () => ({ table: `0: ${address} 00000000:0000 0A 0`, ports: [8000] });
+    const node = { name: 'db', state: async () => 'running', sockets } as unknown as Node;
+    const settings = { options: {}, bug: undefined, runtime: 'docker' } as const;
     const lines: unknown[] = [];
     const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
     await time.run(() =>

@@ -125,7 +125,7 @@ export async function untilReady(
       }
       if (isOver) {
         const seconds = Number((limitMs / 1000).toPrecision(3));
-        const refused = await whyRefused(system, node, error, signal);
+        const refused = await whyRefused(system, node, error);
         const busy = busyLine(time) && `${busyLine(time)} Try again when it is less busy.`;
         const hint =
           [refused, busy].filter(Boolean).join(' ') || "If it needs longer, raise the system's readySeconds.";
@@ -157,9 +157,9 @@ export async function untilAllReady(
     const waitedMs = (time.now() - start) / 1e6;
     if (waitedMs >= askWhyAtMs) {
       askWhyAtMs = Infinity;
-      void whyRefused(system, node, error, waiting.signal, Object.values(system.ports)).then((reason) => {
+      void whyRefused(system, node, error, Object.values(system.ports)).then((reason) => {
         if (reason === undefined) askWhyAtMs = waitedMs + refusedMs;
-        else log?.({ progress: reason });
+        else if (!waiting.signal.aborted) log?.({ progress: reason });
       });
     }
     if (waitedMs < reportAtMs) return;

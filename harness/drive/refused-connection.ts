@@ -5,7 +5,7 @@ import type { System } from '../system.ts';
 const LISTEN = '0A';
 
 /**
- * If the connection was refused: where the node listens instead, because a wrong port and a server that listens on localhost
+ * If the connection was refused, or the service of a compose file has not opened its port: where the node listens instead, because a wrong port and a server that listens on localhost
  * only are common mistakes. Otherwise undefined.
  *
  * @param whileStarting the system's ports, if the node may still be starting. Then the answer is undefined, too, unless the node
@@ -15,24 +15,30 @@ export async function whyRefused(
   { compose }: Pick<System, 'compose'>,
   node: Node,
   error: unknown,
-  signal: AbortSignal,
   whileStarting?: readonly number[],
 ): Promise<string | undefined> {
-  const { code, address, port } = ((error as Error | undefined)?.cause ??
-    error ??
-    {}) as NodeJS.ErrnoException & {
+  const {
+    code,
+    address,
+    port: refusedPort,
+  } = ((error as Error | undefined)?.cause ?? error ?? {}) as NodeJS.ErrnoException & {
     readonly address?: string;
     readonly port?: number;
   };
-  if (code !== 'ECONNREFUSED' || address === undefined) return undefined;
-  const table = await node.exec?.(['sh', '-c', 'cat /proc/net/tcp*'], signal).catch(() => undefined);
-  const listens = table && listeningAddresses(table.stdout);
+  const sockets = await node.sockets?.().catch(() => undefined);
+  const listens = sockets && listeningAddresses(sockets.table);
+  const isRefused = code === 'ECONNREFUSED' && address !== undefined;
+  // Some drivers report a timeout instead, and a forwarded connection is reset.
+  const port = isRefused ? refusedPort : compose && sockets && closedPort(sockets.ports, listens ?? []);
+  if (port === undefined) return undefined;
   const isExpected = (one: string): boolean =>
     whileStarting?.some((other) => other !== port && one.endsWith(`:${other}`)) === true;
   if (whileStarting && (listens ?? []).every(isExpected)) return undefined;
   // The server has begun to listen meanwhile.
   if (listens?.includes(`${address}:${port}`)) return undefined;
-  const refused = `Nothing listens at ${address}:${port}.`;
+  const refused = isRefused
+    ? `Nothing listens at ${address}:${port}.`
+    : `Clients cannot reach the port ${port}.`;
   if (listens?.length === 0) return `${refused} ${node.name} listens at no other address either.`;
   const others = listens
     ? `${node.name} listens at ${listens.join(', ')}.`
@@ -44,6 +50,12 @@ export async function whyRefused(
     ? 'the client’s port, the address at which the service listens, or the choice of services: --option clients=a,b'
     : '`ports`, or the address that the recipe passes to it.';
   return `${refused} ${others} ${correct} ${setting}`;
+}
+
+/** The first of the ports, if none of them is open to other hosts. */
+function closedPort(ports: readonly number[], listens: readonly string[]): number | undefined {
+  const open = listens.filter((one) => !/^(127\.|\[::1\])/.test(one));
+  return ports.some((port) => open.some((one) => one.endsWith(`:${port}`))) ? undefined : ports[0];
 }
 
 /** In containers, Docker answers DNS queries there. */

@@ -4,17 +4,15 @@ import type { DriveRequest } from './request.ts';
 import { explain, withTimeout } from './timeout.ts';
 
 const timeoutMs = 5000;
-/** The beginning of a digest that identifies an image in practice. */
-const DIGEST_LENGTH = 'sha256:'.length + 12;
 const MAX_LENGTH = 80;
 
-/** The version of the tested system: as the first node reports it, or else the digest of its image. */
+/** The version of the tested system: as the first node reports it, or else its image. */
 export async function systemVersion(request: DriveRequest): Promise<string | undefined> {
   const [node] = request.cluster.nodes;
   return node && (await versionAt(node, request));
 }
 
-/** The version that a node reports, or else the digest of its image. Rejects only if the run is interrupted. */
+/** The version that a node reports, or else its image. Rejects only if the run is interrupted. */
 export async function versionAt(
   node: Node,
   { system, settings, time, signal, log }: DriveRequest,
@@ -24,9 +22,7 @@ export async function versionAt(
       time,
       timeoutMs,
       signal,
-      async (limit) =>
-        (await system.version?.(node, { settings, time, signal: limit })) ??
-        node.imageDigest?.slice(0, DIGEST_LENGTH),
+      async (limit) => (await system.version?.(node, { settings, time, signal: limit })) ?? node.image,
     );
     return version === undefined ? undefined : escapeControls(version.trim()).slice(0, MAX_LENGTH);
   } catch (error) {

@@ -49,15 +49,15 @@ export class RollingUpgrade implements Upgrade {
   };
 
   async replace(node: Node, release: Release): Promise<Replacement> {
-    const [before, image] = [this.releaseOf(node), node.imageDigest];
+    const [before, image] = [this.releaseOf(node), node.image];
     this.#steps++;
     this.latest = { release, at: this.#request.time.now() };
     let started = this.#start(node, release);
     await started.installed;
     const how =
-      node.imageDigest === image
+      node.image === image
         ? `it is started with the ${release} settings`
-        : `its image changed from ${short(image)} to ${short(node.imageDigest)}`;
+        : `its image changed from ${image} to ${node.image}`;
     const settle = async (): Promise<void> => {
       await started.ready;
       if (this.releaseOf(node) !== release || (await node.state()) !== 'dead') return;
@@ -83,6 +83,7 @@ export class RollingUpgrade implements Upgrade {
       const since = time.now();
       try {
         await restart(node);
+        await node.confirmInstall?.();
       } finally {
         await this.#markVersion(node, since);
       }
@@ -102,5 +103,3 @@ export class RollingUpgrade implements Upgrade {
     });
   }
 }
-
-const short = (digest = ''): string => digest.replace('sha256:', '').slice(0, 12);

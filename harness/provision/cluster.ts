@@ -72,15 +72,13 @@ async function startNodes(
 ): Promise<Pick<Cluster, 'nodes' | 'keepData'>> {
   const { run, log, failingDisks } = blueprint;
   const requests = await eachOf(places, async (place): Promise<NodeRequest> => {
-    const ports = await eachOf(
-      Object.entries({ ...blueprint.ports, ...place.ports }),
-      async ([name, port]) => {
-        const address = withPort(place.addresses[0] ?? '', port);
-        return [name, (await place.relay?.forward(address)) ?? address];
-      },
-    );
+    const ports = { ...blueprint.ports, ...place.ports };
+    const addresses = await eachOf(Object.entries(ports), async ([name, port]) => {
+      const address = withPort(place.addresses[0] ?? '', port);
+      return [name, (await place.relay?.forward(address)) ?? address];
+    });
     const folder = nodeFolder(blueprint.folder, place.name);
-    return { place, folder, addresses: Object.fromEntries(ports) as Record<string, string>, log };
+    return { place, folder, ports, addresses: Object.fromEntries(addresses) as Record<string, string>, log };
   });
   if (places.some(({ restarter }) => restarter)) {
     const nodes = requests.map((request) => new ExistingNode(request));

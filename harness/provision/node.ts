@@ -25,6 +25,8 @@ export interface NodeRequest {
   readonly place: Place;
   /** Its folder in the run's record, where everything that it writes arrives. */
   readonly folder: string;
+  /** The numbers of its ports. */
+  readonly ports: Readonly<Record<string, number>>;
   /** The addresses of its ports, for clients in this process. */
   readonly addresses: Readonly<Record<string, string>>;
   readonly log: Log;
@@ -87,6 +89,21 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
     return this.logged('exec', () => outputOf(this, this.place.start, command, signal), command);
   }
 
+  /** The agent reads them, because an image may have no `cat`. */
+  async sockets(): ReturnType<NonNullable<Node['sockets']>> {
+    const [pid] = await this.pids();
+    if (pid === undefined) return undefined;
+    const read = (name: string) => this.readFile('self', `/proc/${pid}/net/${name}`);
+    const table = (await read('tcp')) + (await read('tcp6'));
+    return { table, ports: Object.values(this.request.ports) };
+  }
+
+  /** A file in the root folder of a process. `self` is the agent. */
+  protected async readFile(pid: number | 'self', path: string): Promise<string> {
+    const [hex = ''] = await this.agent.request('read-file', pid, encode(path));
+    return Buffer.from(hex.slice(1), 'hex').toString();
+  }
+
   protected readonly pids = async (): Promise<readonly number[]> => [
     ...(await processesOf(this.agent, await this.#container())).keys(),
   ];
@@ -122,14 +139,15 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
 /** A node that Labrys has not started itself: a pod that was there before the run, or a service of a compose file. */
 export class ExistingNode extends AnyNode implements Node {
   readonly restartedBy = this.place.restarter?.name;
-  imageDigest = this.place.imageDigest;
+  image = this.place.image;
   readonly install =
     this.place.install &&
     (async (release: Release): Promise<void> => {
-      this.imageDigest = await this.logged(`${release} version installed`, async () =>
+      this.image = await this.logged(`${release} version installed`, async () =>
         this.place.install?.(release),
       );
     });
+  readonly confirmInstall = this.place.restarter?.restorePolicy?.bind(this.place.restarter);
   readonly limits = agentLimits(this.agent, this.pids);
   readonly stop = this.place.restarter?.stop?.bind(this.place.restarter);
   readonly exitStatus = this.place.restarter?.exitStatus?.bind(this.place.restarter);
@@ -176,8 +194,8 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   /** The recipe of the installed version. */
   #recipe = this.request.recipe;
 
-  get imageDigest(): string | undefined {
-    return this.place.imageDigest;
+  get image(): string | undefined {
+    return this.place.image;
   }
 
   /** Write the recipe's files, and the other nodes' names into its hosts file. Call this once, before the first start. */
@@ -311,9 +329,8 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   }
 
   /** Empty if there is no such file. */
-  async #read(path: string): Promise<string> {
-    const [hex = ''] = await this.agent.request('read-file', this.place.container.pid, encode(path));
-    return Buffer.from(hex.slice(1), 'hex').toString();
+  #read(path: string): Promise<string> {
+    return this.readFile(this.place.container.pid, path);
   }
 
   async #start(command: readonly string[]): Promise<void> {

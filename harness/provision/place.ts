@@ -32,13 +32,13 @@ export interface Place extends NodeEnd {
   /** Make what a recipe names available here. Returns the recipe to start. */
   prepare?(recipe: Recipe): Promise<Recipe>;
   /** The container for the node's new version, if that has another image. It shares the network namespace and the data folder. */
-  readonly upgraded?: Pick<Place, 'container' | 'start' | 'imageDigest'>;
-  /** With a {@link restarter}: replace the node's container by one of this version. Resolves with the digest of its image. */
+  readonly upgraded?: Pick<Place, 'container' | 'start' | 'image'>;
+  /** With a {@link restarter}: replace the node's container by one of this version. Resolves with its {@link image}. */
   readonly install?: (release: Release) => Promise<string>;
   /** The ports that have another number here than the system says. */
   readonly ports?: Readonly<Record<string, number>>;
-  /** The digest of its image, if it is known. */
-  readonly imageDigest?: string;
+  /** Its image as reports show it, if it is known. */
+  readonly image?: string;
   /** Only if Labrys has not started the node itself. Its place has no hold. */
   readonly restarter?: Restarter;
 }
@@ -47,6 +47,8 @@ export interface Place extends NodeEnd {
 export interface Restarter {
   /** `Kubernetes`. Absent if it waits for a call of {@link restarted}. */
   readonly name?: string;
+  /** Give the container that {@link Place.install} has created the restart policy of the one that it has replaced. */
+  restorePolicy?(): Promise<void>;
   /** The node's current container; `undefined` while there is none. */
   find(): Promise<RunningContainer | undefined>;
   /** Resolves once the node runs again. */

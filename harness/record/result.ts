@@ -167,7 +167,7 @@ export const Result = record({
       record({
         node: string,
         release: oneOf('old', 'new'),
-        /** As the node reported it, or else the digest of its image. */
+        /** As the node reported it, or else its image. */
         version: v.optional(string),
         /** When it was started, in seconds since the run began. 0 for the first version of each node. */
         from: number,

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { globSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { compose, findCompose } from '../../harness/provision/docker/compose/program.ts';
@@ -173,7 +174,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
   );
 
   test(
-    'a service is upgraded by a variable, and keeps its anonymous volume',
+    'a service is upgraded by a variable, and keeps its anonymous volume and its restart policy',
     { timeout: 300_000 },
     async () => {
       using folder = scratch();
@@ -189,9 +190,12 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       const results = join(folder.path, 'results');
       const common = ['test', file, '--client', 'redis', '--results', results];
       const words = '--upgrade LOG=new --quorum always --time 4s --rate 100 --json'.split(' ');
-      const { code, stdout, stderr } = await labrys(...common, ...words);
+      const { finished } = start([...common, ...words]);
+      const policies = await newPoliciesUntil(finished);
+      const { code, stdout, stderr } = await finished;
       expect(code, stdout + stderr).toBe(0);
       expect(JSON.parse(stdout)).toHaveProperty('versions.1.release', 'new');
+      expect(policies).toContain('always');
       expect(await leftoversIn(results)).toEqual([]);
       expect((await labrysInProcess(...common, '--upgrade', 'LGO=new')).stderr).toMatch(
         /LGO=new changes .* no node/,
@@ -291,6 +295,24 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
 function write(folder: string, files: Readonly<Record<string, string>>): string {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return join(folder, Object.keys(files)[0] as string);
+}
+
+/** The restart policies of the containers that write `new.log`, as long as a run lasts. */
+async function newPoliciesUntil(finished: Promise<unknown>): Promise<ReadonlySet<string | undefined>> {
+  const { docker } = engine as Engine;
+  const policies = new Set<string | undefined>();
+  const ended = finished.then(() => true);
+  while (!(await Promise.race([ended, sleep(50, false)])))
+    for (const { Id, Command } of await docker.listContainers()) {
+      if (!Command.endsWith('/data/new.log')) continue;
+      // It may have been removed meanwhile.
+      const info = await docker
+        .getContainer(Id)
+        .inspect()
+        .catch(() => undefined);
+      policies.add(info?.HostConfig.RestartPolicy?.Name);
+    }
+  return policies;
 }
 
 const runIn = (results: string): string => globSync('2*', { cwd: results })[0] as string;

@@ -4,6 +4,7 @@ import { inContainer, type Place } from '../place.ts';
 import type { Engine } from './engine/engine.ts';
 import { dockerError } from './engine/error.ts';
 import { labelsOf, NODE, resourceName } from './engine/labels.ts';
+import { describeImage } from './image/describe-image.ts';
 import { processOver, startProcess } from './engine/process.ts';
 import { settledWithin } from './engine/request-timeout.ts';
 import type { BridgeNetwork } from './network/bridge-network.ts';
@@ -30,7 +31,7 @@ export interface ContainerRequest {
   readonly beside?: string;
 }
 
-type StartedContainer = Pick<Place, 'folders' | 'addresses' | 'start' | 'imageDigest'> & {
+type StartedContainer = Pick<Place, 'folders' | 'addresses' | 'start' | 'image'> & {
   readonly id: string;
 };
 
@@ -83,14 +84,15 @@ export async function startContainer({
     );
     resources.defer(() => settledWithin(written, OUTPUT_TIMEOUT_MS));
     await container.start();
-    const { Image: imageDigest, NetworkSettings } = await container.inspect();
-    const { IPAddress: host = '', GlobalIPv6Address: host6 } = NetworkSettings.Networks[network.name] ?? {};
+    const info = await container.inspect();
+    const { IPAddress: host = '', GlobalIPv6Address: host6 } =
+      info.NetworkSettings.Networks[network.name] ?? {};
     return {
       id: container.id,
       folders: inContainer,
       addresses: [host, ...(host6 ? [host6] : [])],
       start: (command) => startProcess(docker, container, [`${HOLD}/hold`, ...command], { hasInput: false }),
-      imageDigest,
+      image: describeImage(info),
     };
   } catch (cause) {
     throw dockerError(`cannot start container ${containerName} from ${image}`, cause);

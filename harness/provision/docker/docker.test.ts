@@ -58,7 +58,7 @@ describe.skipIf(!engine)(`docker${unless}`, () => {
         await n1.install?.(release);
         await n1.start();
         await expect.poll(() => n1.lastLines(1)).toEqual([`after ${starts}`]);
-        expect(n1.imageDigest === n2.imageDigest).toBe(release === 'old');
+        expect(n1.image === n2.image).toBe(release === 'old');
         expect(await cluster.network.probe(links)).toEqual([false, false]);
       }
       expect(n2.install).toBeUndefined();

@@ -102,10 +102,13 @@ async function findPlaces(
     const place = { name, machine, clients, ...found, container, relay };
     if (next === undefined) return place;
     const second = await startContainer({ ...common, name, image: next, folder, beside: id });
-    const { start, imageDigest } = second;
     return {
       ...place,
-      upgraded: { start, imageDigest, container: await adoptContainer(machine.agent, second.id) },
+      upgraded: {
+        start: second.start,
+        image: second.image,
+        container: await adoptContainer(machine.agent, second.id),
+      },
     };
   });
   return { places };

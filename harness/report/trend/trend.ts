@@ -100,7 +100,7 @@ export const TrendLine = record({
   checkMs: number,
   /** The commit of the tested project. */
   commit: v.optional(string),
-  /** The version of the tested system, or the digest of its image. */
+  /** The version of the tested system, or its image. */
   version: v.optional(string),
   /** The kernel, processor and Node version. */
   machine: string,

@@ -15,6 +15,7 @@ import { connect, type Engine } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { removeRun } from '../engine/remove.ts';
 import { imageId } from '../image/base-image.ts';
+import { describeImage } from '../image/describe-image.ts';
 import { ensureImage } from '../image/image.ts';
 import { hasBridgeOf } from '../network/bridge-network.ts';
 import { copyFiles } from './copy-files.ts';
@@ -200,7 +201,7 @@ async function findPlaces(
       ports: portsOf(name),
       folders: inContainer,
       start: service.start,
-      imageDigest: (await service.inspect()).Image,
+      image: describeImage(await service.inspect()),
       restarter: service,
       ...(releases?.nodes.includes(name) && {
         install: (release: Release) => service.replace(() => recreate(name, releases[release])),

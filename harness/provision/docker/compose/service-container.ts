@@ -11,6 +11,7 @@ import { findContainer, poll, processesOf, type RunningContainer } from '../../p
 import { dockerError, statusOf } from '../engine/error.ts';
 import { processOver, startProcess } from '../engine/process.ts';
 import { settledWithin } from '../engine/request-timeout.ts';
+import { describeImage } from '../image/describe-image.ts';
 
 const POLL_MS = 20;
 /** How long the engine may take to notice the end of a container, and to pass on its last output. */
@@ -27,6 +28,8 @@ export class ServiceContainer implements Restarter {
   #running: RunningContainer | undefined;
   /** How often its restart policy has started it. The engine counts from 0 after any other start. */
   #restarts = 0;
+  /** The restart policy of the first container, once that has been replaced. */
+  #policy: Docker.HostRestartPolicy | undefined;
   /** The start whose output is being recorded. */
   #followed: string | undefined;
   #recorded: Promise<void> = Promise.resolve();
@@ -95,19 +98,26 @@ export class ServiceContainer implements Restarter {
     await this.find();
   }
 
-  /** Continue with another container, once this one has ended. `create` resolves with its id. Returns the digest of its image. */
+  /** Continue with another container, once this one has ended. `create` resolves with its id. Returns its image. */
   async replace(create: () => Promise<string>): Promise<string> {
     await this.#ending();
     await this.outputRecorded();
+    this.#policy ??= (await this.inspect()).HostConfig.RestartPolicy;
     const replaced = create().then((id) => {
       this.#container = this.#docker.getContainer(id);
       this.#lastOutput = '0';
+      this.#restarts = 0;
     });
     this.#replaced = replaced.catch(() => {});
     await replaced;
     // A version that does not start must be noticed. The policy may be in `deploy`, too.
     await this.#ask('update', () => this.#container.update({ RestartPolicy: { Name: 'no' } }));
-    return (await this.inspect()).Image;
+    return describeImage(await this.inspect());
+  }
+
+  async restorePolicy(): Promise<void> {
+    if (this.#policy?.Name)
+      await this.#ask('update', () => this.#container.update({ RestartPolicy: this.#policy }));
   }
 
   async stop(timeoutMs: number): Promise<'ended' | 'killed'> {
