@@ -621,6 +621,34 @@ test('an unexpected crash is recorded, and the node is started again at the end'
   expect(summary.failure).toBeUndefined();
 });
 
+test('a node that crashes while the recovery is checked is started again for the final phase', async () => {
+  const run = async (crashAtMs: number) => {
+    const time = virtualTime();
+    const { system, cluster } = registerCluster(time, basePlan.nodes, 1);
+    const n2 = cluster.nodes[1] as Node;
+    time.after(crashAtMs, () => void n2.kill());
+    const recorder = memoryRecorder(time);
+    const { crashes } = await time.run(() =>
+      drive({
+        plan: { ...basePlan, faults: [scheduled(0, 'isolate', 1000, 20_000)] },
+        system,
+        settings: { options: {}, bug: undefined, runtime: 'sim' },
+        workload: anyRegisters,
+        faults: [faults.isolate],
+        cluster,
+        time,
+        recorder,
+        log: () => {},
+        signal: new AbortController().signal,
+      }),
+    );
+    const next = readJsonl(recorder.text()).marks.find(({ what }) => what === 'final' || what === 'end');
+    return { crashes: crashes.length, state: await n2.state(), checkedAtMs: ms(next?.time ?? NaN) };
+  };
+  const { checkedAtMs } = await run(1e6);
+  expect(await run(checkedAtMs - 5)).toMatchObject({ crashes: 1, state: 'running' });
+});
+
 test('a crash just before the end of the run is recorded, with the exit status', async () => {
   const time = virtualTime();
   const { system, cluster } = registerCluster(time, basePlan.nodes, 1);

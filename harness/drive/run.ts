@@ -334,7 +334,14 @@ export class Run {
       }
       throw error;
     }
+    const crashes = this.#monitor.crashes.length;
     if (main) await this.#recovery.run(main.phase, main.source);
+    // The final reads show what a node has kept, also if it has crashed under the load of that check.
+    await this.#monitor.detectCrashes();
+    if (this.#monitor.crashes.length > crashes && !signal.aborted)
+      await recover(this.#readiness, cluster.nodes, signal, log).catch((error: unknown) =>
+        log({ message: 'a node that has crashed did not start again', error: messageOf(error) }),
+      );
   }
 
   async #restart(node: Node): Promise<void> {
