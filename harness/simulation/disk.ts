@@ -20,6 +20,8 @@ const CACHED_MS = 0.02;
 const PROBES = '/probes';
 /** If a tenth of the pages survives a crash, none of these does in one case of 700,000. */
 const PROBE_PAGES = 128;
+const PROBE_OFFSETS = Array.from({ length: PROBE_PAGES }, (_, page) => page * PAGE_BYTES);
+const MARK = Buffer.of(1);
 const [FILE, FOLDER] = [1, 2];
 
 export class Disk implements NodeDisk {
@@ -130,20 +132,25 @@ export class Disk implements NodeDisk {
   }
 
   async writeUnsynced(): Promise<UnsyncedData> {
-    const bytes = PROBE_PAGES * PAGE_BYTES;
     // The file exists already, because a sync of its folder would make the program's changes to names durable, too.
-    this.#save(`${PROBES}/page`, Buffer.alloc(bytes));
-    this.#withFile(`${PROBES}/page`, WRITE, (handle) =>
-      this.#perform('write', handle, 0, Buffer.alloc(bytes, 1)),
-    );
+    this.#withFile(`${PROBES}/page`, { ...WRITE, truncate: true }, (handle) => {
+      // Holes and single bytes, because megabytes of buffers for each fault make V8 collect its whole heap several times in a test.
+      this.#perform('truncate', handle, PROBE_PAGES * PAGE_BYTES);
+      // `probe` overwrites the first page, which must need no space.
+      this.#perform('write', handle, 0, Buffer.of(0));
+      this.#perform('sync', handle);
+      for (const offset of PROBE_OFFSETS) this.#perform('write', handle, offset, MARK);
+    });
     this.makeFolder(`${PROBES}/${++this.#probedNames}`);
     return { pages: PROBE_PAGES, names: 1 };
   }
 
   async countUnsynced(): Promise<UnsyncedData> {
-    const bytes = this.#load(`${PROBES}/page`, PROBE_PAGES * PAGE_BYTES);
+    const marked = this.#withFile(`${PROBES}/page`, READ, (handle) =>
+      PROBE_OFFSETS.filter((offset) => MARK.equals(this.#perform('read', handle, 1, offset))),
+    );
     return {
-      pages: Array.from({ length: PROBE_PAGES }).filter((_, page) => bytes[page * PAGE_BYTES] === 1).length,
+      pages: marked.length,
       names: Number(this.#exists(`${PROBES}/${this.#probedNames}`)),
     };
   }
@@ -196,8 +203,8 @@ export class Disk implements NodeDisk {
     }
   }
 
-  #load(path: string, length = Infinity): Buffer {
-    return this.#withFile(path, READ, (handle) => this.#perform('read', handle, length, 0));
+  #load(path: string): Buffer {
+    return this.#withFile(path, READ, (handle) => this.#perform('read', handle, Infinity, 0));
   }
 
   /** The contents are durable afterwards. */
