@@ -195,6 +195,8 @@ async function perform(
 }
 
 resolveOwnPackages();
+// Each workload imports the checkers, which are hundreds of modules in a clone.
+channel.keepModules(new URL('.', import.meta.resolve('knossos-js')).href);
 const { default: system } = (await import(systemUrl)) as { readonly default: System };
 
 channel.listen((message: ToClients) => {

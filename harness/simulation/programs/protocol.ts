@@ -128,6 +128,8 @@ export interface Channel {
   send(message: readonly unknown[]): void;
   /** The program then never ends by itself. */
   listen(onMessage: (message: never) => void): void;
+  /** Keep the ES modules in the folder with this URL for the next life of the thread. They must have no state. */
+  keepModules(folder: string): void;
   /** End the run, because it needs something that is not simulated. */
   refuse(topic: Topic, detail: string): never;
   /** Load all bindings of this Node. Returns their refused functions, each with its purpose, or null if it is not reviewed. */

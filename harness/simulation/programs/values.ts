@@ -1,4 +1,5 @@
 /** How the harness and the program with the clients pass values and errors to each other. */
+import { ExpectedError } from '../../errors.ts';
 
 /** A value at the end of a message: nothing for undefined, JSON, or the bytes of anything else. */
 type Packed = readonly unknown[];
@@ -47,10 +48,10 @@ export function packError(error: unknown, depth = 0): PackedError {
     message,
     ...Object.fromEntries(details),
     // Only a mistake is shown with its position, and formatting a stack takes long.
-    ...(cause === undefined && name !== 'NotApplied' && { stack: error.stack }),
+    ...(depth === 0 && cause === undefined && name !== 'NotApplied' && { stack: error.stack }),
     ...(cause !== undefined && depth < 3 && { cause: packError(cause, depth + 1) }),
   };
 }
 
 export const unpackError = ({ message, cause, ...rest }: PackedError): Error =>
-  Object.assign(new Error(message, cause && { cause: unpackError(cause) }), rest);
+  Object.assign(new ExpectedError(message, cause && { cause: unpackError(cause) }), rest);

@@ -26,7 +26,7 @@ import { atomics, hasActivePorts, messaging, onResumed, replaceAtomics } from '.
 import { loadProgram } from './program.ts';
 import { onSignal, processFunctions, replaceOutput, startProcess } from './process.ts';
 import { fraction, seedRandom } from './random.ts';
-import { reset, watchForReuse } from './reuse.ts';
+import { keepModules, reset, watchForReuse } from './reuse.ts';
 import { hasActiveSockets, network, onSocketEvent } from './sockets.ts';
 import { supplyAddOn } from './sqlite/better-sqlite3.ts';
 import { sqlite } from './sqlite/database.ts';
@@ -43,6 +43,7 @@ const channel: Channel = {
     onMessage = listener;
     for (const message of earlyMessages.splice(0)) listener(message);
   },
+  keepModules,
   refuse,
   refusedFunctions,
 };

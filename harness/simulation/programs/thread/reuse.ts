@@ -107,12 +107,18 @@ function renewDispatcher({ getGlobalDispatcher, setGlobalDispatcher, EnvHttpProx
     resets.push(() => setGlobalDispatcher(new Agent()));
 }
 
+const keptFolders: string[] = [];
+/** See {@link Channel.keepModules}. */
+export const keepModules = (folder: string): void => void keptFolders.push(folder);
+
 /** The snapshot has emptied the cache of `require`. */
 function forgetModules(): void {
   const { resolveHooks, loadHooks } = builtin('internal/modules/customization_hooks');
   resolveHooks.length = loadHooks.length = 0;
   const { loadCache } = builtin('internal/modules/esm/loader').getOrInitializeCascadedLoader();
-  for (const url of loadCache.keys()) if (!url.startsWith('node:')) Map.prototype.delete.call(loadCache, url);
+  const prefixes = ['node:', ...keptFolders.splice(0)];
+  for (const url of loadCache.keys())
+    if (!prefixes.some((prefix) => url.startsWith(prefix))) Map.prototype.delete.call(loadCache, url);
   syncBuiltinESMExports();
 
   // `require` also remembers where a request has led, and takes a module there that `import` has only parsed for a cycle. It
