@@ -278,3 +278,14 @@ test('a full disk takes the part of a write that fits, and fails the next write'
   disk.setFault('allocate', { error: 'ENOSPC' });
   expect([write(30), write(20)]).toEqual([10, 'ENOSPC']);
 });
+
+test('a kill tears at most one of the writes to a file, at the end of a page', () => {
+  const sizes = Array.from({ length: 40 }, (_, seed) => {
+    const fileSystem = newFileSystem(seed);
+    const handle = fileSystem.perform(['open', '/log', { ...mode, append: true }]) as number;
+    fileSystem.perform(['write', handle, null, Buffer.alloc(10)]);
+    for (let i = 0; i < 4; i++) fileSystem.interrupt(['write', handle, null, Buffer.alloc(2 * PAGE_BYTES)]);
+    return (fileSystem.perform(['stat', handle, true]) as { size: number }).size;
+  });
+  expect(new Set(sizes)).toEqual(new Set([10, PAGE_BYTES, 2 * PAGE_BYTES]));
+});

@@ -3,6 +3,7 @@
  * when their file is synced, and so are truncations; changes to names are durable when an affected folder is synced.
  */
 import { posix } from 'node:path';
+import { ExpectedError } from '../errors.ts';
 import type { Random } from '../random.ts';
 import type { DiskFault, DiskOperation, UnsyncedData } from '../runtime.ts';
 
@@ -65,7 +66,7 @@ export type FileOperation =
   | readonly ['symlink', path: string, target: string];
 
 /** A failed system call. `code` is the name of its error, such as `ENOENT`. */
-export class FileError extends Error {
+export class FileError extends ExpectedError {
   readonly code: string;
 
   constructor(code: string) {
@@ -143,6 +144,8 @@ export class FileSystem {
   readonly #wallMs: () => number;
   readonly #root: Inode;
   readonly #handles = new Map<number, Handle>();
+  /** The files to which the process was writing when it was killed. */
+  readonly #interrupted = new Set<Inode>();
   readonly #unsyncedFiles = new Map<Inode, Durable>();
   /** The changes to names that are not durable, oldest first. Each has the entries as they were before. */
   readonly #unsyncedNames: (readonly Entry[])[] = [];
@@ -239,6 +242,23 @@ export class FileSystem {
     ];
   }
 
+  /** A signal kills the process during an operation. Linux copies a write page by page, so a large one may leave its first pages. */
+  interrupt(operation: FileOperation): void {
+    if (operation[0] !== 'write' || operation[3].length <= PAGE_BYTES) return;
+    const [, number, offset, bytes] = operation;
+    try {
+      const handle = this.#handle(number);
+      // Other writes to the file wait for its lock.
+      if (this.#interrupted.has(handle.inode)) return;
+      this.#interrupted.add(handle.inode);
+      const start = handle.mode.append ? handle.inode.size : (offset ?? handle.position);
+      const { done } = this.#effects.pick([...pagesOf(start, bytes.length)]);
+      this.#write(handle, offset, bytes.subarray(0, done));
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+    }
+  }
+
   /** Whether the operation waits for the device, and not only for the page cache. */
   syncs([name, handle]: FileOperation): boolean {
     return name === 'sync' || (name === 'write' && this.#handles.get(handle)?.mode.sync === true);
@@ -293,6 +313,7 @@ export class FileSystem {
 
   /** The program has ended. What it wrote stays in the page cache. */
   closeAll(): void {
+    this.#interrupted.clear();
     for (const handle of this.#handles.keys()) this.#close(handle);
   }
 

@@ -10,6 +10,10 @@ import { SimulatedProcess } from './process.ts';
 
 /** The output that is kept of each machine, in characters. Beyond it, the older half is dropped. */
 const MAX_OUTPUT = 2 ** 25;
+/** How long a machine has been up when the simulation begins, and at least when it is back from a power failure. */
+const UPTIME_MS = { first: 60_000, least: 5000 };
+/** After this share of the power failures, the program gets the process id that it had before. */
+const SAME_PID = 0.25;
 const ENVIRONMENT = {
   HOME: DATA_FOLDER,
   TMPDIR: TEMPORARY_FOLDER,
@@ -37,6 +41,11 @@ export class ProgramMachine implements ProcessContext {
   readonly onEnd = new Set<(status: ExitStatus) => void>();
   readonly #program: Program;
   #lives = 0;
+  /** See {@link Launch.uptimeMs}. */
+  #uptimeMs = UPTIME_MS.first;
+  /** Of the current or the last process. */
+  #pid: number | undefined;
+  #keepsPid = false;
   #outputLength = 0;
 
   constructor(world: MachineContext, name: string, program: Program) {
@@ -45,7 +54,7 @@ export class ProgramMachine implements ProcessContext {
     this.#program = program;
     this.clocks = new Clocks(world);
     this.disk = new Disk(world, name, () => this.clocks.wall(), DATA_FOLDER);
-    this.disk.onCrash = () => world.tcp.losePower(name);
+    this.disk.onCrash = () => this.#losePower();
     this.disk.makeFolder(TEMPORARY_FOLDER);
     this.disk.fileSystem.syncAll();
   }
@@ -59,12 +68,17 @@ export class ProgramMachine implements ProcessContext {
     const { world, name } = this;
     const { options, env, cwd = DATA_FOLDER, ...command } = this.#program;
     const random = world.random.fork(`${name} life ${++this.#lives}`);
+    const serial = world.nextPid();
+    const pid = (this.#pid = (this.#keepsPid && this.#pid) || serial);
+    this.#keepsPid = false;
     const launch = {
       ...command,
       ...world.launchSettings,
       env: { ...ENVIRONMENT, ...env },
       cwd,
-      pid: world.nextPid(),
+      pid,
+      serial,
+      uptimeMs: this.#uptimeMs,
       threadId: 0,
       startFolder: process.cwd(),
       hostname: name,
@@ -79,6 +93,15 @@ export class ProgramMachine implements ProcessContext {
 
   kill(): void {
     this.process?.end({ code: undefined, signal: 'SIGKILL' });
+  }
+
+  /** The next kernel counts time and processes from its own boot. */
+  #losePower(): void {
+    const random = this.world.random.fork(`${this.name} boot ${this.#lives}`);
+    const uptimeMs = UPTIME_MS.least + random.below(UPTIME_MS.first - UPTIME_MS.least);
+    this.#uptimeMs = uptimeMs - Math.floor(this.clocks.monotonic());
+    this.#keepsPid = random.fraction() < SAME_PID;
+    this.world.tcp.losePower(this.name);
   }
 
   /** Called by its process. */

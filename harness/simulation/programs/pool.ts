@@ -14,6 +14,8 @@ export interface Job {
   begin(): number;
   /** Do the work. Returns the function that reports its result. */
   perform(): () => void;
+  /** Called in place of `perform` if a signal ends the process while the job has a thread. */
+  interrupt(): void;
 }
 
 /** Threads take the jobs in their order, and finish them in any order. */
@@ -52,11 +54,12 @@ export class Pool {
     });
   }
 
-  /** The process ends. At an exit, libuv waits for all jobs. A signal leaves them undone. */
+  /** The process ends. At an exit, libuv waits for all jobs. A signal leaves them undone, or done in part. */
   end(isExit: boolean): void {
-    const jobs = [...this.#started, ...this.#waiting.splice(0)];
+    const [started, waiting] = [[...this.#started], this.#waiting.splice(0)];
     this.#started.clear();
-    if (isExit) for (const job of jobs) job.perform();
+    if (isExit) for (const job of [...started, ...waiting]) job.perform();
+    else for (const job of started) job.interrupt();
   }
 
   #delay(): number {

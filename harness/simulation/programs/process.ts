@@ -28,6 +28,8 @@ export class SimulatedProcess implements SocketOwner {
   #events: Event[] = [];
   /** The request until whose end it takes no other event. Its start is the request 0. */
   #blockedBy: number | undefined = 0;
+  /** The synchronous call for files that has not taken effect. */
+  #fileCall: FileOperation | undefined;
   #unblocking: Event | undefined;
   #isPaused = false;
   #isScheduled = false;
@@ -43,7 +45,7 @@ export class SimulatedProcess implements SocketOwner {
     const { world } = machine;
     this.#pool = new Pool(
       world,
-      world.random.fork(`pool ${launch.pid}${launch.threadId ? `.${launch.threadId}` : ''}`),
+      world.random.fork(`pool ${launch.serial}${launch.threadId ? `.${launch.threadId}` : ''}`),
     );
     this.#group = group ?? new ThreadGroup(machine, (...args) => new SimulatedProcess(machine, ...args));
     this.#group.add(this, { launch, options, thread: this.#thread });
@@ -86,6 +88,7 @@ export class SimulatedProcess implements SocketOwner {
     if (this.exitStatus) return;
     this.exitStatus = status;
     this.#thread.end();
+    if (this.#fileCall && status.signal) this.#machine.disk.fileSystem.interrupt(this.#fileCall);
     this.#pool.end(status.signal === undefined);
     const unread = this.#events.flatMap((event) =>
       event[0] === 'data' || event[0] === 'connection' ? event[1] : [],
@@ -163,8 +166,9 @@ export class SimulatedProcess implements SocketOwner {
         );
       case 'file': {
         // It takes effect at the end of its duration, unless the process has ended by then.
-        const operation = call.slice(2) as unknown as FileOperation;
+        const operation = (this.#fileCall = call.slice(2) as unknown as FileOperation);
         return void machine.world.after(machine.disk.durationOf(operation), () => {
+          this.#fileCall = undefined;
           if (!this.exitStatus) this.deliver(this.#accessFile(call[1], operation));
         });
       }
@@ -181,6 +185,7 @@ export class SimulatedProcess implements SocketOwner {
             const done: Event = operation ? this.#accessFile(call[1], operation) : ['done', call[1], null];
             return () => this.deliver(done);
           },
+          interrupt: () => operation && machine.disk.fileSystem.interrupt(operation),
         });
       }
       case 'transform':

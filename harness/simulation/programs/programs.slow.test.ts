@@ -390,6 +390,61 @@ describe('faults', () => {
     ]);
   });
 
+  test('after a power failure the monotonic clock begins again, and the process id may be the same', async () => {
+    const n1 = `const start = performance.now();
+      setTimeout(() => console.log(process.pid, require('os').uptime(), Math.round(performance.now() - start)), 500);
+      setInterval(() => {}, 1e6)`;
+    const printed = await withPrograms(
+      { n1 },
+      async ({ nodes, sleep }) => {
+        for (let life = 0; life <= 20; life++) {
+          await sleep(100_000);
+          await nodes.n1.kill();
+          if (life % 2 === 1) await nodes.n1.disk?.crash({ pages: 0, names: 1 });
+          await nodes.n1.start();
+        }
+        return nodes.n1.printed();
+      },
+      { reuse: { threads: 0 } },
+    );
+    const lives = printed.split('\n', 21).map((line) => line.split(' ').map(Number) as [number, number, number]);
+    const changes = lives.slice(1).map(([pid, uptime, waited], i) => {
+      const [lastPid, lastUptime] = lives[i] ?? [];
+      const clock = Math.round(uptime - Number(lastUptime)) === 100 ? 'goes on' : uptime < 61 && 'is reset';
+      return `${i % 2 === 1 ? 'power' : 'kill'}: ${pid === lastPid ? 'same' : 'new'} pid, clock ${clock}, ${waited} ms`;
+    });
+    expect([...new Set(changes)].toSorted()).toEqual([
+      'kill: new pid, clock goes on, 500 ms',
+      'power: new pid, clock is reset, 500 ms',
+      'power: same pid, clock is reset, 500 ms',
+    ]);
+  });
+
+  test.each([
+    ['fs.writeSync(fd, bytes)', 10_000, [100, 4096, 8192]],
+    ['fs.write(fd, bytes, () => {})', 10_000, [100, 4096, 8192, 10_100]],
+    ['fs.writeSync(fd, bytes)', 4096, [100]],
+  ])('a kill during %s of %i bytes leaves a file with one of the sizes %j', async (write, length, expected) => {
+    const n1 = `const fs = require('fs'), fd = fs.openSync('log', 'a'), bytes = Buffer.alloc(${length});
+      console.log(fs.fstatSync(fd).size);
+      fs.ftruncateSync(fd, 100);
+      setTimeout(() => ${write}, 10)`;
+    const printed = await withPrograms(
+      { n1 },
+      async ({ nodes, sleep }) => {
+        await nodes.n1.disk?.setFault('write', { delayMs: 1000 });
+        for (let life = 0; life < 30; life++) {
+          await sleep(500);
+          await nodes.n1.kill();
+          await nodes.n1.start();
+        }
+        return nodes.n1.printed();
+      },
+      { reuse: { threads: 0 } },
+    );
+    expect(new Set(printed.trim().split('\n').slice(1).map(Number))).toEqual(new Set(expected));
+  });
+
   test('`power-failure` loses and tears unsynced pages, and reverts only renames that no sync has followed', async () => {
     const n1 = `const fs = require('fs');
       if (fs.existsSync('unsynced')) {

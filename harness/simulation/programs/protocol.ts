@@ -19,6 +19,10 @@ export interface Launch {
   /** Where Labrys was started, which is the current folder of a real node. The paths of the command may be relative to it. */
   readonly startFolder: string;
   readonly pid: number;
+  /** Unlike {@link pid}, it differs for all processes of a simulation. */
+  readonly serial: number;
+  /** What its monotonic clock shows in addition to the one in `time`, in whole ms. */
+  readonly uptimeMs: number;
   /** 0 for the main thread. A worker's port to its parent is attached to its start. */
   readonly threadId: number;
   readonly hostname: string;

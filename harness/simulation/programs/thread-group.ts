@@ -114,7 +114,7 @@ export class ThreadGroup {
     const threadId = ++this.#lastId;
     const seed = launch.seed.with(
       1,
-      this.#machine.world.random.fork(`thread ${threadId} of ${launch.pid}`).below(2 ** 32),
+      this.#machine.world.random.fork(`thread ${threadId} of ${launch.serial}`).below(2 ** 32),
     );
     const worker = this.#start({ ...launch, ...rest, file, source, preloads, threadId, seed }, options, this);
     const details = this.#detailsOf(worker);

@@ -61,7 +61,7 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
     });
   }
 
-  /** Process ids are never used again, so that a lock file does not seem to belong to the next life. */
+  /** A process id that no machine has used. */
   nextPid(): number {
     return ++this.#lastPid;
   }

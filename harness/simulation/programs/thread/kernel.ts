@@ -7,9 +7,6 @@ import type { Call, Event, LastCall, Launch } from '../protocol.ts';
 import type { Topic } from '../reasons.ts';
 import type { Internal } from './internals.ts';
 
-/** The machine has been up for this long when the simulation begins. */
-const UPTIME_MS = 60_000;
-
 /** The machine's clocks, in ms. While the program runs, only its reads advance them. */
 export const clock = { wall: 0, monotonic: 0 };
 
@@ -58,14 +55,16 @@ export function awaitLaunch(isFirst: boolean): void {
   requests.clear();
   messages.areDue = false;
   queued.completed.length = queued.closed.length = clock.monotonic = 0;
-  [[, launch]] = (isFirst ? receive() : waitUntil(Infinity)) as [Extract<Event, { 0: 'start' }>];
+  if (isFirst) receive();
+  else waitUntil(Infinity);
 }
 
 /** Wait for the next turn. Returns its events. */
 function receive(): readonly Event[] {
   const [time, ...events] = mailbox.receive() as [Extract<Event, { 0: 'time' }>, ...Event[]];
+  if (events[0]?.[0] === 'start') launch = events[0][1];
   clock.wall = time[1];
-  clock.monotonic = Math.max(clock.monotonic, UPTIME_MS + time[2]);
+  clock.monotonic = Math.max(clock.monotonic, launch.uptimeMs + time[2]);
   clockReads = 0;
   return events;
 }
@@ -83,7 +82,7 @@ function endTurn(last: LastCall): readonly Event[] {
 
 /** Let the others run until there are events, or until this time of the monotonic clock. */
 export const waitUntil = (dueMs: number): readonly Event[] =>
-  endTurn(['wait', dueMs === Infinity ? null : dueMs - UPTIME_MS]);
+  endTurn(['wait', dueMs === Infinity ? null : dueMs - launch.uptimeMs]);
 
 /** No more code of the program runs, not even a `finally`. The simulation terminates the thread. */
 export function halt(...last: LastCall): never {
