@@ -1,24 +1,28 @@
 /**
  * What a swarm of a plain HTTP server with a log file costs: `npm run bench -- swarm-of-programs [TESTS] [CHECKOUT...]`.
- * Each CHECKOUT is the folder of another version of Labrys, which gets the same operations and faults. The floor is the same number of
- * requests without Labrys and without faults: Node's `fetch`, `http` and `fs`, without the time in the kernel.
+ * Each CHECKOUT is the folder of another version of Labrys, which gets the same load, and the faults that this version has injected.
+ * The floor repeats this version's requests and restarts with Node's `fetch`, `http` and `fs` alone, and without the time in the kernel.
+ * Each of them has a process, and they take turns test by test, so that a busy machine slows all of them alike.
  */
-import { execFileSync } from 'node:child_process';
+import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import type { AddressInfo, Server } from 'node:net';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import type { Server } from 'node:http';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as preparing from '../harness/plan/prepare.ts';
+import type { Result } from '../harness/record/result.ts';
 import type * as searching from '../harness/run/search.ts';
 
 const root = join(import.meta.dirname, '..');
 const fixture = (name: string): string => join(root, 'harness/simulation/programs/testing', name);
-const SECONDS = 15;
-const RATE = 30;
+const FLOOR = 'the floor';
+/** With fewer clients, those that wait on half-open connections would drop a part of the load. */
+const [SECONDS, RATE, CLIENTS] = [15, 30, 10];
 /** About as many crashes as in a test of `chaos`. Each version would plan other faults. */
-const faults = Array.from({ length: 2 * SECONDS - 1 }, (_, number) => ({
+const FAULTS = Array.from({ length: 2 * SECONDS - 1 }, (_, number) => ({
   number,
   fault: number % 2 === 0 ? 'kill' : 'power-failure',
   variant: 'one',
@@ -26,76 +30,153 @@ const faults = Array.from({ length: 2 * SECONDS - 1 }, (_, number) => ({
   durationMs: 20,
 }));
 
-/** Run the tests as a swarm does, with its repetition of the first one in new threads. Returns the number of operations. */
-async function simulate(tests: number, checkout: string, calls: string): Promise<number> {
+/** A line of `history.jsonl`. */
+interface Line {
+  readonly type: string;
+  readonly process?: number;
+  readonly f?: string;
+  readonly key?: string;
+  readonly value?: unknown;
+  readonly name?: string;
+  readonly details?: { readonly number?: number };
+}
+
+interface Test {
+  readonly seed: number;
+  readonly calls: string;
+  /** The history of this version, if it has run already. */
+  readonly model: readonly Line[] | undefined;
+}
+
+interface Measured {
+  readonly history: readonly Line[];
+  /** Of processor time, since the process has started. */
+  readonly seconds: number;
+}
+
+/** How commit 9a5d5dd7 runs a test of a swarm. */
+interface Earlier {
+  simulateTest(prepared: unknown): Promise<{ readonly text: string }>;
+  resultOfSimulated(prepared: unknown, run: unknown): Result;
+}
+
+/** Run and judge a test as a swarm does, with its repetition of the first one in new threads. */
+async function simulate(checkout: string, { seed, calls, model }: Test): Promise<readonly Line[]> {
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(checkout, file)).href);
-  const { prepare } = (await load('harness/plan/prepare.ts')) as typeof preparing;
-  const { tryTest } = (await load('harness/run/search.ts')) as typeof searching;
-  const options = {
-    runtime: 'sim',
-    nemesis: 'kill,power-failure',
-    quorum: 'always',
-    clients: 3,
-    rate: RATE,
-  } as const;
-  let operations = 0;
-  for (let seed = 1; seed <= tests; seed++) {
-    const given = { ...options, options: { calls }, time: SECONDS * 1000, seed };
-    const prepared = await prepare(fixture('store-system.ts'), given);
-    const { history, result } = await tryTest({ ...prepared, plan: { ...prepared.plan, faults } });
-    if (result.verdict !== 'pass') throw new Error(result.sentence);
-    operations += history.length;
-    if (seed === 1) console.log(seconds());
+  const isEarlier = !existsSync(join(checkout, 'harness/run'));
+  const { prepare } = (await load(`harness/${isEarlier ? 'cli' : 'plan'}/prepare.ts`)) as typeof preparing;
+  const common = { runtime: 'sim', nemesis: 'kill,power-failure', quorum: 'always' } as const;
+  const words = { clients: `${CLIENTS}`, rate: `${RATE}`, time: `${SECONDS}s`, seed: `${seed}` };
+  const prepared = await prepare(
+    fixture('store-system.ts'),
+    isEarlier
+      ? ({ ...common, ...words, option: [`calls=${calls}`] } as never)
+      : { ...common, clients: CLIENTS, rate: RATE, time: SECONDS * 1000, seed, options: { calls } },
+  );
+  const faults = model?.flatMap(
+    ({ name, details }) => (name === 'fault' && FAULTS[details?.number ?? -1]) || [],
+  );
+  const test = { ...prepared, plan: { ...prepared.plan, faults: faults ?? FAULTS } };
+  if (isEarlier) {
+    const earlier = (await load('harness/cli/simulate.ts')) as Earlier;
+    const run = await earlier.simulateTest(test);
+    return linesOf(run.text, earlier.resultOfSimulated(test, run));
   }
-  return operations;
+  const { source, result } = await ((await load('harness/run/search.ts')) as typeof searching).tryTest(test);
+  return linesOf(String(source), result);
 }
 
-async function floor(tests: number, calls: string): Promise<number> {
-  Object.assign(process.env, { CALLS: calls, HOST: '127.0.0.1', PORT: '0' });
-  const { server } = (await import(pathToFileURL(fixture('store-server.mjs')).href)) as { server: Server };
-  if (!server.listening) await once(server, 'listening');
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  for (let test = 1; test <= tests; test++) {
-    for (let i = 0; i < SECONDS * RATE; i++)
-      await (
-        await fetch(`${url}/s${i % 3}/${i}`, { method: 'PUT', signal: new AbortController().signal })
-      ).text();
-    if (test === 1) console.log(process.cpuUsage().user / 1e6);
-  }
-  return tests * SECONDS * RATE;
+function linesOf(text: string, { verdict, sentence }: Result): readonly Line[] {
+  if (verdict !== 'pass') throw new Error(sentence);
+  return JSON.parse(`[${text.trimEnd().replaceAll('\n', ',')}]`) as Line[];
 }
 
-function seconds(): number {
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await server[Symbol.asyncDispose]();
+  return port;
+}
+
+let [lives, closedPort] = [0, 0];
+
+/**
+ * The requests of a history, one at a time. One that was not acknowledged goes to a closed port. A restart closes the connections and
+ * loads the server's module again. Nothing is simulated, recorded or judged.
+ */
+async function replay({ calls, model = [] }: Test): Promise<readonly Line[]> {
+  closedPort ||= await freePort();
+  process.chdir(mkdtempSync(join(process.cwd(), 't')));
+  const port = await freePort();
+  Object.assign(process.env, { CALLS: calls, HOST: '127.0.0.1', PORT: port });
+  const request = async (to: number, method: string, path: string): Promise<string> =>
+    (await fetch(`http://127.0.0.1:${to}${path}`, { method, signal: new AbortController().signal })).text();
+  const start = async (): Promise<Server> => {
+    const url = `${pathToFileURL(fixture('store-server.mjs')).href}?${++lives}`;
+    const { server } = (await import(url)) as { server: Server };
+    if (!server.listening) await once(server, 'listening');
+    // The first request may still find the connection of the last life.
+    await request(port, 'GET', '').catch(() => request(port, 'GET', ''));
+    return server;
+  };
+  let server = await start();
+  const invoked = new Map<unknown, Line>();
+  for (const line of model) {
+    if (line.name === 'fault') {
+      await server[Symbol.asyncDispose]();
+      server = await start();
+    }
+    if (line.type === 'invoke') invoked.set(line.process, line);
+    const { f, key, value } = invoked.get(line.process) ?? line;
+    if (line.type === 'invoke' || !invoked.delete(line.process)) continue;
+    if (line.type !== 'ok') await request(closedPort, 'GET', '').catch(() => {});
+    else if (f === 'add') await request(port, 'PUT', `/${key}/${String(value)}`);
+    else JSON.parse(await request(port, 'GET', `/${key}`));
+  }
+  await server[Symbol.asyncDispose]();
+  process.chdir('..');
+  return model;
+}
+
+async function serve(subject: string, test: Test): Promise<void> {
+  const history = await (subject === FLOOR ? replay(test) : simulate(subject, test));
   const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
+  process.send?.({ history, seconds: (user + (subject === FLOOR ? 0 : system)) / 1e6 } satisfies Measured);
+}
+
+async function compare(tests: number, calls: string, subjects: readonly string[]): Promise<void> {
+  using stack = new DisposableStack();
+  const cwd = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
+  stack.defer(() => rmSync(cwd, { recursive: true }));
+  const execArgv = ['--conditions=@labrys/source'];
+  const rows = subjects.map((name) => {
+    const cache = join(name === FLOOR ? root : name, 'node_modules/.cache/labrys');
+    const env = { ...process.env, SUBJECT: name, NODE_COMPILE_CACHE: cache };
+    const child = stack.use(fork(import.meta.filename, { cwd, env, execArgv }));
+    const ended = new AbortController();
+    child.on('exit', () => ended.abort(`${name} has failed`));
+    return { name, child, signal: ended.signal, runs: [] as Measured[] };
+  });
+  for (let seed = 1; seed <= tests; seed++)
+    for (const { child, signal, runs } of rows) {
+      child.send({ seed, calls, model: rows[0]?.runs[seed - 1]?.history } satisfies Test);
+      runs.push((await once(child, 'message', { signal }))[0] as Measured);
+    }
+  for (const { name, runs } of rows) {
+    const mean = (counts: (line: Line) => boolean): string =>
+      (runs.flatMap(({ history }) => history.filter(counts)).length / tests).toFixed(1);
+    const [first, all] = [runs[0]?.seconds ?? NaN, runs.at(-1)?.seconds ?? NaN];
+    console.log(
+      `${calls} calls, ${name}: ${all.toFixed(1)} s; the first test ${first.toFixed(1)} s, each later one ${((all - first) / (tests - 1)).toFixed(2)} s.`,
+      `A test has ${mean(({ type }) => type === 'invoke')} operations (${mean(({ type }) => type === 'ok')} ok) and ${mean((line) => line.name === 'fault')} faults.`,
+    );
+  }
 }
 
 const [tests = '40', ...checkouts] = process.argv.slice(2);
-const [subject, calls] = process.env['SUBJECT']?.split('\n') ?? [];
-if (subject && calls) {
-  const operations = await (subject === 'floor'
-    ? floor(Number(tests), calls)
-    : simulate(Number(tests), subject, calls));
-  console.log(`${subject === 'floor' ? process.cpuUsage().user / 1e6 : seconds()}\n${operations}`);
-  process.exit();
-}
-for (const kind of ['sync', 'async'])
-  for (const one of [root, ...checkouts.map((folder) => resolve(folder)), 'floor']) {
-    const cwd = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
-    const env = {
-      ...process.env,
-      SUBJECT: `${one}\n${kind}`,
-      NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/labrys'),
-    };
-    try {
-      const argv = ['--conditions=@labrys/source', import.meta.filename, tests];
-      const printed = execFileSync(process.execPath, argv, { cwd, env, encoding: 'utf8' });
-      const [first, all, operations] = printed.split('\n').map(Number) as [number, number, number];
-      const later = (all - first) / (Number(tests) - 1);
-      console.log(
-        `${kind} calls, ${one}: the first test ${first.toFixed(1)} s, each later one ${later.toFixed(2)} s, with ${Math.round(operations / Number(tests))} operations`,
-      );
-    } finally {
-      rmSync(cwd, { recursive: true });
-    }
-  }
+const subject = process.env['SUBJECT'];
+if (subject) process.on('message', (test: Test) => void serve(subject, test));
+else
+  for (const calls of ['sync', 'async'])
+    await compare(Number(tests), calls, [root, ...checkouts.map((folder) => resolve(folder)), FLOOR]);

@@ -407,7 +407,9 @@ describe('faults', () => {
       },
       { reuse: { threads: 0 } },
     );
-    const lives = printed.split('\n', 21).map((line) => line.split(' ').map(Number) as [number, number, number]);
+    const lives = printed
+      .split('\n', 21)
+      .map((line) => line.split(' ').map(Number) as [number, number, number]);
     const changes = lives.slice(1).map(([pid, uptime, waited], i) => {
       const [lastPid, lastUptime] = lives[i] ?? [];
       const clock = Math.round(uptime - Number(lastUptime)) === 100 ? 'goes on' : uptime < 61 && 'is reset';
@@ -424,26 +426,29 @@ describe('faults', () => {
     ['fs.writeSync(fd, bytes)', 10_000, [100, 4096, 8192]],
     ['fs.write(fd, bytes, () => {})', 10_000, [100, 4096, 8192, 10_100]],
     ['fs.writeSync(fd, bytes)', 4096, [100]],
-  ])('a kill during %s of %i bytes leaves a file with one of the sizes %j', async (write, length, expected) => {
-    const n1 = `const fs = require('fs'), fd = fs.openSync('log', 'a'), bytes = Buffer.alloc(${length});
+  ])(
+    'a kill during %s of %i bytes leaves a file with one of the sizes %j',
+    async (write, length, expected) => {
+      const n1 = `const fs = require('fs'), fd = fs.openSync('log', 'a'), bytes = Buffer.alloc(${length});
       console.log(fs.fstatSync(fd).size);
       fs.ftruncateSync(fd, 100);
       setTimeout(() => ${write}, 10)`;
-    const printed = await withPrograms(
-      { n1 },
-      async ({ nodes, sleep }) => {
-        await nodes.n1.disk?.setFault('write', { delayMs: 1000 });
-        for (let life = 0; life < 30; life++) {
-          await sleep(500);
-          await nodes.n1.kill();
-          await nodes.n1.start();
-        }
-        return nodes.n1.printed();
-      },
-      { reuse: { threads: 0 } },
-    );
-    expect(new Set(printed.trim().split('\n').slice(1).map(Number))).toEqual(new Set(expected));
-  });
+      const printed = await withPrograms(
+        { n1 },
+        async ({ nodes, sleep }) => {
+          await nodes.n1.disk?.setFault('write', { delayMs: 1000 });
+          for (let life = 0; life < 30; life++) {
+            await sleep(500);
+            await nodes.n1.kill();
+            await nodes.n1.start();
+          }
+          return nodes.n1.printed();
+        },
+        { reuse: { threads: 0 } },
+      );
+      expect(new Set(printed.trim().split('\n').slice(1).map(Number))).toEqual(new Set(expected));
+    },
+  );
 
   test('`power-failure` loses and tears unsynced pages, and reverts only renames that no sync has followed', async () => {
     const n1 = `const fs = require('fs');
