@@ -123,7 +123,7 @@ function oneWay(nodes: readonly string[], few: number, how: 'deaf' | 'mute'): Sh
   return {
     cut: between(from, to),
     hit: some,
-    what: `messages from ${from.toSorted().join(' ')} to ${to.toSorted().join(' ')} are lost`,
+    what: `from ${from.toSorted().join(' ')} to ${to.toSorted().join(' ')} (one way)`,
   };
 }
 
@@ -133,8 +133,8 @@ function fromClients(nodes: readonly string[], how: 'both' | 'deaf' | 'mute'): S
   const [deaf, mute] = [between([CLIENTS], nodes), between(nodes, [CLIENTS])];
   if (how === 'both') return { cut: [...deaf, ...mute], hit: nodes, what: `clients | ${names}` };
   return how === 'deaf'
-    ? { cut: deaf, hit: nodes, what: `requests to ${names} are lost` }
-    : { cut: mute, hit: nodes, what: `answers from ${names} are lost` };
+    ? { cut: deaf, hit: nodes, what: `from clients to ${names} (one way)` }
+    : { cut: mute, hit: nodes, what: `from ${names} to clients (one way)` };
 }
 
 function between(from: readonly string[], to: readonly string[]): Link[] {
