@@ -1,4 +1,6 @@
+import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { inflateRawSync } from 'node:zlib';
 import {
   check,
   linearizable,
@@ -14,6 +16,7 @@ import {
 import { expect, test } from 'vitest';
 import type { Plan } from '../record/plan.ts';
 import type { Counterexample, ShownOperation } from '../record/result.ts';
+import { generateLoad } from './testing/load.ts';
 import { operationsInFigure, elementsOf, textOf } from './testing/parse.ts';
 import {
   sampleNames as names,
@@ -25,6 +28,7 @@ import {
 import { reportPage } from './page.ts';
 import { verdictBlock } from './terminal.ts';
 import { renderRun } from './report.ts';
+import { readRun } from './run-files.ts';
 import { NO_PROOF } from './verdict-sentence.ts';
 
 const pages = new Map<SampleName, Promise<string>>();
@@ -154,6 +158,22 @@ test.each(names)('%s: the page loads nothing, and its size is limited', async (n
   expect(data).toBeLessThan(20_000 + 13 * runs[name]().result.metrics.operations);
 });
 
+test('thousands of faults and crashes, and logs that do not compress, leave the page within its size', async () => {
+  const faults = Array.from({ length: 6000 }, (_, i) => ({ name: 'kill', what: 'n1', nodes: ['n1'], from: i / 100, to: (i + 0.5) / 100 }));
+  const { events } = generateLoad({ seed: 1, nodes: 3, clients: 5, keys: 4, seconds: 60, perSecond: 50, faults });
+  await using folder = await writeRun({ ...runs.pass(), events });
+  const run = await readRun(folder.path);
+  const noise = (i: number): string => hash('sha512', String(i));
+  const crashes = faults.map(({ from }, i) => mark(i, from, 'crash', { what: noise(i) }));
+  const logs = faults.map(({ from }, i) => ({ node: 'n1', at: from, text: noise(i) }));
+  const page = reportPage({ ...run, marks: [...run.marks, ...crashes], logs, timelineBytes: 400_000 });
+  const data = [...page.matchAll(/<template\s[\s\S]*?<\/template\s*>/g)].join('').length;
+  expect(data).toBeLessThanOrEqual(400_000);
+  expect(Buffer.byteLength(page) - data).toBeLessThan(600_000);
+  expect(textOf(page)).toContain('and 3,000 later faults, in history.jsonl');
+  expect(textOf(page)).toContain('and 5,970 later incidents, in history.jsonl');
+});
+
 test('every colour in a figure has a fallback value, because some CI servers block styles', async () => {
   for (const [, colour] of (await pageOf('staleRead')).matchAll(/(?:fill|stroke)="([^"]*)"/g))
     expect(colour).toMatch(/^(none|url\(#[a-z-]+\)|#[0-9a-f]{6}|var\(--[a-z0-9-]+,#[0-9a-f]{6}\))$/);
@@ -229,7 +249,8 @@ test('a skipped fault is listed as skipped, and is not shown in the timeline', a
     mark(2, 0.5, 'skipped', { what: 'kill leader: nobody leads', details }),
   ]);
   expect(textOf(page)).toContain('kill leader 0.500 s – ? skipped: nobody leads');
-  expect(page).toContain('&quot;faults&quot;:[]');
+  const manifest = Buffer.from(/<template name="manifest">([^<]*)/.exec(page)?.[1] ?? '', 'base64');
+  expect(JSON.parse(inflateRawSync(manifest).toString())).toMatchObject({ faults: [] });
 });
 
 test('a run with a single operation that never returned has a page', async () => {

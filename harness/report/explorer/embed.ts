@@ -4,7 +4,7 @@ import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
 import { mainPhase } from '../../record/main-phase.ts';
 import { accusedKeys } from '../counterexample/accused-keys.ts';
-import { asciiJson, html, render, trusted, type Html } from '../markup/html.ts';
+import { html, render, trusted, type Html } from '../markup/html.ts';
 import { nodeIntervals } from '../nodes/intervals.ts';
 import { formatReport, reportsOf } from '../nodes/reports.ts';
 import { faultToken, operationToken } from '../markup/palette.ts';
@@ -33,6 +33,7 @@ const MOST_OPERATIONS = 1_200_000;
 /** With the other sections, the page stays below 10 MB. */
 const MOST_BYTES = 9e6;
 const LEAST_OPERATIONS = 1000;
+const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
 /** The most operations of an anomaly that are searched for its keys. */
 const MOST_ACCUSED = 200;
@@ -59,9 +60,8 @@ export function embed(
   const faultTimes = faults.flatMap(({ from, to = from }) => [from, to]);
   const reportTimes = reportsOf(run.marks).map(({ at }) => at);
   const times = [...faultTimes, ...reportTimes, ...accused.map((id) => (callTime[id] as number) / 1e9)];
-  const context = packContext(run.plan.nodes, run.logs ?? [], run.messages ?? [], times, run.states);
-  const ofNodes = html`${templatesOf(context.messages)}${template('logs', JSON.stringify(context.logLines))}${template('states', JSON.stringify(context.states))}`;
-  const room = Math.max(mostBytes / 4, mostBytes - bytesOf(ofNodes));
+  const { context, ofNodes } = contextWithin(run, times, mostBytes / 2);
+  const room = mostBytes - bytesOf(ofNodes);
   const rowAt = (time: number): number =>
     lowerBound(0, length - 1, (row) => (callTime[row] as number) < time * 1e9);
   const violations = [...accused, ...reportTimes.slice(0, MOST_ANOMALIES).map(rowAt)];
@@ -73,7 +73,7 @@ export function embed(
     const manifest: Manifest = {
       ...manifestOf(run, rows, faults, seconds),
       ...lists,
-      context: context.context,
+      context,
     };
     if (rows.length < length)
       totals ??= templatesOf(
@@ -81,12 +81,24 @@ export function embed(
           totalsOf({ start: callTime, end: returnTime, outcome, duration: seconds * 1e6 }, undefined, 1000),
         ),
       );
-    const own = html`<template name="manifest">${asciiJson(JSON.stringify(manifest))}</template
-      >${templatesOf(columns)}${totals}`;
+    const own = html`${template('manifest', JSON.stringify(manifest))}${templatesOf(columns)}${totals}`;
     const bytes = bytesOf(own);
     if (bytes <= room || most <= LEAST_OPERATIONS)
       return { templates: html`${own}${ofNodes}`, operations: rows.length };
     most = Math.max(LEAST_OPERATIONS, Math.floor((0.9 * most * room) / bytes));
+  }
+}
+
+/** The nodes' logs, messages and states, or as many of those nearest to `times` as fit into `mostBytes`. */
+function contextWithin(
+  { plan, logs = [], messages = [], states = [] }: RecordedRun,
+  times: readonly number[],
+  mostBytes: number,
+): { readonly context: Manifest['context']; readonly ofNodes: Html } {
+  for (let share = 1; ; share /= 2) {
+    const packed = packContext(plan.nodes, logs, messages, times, states, share);
+    const ofNodes = html`${templatesOf(packed.messages)}${template('logs', JSON.stringify(packed.logLines))}${template('states', JSON.stringify(packed.states))}`;
+    if (bytesOf(ofNodes) <= mostBytes || share < LEAST_SHARE) return { context: packed.context, ofNodes };
   }
 }
 

@@ -25,6 +25,7 @@ export interface PackedContext {
  * Packs the nodes' logs, messages and states for the page. If there are too many, those nearest to `times` are kept.
  *
  * @param times the times of anomalies and faults, in seconds.
+ * @param share lowers the limits on their numbers to this fraction.
  */
 export function packContext(
   allNodes: readonly string[],
@@ -32,12 +33,13 @@ export function packContext(
   allMessages: readonly Message[],
   times: readonly number[],
   allStates: readonly NodeState[] = [],
+  share = 1,
 ): PackedContext {
-  const lines = nearest(logs, ({ at }) => [at, at], times, MOST_LINES);
-  const near = nearest(allMessages, ({ sent }) => [sent / 1e9, sent / 1e9], times, MOST_MESSAGES);
+  const lines = nearest(logs, ({ at }) => [at, at], times, Math.ceil(share * MOST_LINES));
+  const near = nearest(allMessages, ({ sent }) => [sent / 1e9, sent / 1e9], times, Math.ceil(share * MOST_MESSAGES));
   // Of the states of one instant, a moment shows the last.
   const lasting = allStates.filter(({ from, to }) => from < to);
-  const states = nearest(lasting, ({ from, to }) => [from / 1e9, to / 1e9], times, MOST_STATES);
+  const states = nearest(lasting, ({ from, to }) => [from / 1e9, to / 1e9], times, Math.ceil(share * MOST_STATES));
   const nodes = [
     ...new Set([
       ...allNodes,

@@ -10,6 +10,8 @@ import { scroll } from './scroll.ts';
 
 /** More are listed as plain text, because a run may have hundreds, and each row of a table adds many elements to the page. */
 const SHOWN = 12;
+/** So many lines take about 400 kB. */
+const LISTED = 3000;
 
 /** Every fault with its evidence and its effect on throughput. */
 export function faultList(
@@ -36,7 +38,8 @@ export function faultList(
       faults.length > SHOWN &&
       html`<details class="more">
         <summary>${plural(faults.length - SHOWN, 'more fault')}</summary>
-        ${scroll('More faults', html`<pre class="log">${lines(faults.slice(SHOWN), recoveryOf).map((line) => [line, trusted('\n')])}</pre>`)}
+        ${scroll('More faults', html`<pre class="log">${lines(faults.slice(SHOWN, LISTED), recoveryOf).map((line) => [line, trusted('\n')])}</pre>`)}
+        ${faults.length > LISTED && html`<p class="empty">and ${plural(faults.length - LISTED, 'later fault')}, in history.jsonl.</p>`}
       </details>`
     }
   </section>`;

@@ -1,7 +1,10 @@
 import type { Mark } from 'knossos-js';
 import { html, type Html } from '../markup/html.ts';
-import { formatTime, formatName } from '../format.ts';
+import { formatTime, formatName, plural } from '../format.ts';
 import { scroll } from './scroll.ts';
+
+/** A node may crash again and again. */
+const SHOWN = 30;
 
 /** Events that no fault caused: crashed nodes, errors of clients, and a harness that was too slow for exact times. */
 export function incidents(marks: readonly Mark[]): Html | '' {
@@ -15,7 +18,7 @@ export function incidents(marks: readonly Mark[]): Html | '' {
       'Incidents',
       html`<table class="tbl">
         <tbody>
-          ${found.map(
+          ${found.slice(0, SHOWN).map(
             (mark) =>
               html`<tr>
                 <td class="num">${formatTime(mark.time / 1e9)} s</td>
@@ -25,6 +28,7 @@ export function incidents(marks: readonly Mark[]): Html | '' {
         </tbody>
       </table>`,
     )}
+    ${found.length > SHOWN && html`<p class="empty">and ${plural(found.length - SHOWN, 'later incident')}, in history.jsonl.</p>`}
   </section>`;
 }
 

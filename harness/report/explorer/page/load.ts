@@ -20,11 +20,11 @@ export interface Run extends OperationColumns {
 
 /** Unpacks the templates in `host` and removes them, because they take megabytes of memory. */
 export async function load(host: HTMLElement): Promise<Run> {
-  // Not validated: `embed.ts` of the same version wrote the templates.
-  const manifest = JSON.parse(takeTemplate(host, 'manifest')) as Manifest;
   const bytesOf = (name: string): Promise<Uint8Array> => inflate(fromBase64(takeTemplate(host, name)));
   const parse = async (name: string): Promise<unknown> =>
     JSON.parse(new TextDecoder().decode(await bytesOf(name)));
+  // Not validated: `embed.ts` of the same version wrote the templates.
+  const manifest = (await parse('manifest')) as Manifest;
   const operations = operationColumns(manifest.length);
   const messages = messageColumns(manifest.context.messageCount);
   const given = manifest.gaps.length > 0 ? emptyTotals() : undefined;
