@@ -1,8 +1,8 @@
 /**
  * Measures what the checks during a run cost: the processor time of the harness and its threads for a run on real nodes and for a simulated
- * one, with and without them. The time of real nodes is not counted. Then it measures the memory of the excerpts over a million operations and more.
+ * one, with and without them in turn. The time of real nodes is not counted. Then it measures the memory of the excerpts over a million operations and more.
  *
- * node bench/watching.ts [seconds] [local|sim]
+ * node bench/watching.ts [seconds] [local|sim] [rounds]
  */
 import { strict as assert } from 'node:assert';
 import { mkdtempDisposableSync } from 'node:fs';
@@ -19,9 +19,12 @@ import { runTest } from '../harness/run/run-test.ts';
 enterNamespace();
 const seconds = Number(process.argv[2] ?? 30);
 const runtimes = (['local', 'sim'] as const).filter((each) => each === (process.argv[3] ?? each));
+const rounds = Number(process.argv[4] ?? 4);
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
 using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
 
-/** In ms for each 1,000 operations. */
+/** In µs for each operation. */
 async function processorTime(
   system: string,
   runtime: 'local' | 'sim',
@@ -31,6 +34,8 @@ async function processorTime(
   const time = length * (runtime === 'sim' ? 30_000 : 1000);
   const prepared = await prepare(system, { time, runtime, seed: 1 });
   const workload = isWatched ? prepared.workload : { ...prepared.workload, hasRegisters: undefined };
+  // Otherwise a run pays for the garbage of the previous one.
+  collectGarbage();
   const before = process.cpuUsage();
   const { result, history } = await runTest({ ...prepared, workload }, { results: results.path });
   assert.equal(result.verdict, 'pass', result.sentence);
@@ -41,16 +46,20 @@ async function processorTime(
 for (const runtime of runtimes)
   for (const system of ['raft', 'causal']) {
     await processorTime(system, runtime, true, 5);
-    const without = await processorTime(system, runtime, false);
-    const watched = await processorTime(system, runtime, true);
-    const ratio = (watched / without).toFixed(2);
+    const pairs: (readonly [without: number, watched: number])[] = [];
+    for (let round = 0; round < rounds; round++) {
+      const isWatchedFirst = round % 2 === 1;
+      const first = await processorTime(system, runtime, isWatchedFirst);
+      const second = await processorTime(system, runtime, !isWatchedFirst);
+      pairs.push(isWatchedFirst ? [second, first] : [first, second]);
+    }
+    const sum = (i: 0 | 1): number => pairs.reduce((total, pair) => total + pair[i], 0);
+    const ratios = pairs.map(([without, watched]) => (watched / without).toFixed(2));
     console.log(
-      `${system}, ${runtime}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`,
+      `${system}, ${runtime}: ${Math.round(sum(1) / rounds)} µs for each operation, ${Math.round(sum(0) / rounds)} without the checks: ${(sum(1) / sum(0)).toFixed(2)} × (${ratios.join(', ')})`,
     );
   }
 
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
 const excerpts = new Excerpts();
 let index = 0;
 const counting = { invoke: () => index++, end: () => index++ } as unknown as Recorder;

@@ -159,8 +159,22 @@ test.each(names)('%s: the page loads nothing, and its size is limited', async (n
 });
 
 test('thousands of faults and crashes, and logs that do not compress, leave the page within its size', async () => {
-  const faults = Array.from({ length: 6000 }, (_, i) => ({ name: 'kill', what: 'n1', nodes: ['n1'], from: i / 100, to: (i + 0.5) / 100 }));
-  const { events } = generateLoad({ seed: 1, nodes: 3, clients: 5, keys: 4, seconds: 60, perSecond: 50, faults });
+  const faults = Array.from({ length: 6000 }, (_, i) => ({
+    name: 'kill',
+    what: 'n1',
+    nodes: ['n1'],
+    from: i / 100,
+    to: (i + 0.5) / 100,
+  }));
+  const { events } = generateLoad({
+    seed: 1,
+    nodes: 3,
+    clients: 5,
+    keys: 4,
+    seconds: 60,
+    perSecond: 50,
+    faults,
+  });
   await using folder = await writeRun({ ...runs.pass(), events });
   const run = await readRun(folder.path);
   const noise = (i: number): string => hash('sha512', String(i));

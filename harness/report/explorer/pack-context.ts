@@ -36,10 +36,20 @@ export function packContext(
   share = 1,
 ): PackedContext {
   const lines = nearest(logs, ({ at }) => [at, at], times, Math.ceil(share * MOST_LINES));
-  const near = nearest(allMessages, ({ sent }) => [sent / 1e9, sent / 1e9], times, Math.ceil(share * MOST_MESSAGES));
+  const near = nearest(
+    allMessages,
+    ({ sent }) => [sent / 1e9, sent / 1e9],
+    times,
+    Math.ceil(share * MOST_MESSAGES),
+  );
   // Of the states of one instant, a moment shows the last.
   const lasting = allStates.filter(({ from, to }) => from < to);
-  const states = nearest(lasting, ({ from, to }) => [from / 1e9, to / 1e9], times, Math.ceil(share * MOST_STATES));
+  const states = nearest(
+    lasting,
+    ({ from, to }) => [from / 1e9, to / 1e9],
+    times,
+    Math.ceil(share * MOST_STATES),
+  );
   const nodes = [
     ...new Set([
       ...allNodes,
