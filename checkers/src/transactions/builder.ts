@@ -1,3 +1,4 @@
+import { firstWhere } from '../tools/binary-search.ts';
 import type { Key } from '../history.ts';
 import { keyOf, mapKey } from '../history/values.ts';
 import { APPEND, FAIL, INITIAL, LIST, OPEN, READ, UNREAD, WRITE, type Transactions } from './columns.ts';
@@ -215,7 +216,7 @@ export class TransactionsBuilder {
   }
 }
 
-/** Renumbers sparse positions without gaps, so that arrays indexed by position stay small. */
+/** Renumbers sparse positions by their ranks, so that arrays indexed by position stay small. */
 export function densePositions(
   call: Int32Array,
   returned: Int32Array,
@@ -233,10 +234,9 @@ export function densePositions(
     order[2 * t + 1] = returned[t];
   }
   order.sort();
-  const rank = new Map<number, number>();
-  for (const position of order) if (!rank.has(position)) rank.set(position, rank.size);
+  const rankOf = (position: number): number => firstWhere(0, order.length, (i) => order[i] >= position);
   return {
-    call: call.map((position) => rank.get(position) as number),
-    returned: returned.map((position) => (position === OPEN ? OPEN : (rank.get(position) as number))),
+    call: call.map(rankOf),
+    returned: returned.map((position) => (position === OPEN ? OPEN : rankOf(position))),
   };
 }
