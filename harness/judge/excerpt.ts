@@ -104,18 +104,23 @@ export class Excerpts {
 
   /** The next excerpt, in the format of `history.jsonl`. Linear in its length and in the number of keys that are kept. */
   next(): string {
-    const lines = [...this.#changed].flatMap((key) => {
-      const { updates, reads } = this.#register(key);
+    const indexes: number[] = [];
+    const lines: string[] = [];
+    const add = (index: number, line: string): void => {
+      indexes.push(index);
+      lines.push(line);
+    };
+    for (const key of this.#changed) {
+      const register = this.#register(key);
       this.#registers.delete(key);
-      this.#registers.set(key, { updates, reads });
-      return [...updates, ...reads].flatMap((operation) => linesOf(this.#withoutForgottenCauses(operation)));
-    });
+      this.#registers.set(key, register);
+      for (const operation of [...register.updates, ...register.reads])
+        addLines(this.#withoutForgottenCauses(operation), add);
+    }
     this.#changed.clear();
     this.#forgetOldest();
-    return lines
-      .toSorted(([a], [b]) => a - b)
-      .map(([, line]) => line)
-      .join('');
+    const order = [...lines.keys()].sort((a, b) => (indexes[a] as number) - (indexes[b] as number));
+    return order.map((i) => lines[i]).join('');
   }
 
   /** Keep no more operations. Only {@link next} forgets old ones, so call this when no further excerpt will be taken. */
@@ -191,17 +196,11 @@ export class Excerpts {
 /** A delete writes `null`. */
 const entryOf = (key: Key, value: unknown): string => `${key} ${jsonOf(value ?? null)}`;
 
-function linesOf(operation: Operation | undefined): (readonly [index: number, line: string])[] {
-  if (operation === undefined) return [];
+function addLines(operation: Operation | undefined, add: (index: number, line: string) => void): void {
+  if (operation === undefined) return;
   const { call, process, session, node, f, key, input, end } = operation;
-  const invoked = [
-    call.index,
-    invokeLine(call.index, call.time, process, node, f, key, jsonOf(input), session),
-  ] as const;
-  if (end === undefined) return [invoked];
+  add(call.index, invokeLine(call.index, call.time, process, node, f, key, jsonOf(input), session));
+  if (end === undefined) return;
   const json = end.type === 'ok' && (f === 'read' || f === 'cas') ? jsonOf(end.output) : '';
-  return [
-    invoked,
-    [end.index, endLine(end.index, end.time, process, end.type, f, key, json, undefined, end.node)],
-  ];
+  add(end.index, endLine(end.index, end.time, process, end.type, f, key, json, undefined, end.node));
 }

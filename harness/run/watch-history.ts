@@ -11,6 +11,8 @@ import type { Store } from './store.ts';
 const WATCH_MS = 2000;
 /** The interval at which the processor time of a simulation is read. */
 const POLL_MS = 250;
+/** Each check reads the kept operations again. A simulation makes about 10,000 between two checks, and so cheaply that more would slow it. */
+const KEPT_IN_SIMULATION = 5000;
 
 export interface HistoryWatch {
   /** The one through which the driver must record. */
@@ -36,8 +38,9 @@ export function watchHistory(
   const { plan, workload, environment } = prepared;
   const hasExcerpts = workload.hasRegisters === true && !modelsOf(plan, workload).includes('safe');
   if (!plan.stopOnViolation && (!hasExcerpts || store.folder === undefined)) return undefined;
-  const excerpts = hasExcerpts ? new Excerpts() : undefined;
   const isBesideSimulation = plan.runtime === 'sim' && !plan.stopOnViolation;
+  const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
+  const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
   const check = (signal: AbortSignal): Promise<string | undefined> =>
     violationSoFar(prepared, excerpts ? Buffer.from(excerpts.next()) : store.history(), signal);
   const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {
