@@ -19,8 +19,8 @@ import type * as searching from '../harness/run/search.ts';
 const root = join(import.meta.dirname, '..');
 const fixture = (name: string): string => join(root, 'harness/simulation/programs/testing', name);
 const FLOOR = 'the floor';
-/** With fewer clients, those that wait on half-open connections would drop a part of the load. */
-const [SECONDS, RATE, CLIENTS] = [15, 30, 10];
+/** With fewer clients or a longer deadline, those that wait on half-open connections would drop a part of the load. */
+const [SECONDS, RATE, CLIENTS, DEADLINE_MS] = [15, 30, 10, 300];
 /** About as many crashes as in a test of `chaos`. Each version would plan other faults. */
 const FAULTS = Array.from({ length: 2 * SECONDS - 1 }, (_, number) => ({
   number,
@@ -50,7 +50,7 @@ interface Test {
 
 interface Measured {
   readonly history: readonly Line[];
-  /** Of processor time, since the process has started. */
+  /** Of processor time. */
   readonly seconds: number;
 }
 
@@ -70,8 +70,16 @@ async function simulate(checkout: string, { seed, calls, model }: Test): Promise
   const prepared = await prepare(
     fixture('store-system.ts'),
     isEarlier
-      ? ({ ...common, ...words, option: [`calls=${calls}`] } as never)
-      : { ...common, clients: CLIENTS, rate: RATE, time: SECONDS * 1000, seed, options: { calls } },
+      ? ({ ...common, ...words, deadline: `${DEADLINE_MS}ms`, option: [`calls=${calls}`] } as never)
+      : {
+          ...common,
+          clients: CLIENTS,
+          rate: RATE,
+          time: SECONDS * 1000,
+          deadline: DEADLINE_MS,
+          seed,
+          options: { calls },
+        },
   );
   const faults = model?.flatMap(
     ({ name, details }) => (name === 'fault' && FAULTS[details?.number ?? -1]) || [],
@@ -140,8 +148,9 @@ async function replay({ calls, model = [] }: Test): Promise<readonly Line[]> {
 }
 
 async function serve(subject: string, test: Test): Promise<void> {
+  const before = process.cpuUsage();
   const history = await (subject === FLOOR ? replay(test) : simulate(subject, test));
-  const { user, system } = process.cpuUsage();
+  const { user, system } = process.cpuUsage(before);
   process.send?.({ history, seconds: (user + (subject === FLOOR ? 0 : system)) / 1e6 } satisfies Measured);
 }
 
@@ -166,7 +175,7 @@ async function compare(tests: number, calls: string, subjects: readonly string[]
   for (const { name, runs } of rows) {
     const mean = (counts: (line: Line) => boolean): string =>
       (runs.flatMap(({ history }) => history.filter(counts)).length / tests).toFixed(1);
-    const [first, all] = [runs[0]?.seconds ?? NaN, runs.at(-1)?.seconds ?? NaN];
+    const [first, all] = [runs[0]?.seconds ?? NaN, runs.reduce((sum, { seconds }) => sum + seconds, 0)];
     console.log(
       `${calls} calls, ${name}: ${all.toFixed(1)} s; the first test ${first.toFixed(1)} s, each later one ${((all - first) / (tests - 1)).toFixed(2)} s.`,
       `A test has ${mean(({ type }) => type === 'invoke')} operations (${mean(({ type }) => type === 'ok')} ok) and ${mean((line) => line.name === 'fault')} faults.`,
