@@ -49,7 +49,9 @@ export function nodeIntervals(
         to: replacedAt(node, time),
       })),
     );
-  return [...rolesOf(marks, until).flatMap(splitAtDeposition), ...impaired, ...died];
+  const roles = rolesOf(marks, until);
+  const leaders = roles.filter(({ kind }) => kind === 'leader');
+  return [...roles.flatMap((role) => splitAtDeposition(role, leaders)), ...impaired, ...died];
 }
 
 /** The label and its shorter forms, longest first: `leader · term 4`, `term 4`, `4`. */
@@ -63,10 +65,12 @@ interface Role extends NodeInterval {
 }
 
 /** Splits a leader's interval at the time at which another node begins to lead in a later term. */
-function splitAtDeposition({ term, ...interval }: Role, _: number, all: readonly Role[]): NodeInterval[] {
-  const later = all.filter((other) => other.kind === 'leader' && (other.term ?? 0) > (term ?? Infinity));
-  const since = Math.min(...later.filter(({ node }) => node !== interval.node).map(({ from }) => from));
-  if (interval.kind !== 'leader' || !(since < interval.to)) return [interval];
+function splitAtDeposition({ term, ...interval }: Role, leaders: readonly Role[]): NodeInterval[] {
+  if (interval.kind !== 'leader' || term === undefined) return [interval];
+  let since = Infinity;
+  for (const other of leaders)
+    if (other.from < since && (other.term ?? 0) > term && other.node !== interval.node) since = other.from;
+  if (since >= interval.to) return [interval];
   const label = `still acts as leader of term ${term}`;
   const deposed: NodeInterval = { ...interval, kind: 'deposed', label, from: Math.max(since, interval.from) };
   return since <= interval.from ? [deposed] : [{ ...interval, to: since }, deposed];

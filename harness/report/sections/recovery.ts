@@ -30,12 +30,12 @@ export function recoveries(
   const ends = okEnds(history);
   const last = Math.min(loadEnds, ends.at(-1) ?? 0);
   return faults.map((fault): Recovery => {
-    const others = faults.filter((other) => other !== fault);
-    const calmFrom = Math.max(
-      0,
-      fault.from - LOOK_BACK,
-      ...others.map(({ to, from }) => (from < fault.from ? (to ?? fault.from) : 0)),
-    );
+    let calmFrom = Math.max(0, fault.from - LOOK_BACK);
+    let next = Infinity;
+    for (const { from, to = fault.from } of faults) {
+      if (from < fault.from) calmFrom = Math.max(calmFrom, to);
+      if (from > fault.from) next = Math.min(next, from);
+    }
     const calm = fault.from - calmFrom;
     const before = calm >= 1 ? rate(ends, calmFrom, fault.from) : undefined;
     // Slow systems need a longer window. Otherwise the time between two operations would count as an outage.
@@ -45,10 +45,6 @@ export function recoveries(
     if (before === undefined) return { before, lowest, reason: 'no fault-free period before it' };
     if (before === 0) return { before, lowest, reason: 'no operation succeeded before it' };
     if (fault.to === undefined) return { before, lowest, reason: 'never healed' };
-    const next = Math.min(
-      Infinity,
-      ...others.filter(({ from }) => from > fault.from).map(({ from }) => from),
-    );
     const enough = RECOVERED * before;
     const failover = lastBelow(ends, fault.from, fault.to, window, enough);
     const during = failover < fault.to - fault.from ? { failover } : {};
