@@ -37,7 +37,15 @@ export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions
       const [first] = members;
       return {
         // Bash runs both servers. When one exits, it stops the other.
-        command: ['bash', '-c', START_BOTH, name, `${self.data}/redis.conf`, `${self.data}/sentinel.conf`],
+        command: [
+          'bash',
+          '-c',
+          START_BOTH,
+          `${name}-server`,
+          `${self.data}/redis.conf`,
+          `${self.data}/sentinel.conf`,
+          `${name}-check-aof`,
+        ],
         files: {
           'redis.conf':
             first === self ? server : `${server}replicaof ${first?.address('redis').replace(':', ' ')}\n`,
@@ -124,9 +132,9 @@ export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions
  */
 const START_BOTH = `
 log=$(dirname "$1")/appendonlydir/appendonly.aof.manifest
-[ ! -s "$log" ] || $0-check-aof "$log" > /dev/null || yes | $0-check-aof --fix "$log"
-$0-server "$1" & server=$!
-(sleep 1.5; exec $0-server "$2" --sentinel) & sentinel=$!
+[ ! -s "$log" ] || $3 "$log" > /dev/null || yes | $3 --fix "$log"
+$0 "$1" & server=$!
+(sleep 1.5; exec $0 "$2" --sentinel) & sentinel=$!
 trap : TERM
 wait -n
 kill $server $sentinel 2> /dev/null
