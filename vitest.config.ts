@@ -11,6 +11,7 @@ const waiting = {
   alone,
   e2e: ['**/*.e2e.test.ts'],
   docker: ['**/{docker,*.docker}.test.ts'],
+  vm: ['**/*.vm.test.ts'],
   browser: ['**/*.browser.test.ts'],
   kubernetes: ['**/{kubernetes,*.kubernetes}.test.ts'],
 };

@@ -61,6 +61,7 @@ const parts: readonly Part[] = [
   // Images take minutes to build, and no test should wait that long. A test that lacks one fails with the reason.
   { name: 'images', argv: [process.execPath, join(root, 'test/images.ts')], kind: 'preparation' },
   project('docker'),
+  project('vm'),
   // A cluster is brought up only for its tests.
   project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
 ];

@@ -101,7 +101,7 @@ test('each folder of the harness has a row, and is named in ARCHITECTURE.md', ()
 test('the engine is the only caller of `drive`, and only it and `labrys check` ask the judge', () => {
   const importersOf = (path: string): string[] =>
     imports.flatMap(({ file, target }) => (target === path ? file : [])).toSorted();
-  expect(importersOf('harness/drive/drive.ts')).toEqual(['harness/run/run-test.ts']);
+  expect(importersOf('harness/drive/drive.ts')).toEqual(['harness/run/record-history.ts']);
   expect(importersOf('harness/judge/judge.ts')).toEqual([
     'harness/run/check-run.ts',
     'harness/run/run-test.ts',

@@ -89,6 +89,18 @@ export async function run(words: readonly string[]): Promise<number> {
     .option('--budget <duration>', 'time limit (default: 30m with real nodes, none in the simulation)')
     .action(action(async () => (await import('./commands/shrink.ts')).shrink));
 
+  program
+    .command('replay')
+    .description(
+      'Repeat a run of --runtime vm exactly, and compare the two; or open a shell at one of its moments.',
+    )
+    .argument('<run>', 'a folder in results/')
+    .option(
+      '--until <moment>',
+      'stop the nodes at a time (6.7s) or at the end of an operation (412), and open a shell beside them',
+    )
+    .action(action(async () => (await import('./commands/replay.ts')).replay));
+
   program.addCommand(
     checkCommand()
       .copyInheritedSettings(program)

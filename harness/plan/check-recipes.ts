@@ -4,7 +4,7 @@ import { commandPath } from '../support/command-path.ts';
 import { LabrysError, UsageError } from '../errors.ts';
 import type { Plan } from '../record/plan.ts';
 import { checkInterpreter, missingCommand } from '../support/missing-command.ts';
-import type { Member } from '../runtime.ts';
+import type { Member, Recipe } from '../runtime.ts';
 import { nodeCommand } from '../simulation/programs/command.ts';
 import { locatedMessage, locationOf } from '../support/source-location.ts';
 import type { Settings, System } from '../system.ts';
@@ -20,7 +20,7 @@ export function checkRecipes(plan: Plan, system: System, settings: Settings): vo
   if (system.compose !== undefined) return;
   const members = exampleMembers(plan, system);
   // All nodes of a container image or an upload have the same files, and listing them takes time.
-  for (const self of plan.runtime === 'local' || plan.runtime === 'sim' ? members : members.slice(0, 1)) {
+  for (const self of settings.runtime === 'local' || plan.runtime === 'sim' ? members : members.slice(0, 1)) {
     const recipe = recipeFor(self, members, system, settings);
     const problems = problemsOfRecipe(recipe);
     if (problems.length > 0)
@@ -29,7 +29,7 @@ export function checkRecipes(plan: Plan, system: System, settings: Settings): vo
         { hint: "It should look like { command: ['my-server', '--port', '8080'] }." },
       );
     if (plan.runtime === 'sim') nodeCommand(recipe);
-    else if (plan.runtime !== 'local') continue;
+    else if (settings.runtime !== 'local') continue;
     else {
       const [name = ''] = recipe.command;
       const program = commandPath(name, recipe.env?.['PATH']);
@@ -49,15 +49,33 @@ export function checkRecipes(plan: Plan, system: System, settings: Settings): vo
 
 /** Whether the recipe starts a Node program, and has no image for it. False if it fails, which {@link checkRecipes} reports. */
 export function startsNodeWithoutImage(system: System, settings: Settings): boolean {
+  const recipe = firstRecipe(system, settings);
+  try {
+    return recipe !== undefined && nodeCommand(recipe) !== undefined && !hasImage(recipe);
+  } catch {
+    return false;
+  }
+}
+
+/** Whether this machine lacks the program of a system that has a container image. */
+export function needsImage(system: System, settings: Omit<Settings, 'runtime'>): boolean {
+  const { command: [name = ''] = [], env } = firstRecipe(system, { ...settings, runtime: 'local' }) ?? {};
+  if (commandPath(name, env?.['PATH']) !== undefined) return false;
+  return hasImage(firstRecipe(system, { ...settings, runtime: 'docker' }));
+}
+
+const hasImage = (recipe: Recipe | undefined): boolean => (recipe?.image ?? recipe?.build) !== undefined;
+
+/** Undefined if it fails or is invalid. */
+function firstRecipe(system: System, settings: Settings): Recipe | undefined {
   const members = Array.from({ length: system.size ?? 3 }, (_, i) =>
     exampleMember(`n${i + 1}`, i + 1, system),
   );
   try {
     const recipe = system.recipe(members[0]!, members, settings);
-    nodeCommand(recipe);
-    return recipe.image === undefined && recipe.build === undefined;
+    return problemsOfRecipe(recipe).length === 0 ? recipe : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }
 

@@ -295,13 +295,13 @@ test('all problems of a plan are reported at once, with their positions', () => 
   const broken = {
     ...plan,
     clients: 0,
-    runtime: 'vm',
+    runtime: 'cloud',
     nodes: ['n1', 'n1'],
     faults: [{ ...plan.faults[0], atMs: -1 }],
     check: null,
   };
   expect(problemsOfPlan(broken)).toEqual([
-    'runtime: should be local or docker or kubernetes or ssh or sim, but is "vm"',
+    'runtime: should be local or docker or kubernetes or ssh or vm or sim, but is "cloud"',
     'nodes: should be a list of unique names, but is ["n1","n1"]',
     'clients: should be a whole number from 1, but is 0',
     'faults[0].atMs: should be a number from 0, but is -1',

@@ -92,6 +92,9 @@ export async function loadAll(kind: keyof typeof kinds): Promise<ReadonlyMap<str
 /** The names of all built-in plug-ins of a kind. Loads none of them. */
 export const namesOf = (kind: keyof typeof kinds): readonly string[] => [...filesByName(kind).keys()];
 
+/** The paths of all built-in plug-ins of a kind. */
+export const pluginFiles = (kind: keyof typeof kinds): readonly string[] => [...filesByName(kind).values()];
+
 function fileOf(kind: keyof typeof kinds, named: string): string {
   const file = isPath(named) ? resolve(named) : findFile(kind, named);
   if (file === undefined)

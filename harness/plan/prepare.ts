@@ -33,7 +33,7 @@ import {
 import { selectSystem } from './select-system.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
 import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
-import { checkRecipes } from './check-recipes.ts';
+import { checkRecipes, needsImage } from './check-recipes.ts';
 import { readConfig } from './load-config.ts';
 import { drawTest } from './draw-test.ts';
 import { availableNames, systemOptions, workloadOptions } from './plugin-options.ts';
@@ -88,11 +88,16 @@ export async function prepare(
   const asked = given.model && parseModels(given.model, combinations(refutable));
   const isSwarm = given.nemesis?.trim() === 'swarm';
   const options = isSwarm ? await drawTest(system, given, seed, asked) : given;
-  const settings: Settings = {
+  const chosen = {
     options: systemOptions(system, options.options),
     bug: options.bug,
-    runtime,
     ...(account && { account }),
+  };
+  const useImage = runtime === 'vm' && (options.useImage ?? needsImage(system, chosen));
+  // A guest uses the recipes of another runtime.
+  const settings: Settings = {
+    ...chosen,
+    runtime: useImage ? 'docker' : runtime === 'vm' ? 'local' : runtime,
   };
   const bound = system.clients.map((client) => client.workload);
   const requested =
@@ -127,6 +132,7 @@ export async function prepare(
     config: machines?.config,
     project,
     nemesis,
+    isGuest: runtime === 'vm',
   });
   const { nodes = machines?.nodes, time = TIME_MS.test } = options;
   const { faults, possible, everyFault, unavailable, kinds } = await loadFaults(
@@ -154,6 +160,7 @@ export async function prepare(
     seed,
     workload: requested,
     model: asked,
+    ...(runtime === 'vm' && { useImage }),
     nemesis: everyFault ?? (possible.map(nameOf).join(',') || undefined),
     outages: outages && possible.length > 0,
   };
@@ -289,6 +296,8 @@ function checkVariant(name: string, variants: readonly string[], variant: string
 
 /** The configured machines for a run over ssh, or cluster. If machines are named by `--hosts`, all of them are used. */
 async function selectMachines(runtime: RuntimeName, options: TestOptions) {
+  if (runtime !== 'vm' && options.useImage)
+    throw new UsageError('--use-image requires --runtime vm', { hint: 'Omit it, or add --runtime vm.' });
   if (runtime !== 'ssh') {
     if (options.hosts !== undefined)
       throw new UsageError('--hosts requires --runtime ssh', {

@@ -22,6 +22,8 @@ interface Placement {
   readonly project?: Project | undefined;
   /** The faults, which decide where a program with Maelstrom's protocol runs. */
   readonly nemesis?: string;
+  /** The nodes run in a guest, with the recipes of the runtime in the settings. */
+  readonly isGuest?: boolean;
 }
 
 /**
@@ -34,7 +36,7 @@ export async function selectRuntime(
   specifier: string,
   seed: number,
   settings: Settings,
-  { config = {}, project, nemesis }: Placement = {},
+  { config = {}, project, nemesis, isGuest = false }: Placement = {},
 ): Promise<SelectedRuntime> {
   if (settings.runtime !== 'sim') {
     const test = { system: specifier, options: { runtime: settings.runtime, nemesis } };
@@ -42,7 +44,7 @@ export async function selectRuntime(
       ? (await import('../provision/docker/compose/project.ts')).composeRuntime(project)
       : (await hasChildProcesses(test))
         ? undefined
-        : await runtimeFor(settings.runtime, config);
+        : await runtimeFor(isGuest ? 'vm' : settings.runtime, config, settings.runtime === 'docker');
     const runtime =
       placed && !isProgram(specifier)
         ? placed
@@ -97,7 +99,11 @@ async function hasChildProcesses({
   return faults.every(({ needs }) => needs.every((need) => portable.has(need)));
 }
 
-async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Promise<Runtime> {
+async function runtimeFor(
+  name: Exclude<RuntimeName, 'sim'>,
+  config: Config,
+  usesImage = false,
+): Promise<Runtime> {
   switch (name) {
     case 'local':
       return (await import('../provision/local/local.ts')).localRuntime();
@@ -105,6 +111,8 @@ async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Pr
       return (await import('../provision/docker/docker.ts')).dockerRuntime();
     case 'kubernetes':
       return (await import('../provision/kubernetes/kubernetes.ts')).kubernetesRuntime(config.kubernetes);
+    case 'vm':
+      return (await import('../provision/vm/vm.ts')).vmRuntime(usesImage);
     case 'ssh':
       return (await import('../provision/ssh/ssh.ts')).sshRuntime(config.ssh ?? { hosts: [] });
   }
@@ -113,7 +121,9 @@ async function runtimeFor(name: Exclude<RuntimeName, 'sim'>, config: Config): Pr
 /** All runtimes, for their names and capabilities, which may depend on the configuration. */
 export async function allRuntimes(config: Config = {}): Promise<readonly Omit<Runtime, 'provision'>[]> {
   const { programRuntime: sim } = await import('../simulation/programs/runtime.ts');
-  const real = (['local', 'docker', 'kubernetes', 'ssh'] as const).map((name) => runtimeFor(name, config));
+  const real = (['local', 'docker', 'kubernetes', 'ssh', 'vm'] as const).map((name) =>
+    runtimeFor(name, config),
+  );
   return [...(await Promise.all(real)), sim];
 }
 
@@ -130,5 +140,6 @@ export async function allMaintenance({
       maintenance: (await import('../provision/kubernetes/maintenance.ts')).kubernetesMaintenance(kubernetes),
     },
     { name: 'ssh', maintenance: (await import('../provision/ssh/maintenance.ts')).sshMaintenance(ssh) },
+    { name: 'vm', maintenance: (await import('../provision/vm/maintenance.ts')).vmMaintenance },
   ];
 }

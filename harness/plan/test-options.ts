@@ -166,9 +166,14 @@ export const OPTIONS = {
   ),
   runtime: row(
     '--runtime <where>',
-    oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
-    'where to run the nodes: local, docker, kubernetes, ssh or sim (default: local; outside Linux, sim or docker)',
+    oneOf('local', 'docker', 'kubernetes', 'ssh', 'vm', 'sim'),
+    'where to run the nodes: local, docker, kubernetes, ssh, vm or sim (default: local; outside Linux, sim or docker)',
     { usual: 'local' },
+  ),
+  useImage: row(
+    '--use-image',
+    onOff,
+    'with --runtime vm: take the programs from the system’s container image (default: only if this machine lacks them)',
   ),
   hosts: row(
     '--hosts <names>',

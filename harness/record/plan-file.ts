@@ -41,9 +41,9 @@ export function writePlan(results: string, planned: Plan): StartedRun {
   }
 }
 
-/** Add the version of the tested system to a run's plan, which is known only when the nodes run. */
-export function recordVersion(folder: string, plan: Plan, version: string): Plan {
-  const known = { ...plan, versions: { ...plan.versions, system: version } };
+/** Add versions to a run's plan, such as that of the tested system, which is known only when the nodes run. */
+export function recordVersions(folder: string, plan: Plan, versions: Plan['versions']): Plan {
+  const known = { ...plan, versions: { ...plan.versions, ...versions } };
   const path = join(folder, 'plan.json');
   writeFileSync(`${path}.part`, `${JSON.stringify(known, null, 2)}\n`);
   renameSync(`${path}.part`, path);

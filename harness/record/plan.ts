@@ -163,7 +163,7 @@ export const Plan = record({
   models: v.optional(list(text)),
   /** The system promises linearizability for this workload, whichever models are checked. So its sessions need no tokens. */
   promisesLinearizability: v.optional(flag),
-  runtime: oneOf('local', 'docker', 'kubernetes', 'ssh', 'sim'),
+  runtime: oneOf('local', 'docker', 'kubernetes', 'ssh', 'vm', 'sim'),
   nodes: nodeNames,
   /** The number of concurrent clients. Client `i` connects to node `i mod nodes`. */
   clients: wholeFrom(1),
@@ -185,7 +185,7 @@ export const Plan = record({
   check: record({ seconds: positive, memoryBytes: positive }),
   /** The command that repeats the run. */
   reproduce: command,
-  /** The versions of labrys, node and the kernel, the tested project's `commit`, and the tested system's version as `system`. */
+  /** The versions of labrys, node and the kernel, the tested project's `commit`, and the tested system's version as `system`. On `vm`, also all that its replay depends on. */
   versions: mapOf(text),
 });
 export type Plan = TypeOf<typeof Plan>;

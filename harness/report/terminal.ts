@@ -12,6 +12,7 @@ import { nodeReports } from './nodes/reports.ts';
 import { upgradeSummary } from './nodes/versions.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './counterexample/text-figure.ts';
+import { replayCommand } from './replay-command.ts';
 import { shrinkCommand } from './shrink-command.ts';
 import {
   truncate,
@@ -340,6 +341,8 @@ function commands(plan: Plan, result: Result, paint: Paint, runFolder: string): 
     ]);
   if (result.verdict !== 'pass' && result.verdict !== 'could-not-run' && result.recheck !== '')
     rows.push(['re-check', paint('blue', escapeControls(localCommand(result.recheck)))]);
+  const replay = replayCommand(plan, result);
+  if (replay !== undefined) rows.push(['go back', paint('blue', escapeControls(localCommand(replay)))]);
   const shrink = shrinkCommand(plan, result);
   if (shrink !== undefined) rows.push(['shrink', paint('blue', escapeControls(localCommand(shrink)))]);
   return rows.map(([label, text]) => `  ${label.padEnd(12)}${text}`);

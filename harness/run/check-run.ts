@@ -12,7 +12,7 @@ import { command } from '../support/hints.ts';
 import { displayPath } from '../support/source-location.ts';
 import { checkProgress } from './check-progress.ts';
 import type { Observer } from './run-test.ts';
-import { ResultFiles } from './store.ts';
+import { ResultFiles } from './folder-store.ts';
 import { withModels } from './with-models.ts';
 
 /** A run's folder, with what it says. */

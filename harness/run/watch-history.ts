@@ -33,7 +33,7 @@ export interface HistoryWatch {
 export function watchHistory(
   prepared: PreparedTest,
   recorder: Recorder,
-  store: Store,
+  store: Pick<Store, 'folder' | 'history'>,
 ): HistoryWatch | undefined {
   const { plan, workload, environment } = prepared;
   const hasExcerpts = workload.hasRegisters === true && !modelsOf(plan, workload).includes('safe');

@@ -53,7 +53,7 @@ export async function buildNativeProgram(
   const { folder, files } = sourcesOf(program);
   const inputs = files.flatMap((file) => [file, readFileSync(join(folder, file), 'utf8')]);
   const hash = sha256([process.arch, ...commonFlags, ...flags, ...inputs].join('\0'));
-  const path = join(cacheFolder(), `${name}-${hash.slice(0, 16)}`);
+  const path = join(cacheFolder('native'), `${name}-${hash.slice(0, 16)}`);
   if (existsSync(path)) return path;
   await compile(
     files.filter((file) => file.endsWith('.c')).map((file) => join(folder, file)),
@@ -113,13 +113,13 @@ export async function compile(
 }
 
 /** A folder that belongs to this user. Programs in it are executed, so no other user may be able to write there. */
-function cacheFolder(): string {
+export function cacheFolder(name: string): string {
   const candidates = [
     join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'labrys'),
     join(tmpdir(), `labrys-${process.getuid?.() ?? 0}`),
   ];
   for (const candidate of candidates) {
-    const folder = join(candidate, 'native');
+    const folder = join(candidate, name);
     try {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
       accessSync(folder, constants.W_OK);

@@ -97,7 +97,7 @@ export class NightRun {
     const turns = this.#turns();
     const room = Math.max(1, Math.min(availableParallelism(), Math.floor(freemem() / TEST_BYTES)));
     const sizeOf = (test: NightTest): number =>
-      ({ sim: 1, ssh: Infinity, kubernetes: Infinity, local: PROCESSORS, docker: PROCESSORS })[
+      ({ sim: 1, vm: 1, ssh: Infinity, kubernetes: Infinity, local: PROCESSORS, docker: PROCESSORS })[
         test.options.runtime ?? 'local'
       ];
     await sideBySide(

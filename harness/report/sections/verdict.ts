@@ -11,6 +11,7 @@ import { localCommand } from '../../support/hints.ts';
 import { isErrorLine } from '../../support/inspect-error.ts';
 import { printableLine } from '../../support/last-output.ts';
 import { checkChip } from './check-chip.ts';
+import { replayCommand } from '../replay-command.ts';
 import { shrinkCommand } from '../shrink-command.ts';
 
 /** The verdict: its sentence, a few facts, all checks, and the commands to reproduce it. */
@@ -165,9 +166,10 @@ function commands({ plan, result, file }: RunFiles): Html {
       </dl>
     </div>`;
   const settings = Object.entries(plan.options);
+  const replay = replayCommand(plan, result);
   const shrink = shrinkCommand(plan, result);
   const repeatability =
-    plan.runtime === 'sim' && result.unrepeatable === undefined
+    plan.runtime === 'vm' || (plan.runtime === 'sim' && result.unrepeatable === undefined)
       ? 'the same run, byte for byte'
       : 'the same plan; may take several attempts';
   return html`<div class="next">
@@ -179,6 +181,11 @@ function commands({ plan, result, file }: RunFiles): Html {
       result.verdict !== 'could-not-run' &&
       html`<h2>Check this history again <small>needs no cluster</small></h2>
         ${command(localCommand(result.recheck))}`
+    }
+    ${
+      replay !== undefined &&
+      html`<h2>Go back <small>to a shell beside the nodes, at the violation</small></h2>
+        ${command(localCommand(replay))}`
     }
     ${
       shrink !== undefined &&

@@ -1,9 +1,7 @@
 /** `labrys shrink`: repeat a run with a violation with ever fewer faults, clients and operations. */
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { UsageError } from '../../errors.ts';
-import { parseTest, type Test } from '../../plan/command-line.ts';
-import { requireOwnFiles } from '../../plan/own-files.ts';
-import { parseNemesis } from '../../plan/parse.ts';
+import type { Test } from '../../plan/command-line.ts';
 import { prepare } from '../../plan/prepare.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { leaves } from '../../record/leaves.ts';
@@ -11,10 +9,10 @@ import type { Result } from '../../record/result.ts';
 import { formatCount, plural } from '../../report/format.ts';
 import { readRun } from '../../report/run-files.ts';
 import { interrupts, type Interrupts } from '../../support/interrupt.ts';
-import { argumentsOf } from '../../support/shell-words.ts';
 import type { Judged } from '../check-run.ts';
 import type { ShrinkRequest } from '../child-protocol.ts';
 import { Child } from '../child.ts';
+import { recordedTest } from '../recorded-test.ts';
 import { tryTest } from '../search.ts';
 import type { Print } from '../store.ts';
 import { reduce, type Reduced } from './reduce.ts';
@@ -33,13 +31,7 @@ export async function shrinkRun(
   const shown = result.counterexample;
   if (result.verdict !== 'violation' || shown === undefined || history === undefined)
     throw new UsageError(`${folder} has no violation to shrink: its verdict is ${result.verdict}`);
-  const test = parseTest(argumentsOf(plan.reproduce).slice(3));
-  if (!isTrusted)
-    requireOwnFiles(
-      folder,
-      filesOf(test),
-      'Shrinking would execute it. Read it first; if you trust it, copy it into this project, and repeat the run with it.',
-    );
+  const test = recordedTest(folder, plan, isTrusted ? undefined : 'Shrinking');
   using interrupted = interrupts(print);
   const isSimulated = plan.runtime === 'sim';
   const end = performance.now() + (budget ?? (isSimulated ? Infinity : REAL_BUDGET_MS));
@@ -54,13 +46,17 @@ export async function shrinkRun(
   };
   let runs = 0;
   const { checker } = shown;
-  const violates = isSimulated ? simulated(checker) : repeated(checker, interrupted, isOver);
+  // A guest repeats a test exactly. Any change of its options makes it another run, even one that omits nothing.
+  const isExact = plan.runtime === 'vm';
+  const violates = isSimulated
+    ? simulated(checker)
+    : repeated(checker, interrupted, isOver, isExact ? 1 : undefined);
   const shows = async (reduced: Reduced): Promise<boolean> => {
     if (isOver()) return false;
     runs++;
     return violates(reducedTest(test, reduced));
   };
-  if (!(await shows(all)))
+  if (!isExact && !(await shows(all)))
     throw new UsageError(`${folder}: the violation did not appear again`, {
       hint: 'The system may have changed since then. With real nodes, it may also be rare.',
     });
@@ -69,18 +65,12 @@ export async function shrinkRun(
   const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
   print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
   const { stop, abandon } = interrupted;
-  return await inChild(reducedTest(test, least), results, stop.aborted ? { stop: abandon } : interrupted);
+  const smallest = isExact && least === all ? test : reducedTest(test, least);
+  return await inChild(smallest, results, stop.aborted ? { stop: abandon } : interrupted);
 }
 
 const describe = ({ faults, operations, clients }: Reduced): string =>
   `${plural(faults.length, 'fault')}, ${plural(clients, 'client')}, ${formatCount(operations.length)} operations`;
-
-/** Everything that a test may load. */
-function filesOf({ system, options }: Test): readonly string[] {
-  const { workload = '', config, nemesis = 'none' } = options;
-  const faults = parseNemesis(nemesis).map(({ name }) => name);
-  return [system, workload, ...faults, ...(config === undefined ? [] : [resolve(config)])];
-}
 
 const reducedTest = ({ system, options }: Test, { faults, operations, clients }: Reduced): Test => ({
   system,
@@ -123,9 +113,10 @@ const MAX_FIRST = 10;
 /**
  * With real nodes, a violation appears in some runs only. The first call repeats the run until it does, and later ones
  * three times as often before they give up. They miss a violation that is as frequent as before in about one case of twenty.
+ *
+ * @param tries the runs of each call, if that is known
  */
-function repeated(checker: string, interrupted: Interrupts, isOver: () => boolean): Violates {
-  let tries: number | undefined;
+function repeated(checker: string, interrupted: Interrupts, isOver: () => boolean, tries?: number): Violates {
   return async (test) => {
     for (let n = 1; n <= (tries ?? MAX_FIRST) && !isOver(); n++) {
       await using scratch = await registerRun({ run: 'labrys-shrink', folders: [] });

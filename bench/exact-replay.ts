@@ -1,0 +1,88 @@
+/**
+ * What a seed costs on the runtime `vm`: `npm run bench -- exact-replay [SEEDS]`. The yardstick is the plain way to repeat a run exactly: a guest
+ * that boots, and in which the whole built package runs the test on `local`, checks it and writes its report. It needs etcd and QEMU.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { createWriteStream, mkdirSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { GuestFiles } from '../harness/provision/vm/guest-files.ts';
+import { Guest } from '../harness/provision/vm/guest.ts';
+import { fillImage } from '../harness/provision/vm/image.ts';
+import { findTools } from '../harness/provision/vm/tools.ts';
+
+const root = join(import.meta.dirname, '..');
+const TEST =
+  'test etcd --option reads=serializable --nemesis partition,kill --time 20s --rate 60 --clients 6'.split(
+    ' ',
+  );
+const STALE = /of reads returned outdated values/;
+const { signal } = new AbortController();
+using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+
+/** The processor time of the children that some work has waited for, in seconds. */
+async function cost(work: () => unknown): Promise<number> {
+  const used = (): number => {
+    const [user = 0, system = 0] = readFileSync('/proc/self/stat', 'utf8')
+      .split(') ')[1]!
+      .split(' ')
+      .slice(13, 15)
+      .map(Number);
+    return (user + system) / 100;
+  };
+  const before = used();
+  await work();
+  return used() - before;
+}
+
+async function wholeInGuest(): Promise<number> {
+  execFileSync(process.execPath, [join(root, 'scripts/build.ts')], { stdio: 'ignore' });
+  const [tools, files, main] = [findTools(), new GuestFiles(), join(root, 'dist/harness/cli/main.js')];
+  const paths = ['dist', 'checkers/dist', 'node_modules/knossos-js/package.json'].map((path) =>
+    join(root, path),
+  );
+  const request = {
+    run: 'bench',
+    log: () => {},
+    kernel: tools.kernel,
+    main,
+    preloaded: [],
+    packages: [],
+    commands: [],
+    usesImage: false,
+  };
+  await fillImage(files, { ...request, paths, recipes: [{ command: ['etcd'] }] }, signal);
+  const [variables = '', modules] = String(files.entries.get('/etc/labrys/command')?.content).split('\n');
+  const command = ['node', files.pathOf(main), ...TEST, '--seed', '1', '--results', '/results'];
+  files.put('/etc/labrys/command', [variables.replace(/ NODE_.*/, ''), modules, ...command].join('\n'));
+  const [own, ramDisk] = [join(folder.path, 'whole'), join(folder.path, 'files.cpio')];
+  mkdirSync(own);
+  await pipeline(files.archive(), createWriteStream(ramDisk));
+  return await cost(async () => {
+    await using guest = new Guest({ ...tools, folder: own, from: { ramDisk } });
+    await Array.fromAsync(guest.output(signal));
+    const printed = readFileSync(join(own, 'console'), 'utf8');
+    if (!STALE.test(printed)) throw new Error(printed);
+  });
+}
+
+function onVm(seed: number): void {
+  const words = [...TEST, '--runtime', 'vm', '--seed', String(seed), '--results', folder.path];
+  const env = { ...process.env, XDG_CACHE_HOME: folder.path };
+  const { status, stdout } = spawnSync(process.execPath, [join(root, 'harness/cli/bin.js'), ...words], {
+    env,
+    encoding: 'utf8',
+  });
+  // The faults of another seed may leave no node behind.
+  if (seed === 1 ? !STALE.test(stdout) : status !== 0 && status !== 1) throw new Error(stdout);
+}
+
+const whole = await wholeInGuest();
+console.log(`all of Labrys in the guest        ${whole.toFixed(0)} s`);
+for (let seed = 1; seed <= Number(process.argv[2] ?? 3); seed++) {
+  const seconds = await cost(() => onVm(seed));
+  console.log(
+    `--runtime vm, ${seed === 1 ? 'with the first boot' : `seed ${seed}`.padEnd(19)} ${seconds.toFixed(0)} s   ${(seconds / whole).toFixed(2)} ×`,
+  );
+}

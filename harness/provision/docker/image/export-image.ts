@@ -1,0 +1,40 @@
+import type { Readable } from 'node:stream';
+import { connect } from '../engine/engine.ts';
+import { dockerError } from '../engine/error.ts';
+import { labelsOf } from '../engine/labels.ts';
+import type { Log } from '../engine/progress.ts';
+import { ensureImage, type ImageRequest } from './image.ts';
+
+export interface ExportedImage extends AsyncDisposable {
+  /** Its files, as a tar archive. */
+  readonly archive: Readable;
+  /** `USER` of its Dockerfile. Empty for root. */
+  readonly user: string;
+  /** `ENV` of its Dockerfile, each as `NAME=VALUE`. */
+  readonly variables: readonly string[];
+}
+
+/** Build or pull an image, and read it from a container that is never started. Disposing removes that. */
+export async function exportImage(
+  request: ImageRequest,
+  run: string,
+  log: Log,
+  signal: AbortSignal,
+): Promise<ExportedImage> {
+  const { docker } = await connect();
+  await ensureImage(docker, request, log, signal);
+  await using undo = new AsyncDisposableStack();
+  try {
+    const container = await docker.createContainer({
+      Image: request.image,
+      Cmd: ['none'],
+      Labels: labelsOf(run),
+    });
+    undo.defer(() => container.remove({ v: true }));
+    const { User: user, Env: variables } = (await container.inspect()).Config;
+    const archive = (await container.export()) as Readable;
+    return Object.assign(undo.move(), { archive, user, variables: variables ?? [] });
+  } catch (cause) {
+    throw dockerError(`the image ${request.image} cannot be read`, cause);
+  }
+}

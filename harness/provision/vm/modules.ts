@@ -1,0 +1,89 @@
+/** Finds the files that JavaScript and TypeScript modules import, without running them. */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
+import { dirname, join, resolve } from 'node:path';
+import { attempt, LABRYS, type GuestFiles } from './guest-files.ts';
+
+export const isModule = (path: string): boolean => /\.[cm]?[jt]s$/.test(path);
+
+const STATIC_IMPORT = /^(?:import|export)\s(?!type\s)(?:[^'"`;]*?\sfrom\s*)?['"]([^'"\n]+)['"]/gm;
+const LATER_IMPORT = /\b(?:import|require|resolve)\(\s*['"]([^'"\n]+)['"]/g;
+/** A thread, a program or a data file beside the module. */
+const NEIGHBOUR = /(?:new URL\(|(?:import\.meta\.dirname|__dirname),)\s*['"]([^'"\n]+\.\w+)['"]/g;
+const ENDINGS = ['', '.js', '.ts', '.json', '/index.js', '/index.ts'];
+/** What no program reads in a package. Packages in it are added as dependencies. */
+const UNUSED = /(\.d\.[cm]?ts|\.map|\.md|\/node_modules|\/\.git)$/;
+
+/** Adds modules to a guest, with all that they import. Of a package, all files are added. */
+export class Modules {
+  readonly #files: GuestFiles;
+  readonly #seen = new Set<string>();
+
+  constructor(files: GuestFiles) {
+    this.#files = files;
+  }
+
+  add(path: string): void {
+    this.#files.add(path);
+    const file = attempt(() => realpathSync(path));
+    if (file === undefined || !isModule(file) || this.#seen.has(file)) return;
+    this.#seen.add(file);
+    const folder = packageFolderOf(file);
+    if (folder?.includes('/node_modules/')) return this.#addFolder(folder);
+    if (folder !== undefined) this.#files.add(join(folder, 'package.json'));
+    const source = readFileSync(file, 'utf8');
+    const found = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, name = '']) => name);
+    // What the harness imports on demand is for other runtimes, and would double the image.
+    const later = file.startsWith(join(LABRYS, 'harness/')) ? [] : found(LATER_IMPORT);
+    for (const name of [...found(STATIC_IMPORT), ...later])
+      if (/^[./]/.test(name)) this.#addRelative(name, file);
+      else if (!isBuiltin(name)) this.addPackage(name, file);
+    for (const name of found(NEIGHBOUR)) this.#addRelative(name, file);
+  }
+
+  /** Add what `from` gets for a specifier such as `pg` or `labrys/kit`, if it is installed. */
+  addPackage(specifier: string, from: string): void {
+    const [name = ''] = /^(@[^/]+\/)?[^/@]+/.exec(specifier) ?? [];
+    // As `resolveOwnPackages` does.
+    const isOwn = name === 'labrys' || name === 'knossos-js';
+    const importers = isOwn ? [import.meta.url] : [from, join(process.cwd(), 'x')];
+    const link = importers
+      .flatMap((importer) => createRequire(importer).resolve.paths('any') ?? [])
+      .map((folder) => join(folder, name))
+      .find((folder) => existsSync(join(folder, 'package.json')));
+    if (link !== undefined) this.#files.add(join(link, 'package.json'));
+    if (isOwn) this.add(attempt(() => createRequire(import.meta.url).resolve(specifier)) ?? '/none');
+    else if (link !== undefined) this.#addFolder(realpathSync(link));
+  }
+
+  #addRelative(specifier: string, from: string): void {
+    const path = resolve(dirname(from), specifier);
+    const found = [...ENDINGS.map((ending) => path + ending), path.replace(/js$/, 'ts')].find((one) =>
+      attempt(() => statSync(one).isFile()),
+    );
+    if (found !== undefined) this.add(found);
+  }
+
+  #addFolder(folder: string): void {
+    if (this.#seen.has(folder)) return;
+    this.#seen.add(folder);
+    this.#files.add(folder, (path) => !UNUSED.test(path));
+    const file = join(folder, 'package.json');
+    const manifest = JSON.parse(readFileSync(file, 'utf8')) as Record<string, object | undefined>;
+    const needed = { ...manifest['dependencies'], ...manifest['optionalDependencies'] };
+    const peers = Object.keys(manifest['peerDependencies'] ?? {}).filter(
+      (name) => !(name in (manifest['peerDependenciesMeta'] ?? {})),
+    );
+    for (const name of [...Object.keys(needed), ...peers])
+      if (!name.startsWith('@types/')) this.addPackage(name, file);
+  }
+}
+
+/** The folder of the package that a file belongs to. */
+export function packageFolderOf(file: string): string | undefined {
+  const installed = /^.*\/node_modules\/(@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0];
+  if (installed !== undefined && existsSync(join(installed, 'package.json'))) return installed;
+  for (let folder = dirname(file); folder !== '/'; folder = dirname(folder))
+    if (existsSync(join(folder, 'package.json'))) return folder;
+  return undefined;
+}

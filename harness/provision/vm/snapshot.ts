@@ -1,0 +1,100 @@
+/** The cache of guests that have booted and loaded the harness. Each run goes on from one, the first one too. */
+import {
+  createWriteStream,
+  existsSync,
+  globSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { cacheFolder } from '../../agent/native/build.ts';
+import { EnvironmentError, LabrysError } from '../../errors.ts';
+import type { Leftover } from '../../runtime.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
+import { sha256 } from '../../support/sha256.ts';
+import { registerRun, runsInProgress } from '../run-registry.ts';
+import { attempt, type GuestFiles } from './guest-files.ts';
+import { Guest, machineWords } from './guest.ts';
+import type { Tools } from './tools.ts';
+
+/** How many are kept. Each has about twice the size of its files. */
+const KEPT = 6;
+/** The kernel takes no larger initial RAM disk. */
+const MAX_BYTES = 2e9;
+
+export interface SnapshotRequest extends Tools {
+  readonly run: string;
+  readonly files: GuestFiles;
+  /** Called with what decides the snapshot, before it is made. */
+  readonly onVersions: (versions: Readonly<Record<string, string>>) => void;
+  readonly print: (line: string) => void;
+}
+
+/** The path of the snapshot of a guest with these files. Boots one if there is none. Rejects with a {@link LabrysError} if that fails. */
+export async function snapshotOf(request: SnapshotRequest, signal: AbortSignal): Promise<string> {
+  const { run, qemu, kernel, files } = request;
+  const { hash, bytes } = files.summary();
+  const machine = sha256(machineWords().join(' ')).slice(0, 12);
+  const versions = {
+    qemu: qemu.version,
+    guestKernel: kernel.version,
+    guestMachine: machine,
+    guestImage: hash.slice(0, 24),
+  };
+  request.onVersions(versions);
+  const cache = cacheFolder('vm');
+  const path = join(cache, `${sha256(JSON.stringify(versions)).slice(0, 24)}.snapshot`);
+  if (!existsSync(path)) {
+    const size = `${Math.round(bytes / 1e6)} MB`;
+    if (bytes > MAX_BYTES)
+      throw new EnvironmentError(`the files of the guest have ${size}, and at most 2 GB fit`, {
+        hint: 'Does the recipe name a large folder? Name only the files that the nodes read.',
+      });
+    request.print(`booting a guest with ${size} of files, which is needed once`);
+    await using _ = await registerRun({ run, folders: [] });
+    // In the cache, so that a rename completes it.
+    const folder = join(cache, `${run}.${process.pid}.boot`);
+    try {
+      mkdirSync(folder);
+      const ramDisk = join(folder, 'files.cpio');
+      await pipeline(files.archive(), createWriteStream(ramDisk), { signal });
+      await using guest = new Guest({ qemu, kernel, folder, from: { ramDisk } });
+      await guest.save(signal);
+      renameSync(join(folder, 'snapshot'), path);
+    } catch (cause) {
+      if (cause instanceof LabrysError || signal.aborted) throw cause;
+      throw new EnvironmentError(`${cache} cannot be written: ${writeFailure(cause)}`, {
+        hint: 'XDG_CACHE_HOME selects another folder.',
+        cause,
+      });
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  }
+  utimesSync(path, new Date(), new Date());
+  const usedAt = (one: string): number => attempt(() => statSync(one).mtimeMs) ?? 0;
+  const all = globSync('*.snapshot', { cwd: cache }).map((name) => join(cache, name));
+  for (const old of all.toSorted((a, b) => usedAt(b) - usedAt(a)).slice(KEPT)) rmSync(old, { force: true });
+  return path;
+}
+
+/** The folders in the cache in which a guest boots, or did until its harness was killed. */
+export async function abandonedBoots(): Promise<readonly Leftover[]> {
+  const cache = attempt(() => cacheFolder('vm'));
+  if (cache === undefined) return [];
+  const inProgress = await runsInProgress();
+  return globSync('*.boot', { cwd: cache }).map((name) => {
+    const [run = '', path] = [name.split('.')[0], join(cache, name)];
+    return {
+      what: `folder ${path}`,
+      run,
+      inUse: inProgress.has(run),
+      remove: () => rm(path, { recursive: true, force: true }),
+    };
+  });
+}

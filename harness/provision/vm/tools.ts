@@ -1,0 +1,92 @@
+/** QEMU and the kernel of the guest. Both are the distribution's. */
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { execaSync } from 'execa';
+import { EnvironmentError } from '../../errors.ts';
+import { commandPath } from '../../support/command-path.ts';
+import { sha256 } from '../../support/sha256.ts';
+import { attempt } from './guest-files.ts';
+import { GUEST_PATH } from './programs.ts';
+
+/** Its channels to the host, the network of `local`, the shaper, labfs, and container images. */
+const MODULES = `virtio_pci virtio_console veth bridge crc32c_generic nf_tables nfnetlink_queue nft_queue nft_reject_inet fuse overlay`;
+const INSTALL_KERNEL = 'apt-get install linux-image-cloud-amd64';
+
+export interface Qemu {
+  readonly path: string;
+  /** The path of qemu-img. */
+  readonly imageTool: string;
+  readonly version: string;
+}
+
+export interface Kernel {
+  readonly path: string;
+  /** Its release, and the beginning of its SHA-256. */
+  readonly version: string;
+  /** The files of the modules that the guest loads at boot, in order. */
+  readonly modules: readonly string[];
+  /** The module through which it reads its job, unless that is built in. */
+  readonly jobModules: readonly string[];
+}
+
+export interface Tools {
+  readonly qemu: Qemu;
+  readonly kernel: Kernel;
+}
+
+/** Throws an {@link EnvironmentError} that says what to install. */
+export const findTools = (): Tools => ({ qemu: findQemu(), kernel: findKernel() });
+
+/** Throws an {@link EnvironmentError} if it is missing, or cannot run this machine's programs. */
+export function findQemu(): Qemu {
+  if (process.platform !== 'linux' || process.arch !== 'x64')
+    throw new EnvironmentError(
+      `the guest runs this machine’s programs, so it needs Linux on x64, and this is ${process.platform} on ${process.arch}`,
+      { hint: 'Choose another runtime.' },
+    );
+  const path = required('qemu-system-x86_64', 'qemu-system-x86 qemu-utils');
+  const [first = ''] = execaSync(path, ['--version'], { lines: true }).stdout;
+  return { path, imageTool: required('qemu-img', 'qemu-utils'), version: first.replace(/^.*?version /, '') };
+}
+
+/**
+ * The file that `LABRYS_VM_KERNEL` names, or else the newest kernel in /boot, preferably one for virtual machines. Its modules are in
+ * `lib/modules` beside its folder. Throws an {@link EnvironmentError} if there is none that this user can read.
+ */
+export function findKernel(): Kernel {
+  const order = (path: string): string => `${Number(/cloud|kvm/.test(path))}${path}`;
+  const installed = globSync('/boot/vmlinuz-*').toSorted((a, b) =>
+    order(b).localeCompare(order(a), 'en', { numeric: true }),
+  );
+  const path = process.env['LABRYS_VM_KERNEL'] || installed[0];
+  if (path === undefined)
+    throw new EnvironmentError('there is no kernel in /boot', {
+      hint: `Install one: ${INSTALL_KERNEL}. Or unpack its package, and set LABRYS_VM_KERNEL=FOLDER/boot/vmlinuz-RELEASE.`,
+    });
+  const content = attempt(() => readFileSync(path));
+  const release = basename(path).replace(/^vmlinuz-/, '');
+  const base = [join(dirname(path), '..'), join(dirname(path), '../usr')].find((folder) =>
+    existsSync(join(folder, 'lib/modules', release, 'modules.dep')),
+  );
+  if (content === undefined || base === undefined)
+    throw new EnvironmentError(`${path}: ${content ? 'its modules are missing' : 'it cannot be read'}`, {
+      hint: 'Unpack the package of a kernel (apt-get download, dpkg -x PACKAGE FOLDER, depmod -b FOLDER RELEASE), and set LABRYS_VM_KERNEL=FOLDER/boot/vmlinuz-RELEASE.',
+    });
+  const modprobe = required('modprobe', 'kmod');
+  const filesOf = (names: string): readonly string[] => {
+    const words = ['-C', '/dev/null', '-d', base, '-S', release, '--show-depends', '-a', ...names.split(' ')];
+    const { stdout } = execaSync(modprobe, words, { reject: false });
+    return [...new Set([...stdout.matchAll(/^insmod (\S+)/gm)].map(([, file = '']) => file))];
+  };
+  const version = `${release} ${sha256(content).slice(0, 12)}`;
+  return { path, version, modules: filesOf(MODULES), jobModules: filesOf('qemu_fw_cfg') };
+}
+
+/** The path of a program. Throws an {@link EnvironmentError} that names its Debian package. */
+export function required(program: string, debianPackage: string): string {
+  const path = commandPath(program) ?? commandPath(program, GUEST_PATH);
+  if (path !== undefined) return path;
+  throw new EnvironmentError(`${program}: not on PATH`, {
+    hint: `Install it: apt-get install --no-install-recommends ${debianPackage}`,
+  });
+}

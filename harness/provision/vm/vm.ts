@@ -1,0 +1,84 @@
+import { writeFileSync } from 'node:fs';
+import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { buildNativeProgram, labfs, shaper, type NativeProgram } from '../../agent/native/build.ts';
+import type { Blueprint, Capability, Cluster, Member, Recipe, Runtime } from '../../runtime.ts';
+import { sha256 } from '../../support/sha256.ts';
+import { localRuntime } from '../local/local.ts';
+
+export const guestScript = fileURLToPath(new URL('guest.pl', import.meta.url));
+
+/** The modules of the kernel that the guest loads when it has gone on from its snapshot. */
+export const JOB_MODULES = '/etc/labrys/job-modules';
+
+/** The programs that the host compiles for the guest. */
+export const COMPILED = new Map<Capability, NativeProgram>([
+  ['shape', shaper],
+  ['disk', labfs],
+]);
+
+/**
+ * The runtime `local` in a guest of QEMU. The host only asks what it can do. The engine in the guest lets it provision.
+ *
+ * @param usesImage whether the nodes run in the container images of their recipes, and not with the host's programs
+ */
+export function vmRuntime(usesImage = false): Runtime {
+  const local = localRuntime();
+  return {
+    ...local,
+    name: 'vm',
+    async whyUnavailable(capability) {
+      const program = COMPILED.get(capability);
+      return await (program &&
+        buildNativeProgram(program).then(
+          () => undefined,
+          ({ message }: Error) => message,
+        ));
+    },
+    provision: async (blueprint, signal) =>
+      usesImage
+        ? withExecInImages(await local.provision(inImages(blueprint), signal))
+        : await local.provision(blueprint, signal),
+  };
+}
+
+/** The folder in /images of the guest that has the files of a recipe's image. */
+export const imageFolderOf = ({ image, build }: Recipe): string =>
+  sha256(JSON.stringify([image ?? posix.basename(build?.context ?? ''), build?.args])).slice(0, 12);
+
+const enter = (node: string, image: string): readonly string[] => [
+  '/usr/bin/perl',
+  guestScript,
+  'enter',
+  node,
+  image,
+];
+
+function inImages(blueprint: Blueprint): Blueprint {
+  const inImage = ({ name }: Member, members: readonly Member[], recipe: Recipe): Recipe => {
+    const folder = imageFolderOf(recipe);
+    // As in containers, the nodes know each other's names.
+    const hosts = members.map((member) => `${member.host} ${member.name}\n`);
+    writeFileSync(`/images/${folder}/etc/hosts`, ['127.0.0.1 localhost guest\n', ...hosts].join(''));
+    const logs = recipe.logs?.map((path) => (path.startsWith('/') ? `/roots/${name}${path}` : path));
+    return { ...recipe, command: [...enter(name, folder), ...recipe.command], logs };
+  };
+  return {
+    ...blueprint,
+    recipe: (self, members) => inImage(self, members, blueprint.recipe(self, members)),
+    upgrade(self, members) {
+      const recipe = blueprint.upgrade?.(self, members);
+      return recipe && inImage(self, members, recipe);
+    },
+  };
+}
+
+function withExecInImages(cluster: Cluster): Cluster {
+  for (const node of cluster.nodes) {
+    const exec = node.exec?.bind(node);
+    const inImage: typeof exec =
+      exec && ((command, signal) => exec([...enter(node.name, ''), ...command], signal));
+    Object.assign(node, { exec: inImage });
+  }
+  return cluster;
+}

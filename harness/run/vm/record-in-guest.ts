@@ -1,0 +1,180 @@
+/** The runtime `vm`, on the host: a guest records the history, and its files arrive in the run's folder. */
+import { addAbortListener } from 'node:events';
+import { appendFileSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Key, Outcome } from 'knossos-js';
+import { escapeControls } from 'knossos-js/results';
+import { EnvironmentError, UsageError } from '../../errors.ts';
+import { markLine } from '../../record/lines.ts';
+import type { Recorder } from '../../record/recorder.ts';
+import type { Log } from '../../record/run-log.ts';
+import { writeFailure } from '../../support/inspect-error.ts';
+import { announceViolation, failureOf, markEnd, type Recorded, type Running } from '../record-history.ts';
+import { watchHistory } from '../watch-history.ts';
+import { writePart } from './mirror.ts';
+import type { FilePart, Message } from './protocol.ts';
+import { startGuest } from './start-guest.ts';
+
+/**
+ * As {@link recordHistory}, but the nodes are gone afterwards. If the guest ends too early, the history has the events until then.
+ *
+ * @param keepsData whether to copy the nodes' data. That is slow, and a replay shows them at any moment.
+ */
+export async function recordInGuest(run: Running, keepsData: boolean): Promise<Recorded> {
+  const history = new ArrivingHistory(join(run.store.logFolder, 'history.jsonl'));
+  try {
+    return await follow(run, history, keepsData);
+  } catch (thrown) {
+    const failed = failureOf(thrown, run);
+    markEnd(history, failed.cutShort);
+    return failed;
+  }
+}
+
+async function follow(run: Running, history: ArrivingHistory, keepsData: boolean): Promise<Recorded> {
+  const { prepared, store, observer, interrupts } = run;
+  if (observer.beforeLoad)
+    throw new UsageError(
+      'the nodes of a guest cannot be controlled from outside, because the run would not repeat',
+      {
+        hint: 'Choose another runtime.',
+      },
+    );
+  await using resources = new AsyncDisposableStack();
+  const request = { keepsData, print: observer.print, onVersions: store.addVersions };
+  const guest = await startGuest(prepared, request, resources, interrupts.stop);
+  resources.use(addAbortListener(interrupts.stop, () => guest.terminal.write('\n')));
+
+  // A guest that must stop at a violation checks the history itself, so that it always stops at the same event.
+  const time = { ...prepared.environment.time, now: () => history.now };
+  const watched = { ...prepared, environment: { ...prepared.environment, time } };
+  const watch = prepared.plan.stopOnViolation ? undefined : watchHistory(watched, history.recorder, store);
+  let hasViolation = false;
+  const { signal: ended } = resources.adopt(new AbortController(), (one) => one.abort());
+  const runLog = new SharedLog(store);
+  if (watch)
+    void announceViolation({ ...run, store: { ...store, log: runLog.log } }, watch, {
+      found: () => (hasViolation = true),
+      stop: new AbortController(),
+      ended,
+    });
+
+  for await (const line of guest.output(interrupts.abandon)) {
+    const message = JSON.parse(line) as Message;
+    if ('file' in message) {
+      const bytes = save(store.logFolder, message.file);
+      if (message.file.path === 'history.jsonl') history.add(message.file, bytes, watch?.recorder);
+      if (message.file.path === 'run.log') runLog.overwritten(message.file);
+    } else if ('print' in message) observer.print(escapeControls(message.print));
+    else if ('progress' in message)
+      observer.update?.({ ...message.progress, hasViolation: hasViolation || message.progress.hasViolation });
+    else if ('version' in message) store.addVersions({ system: message.version });
+    else if ('ended' in message) {
+      runLog.end();
+      return message.ended;
+    }
+  }
+  throw await guest.failure();
+}
+
+function save(folder: string, part: FilePart): Buffer {
+  try {
+    return writePart(folder, part);
+  } catch (cause) {
+    throw new EnvironmentError(`${join(folder, part.path)} cannot be written: ${writeFailure(cause)}`, {
+      cause,
+      hint: 'Free some disk space, or choose another disk with --results.',
+    });
+  }
+}
+
+/** `run.log` is the guest's. While that runs, the host's lines are kept at its end: a night that was killed finds its violation there. */
+class SharedLog {
+  readonly #store: Running['store'];
+  readonly #own: Parameters<Log>[0][] = [];
+  #guestBytes = 0;
+
+  constructor(store: Running['store']) {
+    this.#store = store;
+  }
+
+  readonly log: Log = (line) => {
+    this.#own.push(line);
+    this.#store.log(line);
+  };
+
+  overwritten({ end }: FilePart): void {
+    this.#guestBytes = end;
+    this.#own.forEach(this.#store.log);
+  }
+
+  /** Only the guest's lines remain, because those of the host depend on its speed. */
+  end(): void {
+    truncateSync(join(this.#store.logFolder, 'run.log'), this.#guestBytes);
+  }
+}
+
+/** A line of `history.jsonl`. */
+interface Event {
+  readonly index: number;
+  readonly time: number;
+  readonly type: 'invoke' | 'mark' | Outcome;
+  readonly process: number;
+  readonly node: string;
+  readonly f: string;
+  readonly key?: Key;
+  readonly value?: unknown;
+  readonly session?: number;
+}
+
+/** Follows the guest's history, to tell a recorder of its operations, and to add a mark if the guest cannot. */
+class ArrivingHistory {
+  readonly #path: string;
+  #last = { index: -1, time: 0 };
+  /** The length of the complete lines, and what has arrived of the next one. */
+  #length = 0;
+  #rest = Buffer.alloc(0);
+
+  /** Records nothing. It gives each event the index that it has in the guest. */
+  readonly recorder: Recorder = {
+    invoke: () => this.#last.index,
+    end: () => this.#last.index,
+    mark: () => this.#last.index,
+    marks: [],
+    close: () => {},
+  };
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** The time of the last event. */
+  get now(): number {
+    return this.#last.time;
+  }
+
+  add({ at }: FilePart, bytes: Buffer, recorder: Recorder | undefined): void {
+    const all = Buffer.concat([this.#rest, bytes.subarray(this.#length + this.#rest.length - at)]);
+    const complete = all.lastIndexOf('\n') + 1;
+    this.#length += complete;
+    this.#rest = all.subarray(complete);
+    for (const line of all.toString('utf8', 0, complete).split('\n').slice(0, -1)) {
+      const event = JSON.parse(line) as Event;
+      const { type, process, node, f, key, value, session } = (this.#last = event);
+      if (type === 'invoke') recorder?.invoke(process, node, f, key, value, session);
+      else if (type !== 'mark') recorder?.end(process, type, f, key, value, undefined, node);
+    }
+  }
+
+  readonly mark: Recorder['mark'] = (name, what, extra) => {
+    const index = this.#last.index + 1;
+    try {
+      appendFileSync(this.#path, '');
+      truncateSync(this.#path, this.#length);
+      appendFileSync(this.#path, markLine(index, this.now, name, what, extra));
+    } catch {
+      // The disk is full. The verdict still says why the run has ended.
+    }
+    return index;
+  };
+}

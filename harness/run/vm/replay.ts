@@ -1,0 +1,171 @@
+/** `labrys replay`: run a test of the runtime `vm` again, and compare. */
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { EnvironmentError, UsageError } from '../../errors.ts';
+import type { Test } from '../../plan/command-line.ts';
+import { parseDuration } from '../../plan/parse.ts';
+import { prepare } from '../../plan/prepare.ts';
+import { registerRun } from '../../provision/run-registry.ts';
+import { readPlan } from '../../record/plan-file.ts';
+import type { Plan } from '../../record/plan.ts';
+import { readHistory } from '../../judge/read-history.ts';
+import { plural } from '../../report/format.ts';
+import { localCommand } from '../../support/hints.ts';
+import { printableLine } from '../../support/last-output.ts';
+import { recordedTest } from '../recorded-test.ts';
+import type { Observer } from '../run-test.ts';
+import { writePart } from './mirror.ts';
+import type { Message } from './protocol.ts';
+import { startGuest } from './start-guest.ts';
+
+const HISTORY = 'history.jsonl';
+/** The entries of {@link Plan.versions} that a replay depends on. */
+const INPUTS = {
+  qemu: 'QEMU',
+  guestKernel: 'the kernel',
+  guestMachine: 'the settings of the machine',
+  guestImage: 'the image (Labrys, Node and the system’s files)',
+};
+
+/** The test of a run. Throws a {@link UsageError} if it was not run in a guest. */
+export function testToReplay(folder: string): Test {
+  const plan = readPlan(folder);
+  if (plan.runtime !== 'vm')
+    throw new UsageError(`${folder} has run on ${plan.runtime}, and only runs on vm are replayed`, {
+      hint:
+        plan.runtime === 'sim'
+          ? `Its command repeats it exactly: ${localCommand(plan.reproduce)}`
+          : 'Run its test with --runtime vm, and other seeds until one shows the violation.',
+    });
+  return recordedTest(folder, plan, 'A replay');
+}
+
+/**
+ * How a replay differs from its run, as lines: the first event of the history that does, or else the first line of a log, and the inputs
+ * that have changed. Empty if the history and the nodes' logs are the same, byte for byte.
+ */
+export function differenceOf(run: string, replay: string): readonly string[] {
+  const logs = (folder: string): string[] => globSync('nodes/*/std{out,err}.log', { cwd: folder });
+  for (const file of [HISTORY, ...new Set([...logs(run), ...logs(replay)].toSorted())]) {
+    const found = firstDifference(file, linesOf(run, file), linesOf(replay, file));
+    if (found.length > 0) return [...found, changedInputs(readPlan(run).versions, readPlan(replay).versions)];
+  }
+  return [];
+}
+
+/** One character for each byte, so that nothing is lost in decoding. */
+const linesOf = (folder: string, file: string): string[] =>
+  existsSync(join(folder, file))
+    ? readFileSync(join(folder, file), 'latin1')
+        .split(/(?<=\n)/)
+        .filter(Boolean)
+    : [];
+
+function firstDifference(file: string, run: readonly string[], replay: readonly string[]): readonly string[] {
+  const at = (run.length > replay.length ? run : replay).findIndex((_, i) => run[i] !== replay[i]);
+  if (at < 0) return [];
+  const shown = (line: string | undefined): string =>
+    line === undefined ? '(nothing)' : printableLine(Buffer.from(line, 'latin1').toString());
+  return [
+    `The replay differs, first in ${file === HISTORY ? `event ${at}` : `line ${at + 1} of ${printableLine(file)}`}:`,
+    `  run     ${shown(run[at])}`,
+    `  replay  ${shown(replay[at])}`,
+  ];
+}
+
+function changedInputs(run: Plan['versions'], replay: Plan['versions']): string {
+  const changes = Object.entries(INPUTS)
+    .filter(([name]) => run[name] !== replay[name])
+    .map(([name, what]) =>
+      printableLine(`${what} was ${run[name] ?? 'unknown'}, and is ${replay[name] ?? 'unknown'}`),
+    );
+  return changes.length > 0
+    ? `Changed since the run: ${changes.join('; ')}.`
+    : 'QEMU, the kernel and the image are the same. Unless one of the two ended early, this is a bug in Labrys; please report it.';
+}
+
+export interface ShellRequest extends Pick<Observer, 'print' | 'update'> {
+  /** A time of the run, such as `6.7s`, or the number of an operation. */
+  readonly until: string;
+  /** Ends the guest. */
+  readonly signal: AbortSignal;
+  /** Connect the user to the guest's shell, until that is disposed. The shell first reads a line with the terminal's rows and columns. */
+  readonly connect: (terminal: Duplex) => Disposable;
+}
+
+/**
+ * Run the test again up to a moment, and open a shell in the guest. Resolves when that has ended. Throws a {@link UsageError} if the run has
+ * no such moment, and an {@link EnvironmentError} if the replay differs before it.
+ */
+export async function replayUntil(folder: string, request: ShellRequest): Promise<void> {
+  const { print, update, signal } = request;
+  const test = testToReplay(folder);
+  const recorded = linesOf(folder, HISTORY);
+  const until = eventAt(folder, recorded, request.until);
+  const prepared = await prepare(test.system, test.options);
+  await using resources = new AsyncDisposableStack();
+  const { folder: replay } = resources.use(await registerRun({ run: prepared.plan.run, folders: [] }));
+  let versions = {};
+  const guest = await startGuest(
+    prepared,
+    { until, print, onVersions: (found) => (versions = found) },
+    resources,
+    signal,
+  );
+  const compare = (count: number): void => {
+    const found = firstDifference(
+      HISTORY,
+      recorded.slice(0, count),
+      linesOf(replay, HISTORY).slice(0, count),
+    );
+    if (found.length > 0)
+      throw new EnvironmentError(found.join('\n'), {
+        hint: changedInputs(readPlan(folder).versions, versions),
+      });
+  };
+  for await (const line of guest.output(signal)) {
+    const message = JSON.parse(line) as Message;
+    if ('file' in message) writePart(replay, message.file);
+    else if ('progress' in message) update?.(message.progress);
+    else if ('ended' in message) return compare(until + 1);
+    else if ('hasShell' in message) {
+      compare(until + 1);
+      const seconds = (timeOf(recorded[until] as string) / 1e9).toFixed(3);
+      print(`At ${seconds} s, after the same ${plural(until + 1, 'event')} as in the run. The last one:`);
+      print(`  ${printableLine(Buffer.from(recorded[until] as string, 'latin1').toString())}`);
+      resources.use(request.connect(guest.terminal));
+    }
+  }
+  throw await guest.failure();
+}
+
+const timeOf = (line: string): number => Number(/"time":(\d+)/.exec(line)?.[1]);
+
+/** The index of the first event from this time on, or of the one that ends this operation. If that has no answer, it is its invocation. */
+function eventAt(folder: string, lines: readonly string[], until: string): number {
+  const time = /^\d+$/.test(until)
+    ? timeOfOperation(folder, Number(until))
+    : parseDuration(until, '--until') * 1e6;
+  const index = lines.findIndex((line) => timeOf(line) >= time);
+  if (index >= 0) return index;
+  throw new UsageError(
+    `--until ${until}: the run ends at ${((timeOf(lines.at(-1) ?? '') || 0) / 1e9).toFixed(3)} s`,
+    {
+      hint: 'Give a time of its report, or the number of an operation.',
+    },
+  );
+}
+
+function timeOfOperation(folder: string, id: number): number {
+  const { history } = readHistory(folder);
+  if (id >= history.length)
+    throw new UsageError(
+      `--until ${id}: the run has ${plural(history.length, 'operation')}, numbered from 0`,
+      {
+        hint: `A time needs a unit: --until ${id}s`,
+      },
+    );
+  const { callTime, returnTime, outcome } = history.operation(id);
+  return outcome === 'info' ? callTime : returnTime;
+}
