@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { GuestFiles, LINK } from './guest-files.ts';
+import { GuestFiles, LINK, relocate } from './guest-files.ts';
 import { Modules } from './modules.ts';
 import { Programs } from './programs.ts';
 
@@ -76,6 +76,17 @@ describe.skipIf(process.platform !== 'linux')('the files of a guest', () => {
           expect(unpacked.get(`./project/${name}`)).toBe(content);
       }),
     );
+  });
+
+  test('have the same libraries of Node, wherever conda has installed them', () => {
+    const installedIn = (folder: string): string => {
+      const binary = Buffer.from(`ELF\0${`-I${folder}/include -L${folder}/lib`.padEnd(99, '\0')}next`);
+      relocate(binary, folder, '/opt/node');
+      return String(binary);
+    };
+    for (const folder of ['/home/ada/node', '/var/lib/ci/jöb-17/node'])
+      expect(installedIn(folder).replace(/\0+/g, '|')).toBe('ELF|-I/opt/node/include -L/opt/node/lib|next');
+    expect(installedIn('/home/ada/node')).toBe(installedIn('/var/lib/ci/job-17/node'));
   });
 
   test('include the links that lead to a file, and ignore those that lead nowhere', () => {

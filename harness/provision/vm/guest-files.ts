@@ -91,6 +91,7 @@ export class GuestFiles {
 
   #addFile(path: string, { mode, mtimeMs }: { mode: number; mtimeMs: number }): void {
     const content = readFileSync(path);
+    if (NODE && isIn(path, NODE)) relocate(content, NODE, this.pathOf(NODE));
     // Python ignores a compiled module whose source has another time. That of an installed file is set by its package.
     const modified = /^\/usr\/.*\.py$/.test(path) ? Math.floor(mtimeMs / 1000) : 0;
     this.entries.set(this.pathOf(path), { mode: FILE | (mode & 0o100 ? 0o755 : 0o644), content, modified });
@@ -115,6 +116,20 @@ export class GuestFiles {
       return this.#follow(join(target, ...names.slice(count)), links + 1);
     }
     return links < MAX_LINKS ? resolve(path) : undefined;
+  }
+}
+
+/**
+ * Replace a folder in the C strings of a binary by a shorter one, and fill them up with zeros. conda writes the folder of its installation
+ * into libraries in this way, so each clone would have another image.
+ */
+export function relocate(binary: Buffer, from: string, to: string): void {
+  if (Buffer.byteLength(from) < Buffer.byteLength(to)) return;
+  for (let at = binary.indexOf(from); at >= 0; at = binary.indexOf(from, at + 1)) {
+    const end = binary.indexOf(0, at);
+    if (end < 0) return;
+    const replaced = binary.toString('utf8', at, end).replaceAll(from, to);
+    binary.fill(0, at, end).write(replaced, at, end - at);
   }
 }
 
