@@ -1,5 +1,5 @@
 /**
- * What a seed costs on the runtime `vm`: `npm run bench -- exact-replay [SEEDS]`. The yardstick is the plain way to repeat a run exactly: a guest
+ * What a seed costs on the runtime `vm`: `npm run bench -- exact-replay [SEED...]`. The yardstick is the plain way to repeat a run exactly: a guest
  * that boots, and in which the whole built package runs the test on `local`, checks it and writes its report. It needs etcd and QEMU.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -79,10 +79,10 @@ function onVm(seed: number): void {
 }
 
 const whole = await wholeInGuest();
-console.log(`all of Labrys in the guest        ${whole.toFixed(0)} s`);
-for (let seed = 1; seed <= Number(process.argv[2] ?? 3); seed++) {
+console.log(`all of Labrys in the guest, seed 1  ${whole.toFixed(0)} s`);
+// The first one boots the guest. The second one has the operations and faults of the yardstick.
+for (const [i, seed] of [2, 1, ...process.argv.slice(2).map(Number)].entries()) {
   const seconds = await cost(() => onVm(seed));
-  console.log(
-    `--runtime vm, ${seed === 1 ? 'with the first boot' : `seed ${seed}`.padEnd(19)} ${seconds.toFixed(0)} s   ${(seconds / whole).toFixed(2)} ×`,
-  );
+  const name = `--runtime vm, seed ${seed}${i === 0 ? ', with the boot' : ''}`;
+  console.log(`${name.padEnd(36)}${seconds.toFixed(0)} s   ${(seconds / whole).toFixed(2)} ×`);
 }
