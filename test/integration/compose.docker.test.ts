@@ -189,7 +189,9 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       const file = write(folder.path, { 'compose.yml': JSON.stringify({ services: { db } }) });
       const results = join(folder.path, 'results');
       const common = ['test', file, '--client', 'redis', '--results', results];
-      const words = '--upgrade LOG=new --quorum always --time 4s --rate 100 --json'.split(' ');
+      const words = '--upgrade LOG=new --quorum always --time 4s --rate 100 --evidence basic --json'.split(
+        ' ',
+      );
       const { finished } = start([...common, ...words]);
       const policies = await newPoliciesUntil(finished);
       const { code, stdout, stderr } = await finished;
