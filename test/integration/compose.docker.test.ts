@@ -160,6 +160,8 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
         '--nemesis',
         'none',
         '--allow-crashes',
+        '--evidence',
+        'basic',
         '--time',
         '5s',
         '--rate',
