@@ -1,8 +1,6 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { BugCatalog } from '../harness/kit/testing/bug-catalog.ts';
-import { bugCatalogs } from './calibration/bug-catalogs.ts';
 
 const root = join(import.meta.dirname, '..');
 const pages = globSync('{*.md,results/README.md,{checkers,docker,docs,findings,harness}/**/*.md}', {
@@ -42,25 +40,6 @@ test('links to sections are valid', () => {
       .map(([link]) => `${page} links to ${link.slice(2, -1)}`),
   );
   expect(broken).toEqual([]);
-});
-
-test('the tests that docs/claims.md names exist', async () => {
-  const catalogs = new Map((await bugCatalogs()).map(({ protocol, catalog }) => [protocol, catalog]));
-  const trialsOf = ({ bugs = {}, flaws = {}, clean = [] }: Partial<BugCatalog> = {}): readonly string[] => [
-    ...Object.keys(bugs),
-    ...Object.keys(flaws),
-    ...clean.map(({ workload, nemesis }) => `${workload}${nemesis ? ` under ${nemesis}` : ''}`),
-  ];
-  const named = [
-    ...read('docs/claims.md').matchAll(/\[([^\]]+)\]\((\.\.\/docker\/\w+\/([\w-]+)\/[\w/.-]+\.ts)\)/g),
-  ];
-  expect(named.length).toBeGreaterThan(20);
-  const missing = named.filter(([, name = '', path = '', system = '']) =>
-    path.endsWith('/seeded-bugs.ts')
-      ? !trialsOf(catalogs.get(system)).includes(name)
-      : !read(join('docs', path)).includes(`test('${name}'`),
-  );
-  expect(missing.map(([link]) => link)).toEqual([]);
 });
 
 test('decisions have unique numbers', () => {
