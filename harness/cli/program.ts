@@ -9,6 +9,8 @@ import { versionOf } from '../support/version.ts';
 import { printError, printOut } from '../support/output.ts';
 import { command } from '../support/hints.ts';
 
+const TRUST = 'execute the files, commands and images that the run names, also outside of this project';
+
 const KEEP = 'remove old runs beyond a number, an age or a size: 200,30d,5GB';
 const NOTIFY = 'report new, returned and fixed violations, and tests that could not run: github, slack';
 const ON_CHANGE = 'in the same cases, run this shell command with a summary in Markdown on stdin';
@@ -87,6 +89,7 @@ export async function run(words: readonly string[]): Promise<number> {
     .description('Find the fewest faults, clients and operations that still show a run’s violation.')
     .argument('<run>', 'a folder in results/')
     .option('--budget <duration>', 'time limit (default: 30m with real nodes, none in the simulation)')
+    .option('--yes', TRUST)
     .action(action(async () => (await import('./commands/shrink.ts')).shrink));
 
   program
@@ -99,6 +102,7 @@ export async function run(words: readonly string[]): Promise<number> {
       '--until <moment>',
       'stop the nodes at a time (6.7s) or at the end of an operation (412), and open a shell beside them',
     )
+    .option('--yes', TRUST)
     .action(action(async () => (await import('./commands/replay.ts')).replay));
 
   program.addCommand(

@@ -109,7 +109,7 @@ function progressBlock(now: Progress): string {
     styleText('dim', `${now.underWay} under way, ${Math.round(now.ok / Math.max(1, now.seconds))} ok/s`),
     ...(now.hasViolation ? [styleText('red', '✗ violation')] : []),
   ];
-  const keys = styleText('dim', 'Ctrl-C: stop and check the history');
+  const keys = styleText('dim', 'Ctrl-C: stop early');
   const stage = now.waitingFor.length > 0 ? `${now.stage}, ${waiting(now)}` : now.stage;
   return `\n  ${elapsed(now)}  ${stage}\n  ${counts.join('   ')}\n  ${faults}\n  ${keys}\n`;
 }

@@ -112,7 +112,7 @@ function requireScheduled(selected: readonly number[], schedule: readonly Schedu
   if (missing.length === 0) return;
   const present = printNumbers([...numbers].toSorted((a, b) => a - b));
   throw new UsageError(`--only-faults: the schedule has no fault ${printNumbers(missing)}`, {
-    hint: `${numbers.size === 0 ? 'It is empty.' : `It has ${present}.`} Give --nemesis, --time and --seed as in the run that has these numbers.`,
+    hint: `${numbers.size === 0 ? 'It is empty.' : `Its faults have the numbers ${present}.`} Give --nemesis, --time and --seed as in the run that has these numbers.`,
   });
 }
 

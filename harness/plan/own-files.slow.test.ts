@@ -32,6 +32,7 @@ export default register;
 `,
   );
 }
+import { recordedTest } from '../run/recorded-test.ts';
 
 const run = 'results/2026-11-21T02-14-07-toykv-register-1';
 /** Records a run whose plan names this workload. */
@@ -111,6 +112,7 @@ test('shrink refuses to execute files that a run names', async () => {
     'raft -w ../theirs.ts',
     'raft --nemesis kill,./link.ts',
     'raft --config ../theirs.ts',
+    'raft --client ../theirs.ts',
   ]) {
     await using written = await writeRun({
       ...rest,
@@ -126,3 +128,22 @@ test('shrink refuses to execute files that a run names', async () => {
     expect(existsSync(marker)).toBe(false);
   }
 });
+
+test.each([
+  [`raft --client 'node --version'`, 'the command node --version'],
+  ['raft --upgrade command=true', 'the new version command=true'],
+  ['raft --upgrade image=app:2', 'the new version image=app:2'],
+  ['compose.yml --client redis --upgrade db=app:2', 'the new version db=app:2'],
+])('a recorded run does not choose a program or an image unless it is trusted: %s', (words, named) => {
+  const plan = { ...sampleRuns.staleRead().plan, reproduce: `npx labrys test ${words}` };
+  expect(() => recordedTest(run, plan)).toThrow(`names ${named}`);
+  expect(() => recordedTest(run, plan, true)).not.toThrow();
+});
+
+test.each(['compose.yml --client redis:6380', 'etcd --upgrade version=3.5.30'])(
+  'included clients and versions need no trust: %s',
+  (words) => {
+    const plan = { ...sampleRuns.staleRead().plan, reproduce: `npx labrys test ${words}` };
+    expect(() => recordedTest(run, plan)).not.toThrow();
+  },
+);

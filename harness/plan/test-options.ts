@@ -249,7 +249,7 @@ export const OPTIONS = {
   keepData: row(
     '--keep-data <when>',
     oneOf('always', 'violation', 'never'),
-    'when to keep the nodes’ data, in nodes/*/data of the run: always, violation or never (default: violation)',
+    'when to keep the nodes’ data, in nodes/*/data of the run: always, violation or never (default: violation; on vm, only always keeps them)',
     { isIncidental: true },
   ),
   results: row('--results <dir>', text, 'folder for recorded runs (default: results)', {

@@ -1,25 +1,34 @@
 import { resolve } from 'node:path';
+import { UsageError } from '../errors.ts';
 import { parseTest, type Test } from '../plan/command-line.ts';
 import { requireOwnFiles } from '../plan/own-files.ts';
 import { parseNemesis } from '../plan/parse.ts';
+import { isPath, namesOf } from '../plan/plugins.ts';
+import { parseClient } from '../plan/select-client.ts';
 import type { Plan } from '../record/plan.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 
+const HINT = 'Repeating the run would execute it. Read it first; if you trust it, add --yes.';
+
 /**
- * The test that repeats a recorded run. A run may come from anyone, so this throws a {@link UsageError} if it names a file outside of this
- * project.
- *
- * @param action what would execute the file: `Shrinking`. Undefined if the run is trusted
+ * The test that repeats a recorded run. A run may come from anyone. So unless it is trusted, this throws a {@link UsageError} if it names a
+ * file outside of this project, another program or an image.
  */
-export function recordedTest(folder: string, { reproduce }: Plan, action: string | undefined): Test {
+export function recordedTest(folder: string, { reproduce }: Plan, isTrusted = false): Test {
   const test = parseTest(argumentsOf(reproduce).slice(3));
-  const { workload = '', config, nemesis = 'none' } = test.options;
+  if (isTrusted) return test;
+  const { workload = '', config, nemesis = 'none', client, upgrade = {} } = test.options;
+  const isIncluded = client === undefined || namesOf('client').includes(parseClient(client)?.name ?? '');
+  // A path may contain spaces.
+  const program = isIncluded ? [] : [...argumentsOf(client), client];
+  // Any other name may be a service of a compose file, whose value is an image.
+  const replaced = Object.entries(upgrade).find(([name]) => name !== 'version');
+  if (replaced !== undefined)
+    throw new UsageError(`${folder} names the new version ${replaced.join('=')}`, { hint: HINT });
+  if (program[0] !== undefined && !isPath(program[0]))
+    throw new UsageError(`${folder} names the command ${client}`, { hint: HINT });
   const faults = parseNemesis(nemesis).map(({ name }) => name);
-  if (action !== undefined)
-    requireOwnFiles(
-      folder,
-      [test.system, workload, ...faults, ...(config === undefined ? [] : [resolve(config)])],
-      `${action} would execute it. Read it first; if you trust it, copy it into this project, and repeat the run with it.`,
-    );
+  const configs = config === undefined ? [] : [resolve(config)];
+  requireOwnFiles(folder, [test.system, workload, ...faults, ...configs, ...program], HINT);
   return test;
 }

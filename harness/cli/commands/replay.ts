@@ -10,6 +10,7 @@ import { openProgressView } from '../progress-view.ts';
 
 interface ReplayFlags {
   readonly until?: string;
+  readonly yes?: boolean;
   readonly results?: string;
   readonly json?: boolean;
   readonly quiet?: boolean;
@@ -17,7 +18,7 @@ interface ReplayFlags {
 
 /** `labrys replay`: the replay becomes a run of its own, and has its exit code if it is the same. With `--until`, nothing is recorded. */
 export async function replay(run: string, flags: ReplayFlags): Promise<number> {
-  const { results = 'results', until, quiet = false, json } = flags;
+  const { results = 'results', until, quiet = false, json, yes: isTrusted } = flags;
   const folder = folderOf(run, results);
   await using view = await openProgressView({ quiet });
   if (until !== undefined) {
@@ -27,6 +28,7 @@ export async function replay(run: string, flags: ReplayFlags): Promise<number> {
       await replayUntil(folder, {
         ...view,
         until,
+        isTrusted,
         signal,
         connect: (terminal) => (void view[Symbol.asyncDispose](), connect(terminal)),
       });
@@ -35,7 +37,7 @@ export async function replay(run: string, flags: ReplayFlags): Promise<number> {
     }
     return signal.aborted ? 130 : 0;
   }
-  const { system, options } = testToReplay(folder);
+  const { system, options } = testToReplay(folder, isTrusted);
   const again = await testSystem({ system, options: { ...options, results } }, view);
   view.clear();
   const { verdict } = again.result;

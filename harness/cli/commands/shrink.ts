@@ -6,6 +6,7 @@ import { folderOf } from '../../record/run-folders.ts';
 
 interface ShrinkFlags {
   readonly budget?: string;
+  readonly yes?: boolean;
   readonly results?: string;
   readonly json?: boolean;
   readonly quiet?: boolean;
@@ -15,7 +16,10 @@ interface ShrinkFlags {
 export async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
   const { results = 'results' } = flags;
   const budget = flags.budget === undefined ? undefined : parseDuration(flags.budget, '--budget');
-  const smallest = await shrinkRun({ folder: folderOf(run, results), results, budget }, progress(flags));
+  const smallest = await shrinkRun(
+    { folder: folderOf(run, results), results, budget, isTrusted: flags.yes },
+    progress(flags),
+  );
   await printRun(smallest, flags);
   const { verdict } = smallest.result;
   return verdict === 'violation' ? 0 : exitCodes[verdict];

@@ -31,7 +31,7 @@ export async function shrinkRun(
   const shown = result.counterexample;
   if (result.verdict !== 'violation' || shown === undefined || history === undefined)
     throw new UsageError(`${folder} has no violation to shrink: its verdict is ${result.verdict}`);
-  const test = recordedTest(folder, plan, isTrusted ? undefined : 'Shrinking');
+  const test = recordedTest(folder, plan, isTrusted);
   using interrupted = interrupts(print);
   const isSimulated = plan.runtime === 'sim';
   const end = performance.now() + (budget ?? (isSimulated ? Infinity : REAL_BUDGET_MS));

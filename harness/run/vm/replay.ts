@@ -29,7 +29,7 @@ const INPUTS = {
 };
 
 /** The test of a run. Throws a {@link UsageError} if it was not run in a guest. */
-export function testToReplay(folder: string): Test {
+export function testToReplay(folder: string, isTrusted?: boolean): Test {
   const plan = readPlan(folder);
   if (plan.runtime !== 'vm')
     throw new UsageError(`${folder} has run on ${plan.runtime}, and only runs on vm are replayed`, {
@@ -38,7 +38,7 @@ export function testToReplay(folder: string): Test {
           ? `Its command repeats it exactly: ${localCommand(plan.reproduce)}`
           : 'Run its test with --runtime vm, and other seeds until one shows the violation.',
     });
-  return recordedTest(folder, plan, 'A replay');
+  return recordedTest(folder, plan, isTrusted);
 }
 
 /**
@@ -88,6 +88,8 @@ function changedInputs(run: Plan['versions'], replay: Plan['versions']): string 
 export interface ShellRequest extends Pick<Observer, 'print' | 'update'> {
   /** A time of the run, such as `6.7s`, or the number of an operation. */
   readonly until: string;
+  /** Whether the run may execute what is not part of this project. */
+  readonly isTrusted?: boolean;
   /** Ends the guest. */
   readonly signal: AbortSignal;
   /** Connect the user to the guest's shell, until that is disposed. The shell first reads a line with the terminal's rows and columns. */
@@ -100,7 +102,7 @@ export interface ShellRequest extends Pick<Observer, 'print' | 'update'> {
  */
 export async function replayUntil(folder: string, request: ShellRequest): Promise<void> {
   const { print, update, signal } = request;
-  const test = testToReplay(folder);
+  const test = testToReplay(folder, request.isTrusted);
   const recorded = linesOf(folder, HISTORY);
   const until = eventAt(folder, recorded, request.until);
   const prepared = await prepare(test.system, test.options);
