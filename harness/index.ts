@@ -40,6 +40,7 @@ export type {
   Invocation,
   Observation,
   OperationGenerator,
+  RequiredEvent,
   RunSize,
   Source,
   Turn,

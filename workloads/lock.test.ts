@@ -158,6 +158,6 @@ test.each([
     { process, f, key: 'x', type: 'ok', time: 10 * i + 1, value },
   ]);
   const { history } = readJsonl<LockOps>(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
-  const evidence = lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills: [[4, 6]] }, []);
+  const evidence = lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills: [[4, 6, ['n1']]] }, []);
   expect(evidence?.['a lock or its fencing token outlasted a kill']?.(history)).toBe(expected);
 });

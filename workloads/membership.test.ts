@@ -65,3 +65,20 @@ test('a second node falls silent after the first, and both return together', () 
     ['n2', 3700, 6500],
   ]);
 });
+
+test('a node that only leaves itself out during its own silence has detected nothing', () => {
+  const detected = (observer: string): boolean | undefined => {
+    const events = [
+      { type: 'invoke', f: 'silence', node: 'n1', value: 3000 },
+      { type: 'ok', f: 'silence', node: 'n1' },
+      { type: 'invoke', f: 'members', node: observer },
+      { type: 'ok', f: 'members', node: observer, value: ['n2', 'n3'] },
+    ];
+    const { history } = readJsonl<MembershipOps>(
+      events.map((event) => `${JSON.stringify({ process: 0, ...event })}\n`).join(''),
+    );
+    const required = membership.sometimes?.(membership.defaults, { nodes: 3, clients: 3 }, []);
+    return required?.['a node detected the silence of another']?.(history);
+  };
+  expect([detected('n1'), detected('n2')]).toEqual([false, true]);
+});

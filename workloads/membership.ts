@@ -1,5 +1,6 @@
 import type { History } from 'knossos-js';
 import type { Invocation, OperationGenerator, Source, Turn, Workload } from '../harness/workload.ts';
+import { withHint } from './shared/kept-writes.ts';
 import { milliseconds } from './shared/options.ts';
 import { membership } from './rules/membership.ts';
 
@@ -37,7 +38,7 @@ const workload: Workload<MembershipOps, MembershipOptions> = {
   defaults: { every: 5000, lasting: 3000, within: 5000, second: 0 },
   variations: { every: [2500, 5000, 12_000], lasting: [600, 3000, 8000], second: [0, 500, 900] },
   reads: ['members', 'settled'],
-  storesNothing: true,
+  storesNothing: 'A list of the live members needs no stored data',
   allowedValues: {
     every: milliseconds(1),
     lasting: milliseconds(1),
@@ -48,8 +49,11 @@ const workload: Workload<MembershipOps, MembershipOptions> = {
   final: finalSilence,
   finalWaitMs: ({ within, lasting }) => lasting + 3 * within,
   checkers: ({ within }) => [membership({ withinMs: within })],
-  sometimes: (_, { nodes }) => ({
-    ...(nodes > 1 && { 'a silence was detected': silenceDetected }),
+  sometimes: (_, { nodes, clients }) => ({
+    ...(nodes > 1 && {
+      'a node detected the silence of another':
+        clients > 1 ? silenceDetected : withHint('That needs at least two --clients.', silenceDetected),
+    }),
     'a node listed all members': (history) => hasCompleteView(history, nodes),
   }),
 };
@@ -105,12 +109,13 @@ function finalSilence({ within, lasting, second }: MembershipOptions): Source<Me
   };
 }
 
+/** A node knows of its own silence without any message, so only the views of others count. */
 function silenceDetected(history: History<MembershipOps>): boolean {
-  const silent = new Map<number, number>();
-  for (const { id, f, outcome, output } of history) {
-    if (f === 'silence' && outcome === 'ok') silent.set(history.node[id] as number, id);
+  const silent = new Set<string | undefined>();
+  for (const { f, node, outcome, output } of history) {
+    if (f === 'silence' && outcome === 'ok') silent.add(node);
     else if (outcome === 'ok' && Array.isArray(output))
-      for (const node of silent.keys()) if (!output.includes(history.nodes[node])) return true;
+      for (const other of silent) if (other !== node && !output.includes(other)) return true;
   }
   return false;
 }

@@ -1,4 +1,5 @@
-import type { Key } from 'knossos-js';
+import { check, type Checker, type Key } from 'knossos-js';
+import { expect, test } from 'vitest';
 import predicates, { type PredicateOps, type PredicateStep } from './predicates.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import type { Reference } from './testing/simulate.ts';
@@ -31,4 +32,15 @@ workloadConformance(predicates, {
     'an index keeps the entry of an updated row': () => tables('old index entries'),
     'a deleted row comes back': () => tables('lost deletes'),
   },
+});
+
+test('if a client answers an update as if it were a select, the result names the step and the option that leaves it out', async () => {
+  const events = [
+    { process: 0, type: 'invoke', f: 'txn', key: 't', value: [['w', 'r1', 5]] },
+    { process: 0, type: 'ok', f: 'txn', key: 't', value: [['w', 'r1', {}]] },
+  ] as const;
+  const [checker] = predicates.checkers(predicates.defaults, ['serializable']);
+  expect((await check(events, checker as Checker)).reason).toBe(
+    'operation 0 has an unknown meaning: its step ["w","r1",5] was answered with ["w","r1",{}]. If the client has only the steps insert and rp, add --with updates=0.',
+  );
 });

@@ -1,8 +1,8 @@
-import { checkersOf, LEVEL_MODELS, predicates, type History } from 'knossos-js';
+import { checkersOf, LEVEL_MODELS, predicates, type Checker, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Workload } from '../harness/workload.ts';
 import { spread } from './shared/final-reads.ts';
-import { writesWereKept, type Values } from './shared/kept-writes.ts';
+import { withHint, writesWereKept, type Values } from './shared/kept-writes.ts';
 import { numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
 
@@ -38,6 +38,8 @@ const DIVISOR = 2;
 /** The number of tables that the final phase reads at most. */
 const FINAL_TABLES = 100;
 
+const STEPS_HINT = 'If the client has only the steps insert and rp, add --with updates=0.';
+
 const workload: Workload<PredicateOps, PredicateOptions> = {
   name: 'predicates',
   about: 'transactions select rows by a predicate, and insert, update and delete; no phantoms may occur',
@@ -56,15 +58,37 @@ const workload: Workload<PredicateOps, PredicateOptions> = {
       value: SELECT_ALL,
     })),
   models: { refutes: LEVEL_MODELS, usual: ['serializable'] },
-  checkers: (_, models) => checkersOf(models, { ofLevel: (level) => predicates({ level }) }),
+  checkers: ({ updates }, models) =>
+    checkersOf(models, {
+      ofLevel: (level) => (updates > 0 ? withStepsHint(predicates({ level })) : predicates({ level })),
+    }),
   sometimes: ({ updates }, size) => ({
     'a select returned a row': hasStep(([f, , found]) => f === 'rp' && Object.keys(found ?? {}).length > 0),
-    ...(updates > 0 && { 'a row was updated or deleted': hasStep(([f]) => f === 'w' || f === 'delete') }),
+    ...(updates > 0 && {
+      'a row was updated or deleted': withHint(
+        STEPS_HINT,
+        hasStep(([f]) => f === 'w' || f === 'delete'),
+      ),
+    }),
     ...writesWereKept(size, VALUES),
   }),
 };
 
 export default workload;
+
+/** A client that lacks a step may answer it with anything. */
+function withStepsHint(checker: Checker): Checker {
+  return {
+    ...checker,
+    async check(history, context) {
+      const verdict = await checker.check(history, context);
+      const { reason } = verdict;
+      return reason?.includes('unknown meaning')
+        ? { ...verdict, reason: `${reason}. ${STEPS_HINT}` }
+        : verdict;
+    },
+  };
+}
 
 const select = (remainder: number): PredicateStep => ['rp', ['mod', DIVISOR, remainder], null];
 const SELECT_ALL = Array.from({ length: DIVISOR }, (_, remainder) => select(remainder));

@@ -1,5 +1,6 @@
 import { timestamps, uniqueIds, type History } from 'knossos-js';
-import type { RunSize, Workload } from '../harness/workload.ts';
+import type { OperationGenerator, RunSize, Workload } from '../harness/workload.ts';
+import { withHint } from './shared/kept-writes.ts';
 
 export type UniqueIdsOps = {
   /** Returns a new number each time. */
@@ -16,23 +17,42 @@ const workload: Workload<UniqueIdsOps, UniqueIdsOptions> = {
   about: 'generates ids; no two may be equal',
   defaults: { growing: false },
   reads: [],
-  storesNothing: true,
+  storesNothing: 'Ids can be unique without stored data and without messages, as random ones are',
   *main() {
     for (;;) yield { f: 'generate', key: 'ids' };
   },
-  *final() {
-    for (let i = 0; i < 50; i++) yield { f: 'generate', key: 'ids' };
-  },
+  final: idsOfEachNode,
   checkers: ({ growing }) => [growing ? timestamps() : uniqueIds()],
-  sometimes: (_, { clients, kills = [] }) => ({
+  sometimes: (_, { clients, nodes, kills = [] }) => ({
     ...(clients > 1 && { 'two processes received ids': twoProcesses }),
-    ...(kills.length > 0 && {
-      'ids were generated before a kill and after it': (history) => spansKill(history, kills),
-    }),
+    ...(kills.length > 0 &&
+      (clients >= nodes
+        ? { 'ids were generated before a kill and after it': (history) => spansKill(history, kills) }
+        : {
+            'a node generated ids before it was killed and after': withHint(
+              `Some nodes had no client: try --clients ${nodes}.`,
+              (history) => kills.some((kill) => kill[2].some((node) => spansKill(history, [kill], node))),
+            ),
+          })),
   }),
 };
 
 export default workload;
+
+/** The number of ids that the final phase requests from each node. */
+const FINAL_IDS = 20;
+
+/** A node that has just restarted answers last, so it must not share its requests with the others. */
+function idsOfEachNode(): OperationGenerator<UniqueIdsOps> {
+  const requests = new Map<string, number>();
+  return {
+    next({ node }) {
+      const count = requests.get(node) ?? 0;
+      requests.set(node, count + 1);
+      return count < FINAL_IDS ? { f: 'generate', key: 'ids' } : 'done';
+    },
+  };
+}
 
 function twoProcesses(history: History<UniqueIdsOps>): boolean {
   const processes = new Set<number>();
@@ -40,10 +60,15 @@ function twoProcesses(history: History<UniqueIdsOps>): boolean {
   return processes.size > 1;
 }
 
-/** A node that forgets its counter repeats only ids that it has given out before. */
-function spansKill(history: History<UniqueIdsOps>, kills: NonNullable<RunSize['kills']>): boolean {
+/** A node that forgets its counter repeats only ids that it has given out before. With `only`, the ids of other nodes do not count. */
+function spansKill(
+  history: History<UniqueIdsOps>,
+  kills: NonNullable<RunSize['kills']>,
+  only?: string,
+): boolean {
   let [first, last] = [Infinity, -Infinity];
-  for (const { outcome, callTime, returnTime } of history)
-    if (outcome === 'ok') [first, last] = [Math.min(first, returnTime), Math.max(last, callTime)];
+  for (const { outcome, node, callTime, returnTime } of history)
+    if (outcome === 'ok' && (only === undefined || node === only))
+      [first, last] = [Math.min(first, returnTime), Math.max(last, callTime)];
   return kills.some(([before, after]) => first < before && after < last);
 }

@@ -63,3 +63,37 @@ test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
     if (CONTROLLED.has(trial.model)) expect.soft(await run(3)).toMatch(/^pass/);
   },
 );
+
+test('ids with the number of their node need no replication, but a node that forgets its counter never passes', async () => {
+  const trial = {
+    workload: 'unique-ids',
+    options: { ids: 'by-node' },
+    nemesis: 'kill:one',
+    nodes: 3,
+    time: '3s',
+    rate: 30,
+  };
+  const run = async (bug: string, clients: number, seed: number) =>
+    (await simulatedTrial(system, { ...trial, clients }, seed, bug)).result;
+  expect((await run('never-replicates', 9, 1)).sentence).toMatch(/^All .* were not tested/);
+  const verdicts = async (clients: number): Promise<Set<string>> => {
+    const all = new Set<string>();
+    for (let seed = 1; seed <= 8; seed++) all.add((await run('forgets', clients, seed)).verdict);
+    return all;
+  };
+  expect(await verdicts(9)).toEqual(new Set(['violation']));
+  expect(await verdicts(1)).toEqual(new Set(['violation', 'undecided']));
+});
+
+test.each([
+  ['never-replicates', { nodes: 3 }, 'Do the nodes replicate?'],
+  ['forgets', { nodes: 1, nemesis: 'kill' }, 'Do the nodes keep their data when they are killed?'],
+])('if a bank that %s is undecided, the advice names that cause', async (bug, trial, hint) => {
+  const { result } = await simulatedTrial(
+    system,
+    { workload: 'bank', time: '6s', rate: 30, ...trial },
+    1,
+    bug,
+  );
+  expect(result.sentence).toContain(hint);
+});

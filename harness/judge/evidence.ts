@@ -53,14 +53,14 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
       : []),
     ...finalFindings(coverage, requires.mayForget).map(basic),
     ...(plan.faults.length > 0 ? faultFindings(plan, survey) : []),
-    ...survey.sometimes.map(({ what, seen, reason }) => ({
+    ...survey.sometimes.map(({ what, seen, reason, hint }) => ({
       what,
       required: 'at least once',
       seen: reason ?? (seen ? 'yes' : 'never'),
       enough: seen,
       shortfall:
         reason === undefined
-          ? `it never happened that ${what}. ${remedyFor(survey)}`
+          ? `it never happened that ${what}. ${remedyFor(survey, hint)}`
           : `cannot tell whether ${what}: ${reason}.`,
     })),
   ];
@@ -94,10 +94,10 @@ function successFindings({ metrics, coverage: { neverOk, error } }: Survey): Fin
 const MORE_OPERATIONS = 'Try a longer --time, more --clients or a higher --rate.';
 
 /** More operations do not help if all calls of one fail, or some because of a mistake in the client. */
-function remedyFor({ coverage: { neverOk }, errors: [mistake] }: Survey): string {
+function remedyFor({ coverage: { neverOk }, errors: [mistake] }: Survey, hint = MORE_OPERATIONS): string {
   if (neverOk !== undefined)
     return `No ${neverOk.name} succeeded, of ${count(neverOk.calls)}.${commonestError(neverOk.error)}`;
-  return mistake === undefined ? MORE_OPERATIONS : `Correct the client first: ${mistake}.`;
+  return mistake === undefined ? hint : `Correct the client first: ${mistake}.`;
 }
 
 /** More unknown outcomes than this, without a fault, need another explanation: a client with an error, for example. */

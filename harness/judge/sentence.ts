@@ -37,8 +37,6 @@ export interface SummaryInput {
 /** A run covers only some of the possible interleavings. */
 const CAVEAT = 'This run found no violation. It does not prove that none exists.';
 
-const NOTHING_STORED = ' The workload reads no data back, so replication and durability were not tested.';
-
 export function summarize(input: SummaryInput): Summary {
   switch (input.verdict) {
     case 'violation':
@@ -52,7 +50,7 @@ export function summarize(input: SummaryInput): Summary {
     case 'pass':
       if (input.swarm) return { sentence: `${swarmSentences(input.swarm)}${crashSentences(input)}` };
       return {
-        sentence: `${passSentence(input)}${sessionSentence(input)}${input.survey.storesNothing ? NOTHING_STORED : ''}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
+        sentence: `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
       };
   }
 }
@@ -116,6 +114,9 @@ function sessionSentence({ survey: { metrics } }: SummaryInput): string {
       : `, and at least ${plural(reads, 'read')} returned what another session had written at another node`;
   return ` ${plural(sessions, 'session')} ${moved}${read}.`;
 }
+
+const untestedSentence = ({ survey: { storesNothing } }: SummaryInput): string =>
+  storesNothing === undefined ? '' : ` ${storesNothing}, so replication and durability were not tested.`;
 
 /** A pass says less than it seems to if most faults were not injected. */
 function skippedSentence({ survey: { faults } }: SummaryInput): string {

@@ -27,7 +27,7 @@ export interface Survey {
   readonly faults: readonly RecordedFault[];
   readonly sometimes: readonly Sometimes[];
   /** See {@link Workload.storesNothing}. */
-  readonly storesNothing?: true | undefined;
+  readonly storesNothing?: string | undefined;
   /** The position at which the history ends in the middle of a line, because the harness was killed. */
   readonly torn?: { readonly line: number; readonly bytes: number };
   /** Why the run did not complete, if it recorded a reason. */
@@ -57,6 +57,7 @@ interface Sometimes {
   readonly seen: boolean;
   /** The error that prevented an answer. */
   readonly reason?: string;
+  readonly hint?: string | undefined;
 }
 
 /** A node's process ended, and no fault had killed it. */
@@ -120,19 +121,20 @@ export function survey<Options>(
     ...(requires.availability !== undefined && { unavailable: unavailableIn(history, deadlineMs) }),
     concurrency: concurrencyOf(history),
     storesNothing: workload.storesNothing,
-    sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) =>
-      evaluate(what, () => seen(history)),
-    ),
+    sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) => ({
+      ...evaluate(what, () => seen(history)),
+      hint: seen.hint,
+    })),
   };
 }
 
 /** See {@link RunSize.kills}. A node that is asked to stop can save what it would forget at a kill. */
 function killsOf(faults: readonly RecordedFault[]): NonNullable<RunSize['kills']> {
-  return faults.flatMap(({ name, leaves, evidence, from, to, steady }) => {
+  return faults.flatMap(({ name, leaves, evidence, from, to, steady, nodes }) => {
     const isKill = (leaves === 'dead' || leaves === 'restarted') && !name.endsWith('restart');
     const after = (leaves === 'dead' ? steady?.[0] : undefined) ?? to;
     return isKill && evidence.outcome === 'confirmed' && after !== undefined
-      ? [[from * 1e9, after * 1e9] as const]
+      ? [[from * 1e9, after * 1e9, nodes] as const]
       : [];
   });
 }

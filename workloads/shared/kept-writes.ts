@@ -3,10 +3,20 @@
  * forget everything at a kill, because a read may return any old state. So do some invariants. A pass needs reads that such nodes cannot answer.
  */
 import { modelImplies, type History, type ModelName, type Operation, type Operations } from 'knossos-js';
-import type { RunSize } from '../../harness/workload.ts';
+import type { RequiredEvent, RunSize } from '../../harness/workload.ts';
 
 /** Predicates on the whole history, by description. */
-export type Evidence<Ops extends Operations> = Record<string, (history: History<Ops>) => boolean>;
+export type Evidence<Ops extends Operations> = Record<string, RequiredEvent<Ops>>;
+
+/** An event that more operations may not bring about. See {@link RequiredEvent.hint}. */
+export function withHint<Ops extends Operations>(
+  hint: string,
+  occurred: RequiredEvent<Ops>,
+): RequiredEvent<Ops> {
+  return Object.assign((history: History<Ops>) => occurred(history), { hint });
+}
+
+export const REPLICATION_HINT = 'Do the nodes replicate? If they are only slow, try a longer --time.';
 
 /** How reads show writes: by values, such as unique numbers. */
 export interface Values<Ops extends Operations> {
@@ -32,8 +42,11 @@ export function seenAtAnotherNode<Ops extends Operations>(
 ): Evidence<Ops> {
   if (nodes === 1) return {};
   return {
-    'a node returned what was written at another': (history) =>
-      hasOneNodePerKey(history) || wasSeen(history, values, (write, read) => write.node !== read.node),
+    'a node returned what was written at another': withHint(
+      REPLICATION_HINT,
+      (history) =>
+        hasOneNodePerKey(history) || wasSeen(history, values, (write, read) => write.node !== read.node),
+    ),
   };
 }
 
@@ -43,10 +56,13 @@ export function seenAfterKill<Ops extends Operations>(
 ): Evidence<Ops> {
   if (kills.length === 0) return {};
   return {
-    'a write from before a kill was seen after it': (history) =>
-      wasSeen(history, values, ({ returnTime }, { callTime }) =>
-        kills.some(([before, after]) => returnTime < before && after < callTime),
-      ),
+    'a write from before a kill was seen after it': withHint(
+      'Do the nodes keep their data when they are killed? If so, try a longer --time.',
+      (history) =>
+        wasSeen(history, values, ({ returnTime }, { callTime }) =>
+          kills.some(([before, after]) => returnTime < before && after < callTime),
+        ),
+    ),
   };
 }
 

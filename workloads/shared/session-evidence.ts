@@ -1,6 +1,6 @@
 import { SESSION_MODELS, type History, type ModelName, type Operations } from 'knossos-js';
 import type { RunSize } from '../../harness/workload.ts';
-import type { Evidence } from './kept-writes.ts';
+import { REPLICATION_HINT, withHint, type Evidence } from './kept-writes.ts';
 
 /** Whether one of the models is a session guarantee or a kind of causal consistency. Nodes that never replicate keep these until a session moves. */
 export function needMovingSessions(models: readonly ModelName[]): boolean {
@@ -17,10 +17,10 @@ export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evide
 /** For {@link Workload.sometimes}, of registers with unique values: sessions have seen each other, across nodes if there are several. */
 export function sessionsMet<Ops extends Operations>({ nodes, clients }: RunSize): Evidence<Ops> {
   if (clients === 1) return {};
-  return {
-    [`a session read what another had written${nodes > 1 ? ' at another node' : ''}`]: (history) =>
-      hasReadFromAnother(history, !isOneNode(history)),
-  };
+  const met = (history: History<Ops>): boolean => hasReadFromAnother(history, !isOneNode(history));
+  return nodes > 1
+    ? { 'a session read what another had written at another node': withHint(REPLICATION_HINT, met) }
+    : { 'a session read what another had written': met };
 }
 
 /** All clients were sent to the same node, such as a leader. The system has acted as a single node, so there was nowhere to move. */

@@ -12,6 +12,7 @@ import queue from '../../../workloads/queue.ts';
 import register from '../../../workloads/register.ts';
 import sessions from '../../../workloads/sessions.ts';
 import set from '../../../workloads/set.ts';
+import uniqueIds from '../../../workloads/unique-ids.ts';
 import { clientFor, NotApplied, type Call, type Client, type ClientBinding } from '../../client.ts';
 import { StateMachine } from '../../kit/state-machine.ts';
 import { stateMachineClient } from '../../kit/state-machine-client.ts';
@@ -60,6 +61,20 @@ const fencedLocks = objectFor(lock, (time) => {
   const of = machine(time);
   return { acquire: of('acquire'), use: of('use'), release: of('release') };
 });
+
+/** A counter for each node, with its number as the last digit. */
+const numberedIds: ClientBinding = clientFor(uniqueIds, ({ node, time }) => {
+  const counts = counters.get(time) ?? new Map<string, number>();
+  counters.set(time, counts);
+  return {
+    async generate() {
+      const count = (counts.get(node.name) ?? 0) + 1;
+      counts.set(node.name, count);
+      return 10 * count + Number(node.name.slice(1));
+    },
+  };
+});
+const counters = new WeakMap<Time, Map<string, number>>();
 
 /** Until when each node is silent, in ns. */
 const silences = new WeakMap<Time, Map<string, number>>();
@@ -148,6 +163,15 @@ const OBJECTS: readonly ClientBinding[] = [
   }),
 ];
 
+function withKindOfIds(binding: ClientBinding): ClientBinding {
+  if (binding.workload !== numberedIds.workload) return binding;
+  return {
+    ...binding,
+    open: (connection) =>
+      (connection.settings.options['ids'] === 'by-node' ? numberedIds : binding).open(connection),
+  };
+}
+
 const timesOfRuns = new WeakMap<Time, Map<unknown, Time>>();
 
 /** Clients reach the object only while their node runs. With a bug, each node has an object of its own, or each of its lives. */
@@ -187,11 +211,12 @@ export default kitSystem({
   // So that sessions move without tokens.
   promises: ['linearizable'],
   options: {
+    ids: { about: 'who counts the ids', default: 'shared', choices: ['shared', 'by-node'] },
     locks: { about: 'whether locks have fencing tokens', default: 'fenced', choices: ['fenced', 'plain'] },
   },
   bugs: {
     'never-replicates': 'each node keeps what it is told to itself',
     forgets: 'a node begins without any data after a kill',
   },
-  clients: [...inMemory.clients, ...OBJECTS].map(atNodes),
+  clients: [...inMemory.clients, ...OBJECTS].map(withKindOfIds).map(atNodes),
 });

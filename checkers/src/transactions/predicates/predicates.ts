@@ -20,6 +20,7 @@ import {
   describeStep,
   matches,
   rowStepsOf,
+  whyNoSteps,
   type Predicate,
   type Rows,
   type RowTransaction,
@@ -68,7 +69,7 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
   for (const operation of history) {
     const steps = rowStepsOf(operation);
     if (!steps && operation.outcome !== 'fail') {
-      const reason = `operation ${operation.id} has an unknown meaning: expected steps such as ["insert", row, value] and ["rp", ["mod", 2, 0], {row: value}], found ${print(operation.output ?? operation.input)}`;
+      const reason = `operation ${operation.id} has an unknown meaning: ${whyNoSteps(operation)}`;
       return verdictFrom('', { reason });
     }
     all.push({ operation, steps: steps ?? [] });

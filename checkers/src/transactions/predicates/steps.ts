@@ -32,6 +32,21 @@ export function rowStepsOf({ f, input, output, outcome }: Operation): readonly R
     : undefined;
 }
 
+/** Why {@link rowStepsOf} does not understand an operation. */
+export function whyNoSteps({ input, output, outcome }: Operation): string {
+  if (
+    outcome === 'ok' &&
+    Array.isArray(input) &&
+    Array.isArray(output) &&
+    input.every((step) => isStep(step, false))
+  ) {
+    const i = input.findIndex((step, at) => print(requestOf(step)) !== print(requestOf(output[at])));
+    if (i >= 0 && i < output.length)
+      return `its step ${print(input[i])} was answered with ${print(output[i])}`;
+  }
+  return `expected steps such as ["insert", row, value] and ["rp", ["mod", 2, 0], {row: value}], found ${print(output ?? input)}`;
+}
+
 /** A step without its result. */
 function requestOf(step: unknown): unknown {
   return Array.isArray(step) ? step.slice(0, step[0] === 'insert' || step[0] === 'w' ? 3 : 2) : step;
