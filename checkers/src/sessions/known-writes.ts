@@ -1,7 +1,7 @@
 import type { CausalBase } from '../causal/base.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import type { Budget } from '../tools/budget.ts';
-import { grouped, type Groups } from '../tools/groups.ts';
+import type { Groups } from '../tools/groups.ts';
 import { WRITE } from '../transactions/columns.ts';
 import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
 import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
@@ -16,6 +16,8 @@ export interface Problem {
   readonly dependencies: WriteOrder;
   /** Never decreases along session order and reads-from. */
   readonly rank: Int32Array;
+  /** The writers of each key, by rank. */
+  readonly writers: Groups;
   readonly budget: Budget;
 }
 
@@ -25,8 +27,6 @@ export interface Problem {
  */
 export class KnownWrites {
   readonly #problem: Problem;
-  /** The writers of each key, by rank. */
-  readonly #writers: Groups;
   /** Entries of the arrays below count only if they equal this. */
   #stamp = 0;
   #lowestRank = 0;
@@ -41,15 +41,8 @@ export class KnownWrites {
   #onKnown: ((writer: number, key: number) => void) | undefined;
 
   constructor(problem: Problem) {
-    const { txns, members } = problem.base;
-    const { rank } = problem;
-    const byRank = grouped(txns.length + 1, (add) => members.forEach((t) => add(rank[t], t))).members;
+    const { txns } = problem.base;
     this.#problem = problem;
-    this.#writers = grouped(txns.keys.length, (add) => {
-      for (const t of byRank)
-        for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
-          if (txns.kind[m] === WRITE) add(txns.key[m], t);
-    });
     this.#isKnown = new Int32Array(txns.length);
     this.#isExpanded = new Int32Array(2 * txns.length);
     this.#wasRead = new Int32Array(txns.length);
@@ -89,7 +82,7 @@ export class KnownWrites {
     const [stamp, k, source] = [this.#stamp, base.txns.key[micro], base.source[micro]];
     const skipped: number[] = [];
     if (this.#hasNewest[k] !== stamp || this.#newest[k] < lowestRank) return skipped;
-    const { start, members } = this.#writers;
+    const { start, members } = this.#problem.writers;
     // A session that returns to a write which a later one depends on has seen the two in the wrong order.
     const isDependency = source >= 0 && this.#isKnown[source] === stamp;
     const first = firstWhere(start[k], start[k + 1], (i) => rank[members[i]] >= lowestRank);
@@ -106,7 +99,7 @@ export class KnownWrites {
 
   #lowestRankOf(view: View): number {
     const { base, rank } = this.#problem;
-    const { start, members } = this.#writers;
+    const { start, members } = this.#problem.writers;
     let lowest = Infinity;
     for (const t of view.readers)
       for (const m of externalReads(base, t)) {

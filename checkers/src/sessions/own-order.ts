@@ -31,12 +31,24 @@ export class OwnOrder {
   /** For each rank, the number of its successors that are not placed. */
   readonly #successors: Int32Array;
   readonly #readsOfKey: (Read[] | undefined)[];
+  /** For each rank, a linked list of the writes that must precede it, by their index in `written`. −1 ends the list. */
+  readonly #firstDemand: Int32Array;
+  readonly #nextDemand: Int32Array;
+  readonly #demanded: Int32Array;
+  /** The ranks whose successors are all placed. */
+  readonly #ready: Int32Array;
+  #readyCount = 0;
 
   constructor(history: RankedHistory) {
+    const n = history.order.length;
     this.#history = history;
-    this.#knownSince = new Int32Array(history.order.length);
-    this.#successors = new Int32Array(history.order.length);
+    this.#knownSince = new Int32Array(n);
+    this.#successors = new Int32Array(n);
     this.#readsOfKey = Array.from(history.base.txns.keys, () => undefined);
+    this.#firstDemand = new Int32Array(n).fill(-1);
+    this.#nextDemand = new Int32Array(history.written.length);
+    this.#demanded = new Int32Array(history.written.length);
+    this.#ready = new Int32Array(n);
   }
 
   /** `skips` has a segment for each read of the session that skipped a write of higher rank: from its source to the highest one. */
@@ -70,69 +82,84 @@ export class OwnOrder {
     return parts;
   }
 
-  /** Builds the order from its end (Kahn's algorithm). */
   #isAcyclic(part: Part): boolean {
-    const { previous, sources, sourcesStart } = this.#history;
-    const successors = this.#successors;
-    const past = this.#pastOf(part);
-    const skippedFor = this.#demands(part, past);
-    const forEachBefore = (p: number, visit: (q: number) => void): void => {
-      if (previous[p] >= part.from) visit(previous[p]);
-      for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++)
-        if (sources[s] >= part.from) visit(sources[s]);
-      skippedFor.get(p)?.forEach(visit);
-    };
-    const count = (q: number): void => void successors[q]++;
-    for (const p of past) forEachBefore(p, count);
-    const placed = past.filter((p) => successors[p] === 0);
-    const release = (q: number): void => {
-      if (--successors[q] === 0) placed.push(q);
-    };
-    for (const p of placed) forEachBefore(p, release);
-    for (const p of past) successors[p] = this.#knownSince[p] = 0;
-    return placed.length === past.length;
-  }
-
-  /** The ranks of the part that any of its reads knows. Sets {@link #knownSince} for them. */
-  #pastOf({ from, to, reads }: Part): number[] {
-    const { previous, sources, sourcesStart } = this.#history;
-    const knownSince = this.#knownSince;
-    const know = (p: number, reader: number): void => {
-      if (p >= from && (knownSince[p] === 0 || reader < knownSince[p])) knownSince[p] = reader;
-    };
-    const passOn = (p: number, reader: number): void => {
-      know(previous[p], reader);
-      for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++) know(sources[s], reader);
-    };
-    for (const { reader } of reads) passOn(reader, reader);
-    const past: number[] = [];
-    for (let p = (reads.at(-1) as Read).reader; p >= from; p--) {
-      if (knownSince[p] === 0) continue;
-      passOn(p, knownSince[p]);
-      if (p <= to) past.push(p);
-      else knownSince[p] = 0;
+    for (const read of part.reads) (this.#readsOfKey[read.key] ??= []).push(read);
+    const isAcyclic = this.#countSuccessors(part) === this.#placeAll(part.from);
+    for (const { key } of part.reads) this.#readsOfKey[key] = undefined;
+    if (!isAcyclic) {
+      this.#successors.fill(0, part.from, part.to + 1);
+      this.#firstDemand.fill(-1, part.from, part.to + 1);
     }
-    return past;
+    return isAcyclic;
   }
 
-  /**
-   * For the source of each read, writes that must precede it. Each write is listed only for the first read that skipped it, because
-   * the result of that one precedes those of the later ones.
-   */
-  #demands({ reads }: Part, past: readonly number[]): Map<number, number[]> {
+  /** Visits the ranks of the part that any of its reads knows, and returns their number. */
+  #countSuccessors({ from, to, reads }: Part): number {
     const { written, writtenStart } = this.#history;
-    const skippedFor = new Map<number, number[]>();
-    for (const read of reads) (this.#readsOfKey[read.key] ??= []).push(read);
-    for (const p of past)
+    const knownSince = this.#knownSince;
+    for (const { reader } of reads) this.#passOn(reader, from, reader, 0);
+    let size = 0;
+    for (let p = (reads.at(-1) as Read).reader; p >= from; p--) {
+      const since = knownSince[p];
+      if (since === 0) continue;
+      knownSince[p] = 0;
+      this.#passOn(p, from, since, p <= to ? 1 : 0);
+      if (p > to) continue;
+      size++;
       for (let w = writtenStart[p]; w < writtenStart[p + 1]; w++) {
         const ofKey = this.#readsOfKey[written[w]];
-        if (!ofKey) continue;
-        let i = firstWhere(0, ofKey.length, (each) => ofKey[each].reader >= this.#knownSince[p]);
-        while (i < ofKey.length && ofKey[i].source === p) i++;
-        if (i < ofKey.length && !skippedFor.get(ofKey[i].source)?.push(p))
-          skippedFor.set(ofKey[i].source, [p]);
+        if (ofKey) this.#demand(p, w, ofKey, since);
       }
-    for (const { key } of reads) this.#readsOfKey[key] = undefined;
-    return skippedFor;
+      if (this.#successors[p] === 0) this.#ready[this.#readyCount++] = p;
+    }
+    return size;
+  }
+
+  /** A reader that knows a rank knows its predecessors. Each of them gets `successors` more. */
+  #passOn(p: number, from: number, reader: number, successors: number): void {
+    const { previous, sources, sourcesStart } = this.#history;
+    if (previous[p] >= from) this.#know(previous[p], reader, successors);
+    for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++)
+      if (sources[s] >= from) this.#know(sources[s], reader, successors);
+  }
+
+  #know(p: number, reader: number, successors: number): void {
+    if (this.#knownSince[p] === 0 || reader < this.#knownSince[p]) this.#knownSince[p] = reader;
+    this.#successors[p] += successors;
+  }
+
+  /** A write must precede the result of the first read that skipped it. That precedes the results of the later ones. */
+  #demand(p: number, write: number, ofKey: readonly Read[], since: number): void {
+    let i = 0;
+    for (let end = ofKey.length; i < end;) {
+      const middle = (i + end) >> 1;
+      if (ofKey[middle].reader < since) i = middle + 1;
+      else end = middle;
+    }
+    while (i < ofKey.length && ofKey[i].source === p) i++;
+    if (i === ofKey.length) return;
+    this.#successors[p]++;
+    this.#demanded[write] = p;
+    this.#nextDemand[write] = this.#firstDemand[ofKey[i].source];
+    this.#firstDemand[ofKey[i].source] = write;
+  }
+
+  /** Builds the order from its end (Kahn's algorithm). Returns the number of placed ranks. */
+  #placeAll(from: number): number {
+    const { previous, sources, sourcesStart } = this.#history;
+    let placed = 0;
+    for (; this.#readyCount > 0; placed++) {
+      const p = this.#ready[--this.#readyCount];
+      if (previous[p] >= from) this.#release(previous[p]);
+      for (let s = sourcesStart[p]; s < sourcesStart[p + 1]; s++)
+        if (sources[s] >= from) this.#release(sources[s]);
+      for (let w = this.#firstDemand[p]; w >= 0; w = this.#nextDemand[w]) this.#release(this.#demanded[w]);
+      this.#firstDemand[p] = -1;
+    }
+    return placed;
+  }
+
+  #release(p: number): void {
+    if (--this.#successors[p] === 0) this.#ready[this.#readyCount++] = p;
   }
 }

@@ -1,5 +1,4 @@
 import { firstWhere } from '../tools/binary-search.ts';
-import { groupBy } from '../tools/groups.ts';
 import { FAIL, INITIAL, nodeOf, OK, READ, WRITE, type Transactions } from '../transactions/columns.ts';
 import { asRegisters } from '../transactions/registers/initial-writes.ts';
 
@@ -9,22 +8,25 @@ type Span = readonly [from: number, to: number];
 /**
  * The history with its {@link Transactions.periodOf periods}. A node has rolled back if a register there returns to a value that it had left,
  * and that was written only once. A node that lacks a write after a rollback may lack its dependants too, which breaks only monotonic reads.
- * O(n log n), when the first period is asked for.
+ * O(n log n) for a node, when the first of its periods is asked for.
  */
 export function withRollbacks(txns: Transactions): Transactions {
   const { timed, node } = txns;
   if (!timed || node === undefined) return txns;
-  let periods: Int32Array | undefined;
-  return { ...txns, periodOf: (operation) => (periods ??= periodsOf(txns, node.length))[operation] };
+  let periodOf: ((operation: number) => number) | undefined;
+  return { ...txns, periodOf: (operation) => (periodOf ??= periodsOf(txns, node))(operation) };
 }
 
-function periodsOf(txns: Transactions, operations: number): Int32Array {
-  const located = [...txns.outcome.keys()].filter((t) => nodeOf(txns, t) >= 0);
+function periodsOf(txns: Transactions, node: Int32Array): (operation: number) => number {
   const registers = asRegisters(txns);
   const isRepeated = repeatedValues(registers);
-  const period = new Int32Array(operations).fill(-1);
+  const period = new Int32Array(node.length).fill(-1);
+  const numbered = new Set([-1]);
   let periods = 0;
-  for (const atNode of groupBy(located, (t) => nodeOf(txns, t)).values()) {
+  const number = (at: number): void => {
+    numbered.add(at);
+    const atNode: number[] = [];
+    for (let t = 0; t < txns.length; t++) if (nodeOf(txns, t) === at) atNode.push(t);
     const spans = rollbacksOf(
       registers,
       atNode.filter((t) => txns.outcome[t] === OK),
@@ -38,8 +40,11 @@ function periodsOf(txns: Transactions, operations: number): Int32Array {
       const isAcross = next > 0 && txns.call[t] < spans[next - 1][1];
       period[txns.operation[t]] = isDuring || isAcross ? periods++ : first + next;
     }
-  }
-  return period;
+  };
+  return (operation) => {
+    if (!numbered.has(node[operation])) number(node[operation]);
+    return period[operation];
+  };
 }
 
 /** A number for the key and value of a step. */

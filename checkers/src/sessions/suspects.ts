@@ -4,9 +4,12 @@ import type { CausalBase } from '../causal/base.ts';
 import { RankedHistory } from '../causal/ranked-history.ts';
 import { weakViolators } from '../causal/weak.ts';
 import type { Budget } from '../tools/budget.ts';
+import { grouped, type Groups } from '../tools/groups.ts';
+import { WRITE } from '../transactions/columns.ts';
 import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
 import type { SessionGuarantee } from './guarantees.ts';
 import { OwnOrder } from './own-order.ts';
+import { sessionLinks, type SessionLinks } from './write-order.ts';
 
 /**
  * The sessions that may violate a guarantee. Causal models, which are faster to check, clear all others, once for all guarantees:
@@ -26,6 +29,8 @@ export class Suspects {
   readonly #order: Int32Array;
   #unused: IncrementalOrder | undefined;
   #ranked: RankedHistory | undefined;
+  #links: SessionLinks | undefined;
+  #writers: Groups | undefined;
   #withoutOwnOrder: readonly number[] | undefined;
   #notCausal: readonly number[] | undefined;
 
@@ -44,6 +49,21 @@ export class Suspects {
     const sessions = (this.#withoutOwnOrder ??= this.#findWithoutOwnOrder(budget));
     if (sessions.length === 0 || guarantees.includes('monotonic reads')) return sessions;
     return (this.#notCausal ??= this.#findNotCausal(new Set(sessions), budget));
+  }
+
+  get links(): SessionLinks {
+    return (this.#links ??= sessionLinks(this.base));
+  }
+
+  /** The writers of each key, by rank. */
+  get writers(): Groups {
+    const { txns, members } = this.base;
+    return (this.#writers ??= grouped(txns.keys.length, (add) => {
+      const byRank = this.isCyclic ? members.toSorted((a, b) => this.rank[a] - this.rank[b]) : this.#order;
+      for (let i = 0; i < byRank.length; i++)
+        for (let m = txns.start[byRank[i]]; m < txns.start[byRank[i] + 1]; m++)
+          if (txns.kind[m] === WRITE) add(txns.key[m], byRank[i]);
+    }));
   }
 
   get #history(): RankedHistory {

@@ -34,8 +34,15 @@ export function findViolation(
   }
   const sessions = suspects.of(guarantees, budget);
   if (sessions.length === 0) return undefined;
-  const orders = writeOrders(base, guarantees);
-  const problem = { base, guarantees, dependencies: orders.dependencies, rank, budget };
+  const orders = writeOrders(base, suspects.links, guarantees);
+  const problem = {
+    base,
+    guarantees,
+    dependencies: orders.dependencies,
+    rank,
+    writers: suspects.writers,
+    budget,
+  };
   const views = viewsOf(base, guarantees, sessions);
   const found = contradictions(problem, views, (session) => orders.seenBy(session));
   const first = found.next();

@@ -1,4 +1,5 @@
 import { rootOf, type CausalBase } from '../causal/base.ts';
+import { grouped } from '../tools/groups.ts';
 import { nodeOf, WRITE, type Transactions } from '../transactions/columns.ts';
 import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
 import type { SessionGuarantee } from './guarantees.ts';
@@ -30,13 +31,29 @@ export interface WriteOrders {
   seenBy(session: number): WriteOrder;
 }
 
-/** Linear. `session` is a number that `rootOf` returns. */
-export function writeOrders(base: CausalBase, guarantees: readonly SessionGuarantee[]): WriteOrders {
+/** For each transaction, the latest earlier one of its session that precedes it, or −1. */
+interface Previous {
+  readonly anywhere: Int32Array;
+  readonly atSameNode: Int32Array;
+}
+
+/** What the orders of all guarantees are made of. */
+export interface SessionLinks {
+  readonly write: Previous;
+  readonly transaction: Previous;
+}
+
+/** `session` is a number that `rootOf` returns. */
+export function writeOrders(
+  base: CausalBase,
+  links: SessionLinks,
+  guarantees: readonly SessionGuarantee[],
+): WriteOrders {
   const { start } = base.txns;
   const ordersWrites = guarantees.includes('monotonic writes');
   const ordersReads = guarantees.includes('writes follow reads');
-  const previousWrite = previousOf(base, (t) => writes(base.txns, t), !ordersWrites);
-  const previous = previousOf(base, () => true, !ordersReads);
+  const previousWrite = links.write[ordersWrites ? 'anywhere' : 'atSameNode'];
+  const previous = links.transaction[ordersReads ? 'anywhere' : 'atSameNode'];
   const orderOf = (followsWrites: boolean, followsReads: (t: number) => boolean): WriteOrder => ({
     forEachBefore(vertex, visit) {
       const t = transactionAt(vertex);
@@ -60,16 +77,26 @@ export function writes({ start, kind }: Transactions, t: number): boolean {
   return false;
 }
 
-/** For each transaction, the latest earlier one of its session that `counts`, or −1. */
-function previousOf(base: CausalBase, counts: (t: number) => boolean, isAtSameNode: boolean): Int32Array {
+/** Linear. */
+export function sessionLinks(base: CausalBase): SessionLinks {
   const { txns, position, sessions } = base;
-  const previous = new Int32Array(txns.length);
-  const last = new Map<number, number>();
-  for (let t = 0; t < txns.length; t++) {
-    if (position[t] < 0) continue;
-    const place = rootOf(base, t) + sessions * (isAtSameNode ? nodeOf(txns, t) + 1 : 0);
-    previous[t] = last.get(place) ?? -1;
-    if (counts(t) && precedesLaterOnes(txns, t)) last.set(place, t);
-  }
-  return previous;
+  const { members } = grouped(sessions, (add) => {
+    for (let t = 0; t < txns.length; t++) if (position[t] >= 0) add(rootOf(base, t), t);
+  });
+  const previousOf = (counts: (t: number) => boolean): Previous => {
+    const [anywhere, atSameNode] = [new Int32Array(txns.length), new Int32Array(txns.length)];
+    const lastAt = new Map<number, number>();
+    for (let i = 0, last = -1; i < members.length; i++) {
+      const t = members[i];
+      if (last >= 0 && rootOf(base, last) !== rootOf(base, t)) {
+        last = -1;
+        lastAt.clear();
+      }
+      anywhere[t] = last;
+      atSameNode[t] = lastAt.get(nodeOf(txns, t)) ?? -1;
+      if (counts(t) && precedesLaterOnes(txns, t)) lastAt.set(nodeOf(txns, t), (last = t));
+    }
+    return { anywhere, atSameNode };
+  };
+  return { write: previousOf((t) => writes(txns, t)), transaction: previousOf(() => true) };
 }

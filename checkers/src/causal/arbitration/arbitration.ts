@@ -19,8 +19,8 @@ import { SkippedWrites } from './skipped-writes.ts';
  * ```
  *
  * Usually there is no write between T1 and R, or none in R's causal past. The part of that past which lies
- * between T1 and R takes a short backward sweep from R. Each write that must precede T1 adds an edge. The
- * segments between T1 and such writes are then sorted again, and only the transactions that moved are
+ * between T1 and R takes a short backward sweep from R. The latest write that must precede T1 adds an edge; an edge
+ * for each would be quadratic with few keys and stale reads. The segments between T1 and such writes are then sorted again, and only the transactions that moved are
  * examined again, until there are no new edges (the order explains every read) or the edges form a cycle (no
  * order does). Without vector clocks, this is nearly linear for any number of sessions, if reads are not very
  * stale.
@@ -38,8 +38,8 @@ const MAX_ROUNDS = 100;
 const MIN_SWEEPS = 100;
 
 /**
- * `ordering` must contain all transactions. It is modified. `onSkip` gets writes that reads skipped, among them all that the initial order
- * has after the one that was returned.
+ * `ordering` must contain all transactions. It is modified. `onSkip` gets writes that reads skipped, among them the latest of each
+ * read that the initial order has after the one that was returned.
  */
 export function arbitrate(
   base: CausalBase,

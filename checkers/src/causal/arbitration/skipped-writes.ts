@@ -3,8 +3,8 @@ import { WRITE } from '../../transactions/columns.ts';
 import { INITIAL_WRITER, NOT_EXTERNAL } from '../../transactions/registers/register-reads.ts';
 import type { CausalBase } from '../base.ts';
 import type { IncrementalOrder } from './incremental-order.ts';
-import { READS_PER_SWEEP } from '../skipped-pasts.ts';
-import { CausalPasts } from './causal-pasts.ts';
+import { READS_PER_SWEEP, type RankedRead } from '../skipped-pasts.ts';
+import { LatestSkipped } from './latest-skipped.ts';
 import { WritersByKey } from './writers-by-key.ts';
 
 /** Receives a read, the transaction that it read from (`source`), and one whose write it skipped. */
@@ -24,19 +24,18 @@ export class SkippedWrites {
   readonly #base: CausalBase;
   readonly #rank: Int32Array;
   readonly #writers: WritersByKey;
-  readonly #pasts: CausalPasts;
+  readonly #latest: LatestSkipped;
   readonly #onSkipped: OnSkippedWrite;
   readonly #budget: Budget;
-  /** The reads for the next sweep, with the writers that they may have skipped. */
-  #queued: { readonly reader: number; readonly micro: number; readonly from: number; readonly to: number }[] =
-    [];
+  /** The reads for the next sweep. */
+  #queued: RankedRead[] = [];
 
-  /** `onSkipped` is called for every skipped write of every read that is checked, the latest first. */
+  /** `onSkipped` is called with the latest skipped write of every read that is checked. */
   constructor(base: CausalBase, ordering: IncrementalOrder, onSkipped: OnSkippedWrite, budget: Budget) {
     this.#base = base;
     this.#rank = ordering.rank;
-    this.#writers = new WritersByKey(base, ordering.rank, ordering.order);
-    this.#pasts = new CausalPasts(base, ordering);
+    this.#writers = new WritersByKey(base, ordering.order);
+    this.#latest = new LatestSkipped(base, ordering);
     this.#onSkipped = onSkipped;
     this.#budget = budget;
   }
@@ -67,28 +66,23 @@ export class SkippedWrites {
     this.#sweep();
   }
 
-  #queue(reader: number, micro: number): void {
-    const { from, to } = this.#writers.between(this.#base.source[micro], micro, this.#rank[reader]);
-    if (from < to && this.#queued.push({ reader, micro, from, to }) === READS_PER_SWEEP) this.#sweep();
+  #queue(t: number, micro: number): void {
+    const next = this.#writers.after(this.#base.source[micro], micro);
+    const reader = this.#rank[t];
+    if (next < 0 || this.#rank[next] >= reader) return;
+    if (this.#queued.push({ micro, reader, low: this.#rank[next] }) === READS_PER_SWEEP) this.#sweep();
   }
 
   #sweep(): void {
     const reads = this.#queued;
     if (reads.length === 0) return;
     this.#queued = [];
-    const { writer } = this.#writers;
-    const low = Math.min(...reads.map(({ from }) => this.#rank[writer[from]]));
-    const length = this.#pasts.compute(
-      reads.map(({ reader }) => reader),
-      low,
-    );
+    const length = this.#latest.sweep(reads);
     this.swept += length;
     this.#budget.step(length);
-    for (let i = 0; i < reads.length; i++) {
-      const { micro, from, to } = reads[i];
-      for (let w = to - 1; w >= from; w--)
-        if (this.#pasts.has(i, writer[w])) this.#onSkipped(micro, this.#base.source[micro], writer[w]);
-    }
+    const { writer } = this.#latest;
+    for (let i = 0; i < reads.length; i++)
+      if (writer[i] >= 0) this.#onSkipped(reads[i].micro, this.#base.source[reads[i].micro], writer[i]);
   }
 
   /** Must be called after a segment was sorted again, with its new order. */

@@ -6,21 +6,19 @@ import type { CausalBase } from '../base.ts';
 /** For each key, the transactions that wrote it, in the current order of transactions. */
 export class WritersByKey {
   /** Writers of key `k` are `writer[start[k]] … writer[start[k + 1] − 1]`. */
-  readonly writer: Int32Array;
+  readonly #writer: Int32Array;
   readonly #start: Int32Array;
   readonly #txns: Transactions;
-  readonly #rank: Int32Array;
-  /** For each version, the index of its writer in {@link writer}. */
+  /** For each version, the index of its writer in {@link #writer}. */
   readonly #slot: Int32Array;
   /** For each key, the next index to fill while a segment is sorted. */
   readonly #nextSlot: Int32Array;
   readonly #stamps: Int32Array;
   #stamp = 0;
 
-  constructor({ txns }: CausalBase, rank: Int32Array, order: Int32Array) {
+  constructor({ txns }: CausalBase, order: Int32Array) {
     const keys = txns.keys.length;
     this.#txns = txns;
-    this.#rank = rank;
     this.#start = new Int32Array(keys + 1);
     this.#slot = new Int32Array(txns.versions);
     this.#nextSlot = new Int32Array(keys);
@@ -31,19 +29,16 @@ export class WritersByKey {
       });
     }
     for (let k = 0; k < keys; k++) this.#start[k + 1] += this.#start[k];
-    this.writer = new Int32Array(this.#start[keys]);
+    this.#writer = new Int32Array(this.#start[keys]);
     this.#nextSlot.set(this.#start.subarray(0, keys));
     this.#fill(order);
   }
 
-  /** The writers of a read's key between the transaction that it read from (`source`) and the reader. */
-  between(source: number, micro: number, readerRank: number): { readonly from: number; readonly to: number } {
+  /** The next writer of a read's key after the transaction that it read from (`source`), or −1. */
+  after(source: number, micro: number): number {
     const k = this.#txns.key[micro];
-    const from = source === INITIAL_WRITER ? this.#start[k] : this.#slot[this.#txns.value[micro]] + 1;
-    const end = this.#start[k + 1];
-    let to = from;
-    while (to < end && this.#rank[this.writer[to]] < readerRank) to++;
-    return { from, to };
+    const slot = source === INITIAL_WRITER ? this.#start[k] : this.#slot[this.#txns.value[micro]] + 1;
+    return slot < this.#start[k + 1] ? this.#writer[slot] : -1;
   }
 
   /** Must be called after a segment was sorted again, with its new order. */
@@ -62,7 +57,7 @@ export class WritersByKey {
     for (let i = 0; i < sequence.length; i++) {
       const t = sequence[i];
       this.#forEachWrite(t, (key, version, final) => {
-        if (final) this.writer[this.#nextSlot[key]++] = t;
+        if (final) this.#writer[this.#nextSlot[key]++] = t;
         this.#slot[version] = this.#nextSlot[key] - 1;
       });
     }

@@ -1,0 +1,71 @@
+import { WRITE } from '../../transactions/columns.ts';
+import { predecessor, type CausalBase } from '../base.ts';
+import { READS_PER_SWEEP, type RankedRead } from '../skipped-pasts.ts';
+import type { IncrementalOrder } from './incremental-order.ts';
+
+/**
+ * Finds, for up to 32 reads at once, the write of highest rank that each of them skipped. Each read is a bit that flows from its
+ * reader to all predecessors, in one backward sweep. The bit is dropped at the first write of its key that it reaches.
+ */
+export class LatestSkipped {
+  /** For each read of the last sweep, the transaction whose write it skipped, or −1. */
+  readonly writer: Int32Array = new Int32Array(READS_PER_SWEEP);
+  readonly #base: CausalBase;
+  readonly #order: Int32Array;
+  readonly #rank: Int32Array;
+  readonly #previous: Int32Array;
+  /** For each rank, the bits of the reads whose causal past has it. */
+  readonly #known: Int32Array;
+  readonly #readsOfKey: Int32Array;
+
+  constructor(base: CausalBase, { order, rank }: IncrementalOrder) {
+    this.#base = base;
+    this.#order = order;
+    this.#rank = rank;
+    this.#previous = new Int32Array(rank.length);
+    for (let i = 0; i < order.length; i++) this.#previous[order[i]] = predecessor(base, order[i]);
+    this.#known = new Int32Array(order.length);
+    this.#readsOfKey = new Int32Array(base.txns.keys.length);
+  }
+
+  /** Only the writes from a read's `low` on count. Returns the number of ranks that were visited. */
+  sweep(reads: readonly RankedRead[]): number {
+    const { start, kind, key } = this.#base.txns;
+    const [order, known, readsOfKey] = [this.#order, this.#known, this.#readsOfKey];
+    let [low, high] = [order.length, 0];
+    for (const read of reads) [low, high] = [Math.min(low, read.low), Math.max(high, read.reader)];
+    for (let i = 0; i < reads.length; i++) {
+      readsOfKey[key[reads[i].micro]] |= 1 << i;
+      this.#passOn(order[reads[i].reader], low, 1 << i);
+    }
+    this.writer.fill(-1);
+    let open = (-1 >>> (READS_PER_SWEEP - reads.length)) | 0;
+    let p = high - 1;
+    for (; p >= low && open !== 0; p--) {
+      const bits = known[p] & open;
+      if (bits === 0) continue;
+      const t = order[p];
+      let reached = 0;
+      for (let m = start[t]; m < start[t + 1]; m++) if (kind[m] === WRITE) reached |= readsOfKey[key[m]];
+      reached &= bits;
+      open ^= reached;
+      for (; reached !== 0; reached &= reached - 1) {
+        const i = 31 - Math.clz32(reached & -reached);
+        if (p >= reads[i].low) this.writer[i] = t;
+      }
+      this.#passOn(t, low, bits);
+    }
+    known.fill(0, low, high);
+    for (const { micro } of reads) readsOfKey[key[micro]] = 0;
+    return high - p;
+  }
+
+  #passOn(t: number, low: number, bits: number): void {
+    const { txns, source } = this.#base;
+    const rank = this.#rank;
+    const before = this.#previous[t];
+    if (before >= 0 && rank[before] >= low) this.#known[rank[before]] |= bits;
+    for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+      if (source[m] >= 0 && rank[source[m]] >= low) this.#known[rank[source[m]]] |= bits;
+  }
+}
