@@ -7,7 +7,7 @@ import { docs } from '../../support/hints.ts';
 
 /** Options of Node that only change how it loads code or reports problems. A thread takes them, too. */
 const PASSED =
-  /^--(no-)?(warnings|deprecation|(trace|throw|pending)-(warnings|deprecation)|disable-warning|enable-source-maps|conditions|unhandled-rejections|dns-result-order|preserve-symlinks(-main)?|max-http-header-size|network-family-autoselection|async-context-frame|strip-types|experimental-(strip-types|transform-types|require-module|detect-module|vm-modules|websocket|fetch|eventsource))(=|$)/;
+  /^--(no-)?(warnings|deprecation|(trace|throw|pending)-(warnings|deprecation)|disable-warning|enable-source-maps|conditions|unhandled-rejections|dns-result-order|preserve-symlinks(-main)?|max-http-header-size|network-family-autoselection|async-context-frame|strip-types|experimental-(sqlite|strip-types|transform-types|require-module|detect-module|vm-modules|websocket|fetch|eventsource))(=|$)/;
 /** Options without an effect in the simulation. */
 const IGNORED =
   /^--(max[-_](old|semi)[-_]space[-_]size|stack[-_]size|trace-uncaught|input-type|no-cache)(=|$)/;

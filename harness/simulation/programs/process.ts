@@ -13,6 +13,8 @@ import { ThreadGroup } from './thread-group.ts';
 import { transform } from './transform.ts';
 import { docs } from '../../support/hints.ts';
 
+type Done = Extract<Event, { 0: 'done' }>;
+
 /** So that time advances although it is a sum of rounded fractions. */
 const MIN_WAIT_MS = 1e-7;
 
@@ -30,6 +32,10 @@ export class SimulatedProcess implements SocketOwner {
   #blockedBy: number | undefined = 0;
   /** The synchronous call for files that has not taken effect. */
   #fileCall: FileOperation | undefined;
+  /** The bytes of the asynchronous writes that have not taken effect, by request. */
+  readonly #unwritten = new Map<number, Uint8Array>();
+  /** What the pool has read since the last turn. It does not wake the process. */
+  readonly #filled: Event[] = [];
   #unblocking: Event | undefined;
   #isPaused = false;
   #isScheduled = false;
@@ -115,6 +121,7 @@ export class SimulatedProcess implements SocketOwner {
       this.#blockedBy === undefined ? this.#events.splice(0) : this.#unblocking && [this.#unblocking];
     if (events === undefined) return;
     if (events.length === 0 && this.#dueMs - clocks.monotonic() > MIN_WAIT_MS) return this.#setAlarm();
+    if (this.#blockedBy === undefined) events.unshift(...this.#filled.splice(0));
     this.#blockedBy = this.#unblocking = undefined;
     const calls = this.#thread.turn([['time', clocks.wall(), clocks.monotonic()], ...events]);
     if (calls === undefined)
@@ -174,20 +181,10 @@ export class SimulatedProcess implements SocketOwner {
       }
       case 'start-pool':
         return this.#pool.start(call[1]);
-      case 'job': {
-        let operation = call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined;
-        return this.#pool.submit({
-          begin: () => {
-            operation &&= machine.disk.fileSystem.begin(operation);
-            return operation ? machine.disk.durationOf(operation) : 0;
-          },
-          perform: () => {
-            const done: Event = operation ? this.#accessFile(call[1], operation) : ['done', call[1], null];
-            return () => this.deliver(done);
-          },
-          interrupt: () => operation && machine.disk.fileSystem.interrupt(operation),
-        });
-      }
+      case 'job':
+        return this.#submit(call[1], call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined);
+      case 'changed':
+        return this.#unwritten.get(call[1])?.set(call[2]);
       case 'transform':
         return void machine.world.after(0, () => this.deliver(['done', call[1], null, transform(call[2])]));
       case 'spawn':
@@ -220,8 +217,27 @@ export class SimulatedProcess implements SocketOwner {
     }
   }
 
+  /** Give the pool an operation on files, or a computation. */
+  #submit(request: number, operation: FileOperation | undefined): void {
+    const { disk } = this.#machine;
+    if (operation?.[0] === 'write') this.#unwritten.set(request, operation[3]);
+    this.#pool.submit({
+      begin: () => {
+        operation &&= disk.fileSystem.begin(operation);
+        return operation ? disk.durationOf(operation) : 0;
+      },
+      perform: () => {
+        this.#unwritten.delete(request);
+        const done: Done = operation ? this.#accessFile(request, operation) : ['done', request, null];
+        if (done[3] instanceof Uint8Array) this.#filled.push(['filled', request, done[3]]);
+        return () => this.deliver(done);
+      },
+      interrupt: () => operation && disk.fileSystem.interrupt(operation),
+    });
+  }
+
   /** Returns the event with its result. */
-  #accessFile(request: number, operation: FileOperation): Event {
+  #accessFile(request: number, operation: FileOperation): Done {
     const { world, disk } = this.#machine;
     if (operation[0] === 'write') world.trace(`${this.name} writes to a file`, operation[3]);
     try {

@@ -60,6 +60,8 @@ export type Event =
   | readonly ['forget']
   | readonly ['signal', name: string]
   | readonly ['done', request: number, errorCode: string | null, result?: unknown]
+  /** A thread of the pool has read these bytes into the program's buffer. The request is done later. */
+  | readonly ['filled', request: number, bytes: Uint8Array]
   /** A port may have a message. */
   | readonly ['wake']
   | readonly ['resumed', wait: number, errorCode: null, result: string]
@@ -86,6 +88,8 @@ export type Call =
   | readonly ['start-pool', size: string]
   /** For the thread pool: an operation on files, or a computation that the program's thread has done already. */
   | readonly ['job', request: number, ...(FileOperation | [])]
+  /** The program has changed the buffer of a job that writes. */
+  | readonly ['changed', request: number, bytes: Uint8Array]
   | readonly ['transform', request: number, Transform]
   | ThreadCall
   | SocketCall

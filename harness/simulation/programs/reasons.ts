@@ -176,6 +176,12 @@ export const REASONS = {
     instead: 'Start the program without its interactive mode.',
     functions: /^(tty_wrap|signal_wrap|watchdog)\.|[wW]atchdog/,
   },
+  flags: {
+    what: 'flags of V8',
+    why: 'all simulated programs share them',
+    instead: REAL_NODES,
+    functions: /^v8\.setFlagsFromString/,
+  },
   diagnostics: {
     what: 'the diagnostics of V8',
     why: 'they differ between runs',

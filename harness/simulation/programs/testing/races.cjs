@@ -202,6 +202,24 @@ const cases = {
         const seen = firstByte();
       }),
   ],
+  'a buffer that is changed before its write to a file has completed': [
+    ['o', 'n'],
+    () =>
+      new Promise((resolve) => {
+        const buffer = Buffer.from('o');
+        fs.write(fd, buffer, 0, 1, 0, () => resolve(firstByte()));
+        buffer.write('n');
+      }),
+  ],
+  'two reads into one buffer': [
+    ['aa', 'ab', 'bb'],
+    async () => {
+      const buffer = Buffer.alloc(1);
+      fs.writeSync(fd, 'ab', 0);
+      const read = (at) => new Promise((done) => fs.read(fd, buffer, 0, 1, at, () => done(String(buffer))));
+      return (await Promise.all([read(0), read(1)])).join('');
+    },
+  ],
   'the times of two writes': [
     ['equal', 'ascending'],
     async () => {

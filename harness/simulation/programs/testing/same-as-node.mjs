@@ -269,6 +269,7 @@ const cases = {
   ],
   webassembly: async () =>
     Object.keys(await WebAssembly.instantiate(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0))).toSorted(),
+  'whether its parent runs': () => process.kill(process.ppid, 0),
   async 'a signal to itself'() {
     const timer = setInterval(() => {}, 1000);
     process.nextTick(() => process.kill(process.pid, 'SIGUSR2'));

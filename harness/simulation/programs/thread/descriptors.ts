@@ -9,8 +9,8 @@ import { builtin, internalBinding } from './internals.ts';
 import { afterJob, block, call, resets, soon, type Outcome } from './kernel.ts';
 import { performOnRealFiles } from './real-files.ts';
 
-/** A system call, and whether it is for the simulated disk. */
-type Step = readonly [operation: FileOperation, isOnDisk: boolean];
+/** A system call, whether it is for the simulated disk, and the program's buffer that it uses. */
+type Step = readonly [operation: FileOperation, isOnDisk: boolean, buffer?: Uint8Array | undefined];
 export type Steps<T> = Generator<Step, T, Outcome>;
 
 type OpenFile =
@@ -57,21 +57,22 @@ export function* atDescriptor<T>(
   fd: number,
   syscall: string,
   make: (handle: number) => FileOperation,
+  buffer?: Uint8Array,
 ): Steps<T> {
   // Node's library leaves this check to the binding.
   builtin('internal/validators').validateInt32(fd, 'fd', 0);
   const file = descriptors.get(fd);
-  const [code, result] = file === undefined ? ['EBADF'] : yield* onFile(file, make);
+  const [code, result] = file === undefined ? ['EBADF'] : yield* onFile(file, make, buffer);
   if (code !== null) throw fileError(code, syscall);
   return result as T;
 }
 
-function* onFile(file: OpenFile, make: (handle: number) => FileOperation): Steps<Outcome> {
+function* onFile(file: OpenFile, make: (handle: number) => FileOperation, buffer?: Uint8Array): Steps<Outcome> {
   if ('handle' in file) {
     const operation = make(file.handle);
     return operation[0] === 'write' && !file.canWrite
       ? ['EBADF', undefined]
-      : yield [operation, file.isOnDisk];
+      : yield [operation, file.isOnDisk, buffer];
   }
   const operation = make(0);
   if (operation[0] === 'stat') return yield [['stat', '/dev/null', true], false];
@@ -128,7 +129,7 @@ export function runAsync<T>(steps: Steps<T>, onDone: (error: unknown, result?: T
     }
     const { done, value } = next;
     if (done) soon(() => onDone(null, value));
-    else afterJob(proceed, value[0]);
+    else afterJob(proceed, value[0], value[2]);
   };
   proceed();
 }

@@ -76,12 +76,12 @@ function* statusOf(path: Path, syscall: string, mustExist = true): Steps<FileSta
 const entriesOf = (path: Path, syscall = 'scandir'): Steps<FolderEntry[]> =>
   atPath(['readdir', absolute(path)], syscall, path);
 
-const read = (fd: number, length: number, position: Position): Steps<Uint8Array> =>
-  atDescriptor(fd, 'read', (handle) => ['read', handle, length, offsetOf(position)]);
+const read = (fd: number, length: number, position: Position, into?: Uint8Array): Steps<Uint8Array> =>
+  atDescriptor(fd, 'read', (handle) => ['read', handle, length, offsetOf(position)], into);
 
 /** The bytes are copied, because the program may change them before the end of the turn. */
 const write = (fd: number, parts: readonly Uint8Array[], position: Position): Steps<number> =>
-  atDescriptor(fd, 'write', (handle) => ['write', handle, offsetOf(position), Buffer.concat(parts)]);
+  atDescriptor(fd, 'write', (handle) => ['write', handle, offsetOf(position), Buffer.concat(parts)], parts.length === 1 ? parts[0] : undefined);
 
 const sync = (syscall: string) => (fd: number) => atDescriptor(fd, syscall, (handle) => ['sync', handle]);
 
@@ -170,8 +170,9 @@ const operations: Readonly<Record<string, Operation>> = {
   },
   close,
   *read(fd: number, buffer: ArrayBufferView, offset: number, length: number, position: Position) {
-    const bytes = yield* read(fd, length, position);
-    bytesOf(buffer).set(bytes, offset);
+    const into = bytesOf(buffer).subarray(offset, offset + length);
+    const bytes = yield* read(fd, length, position, into);
+    into.set(bytes);
     return bytes.length;
   },
   *readBuffers(fd: number, buffers: ArrayBufferView[], position: Position) {

@@ -53,6 +53,7 @@ export function awaitLaunch(isFirst: boolean): void {
   calls = [];
   requestsLeft = undefined;
   requests.clear();
+  lent.clear();
   messages.areDue = false;
   queued.completed.length = queued.closed.length = clock.monotonic = 0;
   if (isFirst) receive();
@@ -71,6 +72,11 @@ function receive(): readonly Event[] {
 
 function endTurn(last: LastCall): readonly Event[] {
   if (last[0] === 'exit') for (const step of lastSteps) step();
+  for (const [id, { buffer, sent }] of lent)
+    if (sent?.length === buffer.length && !sent.equals(buffer)) {
+      sent.set(buffer);
+      calls.push(['changed', id, sent]);
+    }
   const all = calls;
   calls = [];
   all.push(last);
@@ -121,20 +127,44 @@ let lastRequest = 0;
 /** The callbacks of the asynchronous requests that are not done. */
 export const requests = new Map<number, (outcome: Outcome) => void>();
 
-/** Make an asynchronous request. */
-function request(make: (id: number) => Call, onDone: (outcome: Outcome) => void): void {
-  requests.set(++lastRequest, inContext(onDone));
-  calls.push(make(lastRequest));
-}
+/**
+ * The program's buffers that requests use, with the bytes that a write was last told of. A thread of the pool reads or fills a buffer
+ * at any time before its request is done.
+ */
+const lent = new Map<number, { readonly buffer: Uint8Array; readonly sent: Buffer | undefined }>();
 
 let hasPool = false;
 resets.push(() => (hasPool = false));
 
-/** Call `onDone` when a thread of the pool has performed the operation. Without one, the caller does the work itself. */
-export function afterJob(onDone: (outcome: Outcome) => void, operation: FileOperation | [] = []): void {
+/**
+ * Call `onDone` when a thread of the pool has performed the operation. Without one, the caller does the work itself.
+ *
+ * @param buffer what a write takes its bytes from, or what a read fills. The result of a read is then a part of it.
+ */
+export function afterJob(
+  onDone: (outcome: Outcome) => void,
+  operation: FileOperation | [] = [],
+  buffer?: Uint8Array,
+): void {
   if (!hasPool) call('start-pool', process.env['UV_THREADPOOL_SIZE'] ?? '4');
   hasPool = true;
-  request((id) => ['job', id, ...operation], onDone);
+  const id = ++lastRequest;
+  requests.set(id, inContext(onDone));
+  if (buffer) lent.set(id, { buffer, sent: operation[0] === 'write' ? Buffer.from(buffer) : undefined });
+  calls.push(['job', id, ...operation]);
+}
+
+export function onFilled(request: number, bytes: Uint8Array): void {
+  const buffer = lent.get(request)?.buffer;
+  // It is empty if the program has transferred it.
+  if (buffer?.length) buffer.set(bytes);
+}
+
+export function onJobDone(request: number, errorCode: string | null, result: unknown): void {
+  const [onDone, buffer] = [requests.get(request), lent.get(request)?.buffer];
+  requests.delete(request);
+  lent.delete(request);
+  onDone?.([errorCode, buffer && result instanceof Uint8Array ? buffer.subarray(0, result.length) : result]);
 }
 
 /** Make a synchronous request. Time passes meanwhile, and the process may be killed. */

@@ -19,7 +19,7 @@ import { datagrams, hasActiveDatagramSockets, onDatagram } from './datagrams.ts'
 import { drive, runEventLoop, timers, type RealIterations } from './event-loop.ts';
 import { files, reloadFs } from './files.ts';
 import { builtin, define, type Internal } from './internals.ts';
-import { awaitLaunch, call, halt, launch, messages, refuse, requests, run } from './kernel.ts';
+import { awaitLaunch, call, halt, launch, messages, onFilled, onJobDone, refuse, run } from './kernel.ts';
 import { IdleRegistry, machine, replaceEngine, StrongRef } from './machine.ts';
 import { nativeStreams } from './native-streams.ts';
 import { atomics, hasActivePorts, messaging, onResumed, replaceAtomics } from './ports.ts';
@@ -133,11 +133,10 @@ function* live(): RealIterations<void> {
 
 function onEvent(event: Event): void {
   switch (event[0]) {
-    case 'done': {
-      const onDone = requests.get(event[1]);
-      requests.delete(event[1]);
-      return onDone?.([event[2], event[3]]);
-    }
+    case 'done':
+      return onJobDone(event[1], event[2], event[3]);
+    case 'filled':
+      return onFilled(event[1], event[2]);
     case 'datagram':
       return onDatagram(event);
     case 'wake':

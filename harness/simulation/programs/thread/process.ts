@@ -49,6 +49,8 @@ export function onSignal(name: string): void {
 }
 
 function kill(pid: number | string, signal: string | number = 'SIGTERM'): true {
+  // Programs ask whether their parent still runs. It ignores signals.
+  if (Number(pid) === process.ppid) return true;
   if (Number(pid) !== process.pid)
     throw new (builtin('internal/errors').ErrnoException)(internalBinding('uv').UV_ESRCH, 'kill');
   const { signals } = internalBinding('constants').os;
