@@ -39,7 +39,7 @@ export interface ProgramSimulation extends Simulation {
   /** The system for the driver. Its functions that talk to nodes run in the simulation. */
   readonly system: System;
   readonly trace: Trace;
-  /** Run the programs in threads of earlier simulations, where V8 has optimised Node's library. Call it before `provision`. */
+  /** Run the programs in threads of earlier simulations, where V8 has optimised Node's library. Call it before `provision`. Such a run has no trace. */
   reuseThreads(): Readonly<Reuse>;
   /** Write the nodes' data folders to `nodes/<name>/data` in this folder, as they were at the end. */
   saveData(folder: string): void;
@@ -74,7 +74,10 @@ export function simulatePrograms(
     runtime: { ...programRuntime, provision },
     system: remote.system,
     trace,
-    reuseThreads: () => (reuse = { threads: 0 }),
+    reuseThreads() {
+      trace.end();
+      return (reuse = { threads: 0 });
+    },
     time: timeOf(timeline),
     outside: (work) => timeline.waitOutside(work),
     // After a refusal, `main` never continues, and cannot end the threads.

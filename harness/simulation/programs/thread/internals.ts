@@ -4,13 +4,12 @@ import { createRequire } from 'node:module';
 // oxlint-disable-next-line typescript/no-explicit-any -- Node publishes no types of them
 export type Internal = any;
 
-/** Load a module of Node's library, such as `net` or `internal/timers`. An `import` would load it before its bindings are replaced. */
-export const builtin: (id: string) => Internal = createRequire(import.meta.url);
+const load: (id: string) => Internal = createRequire(import.meta.url);
 
 const { emitWarning } = process;
 // The module warns that it is for Node's own tests.
 process.emitWarning = () => {};
-const testing = builtin('internal/test/binding');
+const testing = load('internal/test/binding');
 process.emitWarning = emitWarning;
 
 /** The exports of Node's own loader. A program cannot require it, but a lazy property can. */
@@ -18,6 +17,13 @@ export const realm: Internal = {};
 testing
   .internalBinding('util')
   .defineLazyProperties(realm, 'internal/bootstrap/realm', ['internalBinding', 'BuiltinModule', 'require']);
+
+/** Load a module of Node's library, such as `net` or `internal/timers`. An `import` would load it before its bindings are replaced. */
+export function builtin(id: string): Internal {
+  const module = realm.BuiltinModule.map.get(id);
+  // `require` would resolve the name each time, also with the program's hooks.
+  return module?.loaded ? module.exports : load(id);
+}
 
 /** A binding is an object with the native functions through which Node's library reaches the operating system. */
 export const internalBinding: (name: string) => Internal = realm.internalBinding;
