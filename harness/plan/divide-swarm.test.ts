@@ -41,10 +41,13 @@ test.each([
   ['pass undecided pass pass', 1],
   ['undecided undecided violation', 2],
   ['could-not-run pass', 0],
+  ['pass crashed pass pass pass pass crashed pass pass pass', 1],
+  ['crashed violation', 1],
   ['pass', 0],
   ['undecided', 0],
 ])('of tests that end with %s, number %i is recorded', (verdicts, expected) => {
-  const tests = (verdicts.split(' ') as RunVerdict[]).map((verdict, number) => ({ verdict, number }));
+  const tests = verdicts.split(' ').map((word, number) => ({
+ verdict: word.replace('crashed', 'undecided') as RunVerdict, hasCrashed: word === 'crashed', number }));
   expect(recordedOf(tests).number).toBe(expected);
 });
 

@@ -66,9 +66,22 @@ const MOST_UNDECIDED = 0.2;
 export const jointVerdict = (passed: number, undecided: number): 'pass' | 'undecided' =>
   undecided > MOST_UNDECIDED * (passed + undecided) ? 'undecided' : 'pass';
 
-/** The test that stands for a swarm, and is recorded: that with a violation, else one that could not run, else the last one with the {@link jointVerdict}. */
-export function recordedOf<Test extends { readonly verdict: RunVerdict }>(tests: readonly Test[]): Test {
+/** What decides which test of a swarm is recorded. */
+export interface Outcome {
+  readonly verdict: RunVerdict;
+  /** Whether a node has crashed by itself, and that is not allowed. */
+  readonly hasCrashed?: boolean;
+}
+
+/**
+ * The test that stands for a swarm, and is recorded: that with a violation, else one that could not run, else one with a crash, else
+ * the last one with the {@link jointVerdict}.
+ */
+export function recordedOf<Test extends Outcome>(tests: readonly Test[]): Test {
   const count = (wanted: RunVerdict): number => tests.filter(({ verdict }) => verdict === wanted).length;
-  const order = ['violation', 'could-not-run', jointVerdict(count('pass'), count('undecided'))];
-  return order.flatMap((wanted) => tests.findLast(({ verdict }) => verdict === wanted) ?? [])[0] as Test;
+  const last = (wanted: RunVerdict): Test | undefined => tests.findLast(({ verdict }) => verdict === wanted);
+  return (last('violation') ??
+    last('could-not-run') ??
+    tests.find(({ hasCrashed }) => hasCrashed) ??
+    last(jointVerdict(count('pass'), count('undecided')))) as Test;
 }

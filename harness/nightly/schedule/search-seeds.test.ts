@@ -35,3 +35,10 @@ test('the last pass stands for a search, unless more than a fifth is undecided',
   search.add(6, tried('undecided'));
   expect(search.lastSeed).toBe(6);
 });
+
+test('a crash stands for a search, however many seeds pass', () => {
+  const search = new Search();
+  search.add(1, [{ ...(tried('undecided')[0] as Tried), hasCrashed: true }]);
+  for (let seed = 2; seed < 10; seed++) search.add(seed, tried('pass'));
+  expect(search.lastSeed).toBe(1);
+});

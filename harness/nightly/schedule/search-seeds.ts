@@ -64,6 +64,7 @@ export class Search {
   readonly #faults = new Map<string, number>();
   readonly #states = new Set<string>();
   readonly #seen = new Set<string>();
+  #crashedSeed: number | undefined;
   #seconds = 0;
   #elections = 0;
 
@@ -76,18 +77,19 @@ export class Search {
       for (const name of faults) this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
       for (const state of states) this.#states.add(state);
     }
-    const { verdict, signatures } = recordedOf(tests);
+    const { verdict, signatures, hasCrashed } = recordedOf(tests);
+    if (verdict === 'undecided' && hasCrashed) this.#crashedSeed ??= seed;
     this.#lastSeeds.set(verdict, seed);
     const { size } = this.#seen;
     for (const found of verdict === 'could-not-run' ? [verdict] : signatures) this.#seen.add(found);
     return this.#seen.size > size;
   }
 
-  /** The seed that stands for all tests without a violation: the last one that passed, unless too many are undecided. */
+  /** The seed that stands for all tests without a violation: the first with a crash, else the last one that passed, unless too many are undecided. */
   get lastSeed(): number | undefined {
     const { pass, undecided } = this.#verdicts;
     const [passed, open] = [this.#lastSeeds.get('pass'), this.#lastSeeds.get('undecided')];
-    return jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed);
+    return this.#crashedSeed ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed));
   }
 
   get searched(): Searched {

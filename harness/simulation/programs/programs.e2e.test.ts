@@ -139,6 +139,17 @@ test('a search reuses threads, but not for a program that is changed by that', a
     expect(result.checks.map(({ valid }) => valid)).toEqual([false]);
 });
 
+test.each([
+  [[], 1],
+  [['--bug', 'slower-in-its-thread'], 2],
+])('a swarm with %j is searched %i times, and has one verdict', async (bug, searches) => {
+  using folder = scratch();
+  const swarm = '--runtime sim --nemesis swarm --time 23s --rate 5 --seed 1 --option tolerates=nothing';
+  const argv = ['test', log, ...swarm.split(' '), ...bug, '--results', folder.path];
+  const { code, stdout, stderr } = await start(argv).finished;
+  expect([code, stderr.match(/in test 2 of 2/g)?.length, stdout.match(/passed/g)?.length]).toEqual([0, searches, 1]);
+});
+
 test('a test of a swarm that cannot run is recorded', async () => {
   using folder = scratch();
   const swarm = ['--nemesis', 'swarm', '--time', '45s', '--bug', 'child-process'];

@@ -17,5 +17,6 @@ createServer(async ({ method, url }, response) => {
   if (BUG === 'child-process') spawnSync('true');
   if (BUG !== 'fails-at-first') await log.write(`\n${url.slice(1)};`);
   if (BUG !== 'no-sync') await log.sync();
+  if (BUG === 'slower-in-its-thread' && isReused) await log.sync();
   response.end();
 }).listen(80);

@@ -19,6 +19,7 @@ export default defineSystem({
     unrepeatable: 'the recipe is not a pure function',
     'knows-its-thread': 'the server loses its file if Node’s library has state from an earlier life',
     'hides-in-its-thread': 'the server loses its file unless Node’s library has state from an earlier life',
+    'slower-in-its-thread': 'the server syncs twice if Node’s library has state from an earlier life',
     'fails-at-first':
       'the server ignores additions until the results folder, the last argument of `labrys`, has a run',
     'no-await': 'the client does not wait for the answer',
