@@ -1,5 +1,6 @@
 /**
  * What a swarm of a plain HTTP server with a log file costs: `npm run bench -- swarm-of-programs [TESTS] [CHECKOUT...]`.
+ * CALLS=sync or CALLS=async selects one kind of calls for files. As in `labrys test`, the last test is repeated in new threads.
  * Each CHECKOUT is the folder of another version of Labrys, which gets the same load, and the faults that this version has injected.
  * The floor repeats this version's requests and restarts with Node's `fetch`, `http` and `fs` alone, and without the time in the kernel.
  * Each of them has a process, and they take turns test by test, so that a busy machine slows all of them alike.
@@ -44,6 +45,7 @@ interface Line {
 interface Test {
   readonly seed: number;
   readonly calls: string;
+  readonly inNewThreads: boolean;
   /** The history of this version, if it has run already. */
   readonly model: readonly Line[] | undefined;
 }
@@ -60,8 +62,11 @@ interface Earlier {
   resultOfSimulated(prepared: unknown, run: unknown): Result;
 }
 
-/** Run and judge a test as a swarm does, with its repetition of the first one in new threads. */
-async function simulate(checkout: string, { seed, calls, model }: Test): Promise<readonly Line[]> {
+/** Run and judge a test as a swarm does. Commit 9a5d5dd7 also repeats the first one in new threads. */
+async function simulate(
+  checkout: string,
+  { seed, calls, model, inNewThreads }: Test,
+): Promise<readonly Line[]> {
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(checkout, file)).href);
   const isEarlier = !existsSync(join(checkout, 'harness/run'));
   const { prepare } = (await load(`harness/${isEarlier ? 'cli' : 'plan'}/prepare.ts`)) as typeof preparing;
@@ -84,13 +89,16 @@ async function simulate(checkout: string, { seed, calls, model }: Test): Promise
   const faults = model?.flatMap(
     ({ name, details }) => (name === 'fault' && FAULTS[details?.number ?? -1]) || [],
   );
-  const test = { ...prepared, plan: { ...prepared.plan, faults: faults ?? FAULTS } };
+  const environment = { ...prepared.environment };
+  if (inNewThreads) delete environment.reuseThreads;
+  const test = { ...prepared, environment, plan: { ...prepared.plan, faults: faults ?? FAULTS } };
   if (isEarlier) {
     const earlier = (await load('harness/cli/simulate.ts')) as Earlier;
     const run = await earlier.simulateTest(test);
     return linesOf(run.text, earlier.resultOfSimulated(test, run));
   }
-  const { source, result } = await ((await load('harness/run/search.ts')) as typeof searching).tryTest(test);
+  const { tryTest } = (await load('harness/run/search.ts')) as typeof searching;
+  const { source, result } = await tryTest(test, { needsMap: false, isRecordedLater: true });
   return linesOf(String(source), result);
 }
 
@@ -154,6 +162,8 @@ async function serve(subject: string, test: Test): Promise<void> {
   process.send?.({ history, seconds: (user + (subject === FLOOR ? 0 : system)) / 1e6 } satisfies Measured);
 }
 
+const sumOf = (runs: readonly Measured[]): number => runs.reduce((sum, { seconds }) => sum + seconds, 0);
+
 async function compare(tests: number, calls: string, subjects: readonly string[]): Promise<void> {
   using stack = new DisposableStack();
   const cwd = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
@@ -167,19 +177,28 @@ async function compare(tests: number, calls: string, subjects: readonly string[]
     child.on('exit', () => ended.abort(`${name} has failed`));
     return { name, child, signal: ended.signal, runs: [] as Measured[] };
   });
-  for (let seed = 1; seed <= tests; seed++)
+  for (let i = 0; i <= tests; i++)
     for (const { child, signal, runs } of rows) {
-      child.send({ seed, calls, model: rows[0]?.runs[seed - 1]?.history } satisfies Test);
+      const [seed, inNewThreads] = [Math.min(i + 1, tests), i === tests];
+      child.send({ seed, calls, inNewThreads, model: rows[0]?.runs[i]?.history } satisfies Test);
       runs.push((await once(child, 'message', { signal }))[0] as Measured);
     }
+  const parts = {
+    [`all ${tests} tests`]: (runs) => sumOf(runs.slice(0, tests)),
+    'the first': (runs) => sumOf(runs.slice(0, 1)),
+    'each later one': (runs) => sumOf(runs.slice(1, tests)) / (tests - 1),
+    'all, with the repetition of the last': sumOf,
+  } satisfies Record<string, (runs: readonly Measured[]) => number>;
   for (const { name, runs } of rows) {
     const mean = (counts: (line: Line) => boolean): string =>
-      (runs.flatMap(({ history }) => history.filter(counts)).length / tests).toFixed(1);
-    const [first, all] = [runs[0]?.seconds ?? NaN, runs.reduce((sum, { seconds }) => sum + seconds, 0)];
+      (runs.flatMap(({ history }) => history.filter(counts)).length / runs.length).toFixed(1);
     console.log(
-      `${calls} calls, ${name}: ${all.toFixed(1)} s; the first test ${first.toFixed(1)} s, each later one ${((all - first) / (tests - 1)).toFixed(2)} s.`,
-      `A test has ${mean(({ type }) => type === 'invoke')} operations (${mean(({ type }) => type === 'ok')} ok) and ${mean((line) => line.name === 'fault')} faults.`,
+      `${calls} calls, ${name}: a test has ${mean(({ type }) => type === 'invoke')} operations (${mean(({ type }) => type === 'ok')} ok) and ${mean((line) => line.name === 'fault')} faults.`,
     );
+    for (const [part, secondsOf] of Object.entries(parts)) {
+      const ratio = secondsOf(runs) / secondsOf(rows[0]?.runs ?? []);
+      console.log(`  ${part}: ${secondsOf(runs).toFixed(2)} s, ${ratio.toFixed(2)} × this version`);
+    }
   }
 }
 
@@ -187,5 +206,5 @@ const [tests = '40', ...checkouts] = process.argv.slice(2);
 const subject = process.env['SUBJECT'];
 if (subject) process.on('message', (test: Test) => void serve(subject, test));
 else
-  for (const calls of ['sync', 'async'])
+  for (const calls of process.env['CALLS']?.split(',') ?? ['sync', 'async'])
     await compare(Number(tests), calls, [root, ...checkouts.map((folder) => resolve(folder)), FLOOR]);

@@ -47,7 +47,10 @@ test.each([
   ['undecided', 0],
 ])('of tests that end with %s, number %i is recorded', (verdicts, expected) => {
   const tests = verdicts.split(' ').map((word, number) => ({
- verdict: word.replace('crashed', 'undecided') as RunVerdict, hasCrashed: word === 'crashed', number }));
+    verdict: word.replace('crashed', 'undecided') as RunVerdict,
+    hasCrashed: word === 'crashed',
+    number,
+  }));
   expect(recordedOf(tests).number).toBe(expected);
 });
 

@@ -66,7 +66,8 @@ export async function tryTest(
     if (reuse.threads === 0) throw error;
   });
   // The recorded run checks only its own settings.
-  const isCheckedLater = isRecordedLater && !Object.values(system.options ?? {}).some((one) => one.variations);
+  const isCheckedLater =
+    isRecordedLater && !Object.values(system.options ?? {}).some((one) => one.variations);
   const trusted: readonly RunVerdict[] = isCheckedLater ? [...compared, 'pass', 'undecided'] : compared;
   if (run && (reuse.threads === 0 || (!run.failure && trusted.includes(run.result.verdict)))) return run;
   const fresh = await selectRuntime(system, plan.system, plan.seed, settings);

@@ -89,7 +89,9 @@ export class Search {
   get lastSeed(): number | undefined {
     const { pass, undecided } = this.#verdicts;
     const [passed, open] = [this.#lastSeeds.get('pass'), this.#lastSeeds.get('undecided')];
-    return this.#crashedSeed ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed));
+    return (
+      this.#crashedSeed ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed))
+    );
   }
 
   get searched(): Searched {

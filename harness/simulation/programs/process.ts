@@ -182,7 +182,10 @@ export class SimulatedProcess implements SocketOwner {
       case 'start-pool':
         return this.#pool.start(call[1]);
       case 'job':
-        return this.#submit(call[1], call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined);
+        return this.#submit(
+          call[1],
+          call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined,
+        );
       case 'changed':
         return this.#unwritten.get(call[1])?.set(call[2]);
       case 'transform':

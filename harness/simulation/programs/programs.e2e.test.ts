@@ -147,7 +147,11 @@ test.each([
   const swarm = '--runtime sim --nemesis swarm --time 23s --rate 5 --seed 1 --option tolerates=nothing';
   const argv = ['test', log, ...swarm.split(' '), ...bug, '--results', folder.path];
   const { code, stdout, stderr } = await start(argv).finished;
-  expect([code, stderr.match(/in test 2 of 2/g)?.length, stdout.match(/passed/g)?.length]).toEqual([0, searches, 1]);
+  expect([code, stderr.match(/in test 2 of 2/g)?.length, stdout.match(/passed/g)?.length]).toEqual([
+    0,
+    searches,
+    1,
+  ]);
 });
 
 test('a test of a swarm that cannot run is recorded', async () => {

@@ -67,7 +67,11 @@ export function* atDescriptor<T>(
   return result as T;
 }
 
-function* onFile(file: OpenFile, make: (handle: number) => FileOperation, buffer?: Uint8Array): Steps<Outcome> {
+function* onFile(
+  file: OpenFile,
+  make: (handle: number) => FileOperation,
+  buffer?: Uint8Array,
+): Steps<Outcome> {
   if ('handle' in file) {
     const operation = make(file.handle);
     return operation[0] === 'write' && !file.canWrite

@@ -81,7 +81,12 @@ const read = (fd: number, length: number, position: Position, into?: Uint8Array)
 
 /** The bytes are copied, because the program may change them before the end of the turn. */
 const write = (fd: number, parts: readonly Uint8Array[], position: Position): Steps<number> =>
-  atDescriptor(fd, 'write', (handle) => ['write', handle, offsetOf(position), Buffer.concat(parts)], parts.length === 1 ? parts[0] : undefined);
+  atDescriptor(
+    fd,
+    'write',
+    (handle) => ['write', handle, offsetOf(position), Buffer.concat(parts)],
+    parts.length === 1 ? parts[0] : undefined,
+  );
 
 const sync = (syscall: string) => (fd: number) => atDescriptor(fd, syscall, (handle) => ['sync', handle]);
 
