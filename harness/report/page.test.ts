@@ -180,9 +180,9 @@ test('thousands of faults and crashes, and logs that do not compress, leave the 
   const noise = (i: number): string => hash('sha512', String(i));
   const crashes = faults.map(({ from }, i) => mark(i, from, 'crash', { what: noise(i) }));
   const logs = faults.map(({ from }, i) => ({ node: 'n1', at: from, text: noise(i) }));
-  const page = reportPage({ ...run, marks: [...run.marks, ...crashes], logs, timelineBytes: 400_000 });
+  const page = reportPage({ ...run, marks: [...run.marks, ...crashes], logs, pageBytes: 900_000 });
   const data = [...page.matchAll(/<template\s[\s\S]*?<\/template\s*>/g)].join('').length;
-  expect(data).toBeLessThanOrEqual(400_000);
+  expect(Buffer.byteLength(page)).toBeLessThanOrEqual(900_000);
   expect(Buffer.byteLength(page) - data).toBeLessThan(600_000);
   expect(textOf(page)).toContain('and 3,000 later faults, in history.jsonl');
   expect(textOf(page)).toContain('and 5,970 later incidents, in history.jsonl');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { explorerScript } from './explorer/script.ts';
 import { headline } from './headline.ts';
-import { html } from './markup/html.ts';
+import { html, type Html } from './markup/html.ts';
 import { proofOf } from './counterexample/proof.ts';
 import type { RunFiles } from './run-files.ts';
 import { checks } from './sections/checks.ts';
@@ -43,20 +43,22 @@ export function reportPage(run: RunFiles): string {
     ['checks', 'Checks'],
     ['environment', 'Environment'],
   ] as const;
-  return renderDocument(
-    {
-      title: `${glyph} ${title}`,
-      description: `${chip}: ${result.sentence}`,
-      verdict: result.verdict,
-      script: script(),
-    },
-    html`${header(run, sections)}
-      <main class="wrap">
-        ${verdict(run, proof)} ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)}
-        ${origin(run)} ${versions(run)} ${explorer(run, faults)} ${faultList(faults, run)}
-        ${consistency(result)}
-        <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
-        ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}
-      </main>`,
-  );
+  const options = {
+    title: `${glyph} ${title}`,
+    description: `${chip}: ${result.sentence}`,
+    verdict: result.verdict,
+    script: script(),
+  };
+  const above = html`${verdict(run, proof)} ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)}
+  ${origin(run)} ${versions(run)}`;
+  const below = html`${faultList(faults, run)} ${consistency(result)}
+    <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
+    ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}`;
+  const pageWith = (timeline: Html | ''): string =>
+    renderDocument(
+      options,
+      html`${header(run, sections)}
+        <main class="wrap">${above} ${timeline} ${below}</main>`,
+    );
+  return pageWith(explorer(run, faults, Buffer.byteLength(pageWith(''))));
 }

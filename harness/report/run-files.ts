@@ -29,8 +29,8 @@ export interface RunFiles {
   readonly since?: string;
   /** What is known about the origin of a violation, with links to other reports. */
   readonly origin?: readonly { readonly label: string; readonly text: string; readonly href?: string }[];
-  /** The most bytes that the timeline may take in the page. Default: 9 MB. */
-  readonly timelineBytes?: number;
+  /** The most bytes of the page. Its timeline gets what the other sections leave. Default: 8 MB. */
+  readonly pageBytes?: number;
   /** Why the history is missing or incomplete. */
   readonly historyProblem?: string;
 }

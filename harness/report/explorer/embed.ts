@@ -30,8 +30,6 @@ import { lowerBound } from '../../support/lower-bound.ts';
 
 /** Browsers open larger pages too slowly. */
 const MOST_OPERATIONS = 1_200_000;
-/** With the other sections, the page stays below 10 MB. */
-const MOST_BYTES = 9e6;
 const LEAST_OPERATIONS = 1000;
 const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
@@ -53,7 +51,7 @@ export function embed(
   run: RunWithHistory,
   faults: readonly RecordedFault[],
   seconds: number,
-  mostBytes: number = MOST_BYTES,
+  mostBytes: number,
 ): { readonly templates: Html; readonly operations: number } {
   const { length, callTime, returnTime, outcome } = run.history;
   const accused = anomaliesOf(run).flatMap(({ operations }) => operations);

@@ -88,12 +88,12 @@ test.skipIf(noChromium)(
   async () => {
     await using folder = await writeRun(staleRead());
     const run = await readRun(folder.path);
-    const timelineBytes = 80_000;
-    const text = reportPage({ ...run, timelineBytes });
-    const sizeOf = (page: string): number =>
-      Buffer.byteLength(/<template name="manifest">.*<\/template/s.exec(page)?.[0] ?? '');
-    expect(sizeOf(reportPage(run))).toBeGreaterThan(2 * timelineBytes);
-    expect(sizeOf(text)).toBeLessThanOrEqual(timelineBytes);
+    const whole = reportPage(run);
+    const timelineBytes = /<template name="manifest">.*<\/template/s.exec(whole)?.[0].length ?? 0;
+    expect(timelineBytes).toBeGreaterThan(160_000);
+    const pageBytes = Buffer.byteLength(whole) - timelineBytes + 82_000;
+    const text = reportPage({ ...run, pageBytes });
+    expect(Buffer.byteLength(text)).toBeLessThanOrEqual(pageBytes);
     const path = join(folder.path, 'index.html');
     writeFileSync(path, text);
     await using browser = await chromium.launch({

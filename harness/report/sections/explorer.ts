@@ -4,11 +4,16 @@ import { totalsOf } from './totals.ts';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { formatCount, plural, formatDuration } from '../format.ts';
 
-/** An interactive timeline of all operations. The only part of the page that needs JavaScript. */
-export function explorer(run: RecordedRun, faults: readonly RecordedFault[]): Html {
+const PAGE_BYTES = 8e6;
+/** The markup and the sentences around the timeline's data. */
+const FRAME_BYTES = 2000;
+
+/** An interactive timeline of all operations. The only part of the page that needs JavaScript. `otherBytes` is the size of the rest. */
+export function explorer(run: RecordedRun, faults: readonly RecordedFault[], otherBytes = 0): Html {
+  const mostBytes = (run.pageBytes ?? PAGE_BYTES) - otherBytes - FRAME_BYTES;
   return html`<section class="card" id="explore">
     <h2>All operations <small>${summary(run)}</small></h2>
-    ${timeline(run, faults)}
+    ${timeline(run, faults, mostBytes)}
     ${run.historyProblem !== undefined && html`<p class="empty">${run.historyProblem}</p>`}
   </section>`;
 }
@@ -23,12 +28,12 @@ function summary({ history, result }: RecordedRun): string {
 }
 
 /** The timeline without a heading. */
-function timeline(run: RecordedRun, faults: readonly RecordedFault[]): Html | false {
+function timeline(run: RecordedRun, faults: readonly RecordedFault[], mostBytes: number): Html | false {
   const { history, historyProblem } = run;
   if (history === undefined || history.length === 0)
     return historyProblem === undefined && html`<p class="empty">No operation was recorded.</p>`;
   const seconds = Math.max(0.001, totalsOf(history).seconds, ...faults.map(({ to, from }) => to ?? from));
-  const { templates, operations } = embed({ ...run, history }, faults, seconds, run.timelineBytes);
+  const { templates, operations } = embed({ ...run, history }, faults, seconds, mostBytes);
   return html`<run-explorer>
       <p class="empty">The timeline of all operations needs JavaScript.</p>
       ${templates} </run-explorer
