@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Key, Outcome } from 'knossos-js';
-import { endLine, invokeLine, jsonOf } from '../record/lines.ts';
+import { endLine, invokeLine, jsonOf, PART_LENGTH } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Time } from '../time.ts';
 
@@ -103,24 +103,20 @@ export class Excerpts {
   }
 
   /** The next excerpt, in the format of `history.jsonl`. Linear in its length and in the number of keys that are kept. */
-  next(): string {
-    const indexes: number[] = [];
-    const lines: string[] = [];
-    const add = (index: number, line: string): void => {
-      indexes.push(index);
-      lines.push(line);
-    };
+  next(): Buffer {
+    const operations: Operation[] = [];
     for (const key of this.#changed) {
       const register = this.#register(key);
       this.#registers.delete(key);
       this.#registers.set(key, register);
-      for (const operation of [...register.updates, ...register.reads])
-        addLines(this.#withoutForgottenCauses(operation), add);
+      for (const operation of [...register.updates, ...register.reads]) {
+        const remaining = this.#withoutForgottenCauses(operation);
+        if (remaining) operations.push(remaining);
+      }
     }
     this.#changed.clear();
     this.#forgetOldest();
-    const order = [...lines.keys()].sort((a, b) => (indexes[a] as number) - (indexes[b] as number));
-    return order.map((i) => lines[i]).join('');
+    return linesOf(operations);
   }
 
   /** Keep no more operations. Only {@link next} forgets old ones, so call this when no further excerpt will be taken. */
@@ -196,11 +192,28 @@ export class Excerpts {
 /** A delete writes `null`. */
 const entryOf = (key: Key, value: unknown): string => `${key} ${jsonOf(value ?? null)}`;
 
-function addLines(operation: Operation | undefined, add: (index: number, line: string) => void): void {
-  if (operation === undefined) return;
-  const { call, process, session, node, f, key, input, end } = operation;
-  add(call.index, invokeLine(call.index, call.time, process, node, f, key, jsonOf(input), session));
-  if (end === undefined) return;
+/** The calls and ends, in order. */
+function linesOf(operations: readonly Operation[]): Buffer {
+  const slots = 2 * operations.length;
+  const events: number[] = [];
+  for (const [i, { call, end }] of operations.entries()) {
+    events.push(call.index * slots + 2 * i);
+    if (end) events.push(end.index * slots + 2 * i + 1);
+  }
+  const parts: Buffer[] = [];
+  let text = '';
+  for (const event of Float64Array.from(events).sort()) {
+    const slot = event % slots;
+    text += lineOf(operations[slot >> 1] as Operation, slot % 2 === 1);
+    if (text.length < PART_LENGTH) continue;
+    parts.push(Buffer.from(text));
+    text = '';
+  }
+  return Buffer.concat([...parts, Buffer.from(text)]);
+}
+
+function lineOf({ call, process, session, node, f, key, input, end }: Operation, isEnd: boolean): string {
+  if (!isEnd || !end) return invokeLine(call.index, call.time, process, node, f, key, jsonOf(input), session);
   const json = end.type === 'ok' && (f === 'read' || f === 'cas') ? jsonOf(end.output) : '';
-  add(end.index, endLine(end.index, end.time, process, end.type, f, key, json, undefined, end.node));
+  return endLine(end.index, end.time, process, end.type, f, key, json, undefined, end.node);
 }

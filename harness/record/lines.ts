@@ -6,6 +6,9 @@ import { printJson } from 'knossos-js/results';
  * matters at 100,000 events per second.
  */
 
+/** The number of characters of lines to keep in a string. Each line is twenty objects there, which garbage collections copy. */
+export const PART_LENGTH: number = 2 ** 13;
+
 /** The optional fields of a mark. */
 export type MarkExtra = Pick<Mark, 'ends' | 'nodes' | 'details'>;
 

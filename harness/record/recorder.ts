@@ -14,7 +14,7 @@ import type { Key, Mark, Outcome } from 'knossos-js';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
-import { endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.ts';
+import { endLine, invokeLine, jsonOf, markLine, PART_LENGTH, type MarkExtra } from './lines.ts';
 
 /**
  * Records the invocations and completions of operations in the order of the calls: `history.jsonl`.
@@ -169,9 +169,6 @@ export function memoryRecorder(time: Time): Recorder & {
     },
   };
 }
-
-/** The number of characters that {@link memoryRecorder} keeps in a string. Each line is twenty objects there, which garbage collections copy. */
-const PART_LENGTH = 2 ** 13;
 
 /** Assigns indexes and timestamps. */
 function eventWriter(time: Time, append: (line: string, now: number) => void): Omit<Recorder, 'close'> {

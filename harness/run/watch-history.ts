@@ -42,7 +42,7 @@ export function watchHistory(
   const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
   const check = (signal: AbortSignal): Promise<string | undefined> =>
-    violationSoFar(prepared, excerpts ? Buffer.from(excerpts.next()) : store.history(), signal);
+    violationSoFar(prepared, excerpts?.next() ?? store.history(), signal);
   const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {
     if (isBesideSimulation) return await afterProcessorTime(WATCH_MS, signal).then(() => check(signal));
     await environment.time.sleep(WATCH_MS, signal);
