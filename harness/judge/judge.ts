@@ -43,7 +43,7 @@ export interface JudgeOptions {
 
 /** Checkers stop within 100 ms of their deadline. Others are terminated after this time. */
 const GRACE_MS = 1000;
-/** The time limit for a check while the run goes on. */
+/** The processor time of a check while the run goes on. No excerpt is checked twice, so a busy machine must not cut that short. */
 const WATCH_MS = 2000;
 /** Memory for the program and the history, in addition to the checker's limit: 512 MiB for up to eight million operations. */
 const loadingBytes = (operations: number): number => 2 ** 29 * (1 + Math.floor(operations / 2 ** 23));

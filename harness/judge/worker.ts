@@ -41,7 +41,8 @@ async function perform(task: Task): Promise<Answers[Task['kind']]> {
     case 'watch': {
       const [subject, soFar] = [await subjectOf(task), readHistory(task.source)];
       return firstViolation(subject, soFar, {
-        deadline: Date.now() + task.ms,
+        deadline: Infinity,
+        processorMs: task.ms,
         memoryBytes: task.memoryBytes,
       });
     }

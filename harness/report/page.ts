@@ -49,8 +49,8 @@ export function reportPage(run: RunFiles): string {
     verdict: result.verdict,
     script: script(),
   };
-  const above = html`${verdict(run, proof)} ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)}
-  ${origin(run)} ${versions(run)}`;
+  const above = html`${verdict(run, proof)}
+  ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${origin(run)} ${versions(run)}`;
   const below = html`${faultList(faults, run)} ${consistency(result)}
     <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
     ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}`;

@@ -82,14 +82,17 @@ test.skipIf(noNamespaces)(
   },
 );
 
-test('a long simulated run announces a violation too, and a kill does not lose it', async () => {
+test.for([
+  ['raft', '--bug', 'stale-read', '--nemesis', 'partition,kill,pause'],
+  ['causal', '--bug', 'reads-before-own-writes', '--nemesis', 'partition', '--model', 'sessions'],
+])('a long simulated run of %s announces a violation too, and a kill does not lose it', async (bug) => {
   using results = scratch();
-  const bug = ['raft', '--bug', 'stale-read', '--nemesis', 'partition,kill,pause', '--seed', '1'];
-  const run = start(['test', ...bug, '--runtime', 'sim', '--time', '1h', '--results', results.path]);
-  await run.printed(/^Violation: .* The run goes on/m);
+  const options = ['--seed', '1', '--runtime', 'sim', '--time', '1h', '--results', results.path];
+  const run = start(['test', ...bug, ...options]);
+  await run.printed(/^Violation: .* The run goes on[^]*^ +\d+ s .* ✗ violation/m);
   run.process.kill('SIGKILL');
   await run.finished;
   const [history] = globSync(join(results.path, '2*/history.jsonl'));
   const { code, stdout } = await labrys('check', dirname(history as string));
-  expect([code, stdout]).toEqual([1, expect.stringContaining('✗ raft')]);
+  expect([code, stdout]).toEqual([1, expect.stringContaining(`✗ ${bug[0]}`)]);
 });
