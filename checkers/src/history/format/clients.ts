@@ -11,6 +11,7 @@ const PROCESS_MAX = 2 ** 30;
  */
 export class Clients {
   readonly #numbers = new Map<string | number, number>();
+  readonly #sessions = new Map<string | number, number>();
 
   /** The number of the client that an event belongs to. `undefined` if it belongs to none. */
   numberOf(process: unknown, type: unknown): number | undefined {
@@ -24,18 +25,23 @@ export class Clients {
     return FIRST_NAMED + this.#numbers.size - 1;
   }
 
-  /** The history, in which clients with a name get the first numbers after all others, and these names by number. */
+  /** The number of the session that an event names, if any. A session may be any number or name, too. */
+  sessionOf(session: unknown): number | undefined {
+    if (session === undefined || session === null) return undefined;
+    if (isNumber(session)) return session;
+    const name = keyOf(session);
+    if (!this.#sessions.has(name)) this.#sessions.set(name, FIRST_NAMED + this.#sessions.size);
+    return this.#sessions.get(name);
+  }
+
+  /** The history, in which clients and sessions with a name get the first numbers after all others, and the names of the clients by number. */
   finish<Ops extends Operations>(
     history: History<Ops>,
   ): { readonly history: History<Ops>; readonly clients?: ReadonlyMap<number, string> } {
-    const { size } = this.#numbers;
-    if (size === 0) return { history };
-    const { process } = history;
-    const end = FIRST_NAMED + size;
-    let first = 0;
-    for (let row = 0; row < process.length; row++) first = Math.max(first, process[row] + 1);
-    for (let row = 0; row < process.length; row++)
-      if (process[row] < end) process[row] += first - FIRST_NAMED;
+    const { process, session } = history;
+    if (this.#sessions.size > 0 && session !== process) numberNames(session, this.#sessions.size);
+    if (this.#numbers.size === 0) return { history };
+    const first = numberNames(process, this.#numbers.size);
     return {
       history,
       clients: new Map([...this.#numbers].map(([name, number]) => [number - FIRST_NAMED + first, `${name}`])),
@@ -46,6 +52,15 @@ export class Clients {
   withNames(message: string): string {
     return [...this.#numbers].reduce((text, [name, number]) => text.replace(`${number}`, `${name}`), message);
   }
+}
+
+/** Gives the names in a column the first numbers after all others. Returns the first. */
+function numberNames(column: Int32Array, names: number): number {
+  let first = 0;
+  for (let row = 0; row < column.length; row++) first = Math.max(first, column[row] + 1);
+  for (let row = 0; row < column.length; row++)
+    if (column[row] < FIRST_NAMED + names) column[row] += first - FIRST_NAMED;
+  return first;
 }
 
 function isNumber(process: unknown): process is number {

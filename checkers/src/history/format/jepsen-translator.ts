@@ -74,8 +74,9 @@ export class JepsenTranslator implements Translator {
       if (error !== undefined && error !== null)
         reason = typeof error === 'string' ? error : printJson(error);
     }
+    const session = this.#clients.sessionOf(event.session);
     // Always the same fields, because V8 creates such objects ten times faster.
-    return { index, time, process, type: outcome, f, key, value, error: reason } as HistoryEvent;
+    return { index, time, process, session, type: outcome, f, key, value, error: reason } as HistoryEvent;
   }
 
   /**

@@ -115,6 +115,7 @@ const FIELDS = [
   'error',
   'refused',
   'seek-to-beginning?',
+  'session',
 ];
 
 function eachMap(
@@ -159,6 +160,7 @@ function eventOf(values: readonly unknown[], { line, column }: Position): Record
     error: values[7],
     refused: values[8],
     fromBeginning: values[9],
+    session: values[10],
   };
 }
 

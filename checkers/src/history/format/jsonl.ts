@@ -124,7 +124,7 @@ function translator(clients: Clients): Translator {
         index,
         time,
         process,
-        session: typeof session === 'number' ? session : undefined,
+        session: clients.sessionOf(session),
         type,
         f,
         key,
