@@ -85,6 +85,18 @@ test('the models that a history still satisfies, and the number of skipped fault
   expect(block).toContain('3 of 3 faults confirmed. 34 skipped.');
 });
 
+test('session guarantees are said to hold each on its own, because they may be violated together', () => {
+  const run = samples.staleRead();
+  const map = [
+    { promise: 'causal', proof: 'refuted', by: 'a check' },
+    { promise: 'read your writes', proof: 'proven', by: 'a check' },
+    { promise: 'monotonic writes', proof: 'proven', by: 'a check' },
+  ] as const;
+  expect(plain({ ...run, result: { ...run.result, map } })).toContain(
+    'still satisfies: read your writes, monotonic writes (each on its own).',
+  );
+});
+
 test('the text is the same with and without colour', () => {
   const { plan, result } = samples.staleRead();
   const coloured = verdictBlock(plan, result, { colour: true, width: 104 });

@@ -4,7 +4,7 @@ import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
 import { consistencyModels } from './consistency/models.ts';
-import { strongestSatisfied } from './consistency/satisfied.ts';
+import { eachAlone, strongestSatisfied } from './consistency/satisfied.ts';
 import { violationExtent, glyphOf, headline } from './headline.ts';
 import { chainSentences } from './counterexample/chain.ts';
 import { proofOf } from './counterexample/proof.ts';
@@ -251,7 +251,7 @@ function stillSatisfied({ verdict, map = [] }: Result, paint: Paint, width: numb
   if (verdict !== 'violation' || models.length === 0 || map.every(({ proof }) => proof === 'proven'))
     return [];
   return wrapped(
-    [{ text: `The history still satisfies: ${models.join(', ')}.`, kind: 'plain' }],
+    [{ text: `The history still satisfies: ${models.join(', ')}${eachAlone(models)}.`, kind: 'plain' }],
     paint,
     width,
   );

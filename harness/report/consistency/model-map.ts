@@ -86,6 +86,10 @@ function box({ promise, proof, reason, model }: MapLine & { readonly model: Cons
       ...(promise.length > 36 && { textLength: WIDTH - 34, lengthAdjust: 'spacingAndGlyphs' }),
       fill: colour(proof === 'refuted' ? 'bad' : 'text'),
     }),
-    text(x + 27, y + 30, model.meaning, { 'font-size': 10.5, fill: colour('muted') }),
+    text(x + 27, y + 30, model.meaning, {
+      'font-size': 10.5,
+      ...(model.meaning.length > 40 && { textLength: WIDTH - 34, lengthAdjust: 'spacingAndGlyphs' }),
+      fill: colour('muted'),
+    }),
   );
 }

@@ -13,6 +13,8 @@ function at(column: number, row: number, meaning: string, ...implies: readonly s
   return { column, row, meaning, implies };
 }
 
+export const SESSION_GUARANTEES: readonly string[] = ['writes follow reads', 'read your writes', 'monotonic writes', 'monotonic reads'];
+
 const registers: Readonly<Record<string, ConsistencyModel>> = {
   linearizable: at(0, 1.3, 'behaves like a single copy', 'strongly regular', 'sequential'),
   'strongly regular': at(1, 0, 'regular, with one order of writes', 'regular'),
@@ -30,8 +32,7 @@ const registers: Readonly<Record<string, ConsistencyModel>> = {
 };
 
 function sessions(...which: readonly number[]): string[] {
-  const all = ['writes follow reads', 'read your writes', 'monotonic writes', 'monotonic reads'];
-  return which.map((i) => all[i] as string);
+  return which.map((i) => SESSION_GUARANTEES[i] as string);
 }
 
 /** The isolation levels, strongest first. */

@@ -1,6 +1,6 @@
 import type { MapLine, Proof } from 'knossos-js';
 import { plural, formatDuration } from '../format.ts';
-import { consistencyModels } from './models.ts';
+import { consistencyModels, SESSION_GUARANTEES } from './models.ts';
 
 /** Whether the history satisfies a model. */
 export function validOf(proof: Proof): boolean | 'unknown' {
@@ -12,6 +12,11 @@ export function strongestSatisfied(map: readonly MapLine[]): readonly string[] {
   const satisfied = new Set(map.flatMap(({ promise, proof }) => (proof === 'proven' ? [promise] : [])));
   const implied = new Set([...satisfied].flatMap((model) => consistencyModels.get(model)?.implies ?? []));
   return [...satisfied].filter((model) => consistencyModels.has(model) && !implied.has(model));
+}
+
+/** What follows a list of satisfied models. Session guarantees that each hold may still contradict the history together. */
+export function eachAlone(models: readonly string[]): string {
+  return models.filter((model) => SESSION_GUARANTEES.includes(model)).length > 1 ? ' (each on its own)' : '';
 }
 
 /** The staleness of the stalest read: `47 versions, 7.79 s`. Empty if no read was stale, or if it is unknown. */

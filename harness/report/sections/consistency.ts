@@ -1,6 +1,6 @@
 import type { Result } from '../../record/result.ts';
 import { html, type Html } from '../markup/html.ts';
-import { largestStaleness, validOf, strongestSatisfied } from '../consistency/satisfied.ts';
+import { eachAlone, largestStaleness, validOf, strongestSatisfied } from '../consistency/satisfied.ts';
 import { modelMap } from '../consistency/model-map.ts';
 import { joinWords, formatName } from '../format.ts';
 import { checkChip } from './check-chip.ts';
@@ -12,7 +12,7 @@ export function consistency({ map = [] }: Result): Html | '' {
   const staleness = largestStaleness(map);
   const sentences = [
     strongest.length > 0
-      ? `Strongest satisfied: ${joinWords(strongest.map((model) => formatName(model, 60)))}.`
+      ? `Strongest satisfied: ${joinWords(strongest.map((model) => formatName(model, 60)))}${eachAlone(strongest)}.`
       : '',
     staleness === '' ? '' : `The stalest read was ${staleness} behind.`,
   ];

@@ -31,8 +31,10 @@ export function summaryOf(base: CausalBase, { missed, earlier }: Contradiction):
     const reason = pair ? `${pair[0]} was appended after ${pair[1]}` : knowledge(base, first);
     return `Session ${sessionOf(base, readerOf(first))} ${read}, although ${reason}.`;
   }
-  const reads = missed
-    .toSorted((a, b) => a.micro - b.micro)
+  const sorted = missed.toSorted((a, b) => a.micro - b.micro);
+  if (sorted.length === 2 && cameBack(base, sorted[0], sorted[1]))
+    return `A ${isNothing(txns, sorted[0].micro) ? 'deleted' : 'replaced'} value came back: session ${sessionOf(base, readerOf(first))} ${readPhrase(txns, sorted[0].micro)} when ${knowledge(base, sorted[0])}, and then ${readPhrase(txns, sorted[1].micro)}.`;
+  const reads = sorted
     .slice(0, MOST_READS)
     .map(
       (each) =>
@@ -40,6 +42,20 @@ export function summaryOf(base: CausalBase, { missed, earlier }: Contradiction):
     );
   if (missed.length > MOST_READS) reads.push(`and ${count(missed.length - MOST_READS, 'more read')}`);
   return `No single order of the writes explains these reads: ${reads.join('; ')}.`;
+}
+
+/** Whether a session read a value of a register that it had skipped in an earlier operation. */
+function cameBack(base: CausalBase, skipped: MissedWrite, again: MissedWrite): boolean {
+  const { txns } = base;
+  const [before, after] = [readerOf(skipped), readerOf(again)];
+  return (
+    !txns.listParts &&
+    !txns.refusals?.has(txns.operation[after]) &&
+    !isNothing(txns, again.micro) &&
+    txns.key[skipped.micro] === txns.key[again.micro] &&
+    base.source[again.micro] === skipped.path[0] &&
+    isLaterInSession(base, before, after)
+  );
 }
 
 /** How a session knew of the write that it missed: `it had read 2 from y, which session 0 wrote after writing 1 to x`. */
