@@ -54,6 +54,8 @@ interface User {
   readonly isBrief: boolean;
   session: number;
   node: string;
+  /** Whether the step before was at another node. */
+  hasMoved?: boolean;
   script: Step[];
   /** The step that was invoked last, and what it writes. */
   step?: Step & { readonly written?: unknown };
@@ -137,6 +139,8 @@ class Chains implements OperationGenerator<SessionOps> {
   readonly #dependencies: Dependency[] = [];
   /** For each node, the last unused key that was sent to it. */
   readonly #latestUnused = new Map<string, Key>();
+  /** For each node, the steps with which the next script there begins. */
+  readonly #urgent = new Map<string, readonly Step[]>();
   #values = 0;
   #usedKeys = 0;
 
@@ -163,7 +167,7 @@ class Chains implements OperationGenerator<SessionOps> {
     const { script } = user;
     if (written !== undefined) script.unshift(read(written), read(written));
     if (readOnly && script[0]?.f !== 'read') script.unshift(...this.#readerScript(user, random));
-    if (script.length === 0) script.push(...this.#script(user, random));
+    if (script.length === 0) script.push(...this.#takeUrgent(user), ...this.#script(user, random));
     const step = script.shift() as Step;
     const isLast = user.isBrief && script.length === 0;
     const invocation = this.#invocation(isLast ? { ...step, afterwards: 'end' } : step);
@@ -184,6 +188,12 @@ class Chains implements OperationGenerator<SessionOps> {
       .slice(witness === undefined ? -2 : -1);
     if (f !== 'read')
       remember(this.#dependencies, { node, effect: key, causes, witness }, REMEMBERED.dependencies);
+    // The session has brought its causes from another node, and this one may lack them only for a moment.
+    if (f === 'write' && user.hasMoved && causes.length > 0 && !this.#urgent.has(node))
+      this.#urgent.set(
+        node,
+        [key, ...causes].map((one) => read(one, 'hurry')),
+      );
     if (used.at(-1) !== key) remember(used, key, REMEMBERED.keys);
   }
 
@@ -196,10 +206,19 @@ class Chains implements OperationGenerator<SessionOps> {
       this.#bySession.delete(user.session);
       Object.assign(user, { session, script: [], used: [] });
     }
+    user.hasMoved = user.node !== node;
     user.node = node;
     this.#byProcess.set(process, user);
     this.#bySession.set(session, user);
     return user;
+  }
+
+  /** Not for brief sessions, whose joins must have only one recent cause. */
+  #takeUrgent({ node, isBrief }: User): readonly Step[] {
+    if (isBrief) return [];
+    const steps = this.#urgent.get(node) ?? [];
+    this.#urgent.delete(node);
+    return steps;
   }
 
   #script(user: User, random: Random): readonly Step[] {
@@ -211,13 +230,15 @@ class Chains implements OperationGenerator<SessionOps> {
    * A read proves that it has missed a write only if it returns a value that is certainly older, whatever the store's order of versions.
    * So a script either writes an unused key, which was `null`, or reads the key first.
    */
-  #writerScript({ node }: User, random: Random): Step[] {
+  #writerScript(user: User, random: Random): Step[] {
+    const { node } = user;
     const afterwards = random.pick(['move', 'move', 'stay'] as const);
     if (random.fraction() < this.#options.deletes / 2) {
       const [key, witness, cause] = [this.#unusedKey(), this.#unusedKey(), this.#unusedKey()];
       return [write(key, 'stay'), write(witness), write(cause, afterwards), { f: 'delete', key, witness }];
     }
     const update = this.#update(random);
+    if (random.fraction() < this.#options.deletes / 2) return this.#deletedByAnother(user, update, random);
     const latest = this.#latestUnused.get(node);
     // Writes follow reads, also those before the last one.
     if (latest !== undefined && random.fraction() < 0.4) {
@@ -230,6 +251,18 @@ class Chains implements OperationGenerator<SessionOps> {
     // Read your writes, or monotonic writes.
     const second = random.fraction() < 0.4 ? read(first.key) : update;
     return isBlind ? [first, second] : [read(first.key, 'stay'), first, second];
+  }
+
+  /**
+   * Only its read of `null` tells the session of the delete, so that answer must advance its token, too. At another node, the delete may
+   * precede the write, and must leave a tombstone.
+   */
+  #deletedByAnother({ node }: User, update: Step, random: Random): Step[] {
+    const key = this.#unusedKey();
+    const at = random.fraction() < 0.4 ? node : random.pick([node, ...this.#latestUnused.keys()]);
+    const onSuccess = (): void => void this.#urgent.set(at, [{ f: 'delete', key, afterwards: 'hurry' }]);
+    const last = random.fraction() < 0.7 ? read(key) : update;
+    return [write(key, 'hurry'), { ...read(key, 'stay'), onSuccess }, read(key, 'move'), last];
   }
 
   #readerScript({ node, used }: User, random: Random): Step[] {

@@ -13,7 +13,12 @@ function at(column: number, row: number, meaning: string, ...implies: readonly s
   return { column, row, meaning, implies };
 }
 
-export const SESSION_GUARANTEES: readonly string[] = ['writes follow reads', 'read your writes', 'monotonic writes', 'monotonic reads'];
+export const SESSION_GUARANTEES: readonly string[] = [
+  'writes follow reads',
+  'read your writes',
+  'monotonic writes',
+  'monotonic reads',
+];
 
 const registers: Readonly<Record<string, ConsistencyModel>> = {
   linearizable: at(0, 1.3, 'behaves like a single copy', 'strongly regular', 'sequential'),

@@ -348,12 +348,30 @@ test('EDN is read up to 1000 levels deep', () => {
 
 test.each([
   ['JSON lines', (event: object) => JSON.stringify(event)],
-  ['EDN', (event: object) => `{${Object.entries(event).map(([name, value]) => `:${name} ${name === 'type' || name === 'f' ? `:${value}` : JSON.stringify(value)}`).join(' ')}}`],
+  [
+    'EDN',
+    (event: object) =>
+      `{${Object.entries(event)
+        .map(
+          ([name, value]) =>
+            `:${name} ${name === 'type' || name === 'f' ? `:${value}` : JSON.stringify(value)}`,
+        )
+        .join(' ')}}`,
+  ],
 ])('in %s, a session may have a name or a long number, and need not be a process', (_, print) => {
-  const calls = [['a', 'alice'], ['b', 'alice'], ['a', 'bob'], ['a', 1], ['b', 2 ** 40]];
+  const calls = [
+    ['a', 'alice'],
+    ['b', 'alice'],
+    ['a', 'bob'],
+    ['a', 1],
+    ['b', 2 ** 40],
+  ];
   const lines = calls.flatMap(([process, session]) =>
     ['invoke', 'ok'].map((type) => `${print({ process, session, type, f: 'write', value: 1 })}\n`),
   );
   const { history } = readHistory(lines.join(''));
-  expect([[...history.process], [...history.session]]).toEqual([[0, 1, 0, 0, 1], [2, 2, 3, 1, 4]]);
+  expect([[...history.process], [...history.session]]).toEqual([
+    [0, 1, 0, 0, 1],
+    [2, 2, 3, 1, 4],
+  ]);
 });

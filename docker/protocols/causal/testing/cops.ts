@@ -5,6 +5,7 @@ export const bugs = {
   'last-dependency': 'a write depends only on the last operation of its session',
   'first-dependency': 'a replica waits only for the first dependency',
   'no-read-dependencies': 'a write does not depend on what its session has read',
+  'untracked-tombstones': 'a read of a deleted key leaves the token as it is',
   'independent-deletes': 'a delete has no dependencies',
 } as const;
 
@@ -126,7 +127,7 @@ function makeNode(
       read(_, key, session) {
         const context = requireContext(session);
         const winner = winners.get(key);
-        if (!winner) return null;
+        if (!winner || (bug === 'untracked-tombstones' && winner.value === null)) return null;
         if (!context.some((one) => idOf(one) === idOf(winner)))
           session.token = [...context, versionOf(winner)];
         return winner.value;
