@@ -5,18 +5,21 @@ import { RankedHistory } from '../causal/ranked-history.ts';
 import { weakViolators } from '../causal/weak.ts';
 import type { Budget } from '../tools/budget.ts';
 import { grouped, type Groups } from '../tools/groups.ts';
-import { WRITE } from '../transactions/columns.ts';
+import { nodeOf, WRITE } from '../transactions/columns.ts';
 import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
 import type { SessionGuarantee } from './guarantees.ts';
 import { OwnOrder } from './own-order.ts';
 import { sessionLinks, type SessionLinks } from './write-order.ts';
+
+/** An order for several sessions costs about as much as so many passes over the history. */
+const PASSES_OF_AN_ORDER = 8;
 
 /**
  * The sessions that may violate a guarantee. Causal models, which are faster to check, clear all others, once for all guarantees:
  *
  * ```
  *   causal convergence                              clears all sessions
- *   causal convergence of one session's reads       clears that session
+ *   causal convergence of some sessions' reads      clears these: first those of a node together, then each by itself
  *   causal consistency (CC) of each of its reads    clears it, except for monotonic reads
  * ```
  */
@@ -76,11 +79,12 @@ export class Suspects {
     const ordering = this.#unused ?? new IncrementalOrder(base);
     this.#unused = undefined;
     const highestSkipped = new Int32Array(source.length).fill(-1);
-    const { holds } = arbitrate(base, ordering, budget, (micro, skipped) => {
-      highestSkipped[micro] = Math.max(highestSkipped[micro], rank[skipped]);
+    const { holds } = arbitrate(base, ordering, budget, {
+      onSkip: (micro, skipped) =>
+        void (highestSkipped[micro] = Math.max(highestSkipped[micro], rank[skipped])),
     });
     if (holds === true) return [];
-    const ownOrder = new OwnOrder(this.#history);
+    let ownOrder: OwnOrder | undefined;
     const hasOwnOrder = (session: number): boolean => {
       const skips: Segment[] = [];
       for (let i = sessionStart[session]; i < sessionStart[session + 1]; i++)
@@ -90,9 +94,40 @@ export class Suspects {
           if (highestSkipped[m] > rank[source[m]])
             skips.push({ from: rank[source[m]], to: highestSkipped[m] });
         }
-      return skips.length === 0 || ownOrder.exists(session, skips, budget);
+      return skips.length === 0 || (ownOrder ??= new OwnOrder(this.#history)).exists(session, skips, budget);
     };
-    return [...base.branchedFrom.keys()].filter((session) => !hasOwnOrder(session));
+    const isCleared = this.#clearByNode(highestSkipped, budget);
+    return [...base.branchedFrom.keys()].filter((session) => !isCleared[session] && !hasOwnOrder(session));
+  }
+
+  /** 1 for each session that shares an order with the others that began at its node. Replicas that diverge each have one order of writes. */
+  #clearByNode(highestSkipped: Int32Array, budget: Budget): Uint8Array {
+    const { base, rank } = this;
+    const { txns, source, members, sessionStart } = base;
+    const nodes = new Int32Array(base.sessions);
+    const spans = new Map<number, number>();
+    for (let session = 0; session < base.sessions; session++) {
+      if (sessionStart[session] === sessionStart[session + 1]) continue;
+      const [first, last] = [members[sessionStart[session]], members[sessionStart[session + 1] - 1]];
+      const node = (nodes[session] = nodeOf(txns, first));
+      spans.set(node, (spans.get(node) ?? 0) + rank[last] - rank[first]);
+    }
+    const cleared = new Set<number>();
+    for (const [node, span] of spans.size > 1 ? spans : []) {
+      if (span < PASSES_OF_AN_ORDER * members.length) continue;
+      const counts = (t: number): boolean => nodes[txns.process[t]] === node;
+      const ordering = new IncrementalOrder(base);
+      for (const t of members)
+        for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
+          if (highestSkipped[m] >= 0 && source[m] >= 0 && counts(t))
+            ordering.require(this.#order[highestSkipped[m]], source[m]);
+      if (
+        ordering.reorder(0, members.length - 1) &&
+        arbitrate(base, ordering, budget, { counts }).holds === true
+      )
+        cleared.add(node);
+    }
+    return Uint8Array.from(nodes, (node) => Number(cleared.has(node)));
   }
 
   #findNotCausal(sessions: ReadonlySet<number>, budget: Budget): number[] {

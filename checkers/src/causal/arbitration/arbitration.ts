@@ -37,15 +37,19 @@ const MAX_ROUNDS = 100;
 /** Vector clocks cost about as much as a sweep over the history for each session, and at least as much as so many. */
 const MIN_SWEEPS = 100;
 
-/**
- * `ordering` must contain all transactions. It is modified. `onSkip` gets writes that reads skipped, among them the latest of each
- * read that the initial order has after the one that was returned.
- */
+export interface ArbitrationOptions {
+  /** Gets writes that reads skipped, among them the latest of each read that the initial order has after the one that was returned. */
+  readonly onSkip?: (micro: number, skipped: number) => void;
+  /** Whether the order must explain the reads of a transaction. Default: those of all. */
+  readonly counts?: (t: number) => boolean;
+}
+
+/** `ordering` must contain all transactions. It is modified. */
 export function arbitrate(
   base: CausalBase,
   ordering: IncrementalOrder,
   budget: Budget = new Budget(),
-  onSkip?: (micro: number, skipped: number) => void,
+  { onSkip, counts = () => true }: ArbitrationOptions = {},
 ): Arbitration {
   const { order, rank } = ordering;
   const constraints = noConstraints();
@@ -62,7 +66,7 @@ export function arbitrate(
     outOfOrder.push({ from: rank[source], to: rank[skipped] });
   };
   const skippedWrites = new SkippedWrites(base, ordering, onSkipped, budget);
-  skippedWrites.checkAll(order);
+  skippedWrites.checkAll(order, counts);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     if (stale) return { holds: false, stale };
     if (outOfOrder.length === 0) return { holds: true };
@@ -73,7 +77,7 @@ export function arbitrate(
       if (!ordering.reorder(from, to)) return { holds: false, constraints };
       skippedWrites.reordered(order.subarray(from, to + 1));
     }
-    skippedWrites.check(affectedTransactions(base, order, segments));
+    skippedWrites.check(order, affectedRanks(base, ordering, segments, counts));
   }
   return { holds: 'unknown' };
 }
@@ -95,18 +99,19 @@ export function mergeOverlapping(segments: readonly Segment[]): Segment[] {
   return merged;
 }
 
-/** The transactions in these segments, and those that read from them. */
-function affectedTransactions(
+/** The ranks in these segments, and those that read from them, in ascending order. */
+function affectedRanks(
   base: CausalBase,
-  order: Int32Array,
+  { order, rank }: IncrementalOrder,
   segments: readonly Segment[],
-): readonly number[] {
-  const transactions: number[] = [];
+  counts: (t: number) => boolean,
+): Int32Array {
+  const ranks: number[] = [];
   const isAdded = new Uint8Array(base.txns.length);
   const add = (t: number): void => {
     if (isAdded[t]) return;
     isAdded[t] = 1;
-    transactions.push(t);
+    if (counts(t)) ranks.push(rank[t]);
   };
   for (const { from, to } of segments)
     for (let i = from; i <= to; i++) {
@@ -114,7 +119,7 @@ function affectedTransactions(
       add(t);
       for (let r = base.readersStart[t]; r < base.readersStart[t + 1]; r++) add(base.readers[r]);
     }
-  return transactions;
+  return new Int32Array(ranks).toSorted();
 }
 
 /**

@@ -40,8 +40,8 @@ export class SkippedWrites {
     this.#budget = budget;
   }
 
-  /** Checks all reads. `order` must contain all transactions. */
-  checkAll(order: Int32Array): void {
+  /** Checks the reads of the transactions that count. `order` must contain all transactions. */
+  checkAll(order: Int32Array, counts: (t: number) => boolean): void {
     const { txns, source } = this.#base;
     const { start, key, kind } = txns;
     const latest = new Int32Array(txns.keys.length).fill(INITIAL_WRITER);
@@ -51,18 +51,20 @@ export class SkippedWrites {
         const k = key[m];
         if (kind[m] === WRITE) latest[k] = t;
         // Most reads return the latest write and skipped none.
-        else if (source[m] !== NOT_EXTERNAL && source[m] !== latest[k]) this.#queue(t, m);
+        else if (source[m] !== NOT_EXTERNAL && source[m] !== latest[k] && counts(t)) this.#queue(t, m);
       }
     }
     this.#sweep();
   }
 
-  /** Checks the reads of some transactions. */
-  check(readers: readonly number[]): void {
+  /** Checks the reads of the transactions with these ranks, which ascend. */
+  check(order: Int32Array, ranks: Int32Array): void {
     const { txns, source } = this.#base;
-    for (const reader of readers.toSorted((a, b) => this.#rank[a] - this.#rank[b]))
+    for (let i = 0; i < ranks.length; i++) {
+      const reader = order[ranks[i]];
       for (let m = txns.start[reader]; m < txns.start[reader + 1]; m++)
         if (source[m] !== NOT_EXTERNAL) this.#queue(reader, m);
+    }
     this.#sweep();
   }
 
