@@ -22,6 +22,9 @@ export interface OpenMode extends Readonly<
 > {
   /** Each write is synced, as with `O_SYNC`. */
   readonly sync: boolean;
+  /** `O_DIRECTORY` and `O_NOFOLLOW`. */
+  readonly onlyFolder?: boolean;
+  readonly noLink?: boolean;
   readonly permissions: number;
 }
 
@@ -365,14 +368,16 @@ export class FileSystem {
   }
 
   #open(path: string, mode: OpenMode): number {
-    const entry = this.#find(path, !mode.exclusive);
+    const entry = this.#find(path, !mode.noLink && !(mode.create && mode.exclusive));
     const inode =
       entry.inode && !(mode.create && mode.exclusive)
         ? entry.inode
         : mode.create
           ? this.#create(entry, 'file', mode.permissions)
           : fail('ENOENT');
-    if (inode.kind === 'folder' && mode.write) fail('EISDIR');
+    if (mode.onlyFolder && inode.kind !== 'folder') fail('ENOTDIR');
+    if (inode.kind === 'link') fail('ELOOP');
+    if (inode.kind === 'folder' && (mode.write || mode.create || mode.truncate)) fail('EISDIR');
     if (mode.truncate && inode.size > 0) this.#truncate(inode, 0);
     inode.handles++;
     this.#handles.set(++this.#lastNumber, { inode, mode, position: 0, losses: inode.losses });

@@ -149,6 +149,35 @@ const cases = {
     ];
     return [message, await Promise.all(calls.map(attempt))];
   },
+  async 'flags of open'() {
+    const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_TRUNC } = fs.constants;
+    fs.mkdirSync('opened');
+    fs.writeFileSync('opened/file', '');
+    fs.symlinkSync('file', 'opened/link');
+    const calls = ['opened', 'opened/file', 'opened/link'].flatMap((path) =>
+      [O_DIRECTORY, O_NOFOLLOW, O_EXCL, O_CREAT, O_CREAT | O_EXCL, O_TRUNC].map(
+        (flags) => () => fs.closeSync(fs.openSync(path, flags)),
+      ),
+    );
+    return await Promise.all(calls.map(attempt));
+  },
+  async 'a shared port'() {
+    const servers = [true, true, false].map((reusePort) => [net.createServer(), reusePort]);
+    const results = [];
+    let port = 0;
+    for (const [server, reusePort] of servers) {
+      server.listen({ port, host: '127.0.0.1', reusePort });
+      results.push(
+        await once(server, 'listening').then(
+          () => 'listens',
+          ({ code }) => code,
+        ),
+      );
+      port ||= server.address().port;
+    }
+    for (const [server] of servers) server.close();
+    return results;
+  },
 
   http: () =>
     listening(

@@ -37,6 +37,8 @@ const modeOf = (flags: number, permissions = 0o666): OpenMode => ({
   truncate: (flags & O_TRUNC) !== 0,
   append: (flags & O_APPEND) !== 0,
   sync: (flags & (O_SYNC | O_DSYNC)) !== 0,
+  onlyFolder: (flags & constants.O_DIRECTORY) !== 0,
+  noLink: (flags & constants.O_NOFOLLOW) !== 0,
   permissions: permissions & ~process.umask(),
 });
 /** Null stands for the current position of the descriptor. */

@@ -55,6 +55,8 @@ class TCP {
   local: Address | undefined;
   #remote: Address | undefined;
   #resource = new AsyncResource('TCPWRAP', { requireManualDestroy: true });
+  /** `SO_REUSEPORT`. The first of several listeners gets all connections. */
+  #sharesPort = false;
   #isReferenced = true;
   #isReading = false;
   #isClosed = false;
@@ -109,7 +111,8 @@ class TCP {
     refuse('descriptors');
   }
 
-  bind(address: string, port: number): number {
+  bind(address: string, port: number, flags = 0): number {
+    this.#sharesPort = (flags & internalBinding('tcp_wrap').constants.UV_TCP_REUSEPORT) !== 0;
     if (!isAny(address) && !isLoopback(address) && address !== ownAddress())
       return errorNumber('EADDRNOTAVAIL');
     this.local = { address, port: port || freePort() };
@@ -120,7 +123,9 @@ class TCP {
     const local = (this.local ??= { address: '0.0.0.0', port: freePort() });
     const overlaps = ({ address, port }: Address): boolean =>
       port === local.port && (address === local.address || isAny(address) || isAny(local.address));
-    if ([...listeners].some((other) => overlaps(other.local as Address))) return errorNumber('EADDRINUSE');
+    const conflicts = (other: TCP): boolean =>
+      overlaps(other.local as Address) && !(this.#sharesPort && other.#sharesPort);
+    if ([...listeners].some(conflicts)) return errorNumber('EADDRINUSE');
     listeners.add(this);
     sockets.set(this.id, this);
     call('listen', this.id, local);
