@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { labrysInProcess } from '../../test/integration/labrys.ts';
+import { recordedTest } from '../run/recorded-test.ts';
 import { quoted } from '../support/shell-words.ts';
 import { sampleRuns, writeRun } from '../report/testing/runs.ts';
 
@@ -32,7 +33,6 @@ export default register;
 `,
   );
 }
-import { recordedTest } from '../run/recorded-test.ts';
 
 const run = 'results/2026-11-21T02-14-07-toykv-register-1';
 /** Records a run whose plan names this workload. */
