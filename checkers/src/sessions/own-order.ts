@@ -130,12 +130,7 @@ export class OwnOrder {
 
   /** A write must precede the result of the first read that skipped it. That precedes the results of the later ones. */
   #demand(p: number, write: number, ofKey: readonly Read[], since: number): void {
-    let i = 0;
-    for (let end = ofKey.length; i < end;) {
-      const middle = (i + end) >> 1;
-      if (ofKey[middle].reader < since) i = middle + 1;
-      else end = middle;
-    }
+    let i = firstWhere(0, ofKey.length, (each) => ofKey[each].reader >= since);
     while (i < ofKey.length && ofKey[i].source === p) i++;
     if (i === ofKey.length) return;
     this.#successors[p]++;

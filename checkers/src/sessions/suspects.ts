@@ -11,7 +11,7 @@ import type { SessionGuarantee } from './guarantees.ts';
 import { OwnOrder } from './own-order.ts';
 import { sessionLinks, type SessionLinks } from './write-order.ts';
 
-/** An order for several sessions costs about as much as so many passes over the history. */
+/** The approximate cost of one order for several sessions, in passes over the history. */
 const PASSES_OF_AN_ORDER = 8;
 
 /**
