@@ -8,6 +8,8 @@ import type { Random } from '../random.ts';
 import type { DiskFault, DiskOperation, UnsyncedData } from '../runtime.ts';
 
 export const PAGE_BYTES = 4096;
+/** V8 keeps so short a buffer in its heap. Longer ones make it collect the whole heap when they add up. */
+const SHORT_PAGE_BYTES = 64;
 const MAX_LINKS = 40;
 /** Older changes to names are durable. */
 const MAX_UNSYNCED_NAMES = 1024;
@@ -84,7 +86,7 @@ interface Inode {
   readonly attributes: Record<keyof Attributes | 'changedMs' | 'createdMs', number>;
   links: number;
   handles: number;
-  /** Of a file. Pages that are absent contain zeros, and take no space. */
+  /** Of a file. Pages that are absent contain zeros, and take no space. The rest of a short page is zeros, too. */
   readonly pages: Map<number, Buffer>;
   /** The durable contents of the pages that a failed sync has marked as clean. No later sync writes them. */
   readonly unwritten: Map<number, Buffer | undefined>;
@@ -404,7 +406,7 @@ export class FileSystem {
     const start = offset ?? handle.position;
     const bytes = Buffer.alloc(Math.max(0, Math.min(length, inode.size - start)));
     for (const { index, inPage, done } of pagesOf(start, bytes.length))
-      inode.pages.get(index)?.copy(bytes, done, inPage);
+      inode.pages.get(index)?.subarray(inPage).copy(bytes, done);
     if (offset === null) handle.position += bytes.length;
     return bytes;
   }
@@ -424,13 +426,16 @@ export class FileSystem {
     this.#allocate(newPages);
     const durable = this.#durableOf(inode);
     for (const { index, inPage, done } of pagesOf(start, bytes.length)) {
-      if (!durable.pages.has(index)) {
-        const old = inode.pages.get(index);
-        durable.pages.set(index, inode.unwritten.has(index) ? inode.unwritten.get(index) : old);
+      const part = bytes.subarray(done, done + PAGE_BYTES - inPage);
+      let page = inode.pages.get(index);
+      const isClean = !durable.pages.has(index);
+      if (isClean) {
+        durable.pages.set(index, inode.unwritten.has(index) ? inode.unwritten.get(index) : page);
         inode.unwritten.delete(index);
-        inode.pages.set(index, old ? Buffer.from(old) : Buffer.alloc(PAGE_BYTES));
       }
-      inode.pages.get(index)?.set(bytes.subarray(done, done + PAGE_BYTES - inPage), inPage);
+      if (isClean || !page || page.length < inPage + part.length)
+        inode.pages.set(index, (page = copyOf(page, inPage + part.length)));
+      page.set(part, inPage);
     }
     inode.size = Math.max(inode.size, end);
     this.#touch(inode);
@@ -617,6 +622,14 @@ export class FileSystem {
 
 function fail(code: string): never {
   throw new FileError(code);
+}
+
+/** A copy of a page with at least this length. */
+function copyOf(page: Buffer | undefined, length: number): Buffer {
+  const isShort = Math.max(length, page?.length ?? 0) <= SHORT_PAGE_BYTES;
+  const copy = Buffer.alloc(isShort ? SHORT_PAGE_BYTES : PAGE_BYTES);
+  if (page) copy.set(page);
+  return copy;
 }
 
 function restore({ pages }: Inode, index: number, page: Buffer | undefined): void {
