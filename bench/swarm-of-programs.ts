@@ -1,21 +1,23 @@
 /**
  * What a swarm of a plain HTTP server with a log file costs: `npm run bench -- swarm-of-programs [TESTS] [CHECKOUT...]`.
- * CALLS=sync or CALLS=async selects one kind of calls for files. As in `labrys test`, the last test is repeated in new threads.
+ * CALLS=sync or CALLS=async selects one kind of calls for files. As in `labrys test`, the last test is run again with a folder and a report.
  * Each CHECKOUT is the folder of another version of Labrys, which gets the same load, and the faults that this version has injected.
  * The floor repeats this version's requests and restarts with Node's `fetch`, `http` and `fs` alone, and without the time in the kernel.
  * Each of them has a process, and they take turns test by test, so that a busy machine slows all of them alike.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import type * as preparing from '../harness/plan/prepare.ts';
 import type { Result } from '../harness/record/result.ts';
 import type * as searching from '../harness/run/search.ts';
+import type * as testing from '../harness/run/test-system.ts';
 
 const root = join(import.meta.dirname, '..');
 const fixture = (name: string): string => join(root, 'harness/simulation/programs/testing', name);
@@ -45,7 +47,7 @@ interface Line {
 interface Test {
   readonly seed: number;
   readonly calls: string;
-  readonly inNewThreads: boolean;
+  readonly isRecorded: boolean;
   /** The history of this version, if it has run already. */
   readonly model: readonly Line[] | undefined;
 }
@@ -60,12 +62,13 @@ interface Measured {
 interface Earlier {
   simulateTest(prepared: unknown): Promise<{ readonly text: string }>;
   resultOfSimulated(prepared: unknown, run: unknown): Result;
+  runWithProgress(prepared: unknown, options: unknown): Promise<testing.RecordedRun>;
 }
 
-/** Run and judge a test as a swarm does. Commit 9a5d5dd7 also repeats the first one in new threads. */
+/** Run and judge a test as a swarm does, which includes the repetitions that check reused threads. */
 async function simulate(
   checkout: string,
-  { seed, calls, model, inNewThreads }: Test,
+  { seed, calls, model, isRecorded }: Test,
 ): Promise<readonly Line[]> {
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(checkout, file)).href);
   const isEarlier = !existsSync(join(checkout, 'harness/run'));
@@ -89,17 +92,27 @@ async function simulate(
   const faults = model?.flatMap(
     ({ name, details }) => (name === 'fault' && FAULTS[details?.number ?? -1]) || [],
   );
-  const environment = { ...prepared.environment };
-  if (inNewThreads) delete environment.reuseThreads;
-  const test = { ...prepared, environment, plan: { ...prepared.plan, faults: faults ?? FAULTS } };
+  const test = { ...prepared, plan: { ...prepared.plan, faults: faults ?? FAULTS } };
+  const linesIn = ({ folder, result }: testing.RecordedRun): readonly Line[] =>
+    linesOf(readFileSync(join(folder, 'history.jsonl'), 'utf8'), result);
+  const results = mkdtempSync(join(process.cwd(), 'results'));
   if (isEarlier) {
-    const earlier = (await load('harness/cli/simulate.ts')) as Earlier;
+    // Its swarms set these.
+    if (seed === 1)
+      setFlagsFromString('--invocation-count-for-turbofan=30000 --max-inlined-bytecode-size-cumulative=200');
+    const earlier = (await load(`harness/cli/${isRecorded ? 'commands/test' : 'simulate'}.ts`)) as Earlier;
+    if (isRecorded) return linesIn(await earlier.runWithProgress(test, { results, quiet: true }));
     const run = await earlier.simulateTest(test);
     return linesOf(run.text, earlier.resultOfSimulated(test, run));
   }
-  const { tryTest } = (await load('harness/run/search.ts')) as typeof searching;
-  const { source, result } = await tryTest(test, { needsMap: false, isRecordedLater: true });
-  return linesOf(String(source), result);
+  const { reusesThreads, tryTest } = (await load('harness/run/search.ts')) as typeof searching;
+  if (!isRecorded) {
+    const { source, result } = await tryTest(test);
+    return linesOf(String(source), result);
+  }
+  if (reusesThreads(test)) test.environment.reuseThreads?.();
+  const { recordTest } = (await load('harness/run/test-system.ts')) as typeof testing;
+  return linesIn(await recordTest(test, { results }, { print: () => {} }));
 }
 
 function linesOf(text: string, { verdict, sentence }: Result): readonly Line[] {
@@ -179,15 +192,15 @@ async function compare(tests: number, calls: string, subjects: readonly string[]
   });
   for (let i = 0; i <= tests; i++)
     for (const { child, signal, runs } of rows) {
-      const [seed, inNewThreads] = [Math.min(i + 1, tests), i === tests];
-      child.send({ seed, calls, inNewThreads, model: rows[0]?.runs[i]?.history } satisfies Test);
+      const [seed, isRecorded] = [Math.min(i + 1, tests), i === tests];
+      child.send({ seed, calls, isRecorded, model: rows[0]?.runs[i]?.history } satisfies Test);
       runs.push((await once(child, 'message', { signal }))[0] as Measured);
     }
   const parts = {
     [`all ${tests} tests`]: (runs) => sumOf(runs.slice(0, tests)),
     'the first': (runs) => sumOf(runs.slice(0, 1)),
     'each later one': (runs) => sumOf(runs.slice(1, tests)) / (tests - 1),
-    'all, with the repetition of the last': sumOf,
+    'all, with the recorded run': sumOf,
   } satisfies Record<string, (runs: readonly Measured[]) => number>;
   for (const { name, runs } of rows) {
     const mean = (counts: (line: Line) => boolean): string =>

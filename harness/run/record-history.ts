@@ -248,7 +248,7 @@ export async function announceViolation(
  */
 async function differenceOnRepeating(prepared: PreparedTest): Promise<string | undefined> {
   const { plan, system, settings, environment: first } = prepared;
-  if (first.trace === undefined) return undefined;
+  if (first.trace === undefined || first.trace.isEmpty) return undefined;
   const environment = await selectRuntime(system, plan.system, plan.seed, settings);
   const { trace = first.trace } = environment;
   const again = { ...prepared, environment };

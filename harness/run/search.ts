@@ -21,15 +21,12 @@ export interface SwarmTest extends Run {
  * Run the tests of a simulated swarm one after the other, up to the first that has a violation or cannot start. Without `time`, it
  * ends when {@link isBudgetSpent}. Any other simulated test is a swarm of one.
  */
-export async function* searchSwarm(
-  { system, options: swarm }: Test,
-  { isRecordedLater }: Pick<TryOptions, 'isRecordedLater'> = {},
-): AsyncGenerator<SwarmTest> {
+export async function* searchSwarm({ system, options: swarm }: Test): AsyncGenerator<SwarmTest> {
   const done: Work[] = [];
   for (const options of divideSwarm(swarm)) {
     if (swarm.time === undefined && isBudgetSpent(done)) return;
     const prepared = await prepare(system, options);
-    const run = await tryTest(prepared, { needsMap: false, isRecordedLater });
+    const run = await tryTest(prepared);
     yield { ...run, options, faultKinds: prepared.faultKinds ?? [] };
     if (run.result.verdict === 'violation' || run.failure !== undefined) return;
     done.push({
@@ -42,51 +39,81 @@ export async function* searchSwarm(
   }
 }
 
-interface TryOptions extends Pick<RunOptions, 'needsMap'> {
-  /** The caller repeats one of its tests with a folder, and so in new threads. If the history differs, it calls {@link stopReusingThreads}. */
-  readonly isRecordedLater?: boolean;
-}
+/**
+ * One test in `every` is run twice, beginning with the first, and so is an early one with a restart. In one of the two runs, the first
+ * `newLives` lives of each program have new threads.
+ */
+const COMPARED = { every: 100, newLives: 4 } as const;
 
 /**
- * {@link runTest} in memory, for one of many tests of a system. Node programs then run in the threads of earlier tests, where their code
- * is compiled already. A program could leave something behind in its thread, so the first run with each verdict is repeated in new
- * threads, and so is each run that fails. If the histories differ, threads are not reused any more. With `isRecordedLater`, only
- * violations and failures are repeated here.
+ * {@link runTest} in memory, for one of many tests of a system. Node programs then run in the threads of earlier lives, where their code
+ * is compiled already. A program could leave something behind in its thread. That could hide a bug, so some tests are {@link COMPARED}.
+ * It could also look like one, so the first violation, the first crash and each failure are repeated in new threads alone. If two
+ * histories differ, threads are not reused any more.
  */
 export async function tryTest(
   prepared: PreparedTest,
-  { isRecordedLater = false, ...options }: TryOptions = { needsMap: false },
+  options: Pick<RunOptions, 'needsMap'> = { needsMap: false },
 ): Promise<Run> {
   const { plan, system, settings, environment } = prepared;
-  const key = keyOf(prepared);
-  const compared = comparedVerdicts.get(key) ?? [];
-  if (environment.reuseThreads === undefined || compared === 'differed') return runTest(prepared, options);
-  const reuse = environment.reuseThreads();
+  const checks = checksOf(prepared);
+  if (environment.reuseThreads === undefined || checks.hasDiffered) return runTest(prepared, options);
+  const again = async (threads: 'new' | 'reused'): Promise<Run> => {
+    const other = await selectRuntime(system, plan.system, plan.seed, settings);
+    if (threads === 'reused') other.reuseThreads?.();
+    return runTest({ ...prepared, environment: other }, options);
+  };
+  const isCompared = checks.tests++ % COMPARED.every === 0 || checks.restarts === 'seen';
+  const reuse = environment.reuseThreads(isCompared ? COMPARED.newLives : 0);
   const run = await runTest(prepared, options).catch((error: unknown) => {
     if (reuse.threads === 0) throw error;
   });
-  // The recorded run checks only its own settings.
-  const isCheckedLater =
-    isRecordedLater && !Object.values(system.options ?? {}).some((one) => one.variations);
-  const trusted: readonly RunVerdict[] = isCheckedLater ? [...compared, 'pass', 'undecided'] : compared;
-  if (run && (reuse.threads === 0 || (!run.failure && trusted.includes(run.result.verdict)))) return run;
-  const fresh = await selectRuntime(system, plan.system, plan.seed, settings);
-  const again = await runTest({ ...prepared, environment: fresh }, options);
-  const isSame = run && String(run.source) === String(again.source);
-  comparedVerdicts.set(key, isSame ? [...compared, run.result.verdict] : 'differed');
-  return again;
+  if (reuse.hasRestarts) checks.restarts = isCompared ? 'compared' : (checks.restarts ?? 'seen');
+  const inNewThreads = async (): Promise<Run> => (run && reuse.threads === 0 ? run : again('new'));
+  if (!run || run.failure || (reuse.threads > 0 && !checks.trusted.has(kindOf(run)))) {
+    const fresh = await inNewThreads();
+    checks.hasDiffered ||= !isSame(fresh, run);
+    checks.trusted.add(kindOf(fresh));
+    return fresh;
+  }
+  if (!isCompared || isSame(run, await again('reused').catch(() => {}))) return run;
+  checks.hasDiffered = true;
+  return inNewThreads();
 }
 
-/** The verdicts that were the same in reused threads and in new ones. The keys are a system and its settings. */
-const comparedVerdicts = new Map<string, readonly RunVerdict[] | 'differed'>();
-const keyOf = ({ plan, settings }: PreparedTest): string => JSON.stringify([plan.system, settings]);
+const isSame = (run: Run, other: Run | void): boolean => String(run.source) === String(other?.source);
+
+function kindOf(run: Run): RunVerdict | 'crash' {
+  const { verdict, hasCrashed } = outcomeOf(run);
+  return hasCrashed && verdict !== 'violation' ? 'crash' : verdict;
+}
+
+/** What is known about reused threads. */
+interface Checks {
+  tests: number;
+  restarts?: 'seen' | 'compared';
+  /** The kinds of outcomes that need no repetition in new threads. */
+  readonly trusted: Set<RunVerdict | 'crash'>;
+  hasDiffered: boolean;
+}
+
+/** The keys are a system and its settings. */
+const allChecks = new Map<string, Checks>();
+
+function checksOf({ plan, settings }: PreparedTest): Checks {
+  const key = JSON.stringify([plan.system, settings]);
+  const checks = allChecks.get(key) ?? {
+    tests: 0,
+    trusted: new Set(['pass', 'undecided']),
+    hasDiffered: false,
+  };
+  allChecks.set(key, checks);
+  return checks;
+}
 
 /** Whether {@link tryTest} reuses threads for this system and its settings. */
 export const reusesThreads = (prepared: PreparedTest): boolean =>
-  prepared.environment.reuseThreads !== undefined && comparedVerdicts.get(keyOf(prepared)) !== 'differed';
-
-export const stopReusingThreads = (prepared: PreparedTest): void =>
-  void comparedVerdicts.set(keyOf(prepared), 'differed');
+  prepared.environment.reuseThreads !== undefined && !checksOf(prepared).hasDiffered;
 
 /** What remains of a run in memory. */
 export interface Tried extends Outcome {

@@ -1,5 +1,4 @@
 /** What `labrys test` does, in its own process or in a child. */
-import { crc32 } from 'node:zlib';
 import { EnvironmentError } from '../errors.ts';
 import type { Test } from '../plan/command-line.ts';
 import { divideSwarm, recordedOf, type Outcome } from '../plan/divide-swarm.ts';
@@ -11,7 +10,7 @@ import { plural } from '../report/format.ts';
 import { localCommand } from '../support/hints.ts';
 import { interrupts } from '../support/interrupt.ts';
 import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
-import { outcomeOf, reusesThreads, searchSwarm, stopReusingThreads } from './search.ts';
+import { outcomeOf, reusesThreads, searchSwarm } from './search.ts';
 import type { Print } from './store.ts';
 import { NO_TESTS, withTest } from './swarm-totals.ts';
 
@@ -29,18 +28,16 @@ export async function testSystem(
 ): Promise<RecordedRun> {
   const began = performance.now();
   const { system, options } = test;
-  const seeded = { system, options: { ...options, seed: seedOf(options) } };
-  const selected = await selectTest(seeded, observer.print);
+  const seed = seedOf(options);
+  const selected = await selectTest({ system, options: { ...options, seed } }, observer.print);
   const prepared = await prepare(system, selected.options);
-  const isRepeated = ({ verdict }: Result): boolean => !isFailure(selected.verdict) || isFailure(verdict);
-  /** Whether the search may have missed a bug, because a program behaves differently in a thread that is used again. */
-  const hasDiffered = ({ result, source }: Pick<Run, 'result' | 'source'>): boolean =>
-    selected.checksum !== undefined &&
-    reusesThreads(prepared) &&
-    !isFailure(result.verdict) &&
-    crc32(source) !== selected.checksum;
+  // Only a run in new threads may accuse the system.
+  const isReused = selected.verdict === 'pass' && !selected.hasCrashed && reusesThreads(prepared);
+  if (isReused) prepared.environment.reuseThreads?.();
+  const isRepeated = ({ verdict }: Result): boolean =>
+    isReused ? verdict !== 'violation' : !isFailure(selected.verdict) || isFailure(verdict);
   const onVerdict: Observer['onVerdict'] = (known) =>
-    void (isRepeated(known.result) && !hasDiffered(known) && observer.onVerdict?.(known));
+    void (isRepeated(known.result) && observer.onVerdict?.(known));
   const run = await recordTest(
     { ...prepared, plan: { ...prepared.plan, night, swarm: selected.swarm } },
     options,
@@ -49,27 +46,21 @@ export async function testSystem(
   );
   if (!run.interrupted && !isRepeated(run.result))
     throw new EnvironmentError(
-      `a test of the swarm has failed, but its seed does not repeat it: ${selected.sentence}`,
+      `a test of the swarm has ${isReused ? 'passed' : 'failed'}, but its seed does not repeat it: ${selected.sentence}`,
       {
         hint: `The nodes may depend on real files, or on what earlier tests have left in their modules. The test: ${localCommand(run.plan.reproduce)}`,
       },
     );
-  if (run.interrupted || !hasDiffered(run)) return run;
-  observer.print('this test has another history in new threads, so the swarm is repeated in new threads');
-  stopReusingThreads(prepared);
-  return testSystem(seeded, observer, { night, needsMap });
+  return run;
 }
 
 const isFailure = (verdict: RunVerdict | undefined): boolean =>
   verdict === 'violation' || verdict === 'could-not-run';
 
 /** A test, with its result if it has run in memory. */
-interface Selected extends Pick<Plan, 'swarm'> {
+interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
   readonly options: TestOptions;
-  readonly verdict?: RunVerdict;
   readonly sentence?: string;
-  /** Of its history. */
-  readonly checksum?: number;
 }
 
 async function selectTest(swarm: Test, print: Print): Promise<Selected> {
@@ -77,12 +68,12 @@ async function selectTest(swarm: Test, print: Print): Promise<Selected> {
   if (tests.length === 1) return { options: tests[0] as TestOptions };
   // Without a time, the work that the tests take decides how many there are.
   const count = swarm.options.time === undefined ? '' : ` of ${tests.length}`;
-  const done: Required<Omit<Selected, 'swarm'> & Outcome>[] = [];
+  const done: Required<Omit<Selected, 'swarm'>>[] = [];
   let totals = NO_TESTS;
-  for await (const test of searchSwarm(swarm, { isRecordedLater: true })) {
-    const { options, plan, result, source } = test;
+  for await (const test of searchSwarm(swarm)) {
+    const { options, plan, result } = test;
     const { verdict, sentence } = result;
-    done.push({ ...outcomeOf(test), options, sentence, checksum: crc32(source) });
+    done.push({ ...outcomeOf(test), options, sentence });
     totals = withTest(totals, test);
     const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
     if (verdict !== 'violation')

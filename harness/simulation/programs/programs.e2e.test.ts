@@ -10,6 +10,7 @@ import type { Run } from '../../run/run-test.ts';
 import { tryTest } from '../../run/search.ts';
 import { startCluster } from '../../in-tests/cluster.ts';
 import { simulation } from '../../in-tests/fast-check.ts';
+import type { Plan } from '../../record/plan.ts';
 import type { Result } from '../../record/result.ts';
 
 // They only compute, which takes long on a busy machine.
@@ -139,20 +140,29 @@ test('a search reuses threads, but not for a program that is changed by that', a
     expect(result.checks.map(({ valid }) => valid)).toEqual([false]);
 });
 
-test.each([
-  [[], 1],
-  [['--bug', 'slower-in-its-thread'], 2],
-])('a swarm with %j is searched %i times, and has one verdict', async (bug, searches) => {
-  using folder = scratch();
-  const swarm = '--runtime sim --nemesis swarm --time 23s --rate 5 --seed 1 --option tolerates=nothing';
-  const argv = ['test', log, ...swarm.split(' '), ...bug, '--results', folder.path];
-  const { code, stdout, stderr } = await start(argv).finished;
-  expect([code, stderr.match(/in test 2 of 2/g)?.length, stdout.match(/passed/g)?.length]).toEqual([
-    0,
-    searches,
-    1,
-  ]);
+test('a bug that a reused thread hides is found although the first test has no restart', async () => {
+  const verdicts = [];
+  for (const nemesis of ['none', 'power-failure', 'power-failure']) {
+    const options = { runtime: 'sim', seed: 1, time: 2000, rate: 20, quorum: 'always', nemesis } as const;
+    // Other settings than in the last test, whose comparisons this process remembers.
+    const settings = { bug: 'hides-in-its-thread', options: { tolerates: 'power failures' } };
+    verdicts.push((await tryTest(await prepare(log, { ...options, ...settings }))).result.checks[0]?.valid);
+  }
+  expect(verdicts).toEqual([true, true, false]);
 });
+
+test.each([[[]], [['--bug', 'slower-in-its-thread']]])(
+  'a swarm with %j records the history that its command gives in new threads',
+  async (bug) => {
+    using folder = scratch();
+    const swarm = '--nemesis swarm --time 23s --rate 5 --option tolerates=nothing'.split(' ');
+    const { result, read } = await simulate(join(folder.path, 'swarm'), log, ...swarm, ...bug);
+    const { reproduce } = JSON.parse(read('plan.json')) as Plan;
+    const words = reproduce.slice(reproduce.indexOf(' --') + 1).split(' ');
+    const single = await simulate(join(folder.path, 'single'), log, ...words);
+    expect([result.verdict, read('history.jsonl')]).toEqual(['pass', single.read('history.jsonl')]);
+  },
+);
 
 test('a test of a swarm that cannot run is recorded', async () => {
   using folder = scratch();
@@ -165,12 +175,14 @@ test('a test of a swarm that cannot run is recorded', async () => {
   expect(read('plan.json')).toContain('--seed 3');
 });
 
-test('a swarm does not pass if its violation does not appear again', async () => {
+test.each([
+  ['fails-at-first', /has failed, but its seed does not repeat it/],
+  ['fails-at-last', /has passed, but its seed does not repeat it/],
+])('a swarm has no verdict if its recorded run has another one: %s', async (bug, error) => {
   using folder = scratch();
-  const swarm =
-    '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --seed 1 --bug fails-at-first'.split(' ');
-  const { code, stderr } = await start(['test', log, ...swarm, '--results', folder.path]).finished;
-  expect([code, stderr]).toEqual([3, expect.stringMatching(/its seed does not repeat it/)]);
+  const swarm = '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --seed 1 --bug'.split(' ');
+  const { code, stderr } = await start(['test', log, ...swarm, bug, '--results', folder.path]).finished;
+  expect([code, stderr]).toEqual([3, expect.stringMatching(error)]);
 });
 
 test('if the beginning differs when it is repeated, the first lines say so', async () => {

@@ -6,7 +6,7 @@ import diskFull from '../../../nemesis/disk-full.ts';
 import powerFailure from '../../../nemesis/power-failure.ts';
 import { nodeCommand } from './command.ts';
 import { runProgram, withPrograms, type TestCluster } from './testing/cluster.ts';
-import type { Reuse } from './threads.ts';
+import { Reuse } from './threads.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -44,7 +44,7 @@ describe('a thread is used for another life', () => {
 
   test('in which the program finds nothing of the last one', async () => {
     const program = ['--no-warnings', fixture('untidy.mjs')];
-    const reuse = { threads: 0 };
+    const reuse = new Reuse();
     const fresh = await lives(program);
     expect(fresh[0]?.match(/all is left behind/g)).toHaveLength(2);
     expect(await lives(program, reuse)).toEqual(fresh);
@@ -55,7 +55,7 @@ describe('a thread is used for another life', () => {
     const source = `const fs = require('fs');
       if (fs.existsSync('lived')) console.log(new (require('node:sqlite').DatabaseSync)('db').isOpen);
       fs.writeFileSync('lived', '');`;
-    const reuse = { threads: 0 };
+    const reuse = new Reuse();
     const printed = expect.stringMatching(/^true\n/) as string;
     expect([await lives(source, reuse), reuse.threads]).toEqual([[printed, printed], 3]);
   });
@@ -70,7 +70,7 @@ describe('a thread is used for another life', () => {
     const source = `const fs = require('fs');
       console.log('up', fs.existsSync('late'));
       setImmediate(() => { try { ${end}; } finally { console.log('late'); fs.writeFileSync('late', ''); } });`;
-    const reuse = { threads: 0 };
+    const reuse = new Reuse();
     const printed = 'up false\nup false\n';
     expect([await lives(source, reuse), reuse.threads]).toEqual([[printed, printed], 3]);
   });
@@ -89,7 +89,7 @@ describe('a thread is used for another life', () => {
       'dns.setDefaultResultOrder("ipv6first")',
     ].map((setting) => [`sets ${setting}`, setting.replace(/^\w+/, 'require("$&")')]),
   ])('but not if the program %s', async (_, source) => {
-    const reuse = { threads: 0 };
+    const reuse = new Reuse();
     const printed = await lives(`console.log('up'); setTimeout(() => {}, 1e7); ${source}`, reuse);
     expect([printed, reuse.threads]).toEqual([['up\nup\n', 'up\nup\n'], 0]);
   });
@@ -405,7 +405,7 @@ describe('faults', () => {
         }
         return nodes.n1.printed();
       },
-      { reuse: { threads: 0 } },
+      { reuse: new Reuse() },
     );
     const lives = printed
       .split('\n', 21)
@@ -444,7 +444,7 @@ describe('faults', () => {
           }
           return nodes.n1.printed();
         },
-        { reuse: { threads: 0 } },
+        { reuse: new Reuse() },
       );
       expect(new Set(printed.trim().split('\n').slice(1).map(Number))).toEqual(new Set(expected));
     },

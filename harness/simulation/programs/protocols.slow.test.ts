@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test, vi } from 'vitest';
 import { runProgram, withPrograms } from './testing/cluster.ts';
-import type { Reuse } from './threads.ts';
+import { Reuse } from './threads.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -34,7 +34,7 @@ test('a seed repeats gRPC and HTTPS under faults, also in reused threads', async
       },
       { reuse },
     );
-  const reuse = { threads: 0 };
+  const reuse = new Reuse();
   const [first, ...others] = [await run(), await run(reuse), await run(reuse)];
   expect(first.printed).toMatch(/grpc sum.*grpc 14.*grpc sum/s);
   expect(first.printed).toMatch(/https 200.*https ECONNREFUSED.*https 200/s);

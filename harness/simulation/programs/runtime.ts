@@ -14,7 +14,7 @@ import { nodeCommand } from './command.ts';
 import type { ProgramMachine } from './machine.ts';
 import { DATA_FOLDER } from './paths.ts';
 import { RemoteSystem, type ClientsSetup } from './remote-system.ts';
-import type { Reuse } from './threads.ts';
+import { Reuse } from './threads.ts';
 import { Trace } from './trace.ts';
 import { ProgramWorld } from './world.ts';
 
@@ -39,8 +39,12 @@ export interface ProgramSimulation extends Simulation {
   /** The system for the driver. Its functions that talk to nodes run in the simulation. */
   readonly system: System;
   readonly trace: Trace;
-  /** Run the programs in threads of earlier simulations, where V8 has optimised Node's library. Call it before `provision`. Such a run has no trace. */
-  reuseThreads(): Readonly<Reuse>;
+  /**
+   * Run the programs in threads of earlier lives, where V8 has optimised Node's library. Call it before `provision`. Such a run has no trace.
+   *
+   * @param newLives so many lives of each program get new threads first
+   */
+  reuseThreads(newLives?: number): Readonly<Omit<Reuse, 'admits'>>;
   /** Write the nodes' data folders to `nodes/<name>/data` in this folder, as they were at the end. */
   saveData(folder: string): void;
 }
@@ -74,9 +78,9 @@ export function simulatePrograms(
     runtime: { ...programRuntime, provision },
     system: remote.system,
     trace,
-    reuseThreads() {
+    reuseThreads(newLives) {
       trace.end();
-      return (reuse = { threads: 0 });
+      return (reuse = new Reuse(newLives));
     },
     time: timeOf(timeline),
     outside: (work) => timeline.waitOutside(work),

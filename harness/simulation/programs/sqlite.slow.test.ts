@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runProgram, withPrograms } from './testing/cluster.ts';
-import type { Reuse } from './threads.ts';
+import { Reuse } from './threads.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -64,7 +64,7 @@ test.each(['pragma synchronous = extra', 'pragma journal_mode = wal'])(
 
 test('a WAL with synchronous = normal loses whole commits, and a seed repeats that, also in reused threads', async () => {
   const pragmas = 'pragma journal_mode = wal; pragma synchronous = normal';
-  const reuse = { threads: 0 };
+  const reuse = new Reuse();
   const [first, second] = [await rowsAhead(pragmas), await rowsAhead(pragmas, reuse)];
   expect(Math.min(...first.ahead)).toBeLessThan(0);
   expect(first.ahead.filter((rows) => rows % 3 !== 0)).toEqual([]);

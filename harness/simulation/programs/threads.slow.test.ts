@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeCommand } from './command.ts';
 import { runProgram, withPrograms } from './testing/cluster.ts';
-import type { Reuse } from './threads.ts';
+import { Reuse } from './threads.ts';
 
 // They only compute, which takes long on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -38,7 +38,7 @@ test('a transport of pino is paused and killed with its process, and a seed repe
       },
       { reuse },
     );
-  const reuse = { threads: 0 };
+  const reuse = new Reuse();
   const [first, second] = [await run(), await run(reuse)];
   expect(first.counts).toEqual([10, 10, 21, 21]);
   expect(first.last.join()).toMatch(/tick.*"stops"/);
@@ -90,7 +90,7 @@ test.each(['module', 'commonjs'])(
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
-    const reuse = { threads: 0 };
+    const reuse = new Reuse();
     const run = () =>
       withPrograms(
         { n1: ['--import', 'tsx', join(folder, 'src/main.ts')] },

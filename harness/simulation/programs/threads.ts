@@ -11,9 +11,27 @@ const MAX_SILENCE_SECONDS = 300;
 const isDebugged = (): boolean =>
   process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined;
 
-export interface Reuse {
+/** How one simulation uses the threads of earlier lives. */
+export class Reuse {
   /** How many lives have begun in the thread of an earlier one. */
-  threads: number;
+  threads = 0;
+  /** Whether a program has had a second life. */
+  hasRestarts = false;
+  readonly #newLives: number;
+  readonly #lives = new Map<string, number>();
+
+  /** @param newLives so many lives of each program get new threads first */
+  constructor(newLives = 0) {
+    this.#newLives = newLives;
+  }
+
+  /** Count a life of this program. Returns whether it may have an old thread. */
+  admits(program: string): boolean {
+    const earlier = this.#lives.get(program) ?? 0;
+    this.#lives.set(program, earlier + 1);
+    this.hasRestarts ||= earlier > 0;
+    return earlier >= this.#newLives;
+  }
 }
 
 /** The threads that wait for another life, by their programs and machines. The oldest is first. */
@@ -39,7 +57,7 @@ export class Thread {
   ): Thread {
     if (reuse === undefined) return new Thread(hostname, options, undefined);
     const key = JSON.stringify([hostname, file, source, systemUrl, options]);
-    const thread = idle.get(key);
+    const thread = reuse.admits(key) ? idle.get(key) : undefined;
     if (thread === undefined) return new Thread(hostname, options, key);
     idle.delete(key);
     const last = thread.#mailbox.receive(MAX_FORGETTING_MS)?.at(-1);

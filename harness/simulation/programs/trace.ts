@@ -25,6 +25,10 @@ export class Trace {
     return this.#completed.promise;
   }
 
+  get isEmpty(): boolean {
+    return this.#events.length === 0;
+  }
+
   add(at: number, what: string, data: Uint8Array | string = ''): void {
     if (this.#isComplete) return;
     if (this.#events.length === MAX_EVENTS || at > MAX_MS) return this.end();

@@ -15,7 +15,7 @@ if (BUG === 'unrepeatable') console.log(`start ${process.env.START}`);
 createServer(async ({ method, url }, response) => {
   if (method === 'GET') return response.end(await readFile('log'));
   if (BUG === 'child-process') spawnSync('true');
-  if (BUG !== 'fails-at-first') await log.write(`\n${url.slice(1)};`);
+  if (BUG !== 'ignores-additions') await log.write(`\n${url.slice(1)};`);
   if (BUG !== 'no-sync') await log.sync();
   if (BUG === 'slower-in-its-thread' && isReused) await log.sync();
   response.end();

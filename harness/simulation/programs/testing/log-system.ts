@@ -5,6 +5,8 @@ import set from 'labrys/workloads/set';
 
 let starts = 0;
 const hasRun = (): boolean => readdirSync(process.argv.at(-1) as string).length > 0;
+const ignores = (bug: string): boolean =>
+  (bug === 'fails-at-first' && !hasRun()) || (bug === 'fails-at-last' && hasRun());
 
 /** One node with a file. */
 export default defineSystem({
@@ -22,12 +24,13 @@ export default defineSystem({
     'slower-in-its-thread': 'the server syncs twice if Node’s library has state from an earlier life',
     'fails-at-first':
       'the server ignores additions until the results folder, the last argument of `labrys`, has a run',
+    'fails-at-last': 'the server ignores additions once that folder has a run',
     'no-await': 'the client does not wait for the answer',
     'uncaught-error': 'a timer of the client throws an error',
   },
   recipe: (_, __, { bug = '' }) => ({
     command: ['node', join(import.meta.dirname, 'log-server.mjs')],
-    env: { BUG: bug === 'fails-at-first' && hasRun() ? '' : bug, START: String(++starts) },
+    env: { BUG: ignores(bug) ? 'ignores-additions' : bug, START: String(++starts) },
   }),
   async ready(node, { signal }) {
     // Without `using`, which Node 22 lacks.

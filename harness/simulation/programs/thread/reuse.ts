@@ -2,7 +2,6 @@
  * Prepares a thread for another life of its program, so that a search does not compile and optimise Node's library again for each
  * seed. The program's modules are loaded anew. What Node's library remembers of the last life is reset here.
  */
-import { syncBuiltinESMExports } from 'node:module';
 import { evaluate, onLoad } from './bindings.ts';
 import { dropTimers } from './event-loop.ts';
 import { builtin, define, internalBinding, realm, type Internal } from './internals.ts';
@@ -119,7 +118,6 @@ function forgetModules(): void {
   const prefixes = ['node:', ...keptFolders.splice(0)];
   for (const url of loadCache.keys())
     if (!prefixes.some((prefix) => url.startsWith(prefix))) Map.prototype.delete.call(loadCache, url);
-  syncBuiltinESMExports();
 
   // `require` also remembers where a request has led, and takes a module there that `import` has only parsed for a cycle. It
   // forgets a request when this fails.

@@ -138,6 +138,7 @@ export function startThread(): (() => void) | undefined {
     parentPort,
     workerData,
   });
+  // This also undoes what the last life has changed in the exports of other modules.
   builtin('module').syncBuiltinESMExports();
   if (!isInternalThread) return undefined;
   // This thread has its loader of modules already.
