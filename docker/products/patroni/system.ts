@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { type SystemContext, deadline, defineSystem, type Member, type Node, type Settings } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { CONFIG, configOf as etcdConfigOf, peerOf } from '../etcd/config.ts';
+import { eventually } from '../http-api.ts';
 import { clientsOf, swarmWorkloads } from '../postgresql/clients.ts';
 import { ACCESS, FIND_PROGRAMS, SETTINGS } from '../postgresql/start.ts';
 import postgresql from '../postgresql/system.ts';
@@ -46,8 +47,7 @@ export default defineSystem({
   /** The server runs, and Patroni knows a primary. */
   async ready(node, context) {
     await postgresql.ready(node, context);
-    const { members } = await ask<{ readonly members: readonly PatroniMember[] }>(node, '/cluster', context);
-    if (!members.some(({ role, state }) => role === 'leader' && state === 'running'))
+    if (!(await membersOf(node, context)).some(({ role, state }) => role === 'leader' && state === 'running'))
       throw new Error('Patroni knows no primary');
   },
   version: async (node, context) =>
@@ -55,10 +55,14 @@ export default defineSystem({
       .version,
   async setup(nodes, context) {
     const [leader] = (await postgresql.leaders?.(nodes, context)) ?? [];
-    await postgresql.setup?.(
-      nodes.filter(({ name }) => name === leader?.node),
-      context,
-    );
+    const primary = nodes.find(({ name }) => name === leader?.node);
+    if (primary === undefined) throw new Error('the cluster has no primary');
+    await postgresql.setup?.([primary, ...nodes.filter((node) => node !== primary)], context);
+    // Until Patroni has chosen one, commits wait for no standby, and any of them may take over.
+    if (nodes.length > 1 && isSynchronous(context.settings))
+      await eventually(context, 'a standby is synchronous', async () =>
+        (await membersOf(primary, context)).some(({ role }) => role === 'sync_standby'),
+      );
   },
   leaders: postgresql.leaders,
   clients: clientsOf({ hasFailover: true }),
@@ -70,6 +74,11 @@ interface PatroniMember {
   readonly state: string;
 }
 
+const isSynchronous = (settings: Settings): boolean => settings.options['replication'] !== 'asynchronous';
+
+const membersOf = async (node: Node, context: SystemContext): Promise<readonly PatroniMember[]> =>
+  (await ask<{ readonly members: readonly PatroniMember[] }>(node, '/cluster', context)).members;
+
 async function ask<Answer>(node: Node, path: string, context: SystemContext): Promise<Answer> {
   using limit = deadline(context.time, REQUEST_TIMEOUT_MS, context.signal);
   const reply = await fetch(`http://${node.address('rest')}${path}`, { signal: limit.signal });
@@ -77,7 +86,7 @@ async function ask<Answer>(node: Node, path: string, context: SystemContext): Pr
 }
 
 /** Patroni reads YAML, of which JSON is a subset. */
-function configOf(self: Member, { options: chosen }: Settings): object {
+function configOf(self: Member, settings: Settings): object {
   return {
     scope: 'labrys',
     name: self.name,
@@ -91,10 +100,10 @@ function configOf(self: Member, { options: chosen }: Settings): object {
         ttl: 6,
         loop_wait: 1,
         retry_timeout: 2,
-        synchronous_mode: chosen['replication'] !== 'asynchronous',
+        synchronous_mode: isSynchronous(settings),
         postgresql: {
           use_pg_rewind: true,
-          parameters: { ...SETTINGS, synchronous_commit: chosen['commit'] ?? 'on' },
+          parameters: { ...SETTINGS, synchronous_commit: settings.options['commit'] ?? 'on' },
         },
       },
       initdb: ['data-checksums', { encoding: 'UTF8' }, { locale: 'C' }, { 'wal-segsize': '1' }],

@@ -13,6 +13,14 @@ import system from '../system.ts';
 export function patroniConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
   const patroni = testCluster(system, runtime);
 
+  test('a standby is synchronous before the first operation', async () => {
+    const primary = patroni.node((await patroni.leader()).node);
+    const reply = await fetch(`http://${primary.address('rest')}/patroni`);
+    expect(await reply.json()).toMatchObject({
+      replication: expect.arrayContaining([expect.objectContaining({ sync_state: 'sync' })]) as unknown,
+    });
+  });
+
   test('clients of all nodes use the primary', async () => {
     const names = patroni.nodes.map(({ name }) => name);
     const clients = await Promise.all(names.map((name) => patroni.openClient(register, name)));
