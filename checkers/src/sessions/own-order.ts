@@ -1,28 +1,13 @@
-import { mergeOverlapping, type Segment } from '../causal/arbitration/arbitration.ts';
 import type { RankedHistory } from '../causal/ranked-history.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import type { Budget } from '../tools/budget.ts';
-
-/** A read, with the ranks of its transaction and of the write that it returned. */
-interface Read {
-  readonly reader: number;
-  readonly source: number;
-  readonly key: number;
-}
-
-/** Ranks that must be ordered anew, and the reads that returned one of them, in order. */
-interface Part {
-  readonly from: number;
-  readonly to: number;
-  readonly reads: readonly Read[];
-}
+import { lengthOf, type Part, type Read } from './cycle-candidates.ts';
 
 /**
- * Decides causal convergence for the reads of one session: whether one order extends causality, and puts the write that each of them
+ * Decides causal convergence for a part of the reads of one session: whether one order extends causality, and puts the write that each of them
  * returned after the other writes of its key in its causal past. That implies all session guarantees, and causal memory implies it.
  *
- * The ranks meet most of these demands. Every cycle stays within the overlapping segments that the others span, so the time is linear
- * in the ranks from there to the reads, and a session that skipped no write of higher rank costs nothing.
+ * The time is linear in the length of the part.
  */
 export class OwnOrder {
   readonly #history: RankedHistory;
@@ -51,41 +36,12 @@ export class OwnOrder {
     this.#ready = new Int32Array(n);
   }
 
-  /** `skips` has a segment for each read of the session that skipped a write of higher rank: from its source to the highest one. */
-  exists(session: number, skips: readonly Segment[], budget: Budget): boolean {
-    return this.#partsOf(session, mergeOverlapping(skips)).every((part) => {
-      budget.step((part.reads.at(-1) as Read).reader - part.from);
-      return this.#isAcyclic(part);
-    });
-  }
-
-  /** A part that begins before the last read of the previous one is joined to it, so that no rank is visited twice. */
-  #partsOf(session: number, segments: readonly Segment[]): Part[] {
-    const history = this.#history;
-    const { members, sessionStart, txns } = history.base;
-    const readsIn = segments.map((): Read[] => []);
-    for (const t of members.subarray(sessionStart[session], sessionStart[session + 1]))
-      for (const micro of history.readsOf(history.rank[t])) {
-        const source = history.sourceOf(micro);
-        const i = firstWhere(0, segments.length, (each) => segments[each].to >= source);
-        if (i < segments.length && segments[i].from <= source)
-          readsIn[i].push({ reader: history.rank[t], source, key: txns.key[micro] });
-      }
-    const parts: Part[] = [];
-    for (let first = 0, next = 0; first < segments.length; first = next) {
-      for (let end = Infinity; next < segments.length && segments[next].from < end; next++)
-        end = Math.max(next > first ? end : 0, (readsIn[next].at(-1) as Read).reader);
-      const reads = readsIn.slice(first, next).flat();
-      reads.sort((a, b) => a.reader - b.reader);
-      parts.push({ from: segments[first].from, to: segments[next - 1].to, reads });
-    }
-    return parts;
-  }
-
-  #isAcyclic(part: Part): boolean {
-    for (const read of part.reads) (this.#readsOfKey[read.key] ??= []).push(read);
+  exists(part: Part, budget: Budget): boolean {
+    const { key } = this.#history.base.txns;
+    budget.step(lengthOf(part));
+    for (const read of part.reads) (this.#readsOfKey[key[read.micro]] ??= []).push(read);
     const isAcyclic = this.#countSuccessors(part) === this.#placeAll(part.from);
-    for (const { key } of part.reads) this.#readsOfKey[key] = undefined;
+    for (const { micro } of part.reads) this.#readsOfKey[key[micro]] = undefined;
     if (!isAcyclic) {
       this.#successors.fill(0, part.from, part.to + 1);
       this.#firstDemand.fill(-1, part.from, part.to + 1);

@@ -1,39 +1,76 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { causalBase } from '../causal/base.ts';
+import { causalBase, predecessor, topologicalOrder, type CausalBase } from '../causal/base.ts';
 import { runs } from '../linearizable/testing/reference-comparison.ts';
 import { replicatedHistory } from '../testing/replicated-history.ts';
-import { fromSimulation } from '../testing/transaction-history.ts';
+import { fromSimulation, type SimulatedTransaction } from '../testing/transaction-history.ts';
 import { Budget } from '../tools/budget.ts';
-import type { Transactions } from '../transactions/columns.ts';
+import { WRITE } from '../transactions/columns.ts';
 import { Findings } from '../transactions/findings.ts';
-import { registerReads } from '../transactions/registers/register-reads.ts';
+import { addEdge, emptyEdges, WW } from '../transactions/graph/graph.ts';
+import { INITIAL_WRITER, registerReads } from '../transactions/registers/register-reads.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { SESSION_GUARANTEES } from './guarantees.ts';
 import { Suspects } from './suspects.ts';
+import { externalReads } from './views.ts';
 
-function suspectsOf(txns: Transactions): readonly number[] {
-  const base = causalBase(txns, registerReads(txns, writersOf(txns), new Findings()));
-  return new Suspects(base).of(SESSION_GUARANTEES, new Budget());
+/** By the definition: causality and all demands of the session's reads have no cycle. */
+function hasOwnOrder(base: CausalBase, session: number): boolean {
+  const { txns, source, members, sessionStart } = base;
+  const demands = emptyEdges(16);
+  const past = new Set<number>();
+  const writers = Array.from(txns.keys, (): number[] => []);
+  const addPastOf = (t: number): void => {
+    for (const before of [predecessor(base, t), ...externalReads(base, t).map((m) => source[m])]) {
+      if (before < 0 || past.has(before)) continue;
+      past.add(before);
+      for (let m = txns.start[before]; m < txns.start[before + 1]; m++)
+        if (txns.kind[m] === WRITE) writers[txns.key[m]].push(before);
+      addPastOf(before);
+    }
+  };
+  for (const reader of members.subarray(sessionStart[session], sessionStart[session + 1])) {
+    addPastOf(reader);
+    for (const m of externalReads(base, reader))
+      for (const skipped of writers[txns.key[m]]) {
+        if (source[m] === INITIAL_WRITER) return false;
+        if (skipped !== source[m]) addEdge(demands, skipped, source[m], WW);
+      }
+  }
+  return topologicalOrder(base, demands).length === members.length;
 }
 
-test('the order of a node clears only sessions that have an order of their own, also if the nodes are not the replicas', () => {
+/** Makes a read return the value that another read of its key returned, `back` such reads before. */
+function makeStale(history: readonly SimulatedTransaction[], [which, back]: readonly [number, number]): void {
+  const reads = history.flatMap(({ t, ops }) => (t === 'ok' ? ops.filter(([f]) => f === 'r') : []));
+  const read = reads[which % reads.length];
+  const earlier = reads.slice(0, which % reads.length).filter(([, key]) => key === read[1]);
+  Object.assign(read, earlier.at(-back));
+}
+
+test('the suspects are exactly the sessions whose reads have no order of their own', () => {
   const loads = fc.record({
-    store: fc.constantFrom('CM', 'CC' as const),
+    store: fc.constantFrom('CM', 'CM', 'CC', 'CCv' as const),
     seed: fc.nat(),
-    keys: fc.constantFrom(3, 30),
-    lag: fc.constantFrom(5, 200),
-    hasViolation: fc.boolean(),
+    keys: fc.constantFrom(2, 5, 30),
+    lag: fc.constantFrom(5, 40, 200),
+    clients: fc.constantFrom(4, 15, 40),
+    steps: fc.constantFrom(1, 1, 3),
+    timeouts: fc.constantFrom(0, 0.02),
   });
+  const staleReads = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 10 })), { maxLength: 10 });
   fc.assert(
-    fc.property(loads, fc.constantFrom(2, 3), (load, nodes) => {
-      const txns = fromSimulation(
-        replicatedHistory({ ...load, transactions: 1500, clients: 60, replicas: 3 }),
+    fc.property(loads, staleReads, (load, stale) => {
+      const history = replicatedHistory({ ...load, transactions: 600, replicas: 3 });
+      for (const each of stale) makeStale(history, each);
+      const txns = fromSimulation(history);
+      const base = causalBase(txns, registerReads(txns, writersOf(txns), new Findings()));
+      const suspects = new Suspects(base);
+      fc.pre(!suspects.isCyclic);
+      expect(suspects.of(SESSION_GUARANTEES, new Budget())).toEqual(
+        [...base.branchedFrom.keys()].filter((session) => !hasOwnOrder(base, session)),
       );
-      const node = new Int32Array(Math.max(...txns.operation) + 1);
-      for (let t = 0; t < txns.length; t++) node[txns.operation[t]] = txns.processes[txns.process[t]] % nodes;
-      expect(suspectsOf({ ...txns, node })).toEqual(suspectsOf(txns));
     }),
-    { numRuns: runs(40) },
+    { numRuns: runs(150) },
   );
 });

@@ -1,25 +1,23 @@
-import { arbitrate, type Segment } from '../causal/arbitration/arbitration.ts';
+import { arbitrate } from '../causal/arbitration/arbitration.ts';
 import { IncrementalOrder } from '../causal/arbitration/incremental-order.ts';
 import type { CausalBase } from '../causal/base.ts';
 import { RankedHistory } from '../causal/ranked-history.ts';
 import { weakViolators } from '../causal/weak.ts';
 import type { Budget } from '../tools/budget.ts';
 import { grouped, type Groups } from '../tools/groups.ts';
-import { nodeOf, WRITE } from '../transactions/columns.ts';
+import { WRITE } from '../transactions/columns.ts';
 import { INITIAL_WRITER } from '../transactions/registers/register-reads.ts';
+import { partsByRank, readsBySession, type Part, type Read } from './cycle-candidates.ts';
 import type { SessionGuarantee } from './guarantees.ts';
 import { OwnOrder } from './own-order.ts';
 import { sessionLinks, type SessionLinks } from './write-order.ts';
-
-/** The approximate cost of one order for several sessions, in passes over the history. */
-const PASSES_OF_AN_ORDER = 8;
 
 /**
  * The sessions that may violate a guarantee. Causal models, which are faster to check, clear all others, once for all guarantees:
  *
  * ```
  *   causal convergence                              clears all sessions
- *   causal convergence of some sessions' reads      clears these: first those of a node together, then each by itself
+ *   causal convergence of a session's reads         clears it
  *   causal consistency (CC) of each of its reads    clears it, except for monotonic reads
  * ```
  */
@@ -79,55 +77,29 @@ export class Suspects {
     const ordering = this.#unused ?? new IncrementalOrder(base);
     this.#unused = undefined;
     const highestSkipped = new Int32Array(source.length).fill(-1);
-    const { holds } = arbitrate(base, ordering, budget, {
-      onSkip: (micro, skipped) =>
-        void (highestSkipped[micro] = Math.max(highestSkipped[micro], rank[skipped])),
+    const { holds } = arbitrate(base, ordering, budget, (micro, skipped) => {
+      highestSkipped[micro] = Math.max(highestSkipped[micro], rank[skipped]);
     });
     if (holds === true) return [];
-    let ownOrder: OwnOrder | undefined;
-    const hasOwnOrder = (session: number): boolean => {
-      const skips: Segment[] = [];
-      for (let i = sessionStart[session]; i < sessionStart[session + 1]; i++)
-        for (let m = txns.start[members[i]]; m < txns.start[members[i] + 1]; m++) {
-          if (highestSkipped[m] < 0) continue;
-          if (source[m] === INITIAL_WRITER) return false;
-          if (highestSkipped[m] > rank[source[m]])
-            skips.push({ from: rank[source[m]], to: highestSkipped[m] });
-        }
-      return skips.length === 0 || (ownOrder ??= new OwnOrder(this.#history)).exists(session, skips, budget);
-    };
-    const isCleared = this.#clearByNode(highestSkipped, budget);
-    return [...base.branchedFrom.keys()].filter((session) => !isCleared[session] && !hasOwnOrder(session));
-  }
-
-  /** 1 for each session that shares an order with the others that began at its node. Replicas that diverge each have one order of writes. */
-  #clearByNode(highestSkipped: Int32Array, budget: Budget): Uint8Array {
-    const { base, rank } = this;
-    const { txns, source, members, sessionStart } = base;
-    const nodes = new Int32Array(base.sessions);
-    const spans = new Map<number, number>();
+    const lacking = new Set<number>();
+    const parts: Part[] = [];
     for (let session = 0; session < base.sessions; session++) {
-      if (sessionStart[session] === sessionStart[session + 1]) continue;
-      const [first, last] = [members[sessionStart[session]], members[sessionStart[session + 1] - 1]];
-      const node = (nodes[session] = nodeOf(txns, first));
-      spans.set(node, (spans.get(node) ?? 0) + rank[last] - rank[first]);
+      const reads: Read[] = [];
+      for (let i = sessionStart[session]; i < sessionStart[session + 1]; i++)
+        for (let t = members[i], micro = txns.start[t]; micro < txns.start[t + 1]; micro++) {
+          const skipped = highestSkipped[micro];
+          if (source[micro] >= 0)
+            reads.push({ micro, reader: rank[t], source: rank[source[micro]], skipped });
+          else if (source[micro] === INITIAL_WRITER && skipped >= 0) lacking.add(session);
+        }
+      for (const part of partsByRank(reads)) parts.push(part);
     }
-    const cleared = new Set<number>();
-    for (const [node, span] of spans.size > 1 ? spans : []) {
-      if (span < PASSES_OF_AN_ORDER * members.length) continue;
-      const counts = (t: number): boolean => nodes[txns.process[t]] === node;
-      const ordering = new IncrementalOrder(base);
-      for (const t of members)
-        for (let m = txns.start[t]; m < txns.start[t + 1]; m++)
-          if (highestSkipped[m] >= 0 && source[m] >= 0 && counts(t))
-            ordering.require(this.#order[highestSkipped[m]], source[m]);
-      if (
-        ordering.reorder(0, members.length - 1) &&
-        arbitrate(base, ordering, budget, { counts }).holds === true
-      )
-        cleared.add(node);
+    const ownOrder = new OwnOrder(this.#history);
+    for (const part of readsBySession(this.#history, parts, budget).flatMap(partsByRank)) {
+      const session = txns.process[this.#order[part.reads[0].reader]];
+      if (!lacking.has(session) && !ownOrder.exists(part, budget)) lacking.add(session);
     }
-    return Uint8Array.from(nodes, (node) => Number(cleared.has(node)));
+    return [...lacking].sort((a, b) => a - b);
   }
 
   #findNotCausal(sessions: ReadonlySet<number>, budget: Budget): number[] {

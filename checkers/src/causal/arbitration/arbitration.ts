@@ -37,19 +37,15 @@ const MAX_ROUNDS = 100;
 /** Vector clocks cost about as much as a sweep over the history for each session, and at least as much as so many. */
 const MIN_SWEEPS = 100;
 
-export interface ArbitrationOptions {
-  /** Gets writes that reads skipped, among them the latest of each read that the initial order has after the one that was returned. */
-  readonly onSkip?: (micro: number, skipped: number) => void;
-  /** Whether the order must explain the reads of a transaction. Default: those of all. */
-  readonly counts?: (t: number) => boolean;
-}
-
-/** `ordering` must contain all transactions. It is modified. */
+/**
+ * @param ordering must contain all transactions. It is modified
+ * @param onSkip gets writes that reads skipped, among them the latest of each read that the initial order has after the one that was returned
+ */
 export function arbitrate(
   base: CausalBase,
   ordering: IncrementalOrder,
   budget: Budget = new Budget(),
-  { onSkip, counts = () => true }: ArbitrationOptions = {},
+  onSkip?: (micro: number, skipped: number) => void,
 ): Arbitration {
   const { order, rank } = ordering;
   const constraints = noConstraints();
@@ -66,7 +62,7 @@ export function arbitrate(
     outOfOrder.push({ from: rank[source], to: rank[skipped] });
   };
   const skippedWrites = new SkippedWrites(base, ordering, onSkipped, budget);
-  skippedWrites.checkAll(order, counts);
+  skippedWrites.checkAll(order);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     if (stale) return { holds: false, stale };
     if (outOfOrder.length === 0) return { holds: true };
@@ -77,7 +73,7 @@ export function arbitrate(
       if (!ordering.reorder(from, to)) return { holds: false, constraints };
       skippedWrites.reordered(order.subarray(from, to + 1));
     }
-    skippedWrites.check(order, affectedRanks(base, ordering, segments, counts));
+    skippedWrites.check(order, affectedRanks(base, ordering, segments));
   }
   return { holds: 'unknown' };
 }
@@ -104,14 +100,13 @@ function affectedRanks(
   base: CausalBase,
   { order, rank }: IncrementalOrder,
   segments: readonly Segment[],
-  counts: (t: number) => boolean,
 ): Int32Array {
   const ranks: number[] = [];
   const isAdded = new Uint8Array(base.txns.length);
   const add = (t: number): void => {
     if (isAdded[t]) return;
     isAdded[t] = 1;
-    if (counts(t)) ranks.push(rank[t]);
+    ranks.push(rank[t]);
   };
   for (const { from, to } of segments)
     for (let i = from; i <= to; i++) {

@@ -40,8 +40,8 @@ export class SkippedWrites {
     this.#budget = budget;
   }
 
-  /** Checks the reads of the transactions that count. `order` must contain all transactions. */
-  checkAll(order: Int32Array, counts: (t: number) => boolean): void {
+  /** Checks all reads. `order` must contain all transactions. */
+  checkAll(order: Int32Array): void {
     const { txns, source } = this.#base;
     const { start, key, kind } = txns;
     const latest = new Int32Array(txns.keys.length).fill(INITIAL_WRITER);
@@ -51,7 +51,7 @@ export class SkippedWrites {
         const k = key[m];
         if (kind[m] === WRITE) latest[k] = t;
         // Most reads return the latest write and skipped none.
-        else if (source[m] !== NOT_EXTERNAL && source[m] !== latest[k] && counts(t)) this.#queue(t, m);
+        else if (source[m] !== NOT_EXTERNAL && source[m] !== latest[k]) this.#queue(t, m);
       }
     }
     this.#sweep();
