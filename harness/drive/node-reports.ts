@@ -111,9 +111,10 @@ export class NodeReports {
   }
 }
 
-/** Add an entry to a map of limited size, from which the oldest one is deleted. */
+/** Add an entry to a map of limited size. The oldest tenth is deleted at once, because finding the first key skips all deleted ones. */
 function remember<K, V>(map: Map<K, V>, key: K, value: V): void {
-  if (map.size >= MAX_POSITIONS && !map.has(key)) map.delete(map.keys().next().value as K);
+  if (map.size >= MAX_POSITIONS && !map.has(key))
+    for (const old of map.keys().take(MAX_POSITIONS / 10)) map.delete(old);
   map.set(key, value);
 }
 
