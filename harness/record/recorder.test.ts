@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -9,7 +9,7 @@ import { afterEach, expect, test } from 'vitest';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { realTime } from '../support/time-real.ts';
 import { openHealJournal, unhealed } from './heal-journal.ts';
-import { memoryRecorder, openRecorder } from './recorder.ts';
+import { memoryRecorder, openRecorder, openSimulationRecorder, type Recorder } from './recorder.ts';
 import { openRunLog } from './run-log.ts';
 
 const folders: string[] = [];
@@ -124,20 +124,49 @@ test('on a full disk, an error is thrown, and the file is a valid history', asyn
   expect(history.length).toBeGreaterThan(1000);
 });
 
-test('a history in memory is saved in steps, and an error is thrown if that fails', () => {
+/** Record the same 20,000 operations, about 2 MB, in both. */
+function recordInBoth(...recorders: readonly Recorder[]): void {
+  for (const recorder of recorders)
+    for (let i = 0; i < 20_000; i++) recorder.invoke(i, 'n1', 'write', 'ä', i);
+}
+const stopped = { ...realTime(), now: () => 0 };
+
+test('a simulated history is written while it is recorded', () => {
   const folder = scratch();
-  const recorder = memoryRecorder(realTime());
-  recorder.mark('phase', 'main');
-  // More than it keeps in one string.
-  for (let i = 1; i <= 60_000; i++) {
-    recorder.invoke(i, 'n1', 'write', 'ä', i);
-    if (i % 20_000 === 0) recorder.save(folder);
+  const [recorder, memory] = [openSimulationRecorder(folder, stopped), memoryRecorder(stopped)];
+  const file = (): Buffer => readFileSync(join(folder, 'history.jsonl'));
+  for (let round = 0; round < 3; round++) {
+    recordInBoth(recorder, memory);
+    expect(memory.bytes().length - file().length).toBeLessThan(1.1 * 2 ** 20);
   }
-  expect(readFileSync(join(folder, 'history.jsonl'), 'utf8') === recorder.text()).toBe(true);
-  expect(readJsonl(recorder.text()).history.length).toBeGreaterThanOrEqual(60_000);
-  const other = memoryRecorder(realTime());
-  expect(() => other.save(folder)).toThrow(EnvironmentError);
-  expect(() => other.save(join(folder, 'nowhere'))).toThrow(/history\.jsonl cannot be written: ENOENT/);
+  recorder.close();
+  expect(file().equals(memory.bytes())).toBe(true);
+  expect(() => openSimulationRecorder(folder, stopped).close()).toThrow(EnvironmentError);
+});
+
+test('a simulated history that cannot be written stays in memory, until it can', () => {
+  const folder = join(scratch(), 'later');
+  const [recorder, memory] = [openSimulationRecorder(folder, stopped), memoryRecorder(stopped)];
+  recordInBoth(recorder, memory);
+  expect(() => recorder.close()).toThrow(/history\.jsonl cannot be written: ENOENT/);
+  expect(recorder.bytes().equals(memory.bytes())).toBe(true);
+  mkdirSync(folder);
+  expect(recorder.flush()).toBe(true);
+  expect(readFileSync(join(folder, 'history.jsonl')).equals(memory.bytes())).toBe(true);
+});
+
+test('a simulated history is complete although the disk takes only its beginning', async () => {
+  const output = await run(
+    scratch(),
+    `const folder = import.meta.dirname + '/simulated';
+     (await import('node:fs')).mkdirSync(folder);
+     const simulated = openSimulationRecorder(folder, time);
+     for (let i = 0; i < 30_000; i++) simulated.invoke(i, 'n1', 'write', 'x', i);
+     const lines = String(simulated.bytes()).trimEnd().split('\\n');
+     console.log(simulated.flush(), lines.length, lines.every((line, i) => JSON.parse(line).index === i));`,
+    'ulimit -f 300;',
+  );
+  expect(output).toBe('false 30000 true\n');
 });
 
 /** Record in another process. Resolves with its output. */
@@ -145,7 +174,7 @@ async function run(folder: string, program: string, limits = ''): Promise<string
   const at = (name: string): string => JSON.stringify(join(import.meta.dirname, name));
   writeFileSync(
     join(folder, 'record.ts'),
-    `import { openRecorder } from ${at('recorder.ts')};
+    `import { openRecorder, openSimulationRecorder } from ${at('recorder.ts')};
      import { realTime } from ${at('../support/time-real.ts')};
      const time = realTime();
      const recorder = openRecorder(${JSON.stringify(folder)}, time);

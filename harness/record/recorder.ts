@@ -5,12 +5,12 @@ import {
   fsyncSync,
   ftruncateSync,
   openSync,
-  truncateSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Key, Mark, Outcome } from 'knossos-js';
+import { piecesOf } from 'knossos-js/cli';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
@@ -55,6 +55,7 @@ const flushMs = 50;
 /** They are also written when the buffer has this many characters. */
 const flushLength = 1 << 18;
 const syncMs = 1000;
+const simulationFlushLength = 1 << 20;
 
 /**
  * Create `history.jsonl` in a run's folder and record to it. Written events survive the death of this process, and a sync once per
@@ -123,51 +124,94 @@ export function openRecorder(folder: string, time: Time): Recorder {
   };
 }
 
-/** Record to memory, for the simulation and for tests. */
+/** Record to memory, for a simulation without a folder and for tests. */
 export function memoryRecorder(time: Time): Recorder & {
   /** The contents of `history.jsonl` so far. */
   text(): string;
   bytes(): Buffer;
-  /** Write `history.jsonl` to a run's folder. A later call adds what has been recorded since. */
-  save(folder: string): void;
 } {
-  /** Complete parts, outside the heap, because a string has at most 512 MB. */
-  const parts: Buffer[] = [];
-  let text = '';
-  const append = (line: string): void => {
-    text += line;
-    if (text.length < PART_LENGTH) return;
-    parts.push(Buffer.from(text));
-    text = '';
-  };
-  let saved: { parts: number; bytes: number } | undefined;
-  const bytes = (): Buffer => Buffer.concat([...parts, Buffer.from(text)]);
+  const lines = new BufferedLines();
+  const bytes = (): Buffer => Buffer.concat(lines.parts());
   return {
-    ...eventWriter(time, append),
+    ...eventWriter(time, (line) => lines.add(line)),
     close: () => {},
     text: () => String(bytes()),
     bytes,
-    save: (folder) => {
-      const path = join(folder, 'history.jsonl');
-      try {
-        const fd = openSync(path, saved ? 'a' : 'ax');
-        saved ??= { parts: 0, bytes: 0 };
-        try {
-          // An earlier call may have failed in the middle of a part.
-          truncateSync(path, saved.bytes);
-          for (const part of parts.slice(saved.parts)) {
-            writeFileSync(fd, part);
-            saved = { parts: saved.parts + 1, bytes: saved.bytes + part.length };
-          }
-          writeFileSync(fd, text);
-        } finally {
-          closeSync(fd);
-        }
-      } catch (cause) {
-        throw unwritable(path, cause);
+  };
+}
+
+/**
+ * Record a simulation to `history.jsonl` in a run's folder, without timers, which must not take part in it. The file is written after
+ * each megabyte. What the disk does not take stays in memory, and only `close` throws the error: so a full disk changes no event, and
+ * the violation that a swarm has found is still repeated and judged.
+ */
+export function openSimulationRecorder(
+  folder: string,
+  time: Time,
+): Recorder & {
+  /** Write the events so far. Returns whether the file has all of them. */
+  flush(): boolean;
+  /** The contents of the file, followed by what could not be written. */
+  bytes(): Buffer;
+} {
+  const path = join(folder, 'history.jsonl');
+  const lines = new BufferedLines();
+  /** In bytes. Undefined until the file exists. */
+  let written: number | undefined;
+  let sinceFlush = 0;
+  let failure: EnvironmentError | undefined;
+
+  const flush = (): boolean => {
+    sinceFlush = 0;
+    try {
+      using opened = new DisposableStack();
+      const fd = opened.adopt(openSync(path, written === undefined ? 'ax' : 'a'), closeSync);
+      // An earlier call may have failed in the middle of a part.
+      ftruncateSync(fd, (written ??= 0));
+      const parts = lines.parts();
+      for (let part = parts[0]; part !== undefined; parts.shift(), part = parts[0]) {
+        writeFileSync(fd, part);
+        written += part.length;
       }
+      return true;
+    } catch (cause) {
+      failure = unwritable(path, cause);
+      return false;
+    }
+  };
+  const append = (line: string): void => {
+    lines.add(line);
+    if ((sinceFlush += line.length) >= simulationFlushLength) flush();
+  };
+  return {
+    ...eventWriter(time, append),
+    flush,
+    close: () => {
+      if (!flush()) throw failure as EnvironmentError;
+    },
+    bytes: () => {
+      const pieces = written ? Array.from(piecesOf(path), (piece) => Buffer.from(piece)) : [];
+      return Buffer.concat([Buffer.concat(pieces, written), ...lines.parts()]);
     },
   };
+}
+
+/** Keeps lines outside the heap, because a string has at most 512 MB. */
+class BufferedLines {
+  readonly #parts: Buffer[] = [];
+  #text = '';
+
+  add(line: string): void {
+    this.#text += line;
+    if (this.#text.length >= PART_LENGTH) this.parts();
+  }
+
+  /** All lines. The caller may remove parts from the beginning. */
+  parts(): Buffer[] {
+    if (this.#text !== '') this.#parts.push(Buffer.from(this.#text));
+    this.#text = '';
+    return this.#parts;
+  }
 }
 
 /** Assigns indexes and timestamps. */

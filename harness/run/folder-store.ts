@@ -7,7 +7,7 @@ import { recordVersions, writePlan } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { logLimit, shortenLogs } from '../provision/log-limit.ts';
-import { memoryRecorder } from '../record/recorder.ts';
+import { openSimulationRecorder } from '../record/recorder.ts';
 import type { Result } from '../record/result.ts';
 import { openRunLog } from '../record/run-log.ts';
 import { shiftTimes } from '../record/shift-times.ts';
@@ -33,8 +33,7 @@ export function folderStore(prepared: PreparedTest, results: string, print: Prin
   const { folder, plan: written } = writePlan(results, prepared.plan);
   let plan = written;
   const runLog = openRunLog(folder, time);
-  // A simulated history is written at the end, because real timers and files must not take part in the simulation.
-  const memory = plan.runtime === 'sim' ? memoryRecorder(time) : undefined;
+  const simulated = plan.runtime === 'sim' ? openSimulationRecorder(folder, time) : undefined;
   const files = new ResultFiles(folder, print);
   return {
     get plan() {
@@ -44,17 +43,11 @@ export function folderStore(prepared: PreparedTest, results: string, print: Prin
     logFolder: folder,
     log: runLog.log,
     record() {
-      if (memory) return { recorder: memory, [Symbol.dispose]: () => memory.save(folder) };
+      if (simulated) return { recorder: simulated, [Symbol.dispose]: () => simulated.close() };
       return openRecording(folder, plan, time);
     },
-    history: () => memory?.bytes() ?? folder,
-    saveHistory() {
-      try {
-        memory?.save(folder);
-      } catch {
-        // The end of the recording tries again, and tells of the error.
-      }
-    },
+    history: () => (simulated?.flush() === false ? simulated.bytes() : folder),
+    saveHistory: () => void simulated?.flush(),
     begin(version) {
       shiftTimes(folder, plan.nodes, time.restart?.() ?? 0);
       if (version !== undefined) plan = recordVersions(folder, plan, { system: version });

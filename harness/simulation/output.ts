@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Something that a simulated node has printed. `at` is in virtual ms. */
@@ -8,18 +8,20 @@ export interface Printed {
   readonly text: string;
 }
 
-/** Write a node's output into the run's folder. Synchronously, because a simulated run cannot await file access. */
+/** Append to a node's output in the run's folder. Synchronously, because a simulated run cannot await file access. */
 export function writeOutput(folder: string, node: string, output: readonly Printed[]): void {
   const nodeFolder = join(folder, 'nodes', node);
   mkdirSync(nodeFolder, { recursive: true });
   const texts = { stdout: '', stderr: '' };
-  const bytes = { stdout: 0, stderr: 0 };
+  const sizeOf = (name: string): number =>
+    statSync(join(nodeFolder, name), { throwIfNoEntry: false })?.size ?? 0;
+  const bytes = { stdout: sizeOf('stdout.log'), stderr: sizeOf('stderr.log') };
   const times = output.map(({ at, stream, text }) => {
     texts[stream] += text;
     bytes[stream] += Buffer.byteLength(text);
     return `${JSON.stringify({ time: Math.round(at * 1e6), ...bytes })}\n`;
   });
-  writeFileSync(join(nodeFolder, 'stdout.log'), texts.stdout);
-  if (texts.stderr !== '') writeFileSync(join(nodeFolder, 'stderr.log'), texts.stderr);
-  writeFileSync(join(nodeFolder, 'times.jsonl'), times.join(''));
+  appendFileSync(join(nodeFolder, 'stdout.log'), texts.stdout);
+  if (texts.stderr !== '') appendFileSync(join(nodeFolder, 'stderr.log'), texts.stderr);
+  appendFileSync(join(nodeFolder, 'times.jsonl'), times.join(''));
 }

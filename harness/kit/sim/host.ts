@@ -225,7 +225,7 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
     records: [],
     write: (record) => {
       if (!isCurrent()) return;
-      const position = disk.records.push(record) - 1;
+      const position = disk.unsynced.push(record) - 1;
       // The rest of a name is usually a key or a number.
       kind = `${record[0]} ${/^[a-z]*/i.exec(record[1] as string)?.[0]} after ${machine.handles}`;
       context.onReaction?.('write', kind, machine.id);
@@ -236,7 +236,7 @@ function diskOf(machine: Machine, isCurrent: () => boolean): Host['disk'] {
     },
     sync: () =>
       new Promise((done) => {
-        const upTo = disk.records.length;
+        const upTo = disk.durable + disk.unsynced.length;
         if (upTo === disk.durable) return done();
         waiting.push(done);
         const synced = kind;

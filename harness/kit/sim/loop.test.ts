@@ -121,7 +121,7 @@ test.each<[string, () => unknown]>([
   await expect(runSimulation(timeline, () => world.ask('n1', 'useGlobal', 'x', null))).rejects.toThrow(
     /a node uses its host’s/,
   );
-  expect(world.nodeErrors).toHaveLength(1);
+  expect(world.nodeLogs.get('n1')?.filter(({ line }) => 'error' in line)).toHaveLength(1);
   // Afterwards the globals work again.
   expect(
     [Date.now(), Math.random(), new Date().getFullYear(), performance.now()].every(Number.isFinite),
@@ -148,3 +148,18 @@ test.each(['checkpoint', 'event loop'] as const)(
     expect(events).toEqual(['answer', 'refused', 'timer']);
   },
 );
+
+test('a machine keeps no record that is synced, and starts with all of them', async () => {
+  const timeline = new Timeline();
+  const world = new World({ timeline, seed: 1, nodes: ['n1'], make });
+  const machine = world.machine('n1');
+  const records = await runSimulation(timeline, async () => {
+    machine.start();
+    for (const value of [1, 2, 3]) await world.ask('n1', 'append', 'x', value);
+    const [before, unsynced] = [await world.ask('n1', 'records', 'x', null), [...machine.disk.unsynced]];
+    machine.kill();
+    machine.start();
+    return { before, unsynced, after: await world.ask('n1', 'records', 'x', null) };
+  });
+  expect(records).toEqual({ before: [1, 2, 3], unsynced: [], after: [1, 2, 3] });
+});

@@ -22,10 +22,10 @@ export class Machine {
   muted: Set<string> = new Set();
   status: Status | undefined;
   node: Node<Messages, Messages> | undefined;
-  /** What its disk held at the last start. */
+  /** What its disk held at the last start. Without a {@link file}, each sync adds its records. */
   contents: Contents | undefined;
-  /** The records that were written since, and how many of them are synced. */
-  readonly disk: { records: (string | JournalRecord)[]; durable: number } = { records: [], durable: 0 };
+  /** The records that are not synced yet, and the number of those before them since the last start. */
+  readonly disk: { unsynced: JournalRecord[]; durable: number } = { unsynced: [], durable: 0 };
   /** Only in a run with disk faults. Other runs cannot change a synced record, so they skip encoding the journal. */
   file: SimulatedJournalFile | undefined;
   /** The armed failpoint. It is disarmed by a restart. */
@@ -60,9 +60,9 @@ export class Machine {
 
   start(): void {
     if (this.up) return;
-    const records = this.file ? this.file.open() : this.disk.records;
+    const records = this.file ? this.file.open() : this.disk.unsynced;
     if (records === undefined) return;
-    Object.assign(this.disk, { records: [], durable: 0 });
+    Object.assign(this.disk, { unsynced: [], durable: 0 });
     this.contents = replay(records, this.file ? undefined : this.contents);
     this.up = true;
     this.handles = 'start';
@@ -83,11 +83,11 @@ export class Machine {
     );
   }
 
-  /** Whether the record at this position and the one before it are unsynced, and differ in their operation or name. */
+  /** Whether the unsynced record at this position follows another one, and differs from it in its operation or name. */
   mayTearAt(position: number): boolean {
-    const { records, durable } = this.disk;
-    const [before, after] = [records[position - 1], records[position]];
-    return position > durable && (before?.[0] !== after?.[0] || before?.[1] !== after?.[1]);
+    const { unsynced } = this.disk;
+    const [before, after] = [unsynced[position - 1], unsynced[position]];
+    return position > 0 && (before?.[0] !== after?.[0] || before?.[1] !== after?.[1]);
   }
 
   /**
@@ -96,15 +96,13 @@ export class Machine {
    */
   kill(): void {
     if (!this.up) return;
-    const { disk } = this;
+    const { unsynced } = this.disk;
     const isStalled = this.context.delays.stalledMs(this.id) > 0;
-    const mayKeep = this.random.below(3) === 0 || isStalled ? 0 : disk.records.length - disk.durable;
-    const tears = Array.from({ length: mayKeep }, (_, i) => disk.durable + i).filter((at) =>
-      this.mayTearAt(at),
-    );
+    const mayKeep = this.random.below(3) === 0 || isStalled ? 0 : unsynced.length;
+    const tears = Array.from({ length: mayKeep }, (_, i) => i).filter((at) => this.mayTearAt(at));
     const isTorn = tears.length > 0 && this.random.below(4) > 0;
-    disk.records.length = isTorn ? this.random.pick(tears) : disk.durable + this.random.below(mayKeep + 1);
-    this.file?.append(disk.records.slice(disk.durable), { sync: false });
+    unsynced.length = isTorn ? this.random.pick(tears) : this.random.below(mayKeep + 1);
+    this.file?.append(unsynced, { sync: false });
     this.up = false;
     this.muted = new Set();
     this.incarnation++;
@@ -121,10 +119,15 @@ export class Machine {
   /** Make the first `records` records of the journal durable. Returns false if the disk fails, which ends the node. */
   sync(records: number): boolean {
     const { disk } = this;
-    const hasFailed =
-      this.file && !this.file.append(disk.records.slice(disk.durable, records), { sync: true });
-    disk.durable = hasFailed ? disk.records.length : Math.max(disk.durable, records);
-    if (hasFailed) this.kill();
+    const synced = disk.unsynced.splice(0, Math.max(0, records - disk.durable));
+    disk.durable += synced.length;
+    // The running node does not notice: its own changes hide the contents.
+    if (!this.file) replay(synced, this.contents);
+    const hasFailed = this.file && !this.file.append(synced, { sync: true });
+    if (hasFailed) {
+      disk.unsynced.length = 0;
+      this.kill();
+    }
     return !hasFailed;
   }
 
@@ -134,7 +137,7 @@ export class Machine {
    */
   crashesAt(...points: readonly Failpoint[]): boolean {
     if (!points.some((reached) => reached === this.failpoint)) return false;
-    if (this.failpoint === 'before-append') this.disk.records.length = this.disk.durable;
+    if (this.failpoint === 'before-append') this.disk.unsynced.length = 0;
     this.kill();
     return true;
   }

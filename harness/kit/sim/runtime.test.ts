@@ -417,6 +417,29 @@ test('node logs are written to the run’s folder, with the stack traces of erro
   }
 });
 
+test('a long log is written while the node runs, and is complete afterwards', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'labrys-sim-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const linesOf = (name: string): string[] =>
+    readFileSync(join(folder, 'nodes', 'n1', name), 'utf8').split(/(?<=\n)/);
+  const numbers = Array.from({ length: 16_000 }, (_, i) => String(i));
+  const protocol: typeof make = ({ log }) => ({
+    start: () => numbers.forEach((number) => log(number)),
+    peer: {},
+    client: {},
+  });
+  await withCluster(async () => expect(linesOf('stdout.log').length).toBeGreaterThan(6000), {
+    folder,
+    protocol,
+  });
+  const lines = linesOf('stdout.log');
+  expect(lines.map((line) => (JSON.parse(line) as { log: string }).log)).toEqual(numbers);
+  let bytes = 0;
+  expect(linesOf('times.jsonl').map((line) => (JSON.parse(line) as { stdout: number }).stdout)).toEqual(
+    lines.map(({ length }) => (bytes += length)),
+  );
+});
+
 /** A node that writes 20 items and then a mark, and tells what it has. */
 const marking: typeof make = ({ disk, clock }) => ({
   start() {},

@@ -13,7 +13,7 @@ import { writeOutput } from '../../simulation/output.ts';
 import { timeOf } from '../../simulation/time.ts';
 import { Timeline } from '../../simulation/timeline.ts';
 import type { NetworkConditions } from '../../simulation/conditions.ts';
-import { World } from './world.ts';
+import { World, type LogLine } from './world.ts';
 
 /**
  * A runtime whose nodes run under virtual time. It implements the same interfaces as the other runtimes, for
@@ -39,7 +39,17 @@ export function simulate(
     },
     provision: async (blueprint) => {
       const world = new World({ timeline, seed, nodes: blueprint.nodes, make, conditions });
-      if (blueprint.folder !== '') world.messageLog = new MessageLog(timeline);
+      if (blueprint.folder !== '') {
+        world.messageLog = new MessageLog(timeline);
+        world.onOldLines = (id, lines) => {
+          try {
+            writeLines(blueprint.folder, id, lines);
+          } catch (error) {
+            // The node that logs must not get this error.
+            blueprint.log({ node: id, message: 'its log is incomplete', reason: (error as Error).message });
+          }
+        };
+      }
       return clusterOf(world, blueprint);
     },
   };
@@ -119,12 +129,15 @@ function nodeOf(machine: Machine, world: World, blueprint: Blueprint): Node {
 /** Write the logs and messages of all nodes into the run's folder. */
 function writeLogs(world: World, folder: string): void {
   if (world.messageLog === undefined) return;
-  for (const [id, lines] of world.nodeLogs)
-    writeOutput(
-      folder,
-      id,
-      lines.map(({ at, line }) => ({ at, stream: 'stdout', text: `${JSON.stringify(line)}\n` })),
-    );
+  for (const [id, lines] of world.nodeLogs) writeLines(folder, id, lines);
   // The fastest level leaves a fifth of the size.
   writeFileSync(join(folder, 'messages.jsonl.gz'), gzipSync(world.messageLog.toJsonLines(), { level: 1 }));
+}
+
+function writeLines(folder: string, id: string, lines: readonly LogLine[]): void {
+  writeOutput(
+    folder,
+    id,
+    lines.map(({ at, line }) => ({ at, stream: 'stdout', text: `${JSON.stringify(line)}\n` })),
+  );
 }

@@ -27,6 +27,14 @@ import type { NetworkConditions } from '../../simulation/conditions.ts';
 const RETRY_MS = 25;
 /** A request's signal is watched only after this time. Most are answered sooner, and to create a signal costs as much as a message. */
 const WATCH_SIGNAL_MS = 250;
+/** A node has at least this many of its log lines in memory. */
+const KEPT_LINES = 5000;
+
+/** `at` is in virtual ms. */
+export interface LogLine {
+  readonly at: number;
+  readonly line: object;
+}
 
 type Abortable = { readonly signal: AbortSignal };
 type ClientLink = Readonly<Record<'from' | 'to', string>>;
@@ -51,10 +59,10 @@ export interface WorldOptions {
 /** A simulated cluster whose machines run nodes of the kit. */
 export class World extends SimulatedNetwork implements SimContext, SimCluster {
   readonly machines: ReadonlyMap<string, Machine>;
-  /** Unexpected errors that nodes threw. */
-  readonly nodeErrors: string[] = [];
-  /** The log lines of each node, with their virtual times. */
-  readonly nodeLogs: ReadonlyMap<string, { readonly at: number; readonly line: object }[]>;
+  /** The latest log lines of each node. */
+  readonly nodeLogs: ReadonlyMap<string, LogLine[]>;
+  /** Receives the older ones. */
+  onOldLines: ((id: string, lines: readonly LogLine[]) => void) | undefined;
   /** Absent if nobody will read it. */
   messageLog: MessageLog | undefined;
   onReaction: SimContext['onReaction'];
@@ -174,7 +182,10 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
   }
 
   logLine(id: string, line: object): void {
-    this.nodeLogs.get(id)?.push({ at: this.now, line });
+    const lines = this.nodeLogs.get(id) ?? [];
+    if (lines.push({ at: this.now, line }) < 2 * KEPT_LINES) return;
+    const old = lines.splice(0, KEPT_LINES);
+    this.onOldLines?.(id, old);
   }
 
   reportsOf(id: string): ReportLog {
@@ -186,7 +197,6 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
     // Any other error that a request throws means that its outcome is unknown.
     if (uncaught || isMistake(error)) this.reportsOf(id).error(error);
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.nodeErrors.push(`${id}: ${text}`);
     this.logLine(id, { node: id, error: text });
   }
 
