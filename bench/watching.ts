@@ -1,34 +1,34 @@
 /**
- * Measures what the checks during a run cost: the processor time of the harness and its threads for a run on real nodes and for a simulated
- * one, with and without them. The two runs are processes that run at the same time, so a busy machine slows both alike. The time of real
- * nodes is not counted. Then it measures the memory of the excerpts over a million operations and more.
+ * Measures the checks during a run, on real nodes and in the simulation, for a register (`raft`) and for sessions (`causal`).
  *
- * node bench/watching.ts [seconds] [local|sim]
+ * - `cost`: the processor time of the harness and its threads, with and without the checks. The two runs are processes that run at the
+ *   same time, so a busy machine slows both alike. The time of real nodes is not counted.
+ * - `delay`: the wall time from one stale read to the progress line, once after a second and once after `seconds`. It prints the memory of
+ *   the main thread on the way, after a garbage collection. In the simulation, that includes the nodes.
+ *
+ * node bench/watching.ts [cost|delay] [seconds] [local|sim]
  */
 import { strict as assert } from 'node:assert';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { execa } from 'execa';
-import { Excerpts } from '../harness/judge/excerpt.ts';
+import type { Call, ClientBinding } from '../harness/client.ts';
 import { prepare } from '../harness/plan/prepare.ts';
 import { enterNamespace } from '../harness/provision/local/enter-namespace.ts';
-import type { Recorder } from '../harness/record/recorder.ts';
-import { runTest } from '../harness/run/run-test.ts';
+import { runTest, type Progress } from '../harness/run/run-test.ts';
 
-const [seconds = '30', only, ...ofChild] = process.argv.slice(2);
+type Runtime = 'local' | 'sim';
+
+const [measured, seconds = '30', only, ...ofChild] = process.argv.slice(2);
+
+/** Simulations forbid `performance`. */
+const wallSeconds = (): number => process.uptime();
 
 /** In µs for each operation. */
-async function processorTime(
-  system: string,
-  runtime: 'local' | 'sim',
-  isWatched: boolean,
-  length: number,
-): Promise<number> {
+async function processorTime(system: string, runtime: Runtime, isWatched: boolean): Promise<number> {
   using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
-  const time = length * (runtime === 'sim' ? 30_000 : 1000);
+  const time = Number(seconds) * (runtime === 'sim' ? 30_000 : 1000);
   const prepared = await prepare(system, { time, runtime, seed: 1 });
   const workload = isWatched ? prepared.workload : { ...prepared.workload, hasRegisters: undefined };
   const before = process.cpuUsage();
@@ -38,45 +38,109 @@ async function processorTime(
   return (user + kernel) / history.length;
 }
 
-async function compare(system: string, runtime: string): Promise<void> {
-  const inChild = async (kind: string): Promise<number> =>
-    Number((await execa(process.execPath, [import.meta.filename, seconds, runtime, system, kind])).stdout);
-  const [watched, without] = await Promise.all([inChild('watched'), inChild('without')]);
+/** After a moment, one read returns a value that its own session has written and overwritten. */
+class StaleRead {
+  /** When it has returned, by {@link wallSeconds}. */
+  at: number | undefined;
+  isDue = false;
+  readonly #written = new Map<string, readonly unknown[]>();
+
+  wrap(binding: ClientBinding): ClientBinding {
+    return {
+      ...binding,
+      open: async (connection) => {
+        const client = await binding.open(connection);
+        const through = (f: string) => async (call: Call) => {
+          const name = `${call.session.id} ${call.key}`;
+          return this.#answer(f, name, call.value, await client[f]?.(call));
+        };
+        return { ...client, read: through('read'), write: through('write') };
+      },
+    };
+  }
+
+  #answer(f: string, name: string, value: unknown, output: unknown): unknown {
+    if (!this.isDue || this.at !== undefined) return output;
+    const written = this.#written.get(name) ?? [];
+    if (f === 'write') this.#written.set(name, [...written, value]);
+    if (f === 'write' || written.length < 2) return output;
+    this.at = wallSeconds();
+    return written.at(-2);
+  }
+}
+
+async function delay(system: string, runtime: Runtime, after: number): Promise<string> {
+  using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+  const time = runtime === 'sim' ? 5 * 3_600_000 : (after + 60) * 1000;
+  const prepared = await prepare(system, { time, runtime, seed: 1 });
+  const stale = new StaleRead();
+  const clients = prepared.system.clients.map((binding) => stale.wrap(binding));
+  const [stop, abandon] = [new AbortController(), new AbortController()];
+  const memory: string[] = [];
+  let [began, told] = [0, ''];
+  const update = ({ invoked, hasViolation }: Progress): void => {
+    began ||= wallSeconds();
+    if (memory.length < 4 && wallSeconds() - began >= (after * (memory.length + 1)) / 4) {
+      globalThis.gc?.();
+      const { heapUsed, arrayBuffers } = process.memoryUsage();
+      memory.push(`${Math.round((heapUsed + arrayBuffers) / 1e6)} MB at ${invoked.toLocaleString('en')}`);
+      stale.isDue = memory.length === 4;
+    }
+    if (hasViolation !== true || stop.signal.aborted) return;
+    told = `told after ${(wallSeconds() - (stale.at ?? Number.NaN)).toFixed(1)} s`;
+    stop.abort();
+  };
+  const { result } = await runTest(
+    { ...prepared, system: { ...prepared.system, clients } },
+    {
+      results: results.path,
+      observer: { print: () => {}, update },
+      interrupts: { stop: stop.signal, abandon: abandon.signal },
+    },
+  );
+  assert.equal(result.verdict, 'violation', result.sentence);
+  assert(told !== '', 'the violation was found only at the end');
+  return `${told}; ${memory.join(', ')} operations; peak with the report ${process.resourceUsage().maxRSS >> 10} MB`;
+}
+
+async function measure(what: string, system: string, runtime: string): Promise<void> {
+  const inChild = async (kind: string): Promise<string> =>
+    (
+      await execa(process.execPath, [
+        '--expose-gc',
+        import.meta.filename,
+        what,
+        seconds,
+        runtime,
+        system,
+        kind,
+      ])
+    ).stdout;
+  if (what === 'delay') {
+    for (const after of ['1', seconds])
+      console.log(`${system}, ${runtime}, a stale read after ${after} s: ${await inChild(after)}`);
+    return;
+  }
+  const [watched = 0, without = 0] = (await Promise.all([inChild('watched'), inChild('without')])).map(
+    Number,
+  );
   const ratio = (watched / without).toFixed(2);
   console.log(
     `${system}, ${runtime}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`,
   );
 }
 
-function measureMemory(): void {
-  setFlagsFromString('--expose-gc');
-  const collectGarbage = runInNewContext('gc') as () => void;
-  const excerpts = new Excerpts();
-  let index = 0;
-  const counting = { invoke: () => index++, end: () => index++ } as unknown as Recorder;
-  const recorder = excerpts.observe(counting, { now: () => index });
-  for (let operation = 1; operation <= 3e6; operation++) {
-    const key = `x${Math.floor(operation / 2500) * 10 + (operation % 10)}`;
-    recorder.invoke(0, 'n1', 'write', key, operation);
-    recorder.end(0, 'ok', 'write', key, undefined);
-    if (operation % 5000 === 0) excerpts.next();
-    if (operation % 1e6 !== 0) continue;
-    collectGarbage();
-    const { heapUsed, arrayBuffers } = process.memoryUsage();
-    console.log(
-      `after ${operation / 1e6} million operations: ${Math.round((heapUsed + arrayBuffers) / 1e6)} MB`,
-    );
-  }
-}
-
 const [system, kind] = ofChild;
 if (system === undefined) {
-  for (const runtime of only === undefined ? ['local', 'sim'] : [only])
-    for (const each of ['raft', 'causal']) await compare(each, runtime);
-  measureMemory();
+  for (const what of measured === undefined ? ['cost', 'delay'] : [measured])
+    for (const runtime of only === undefined ? ['local', 'sim'] : [only])
+      for (const each of ['raft', 'causal']) await measure(what, each, runtime);
 } else {
   enterNamespace();
+  const runtime = only === 'sim' ? 'sim' : 'local';
   console.log(
-    await processorTime(system, only === 'sim' ? 'sim' : 'local', kind === 'watched', Number(seconds)),
+    measured === 'delay'
+      ? await delay(system, runtime, Number(kind))
+      : await processorTime(system, runtime, kind === 'watched'),
   );
 }
