@@ -1,4 +1,5 @@
 import * as fc from 'fast-check';
+import { execFileSync } from 'node:child_process';
 import { closeSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import {
   existsSync,
@@ -171,6 +172,53 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     overwrite(log, page.repeat(20), 0);
     expect(statSync(log).size).toBe(20 * PAGE);
     expect(await disk.faultHits('allocate')).toBe(0);
+  });
+
+  test('on a full disk a write into a hole fails, and a hole frees no blocks', async () => {
+    const path = join(diskDataIn(folders), 'sparse');
+    const page = fc.integer({ min: 0, max: 12 });
+    const step = fc.tuple(fc.constantFrom('write', 'truncate', 'fallocate'), page, fc.constantFrom(1, 2));
+    const perform = ([does, first, count]: readonly [string, number, number]): void => {
+      if (does === 'truncate') return truncateSync(path, first * PAGE);
+      if (does === 'fallocate')
+        return void execFileSync('fallocate', ['-o', `${first * PAGE}`, '-l', `${count * PAGE}`, path]);
+      const fd = openSync(path, 'r+');
+      try {
+        for (let i = first; i < first + count; i++) writeSync(fd, 'x', i * PAGE + 1);
+        fsyncSync(fd);
+      } finally {
+        closeSync(fd);
+      }
+    };
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), page, async (steps, cut) => {
+        rmSync(path, { force: true });
+        writeFileSync(path, '');
+        let blocks: number[] = [];
+        for (const [does, first, count] of steps) {
+          perform([does, first, count]);
+          blocks =
+            does === 'truncate'
+              ? blocks.filter((block) => block < first)
+              : [...new Set([...blocks, first, first + count - 1])];
+        }
+        await disk.markDurable();
+        await disk.setFault('allocate', { error: 'ENOSPC' });
+        try {
+          const pages = Array.from({ length: 15 }, (_, i) => i);
+          expect(pages.map((i) => outcomeOf(() => perform(['write', i, 1])))).toEqual(
+            pages.map((i) => (blocks.includes(i) ? 'ok' : 'ENOSPC')),
+          );
+          truncateSync(path, cut * PAGE);
+          expect(statfsSync(path).bavail).toBe(blocks.filter((block) => block >= cut).length);
+          rmSync(path);
+          expect(statfsSync(diskDataIn(folders)).bavail).toBe(blocks.length);
+        } finally {
+          await disk.setFault('allocate', {});
+        }
+      }),
+      { numRuns: 20 },
+    );
   });
 
   /** The different results of 40 attempts. One that has a chance of a half is missing once in 10¹² runs. */

@@ -85,8 +85,8 @@ static long blocks_under(const char *path) {
     struct stat about;
     if (fstatat(below, relative(path), &about, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(about.st_mode)) return 0;
     struct file *file = file_find(&about);
-    off_t size = file ? file_size(file) : about.st_size;
-    return about.st_nlink - names_removed_links(about.st_ino) > 1 ? 0 : (size + PAGE - 1) / PAGE;
+    if (about.st_nlink - names_removed_links(about.st_ino) > 1) return 0;
+    return file ? file_blocks(file) : (about.st_size + PAGE - 1) / PAGE;
 }
 
 static int fs_unlink(const char *path) {
@@ -211,7 +211,7 @@ static int fs_write(const char *path, const char *from, size_t size, off_t offse
     int error = fault_apply(WRITE, of_node);
     if (error) return error;
     lock();
-    long blocks = file_missing_blocks(file_of(info), offset + size);
+    long blocks = file_missing_blocks(file_of(info), offset, offset + size);
     unlock();
     error = blocks_allocate(blocks, of_node);
     if (!error && synced) error = fault_apply(SYNC, of_node);
@@ -269,12 +269,12 @@ static int fs_fallocate(const char *path, int mode, off_t offset, off_t length, 
     int error = fault_apply(WRITE, file_is_of_node(file));
     if (error) return error;
     lock();
-    long blocks = file_missing_blocks(file, offset + length);
+    long blocks = file_missing_blocks(file, offset, offset + length);
     unlock();
     error = blocks_allocate(blocks, file_is_of_node(file));
     if (error) return error;
     lock();
-    file_allocate(file, offset + length);
+    file_allocate(file, offset, offset + length);
     if (!mode) file_extend(file, offset + length);
     unlock();
     return 0;

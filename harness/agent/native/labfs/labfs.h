@@ -27,10 +27,11 @@ void file_unlinked(const struct stat *about);
 
 off_t file_size(const struct file *file);
 bool file_is_of_node(const struct file *file);
-/* The number of blocks that data up to `end` needs in addition to those that the file has. */
-long file_missing_blocks(const struct file *file, off_t end);
-/* Gives the file blocks up to `end`. Its size stays the same. */
-void file_allocate(struct file *file, off_t end);
+/* The number of blocks that data from `at` to `end` needs in addition to those that the file has. */
+long file_missing_blocks(const struct file *file, off_t at, off_t end);
+long file_blocks(const struct file *file);
+/* Gives the file blocks from `at` to `end`. Its size stays the same. */
+void file_allocate(struct file *file, off_t at, off_t end);
 int file_descriptor(const struct file *file);
 /* These return a number of bytes, or 0, or a negative errno. */
 ssize_t file_read(struct file *file, char *into, size_t size, off_t at);

@@ -21,6 +21,8 @@
 /* As in a kernel, data is written back at some time even without a sync: here when 256 MiB are pending. */
 #define MAX_PAGES 65536
 #define BUCKETS 4096
+/* Further holes of a file count as blocks. */
+#define MAX_HOLES 16
 
 struct page {
     off_t number;
@@ -28,6 +30,11 @@ struct page {
     bool unwritten;
     char data[PAGE];
     struct page *next;
+};
+
+/* Its ends are multiples of PAGE. */
+struct hole {
+    off_t from, to;
 };
 
 struct file {
@@ -38,8 +45,10 @@ struct file {
     off_t size, durable;
     /* Readers see the file below up to here. It is less than `durable` after a truncation that is not synced. */
     off_t visible;
-    /* The file has blocks up to here. Holes count as allocated. */
+    /* The file has blocks up to here, except in its holes. */
     off_t allocated;
+    struct hole hole[MAX_HOLES];
+    int holes;
     bool of_node;
     /* The number of failed syncs that have left unwritten pages. */
     long losses;
@@ -107,12 +116,12 @@ static void discard_pages(struct file *file, int kinds, off_t from) {
             } else at = &page->next;
 }
 
-/* Frees a file that is not open, if all its data is durable or it has been deleted. */
+/* Frees a file that is not open, if it has been deleted, or all its data is durable and it has no holes. */
 static void free_if_unused(struct file *file) {
     struct stat about;
     if (file->users > 0) return;
     bool deleted = fstat(file->fd, &about) == 0 && about.st_nlink == 0;
-    if (!deleted && (file->pages > 0 || file->size != file->durable || file->visible != file->durable)) return;
+    if (!deleted && (file->pages > 0 || file->holes > 0 || file->size != file->durable || file->visible != file->durable)) return;
     discard_pages(file, DIRTY | UNWRITTEN, 0);
     struct file **at = &files[file->inode % BUCKETS];
     while (*at != file) at = &(*at)->next;
@@ -138,11 +147,40 @@ long file_losses(const struct file *file) { return file->losses; }
 int file_descriptor(const struct file *file) { return file->fd; }
 bool file_is_of_node(const struct file *file) { return file->of_node; }
 
-long file_missing_blocks(const struct file *file, off_t end) {
-    return end > file->allocated ? (round_up(end) - file->allocated) / PAGE : 0;
+static off_t round_down(off_t at) { return at / PAGE * PAGE; }
+
+/* The number of blocks that two ranges have in common. */
+static long overlap(struct hole a, struct hole b) {
+    off_t from = a.from > b.from ? a.from : b.from, to = a.to < b.to ? a.to : b.to;
+    return to > from ? (to - from) / PAGE : 0;
 }
 
-void file_allocate(struct file *file, off_t end) {
+long file_missing_blocks(const struct file *file, off_t at, off_t end) {
+    struct hole range = {round_down(at), round_up(end)};
+    long blocks = overlap(range, (struct hole){file->allocated, range.to});
+    for (int i = 0; i < file->holes; i++) blocks += overlap(range, file->hole[i]);
+    return blocks;
+}
+
+long file_blocks(const struct file *file) { return file->allocated / PAGE - file_missing_blocks(file, 0, file->allocated); }
+
+static void add_hole(struct file *file, off_t from, off_t to) {
+    if (from < to && file->holes < MAX_HOLES) file->hole[file->holes++] = (struct hole){from, to};
+}
+
+static void remove_holes(struct file *file, struct hole range) {
+    for (int i = file->holes - 1; i >= 0; i--) {
+        struct hole hole = file->hole[i];
+        if (overlap(hole, range) == 0) continue;
+        file->hole[i] = file->hole[--file->holes];
+        add_hole(file, range.to, hole.to);
+        add_hole(file, hole.from, range.from);
+    }
+}
+
+void file_allocate(struct file *file, off_t at, off_t end) {
+    add_hole(file, file->allocated, round_down(at));
+    remove_holes(file, (struct hole){round_down(at), round_up(end)});
     if (end > file->allocated) file->allocated = round_up(end);
 }
 
@@ -230,7 +268,7 @@ ssize_t file_write(struct file *file, const char *from, size_t size, off_t at) {
         done += part;
     }
     if (at + (off_t)size > file->size) file->size = at + size;
-    file_allocate(file, at + size);
+    file_allocate(file, at, at + size);
     if (total_pages > MAX_PAGES) {
         int error = file_sync(file);
         if (error) return error;
@@ -276,7 +314,10 @@ void file_extend(struct file *file, off_t size) {
 }
 
 int file_truncate(struct file *file, off_t size) {
-    if (size >= file->size) return file_extend(file, size), 0;
+    if (size >= file->size) {
+        file_allocate(file, round_up(size), round_up(size));
+        return file_extend(file, size), 0;
+    }
     futimens(file->fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, {.tv_nsec = UTIME_NOW}});
     discard_pages(file, DIRTY | UNWRITTEN, size);
     struct page *last = *page_slot(file, size / PAGE);
@@ -284,8 +325,10 @@ int file_truncate(struct file *file, off_t size) {
     file->size = size;
     if (file->visible > size) file->visible = size;
     if (file->allocated > round_up(size)) {
-        blocks_freed((file->allocated - round_up(size)) / PAGE);
+        long before = file_blocks(file);
+        remove_holes(file, (struct hole){round_up(size), file->allocated});
         file->allocated = round_up(size);
+        blocks_freed(before - file_blocks(file));
     }
     return 0;
 }
@@ -300,8 +343,9 @@ static void crash(struct file *file, double keep, bool truncations, long *lost, 
             if (survives && end > file->durable) file->durable = end < file->size ? end : file->size;
         }
     discard_pages(file, DIRTY | UNWRITTEN, 0);
+    /* A truncation that is undone returns the blocks. */
+    if (file->visible < file->durable) file_allocate(file, file->visible, file->durable);
     file->size = file->visible = file->durable;
-    file_allocate(file, file->size);
 }
 
 void store_crash(double keep, bool truncations, long *lost, long *kept) {
