@@ -18,6 +18,7 @@ const PROGRAMS_CRASH_AT = ['write', 'write', 'sync', 'answer'] as const;
 /** These shares of the injections have the other faults of Node programs. */
 const TORN = { share: 0.6, withinMs: 1000 } as const;
 const FAILING_DISK = { share: 0.35, gapMs: 400, ms: [10, 600] } as const;
+const FAILING_RECOVERY = { share: 0.35, gapMs: 600, ms: [30, 300] } as const;
 const UNSYNCED_READS = { share: 0.3, gapMs: 800, ms: [30, 200] } as const;
 const RACE = { share: 0.5, gapMs: 400, stallMs: [5, 100] } as const;
 const GAPS_MS = [200, 600] as const;
@@ -30,6 +31,7 @@ const JUMP = { share: 0.4, gapMs: 500, ms: [100, 100_000] } as const;
  * - A node crashes at an event of its disk, and restarts at once. At a `further write`, it often keeps only the earlier records.
  *   At a `sync`, some peers never learn of the synced records. At a `write`, its disk hangs first, so that the node may act on records that the crash loses.
  * - A Node program loses its power after a write that can be torn. Or its disk fails or is full for a while, and it loses its power later.
+ *   Or reads fail while it recovers.
  *   Or it is killed at a write, answers reads after its restart, and then loses its power. Or all clients send a request while it waits for its disk.
  * - A wall clock jumps, and stays wrong until the scenario ends.
  *
@@ -103,6 +105,20 @@ export function backgroundFaults(
       cluster.burst();
       // The node stays free for other faults.
       cluster.stallSyncs([node], logUniform(...RACE.stallMs, random)).catch(orGiveUp);
+    });
+  if (hasDisks && !keepsMajority && happens(FAILING_RECOVERY.share))
+    repeat(FAILING_RECOVERY.gapMs, undefined, async (node) => {
+      const ms = (): number => logUniform(...FAILING_RECOVERY.ms, random);
+      await cluster.crash(node);
+      try {
+        await cluster.failRecovery(node, ms());
+        cluster.burst();
+        await cluster.sleep(ms());
+      } finally {
+        // It may have given up without an exit.
+        await cluster.crash(node);
+      }
+      await cluster.restart(node);
     });
   if (tolerated.has('wall clock') && happens(JUMP.share))
     repeat(JUMP.gapMs, undefined, (node) => {

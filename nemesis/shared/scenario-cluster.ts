@@ -11,6 +11,8 @@ import {
   type ClockName,
   type Skew,
   type Capability,
+  type DiskFault,
+  type DiskOperation,
   type Reaction,
   type Link,
   type Node,
@@ -52,6 +54,8 @@ export interface ScenarioCluster
    * it afterwards. `disk` must be {@link tolerated}.
    */
   failDisk(node: Node, ms: number): Promise<void>;
+  /** The same for reads, and for a killed node, which is started meanwhile: most programs read only while they recover. */
+  failRecovery(node: Node, ms: number): Promise<void>;
   /**
    * Let the syncs of these nodes hang for `ms`, and wait that long. Nodes of the kit that are killed right afterwards lose all that they have
    * written meanwhile. Does nothing unless pauses are {@link tolerated}.
@@ -146,6 +150,9 @@ const SECOND_CRASH = { share: 0.2, ms: 10 } as const;
 const POWER_LOSSES = ['power-failure', 'power-failure', 'torn-writes', 'lost-names'] as const;
 /** A log of short records needs a new block only every few seconds. */
 const FAILED_CALL_MS = 2500;
+const FAILED_READ_MS = 200;
+/** The shares of reads that fail. With a small one, a late read of the recovery fails first. */
+const FAILING_READS = [0.1, 0.3, 0.5] as const;
 
 type Crash = 'kill' | PowerLoss;
 
@@ -293,6 +300,24 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     }
   };
 
+  const failDisk = async (node: Node, operation: DiskOperation, trouble: DiskFault, ms: number): Promise<void> => {
+    const disk = diskOf(node);
+    await disk.setFault(operation, trouble);
+    note(operation === 'allocate' ? 'disk-full' : `disk-error in ${operation}s of`, [node]);
+    try {
+      if (operation === 'read') {
+        await node.start();
+        note('start', [node]);
+      }
+      const hasFailed = async () => (await disk.faultHits(operation)) > 0 || undefined;
+      const withinMs = operation === 'read' ? FAILED_READ_MS : FAILED_CALL_MS;
+      if (await until('a failed call', hasFailed, withinMs).catch(orGiveUp)) await sleep(ms);
+    } finally {
+      await disk.setFault(operation, {});
+      note('repair the disk of', [node]);
+    }
+  };
+
   const { clients } = context;
   const cluster: ScenarioCluster = {
     nodes: nodes.filter(({ name }) => !context.impaired.has(name)),
@@ -321,22 +346,15 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     resume: (...on) => bringBack('resume', on),
     kill: (...on) => kill(on, drawCrash()),
     crash: (node, how = random.pick(POWER_LOSSES)) => kill([node], how),
-    failDisk: async (node, ms) => {
-      const disk = diskOf(node);
-      const [name, operation, trouble] = random.pick([
-        ['disk-full', 'allocate', { error: 'ENOSPC', freePages: random.pick([0, 0, 0, 1]) }],
-        ['disk-error', random.pick(['write', 'sync', 'sync'] as const), { error: 'EIO', share: 0.5 }],
+    failDisk: (node, ms) => {
+      const [operation, trouble] = random.pick([
+        ['allocate', { error: 'ENOSPC', freePages: random.pick([0, 0, 0, 1]) }],
+        [random.pick(['write', 'sync', 'sync'] as const), { error: 'EIO', share: 0.5 }],
       ] as const);
-      await disk.setFault(operation, trouble);
-      note(operation === 'allocate' ? name : `${name} in ${operation}s of`, [node]);
-      try {
-        const hasFailed = async () => (await disk.faultHits(operation)) > 0 || undefined;
-        if (await until('a failed call', hasFailed, FAILED_CALL_MS).catch(orGiveUp)) await sleep(ms);
-      } finally {
-        await disk.setFault(operation, {});
-        note('repair the disk of', [node]);
-      }
+      return failDisk(node, operation, trouble, ms);
     },
+    failRecovery: (node, ms) =>
+      failDisk(node, 'read', { error: 'EIO', share: random.pick(FAILING_READS) }, ms),
     killWhileSending: async (node, peers, ms) => {
       if (node.mute && peers.length > 0) {
         node.mute(peers.map(({ name }) => name));

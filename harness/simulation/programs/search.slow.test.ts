@@ -31,7 +31,7 @@ test('a correct server passes, although scenarios cut its power and break its di
 });
 
 // Each needs a fault at another moment.
-test.each(['no-sync-at-start', 'keeps-torn-end', 'ignores-sync-error', 'replays-twice'])(
+test.each(['no-sync-at-start', 'ignores-log-error', 'keeps-torn-end', 'ignores-sync-error', 'replays-twice'])(
   'a swarm finds the bug %s',
   async (bug) => expect((await swarm(70, bug)).at(-1)?.result.verdict).toBe('violation'),
 );

@@ -20,6 +20,8 @@ export default defineSystem({
     'answers-next-batch': 'a sync also acknowledges the writes that have arrived meanwhile',
     'reads-before-sync': 'reads return writes that are not durable yet',
     'no-sync-at-start': 'reads return what a killed process has written and not synced',
+    'ignores-log-error': 'a log that cannot be read is taken for an empty one',
+    'ignores-snapshot-error': 'a snapshot that cannot be read is taken for a missing one',
     'no-checksum': 'recovery parses a torn record',
     'keeps-torn-end': 'new records are appended behind a torn one',
     'ignores-short-write': 'the rest of a record that a full disk has taken in part is not written',
