@@ -300,7 +300,12 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     }
   };
 
-  const failDisk = async (node: Node, operation: DiskOperation, trouble: DiskFault, ms: number): Promise<void> => {
+  const failDisk = async (
+    node: Node,
+    operation: DiskOperation,
+    trouble: DiskFault,
+    ms: number,
+  ): Promise<void> => {
     const disk = diskOf(node);
     await disk.setFault(operation, trouble);
     note(operation === 'allocate' ? 'disk-full' : `disk-error in ${operation}s of`, [node]);

@@ -32,8 +32,8 @@ export class SimulatedProcess implements SocketOwner {
   #blockedBy: number | undefined = 0;
   /** The synchronous call for files that has not taken effect. */
   #fileCall: FileOperation | undefined;
-  /** The bytes of the asynchronous writes that have not taken effect, by request. */
-  readonly #unwritten = new Map<number, Uint8Array>();
+  /** The asynchronous calls for files that have not taken effect, by request. */
+  readonly #pending = new Map<number, FileOperation>();
   /** What the pool has read since the last turn. It does not wake the process. */
   readonly #filled: Event[] = [];
   #unblocking: Event | undefined;
@@ -186,8 +186,16 @@ export class SimulatedProcess implements SocketOwner {
           call[1],
           call.length > 2 ? (call.slice(2) as unknown as FileOperation) : undefined,
         );
-      case 'changed':
-        return this.#unwritten.get(call[1])?.set(call[2]);
+      case 'changed': {
+        const operation = this.#pending.get(call[1]);
+        return operation?.[0] === 'write' ? operation[3].set(call[2]) : undefined;
+      }
+      case 'reopened':
+        for (const [request, [name, handle, ...rest]] of this.#pending)
+          // A sync forgets what it had found in the other file.
+          if (handle === call[1])
+            this.#pending.set(request, [name, call[2], ...(name === 'sync' ? [] : rest)] as never);
+        return;
       case 'transform':
         return void machine.world.after(0, () => this.deliver(['done', call[1], null, transform(call[2])]));
       case 'spawn':
@@ -221,21 +229,28 @@ export class SimulatedProcess implements SocketOwner {
   }
 
   /** Give the pool an operation on files, or a computation. */
-  #submit(request: number, operation: FileOperation | undefined): void {
+  #submit(request: number, given: FileOperation | undefined): void {
     const { disk } = this.#machine;
-    if (operation?.[0] === 'write') this.#unwritten.set(request, operation[3]);
+    const pending = this.#pending;
+    if (given) pending.set(request, given);
     this.#pool.submit({
       begin: () => {
-        operation &&= disk.fileSystem.begin(operation);
-        return operation ? disk.durationOf(operation) : 0;
+        const operation = pending.get(request);
+        if (operation === undefined) return 0;
+        pending.set(request, disk.fileSystem.begin(operation));
+        return disk.durationOf(operation);
       },
       perform: () => {
-        this.#unwritten.delete(request);
+        const operation = pending.get(request);
+        pending.delete(request);
         const done: Done = operation ? this.#accessFile(request, operation) : ['done', request, null];
         if (done[3] instanceof Uint8Array) this.#filled.push(['filled', request, done[3]]);
         return () => this.deliver(done);
       },
-      interrupt: () => operation && disk.fileSystem.interrupt(operation),
+      interrupt: () => {
+        const operation = pending.get(request);
+        if (operation) disk.fileSystem.interrupt(operation);
+      },
     });
   }
 

@@ -90,6 +90,8 @@ export type Call =
   | readonly ['job', request: number, ...(FileOperation | [])]
   /** The program has changed the buffer of a job that writes. */
   | readonly ['changed', request: number, bytes: Uint8Array]
+  /** A descriptor has been closed and opened again. The jobs that have not used it yet reach the new file. */
+  | readonly ['reopened', oldHandle: number, handle: number]
   | readonly ['transform', request: number, Transform]
   | ThreadCall
   | SocketCall

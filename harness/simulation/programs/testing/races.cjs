@@ -55,6 +55,17 @@ function firstByte() {
   return String(byte);
 }
 
+/** Which file a write reaches if its descriptor is closed in this way, and another file is opened. */
+async function fileOfLateWrite(close) {
+  const first = fs.openSync('first', 'w');
+  const written = new Promise((done) => fs.write(first, 'a', done));
+  const closed = close(first);
+  const second = fs.openSync('second', 'w');
+  const [error] = await Promise.all([written, closed]);
+  fs.closeSync(second);
+  return error?.code ?? String(['first', 'second'].filter((name) => fs.statSync(name).size > 0));
+}
+
 /** By name: all that is possible, and the case. */
 const cases = {
   'the reads of two writes': [
@@ -211,6 +222,7 @@ const cases = {
         buffer.write('n');
       }),
   ],
+  'a write that is pending when its file is closed': [['first', 'second', 'EBADF'], () => fileOfLateWrite(fs.closeSync)],
   'two reads into one buffer': [
     ['aa', 'ab', 'bb'],
     async () => {
@@ -270,6 +282,7 @@ const cases = {
 const lastByte = firstByte();
 const afterExit = {
   'a write that was pending at the exit': [['x'], () => lastByte],
+  'a write before a close in a pool of one thread': [['first'], () => fileOfLateWrite((file) => new Promise((done) => fs.close(file, done)))],
   'jobs in a pool of one thread': [['a b c d'], () => order({ a: hash, b: stat, c: hash, d: stat })],
 };
 

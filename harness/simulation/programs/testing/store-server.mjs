@@ -33,11 +33,15 @@ async function sync(path) {
 // Recovery. After a kill, the files may have contents that are not durable yet.
 const log = await open('log', fs.constants.O_RDWR | fs.constants.O_CREAT);
 const snapshot = await readFile('snapshot', 'utf8').catch((error) =>
-  error.code === 'ENOENT' || BUG === 'ignores-snapshot-error' ? '{ "applied": 0, "lists": {} }' : Promise.reject(error),
+  error.code === 'ENOENT' || BUG === 'ignores-snapshot-error'
+    ? '{ "applied": 0, "lists": {} }'
+    : Promise.reject(error),
 );
 let { applied, lists } = JSON.parse(snapshot);
 let [end, records] = [0, 0];
-const text = await readFile('log', 'latin1').catch((error) => BUG === 'ignores-log-error' ? '' : Promise.reject(error));
+const text = await readFile('log', 'latin1').catch((error) =>
+  BUG === 'ignores-log-error' ? '' : Promise.reject(error),
+);
 for (const line of text.split('\n').slice(0, -1)) {
   const json = line.slice(line.indexOf(' ') + 1);
   if (BUG !== 'no-checksum' && line !== `${crc32(json)} ${json}`) break;

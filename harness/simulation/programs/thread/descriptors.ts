@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { FileOperation, OpenMode } from '../../file-system.ts';
 import { isOnDisk, withoutDrive } from '../paths.ts';
 import { builtin, internalBinding } from './internals.ts';
-import { afterJob, block, call, resets, soon, type Outcome } from './kernel.ts';
+import { afterJob, block, call, requests, resets, soon, type Outcome } from './kernel.ts';
 import { performOnRealFiles } from './real-files.ts';
 
 /** A system call, whether it is for the simulated disk, and the program's buffer that it uses. */
@@ -21,7 +21,13 @@ type OpenFile =
 const FIRST_DESCRIPTOR = 17;
 const STREAMS = ['stdin', 'stdout', 'stderr'] as const;
 const descriptors = new Map<number, OpenFile>(STREAMS.map((stream, fd) => [fd, { stream }]));
+/** The descriptors whose `close` has not completed. No other file gets their numbers. */
+const closing = new Set<number>();
+/** The latest handle of the simulated disk that each descriptor has had. */
+const lastHandles = new Map<number, number>();
 resets.push(() => {
+  closing.clear();
+  lastHandles.clear();
   for (const file of descriptors.values())
     if ('handle' in file && !file.isOnDisk) performOnRealFiles(['close', file.handle]);
   descriptors.clear();
@@ -98,16 +104,23 @@ export function* open(path: Path, mode: OpenMode): Steps<number> {
         canWrite: mode.write,
       };
   let fd = FIRST_DESCRIPTOR;
-  while (descriptors.has(fd)) fd++;
+  while (descriptors.has(fd) || closing.has(fd)) fd++;
   descriptors.set(fd, file);
+  if ('handle' in file && file.isOnDisk) {
+    const last = lastHandles.get(fd);
+    if (last !== undefined && requests.size > 0) call('reopened', last, file.handle);
+    lastHandles.set(fd, file.handle);
+  }
   return fd;
 }
 
 export function* close(fd: number): Steps<undefined> {
   yield* atDescriptor(fd, 'close', (handle) => {
     descriptors.delete(fd);
+    closing.add(fd);
     return ['close', handle];
   });
+  closing.delete(fd);
 }
 
 export function runSync<T>(steps: Steps<T>): T {
