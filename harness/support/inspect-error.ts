@@ -36,4 +36,4 @@ export function errorLine(lines: readonly string[]): string | undefined {
 export const isErrorLine = (line: string): boolean => ERROR_LINE.test(line);
 
 const ERROR_LINE =
-  /^(Caused by: |\S+ )?([\w.]*(Error|Exception)( \[\w+\])?|panic|fatal|FATAL|ERROR):? \S|^Kernel pid terminated/;
+  /^(?!at )(Caused by: |\S+ |\[)?([\w.]*(Error|Exception)( \[\w+\])?|panic|fatal|FATAL|ERROR):? \S|^Kernel pid terminated/;
