@@ -59,8 +59,16 @@ test.each([
     ],
     'Kernel pid terminated (x) ("{badmatch,1}")',
   ],
-  ['Node, with a function that is named like an error', ['Error: full', '    at onError (a.js:1:2)'], 'Error: full'],
-  ['Node, without a stack', ['[Error: EIO: i/o error, read] {', '  errno: -5', '}'], '[Error: EIO: i/o error, read] {'],
+  [
+    'Node, with a function that is named like an error',
+    ['Error: full', '    at onError (a.js:1:2)'],
+    'Error: full',
+  ],
+  [
+    'Node, without a stack',
+    ['[Error: EIO: i/o error, read] {', '  errno: -5', '}'],
+    '[Error: EIO: i/o error, read] {',
+  ],
   ['a shell', ['starting', 'sh: 1: etcd: not found', ''], 'sh: 1: etcd: not found'],
   ['any language, without output', [], undefined],
 ])('the error line of a program in %s is found', (_, lines, expected) => {

@@ -35,6 +35,15 @@ async function listening(server, use) {
 
 const cases = {
   process: () => [isMainThread, process.argv.length, process.execArgv, process.stdout.fd],
+  'the stack of an error of a file': () =>
+    [fs.openSync, (path) => fs.readFileSync(path, 'utf8')].map((call) => {
+      try {
+        return call('missing');
+      } catch ({ stack }) {
+        const lines = stack.split('\n');
+        return [lines[0], lines.find((line) => line.includes('file:'))];
+      }
+    }),
   async 'order of callbacks'() {
     const order = [];
     await new Promise((done) =>

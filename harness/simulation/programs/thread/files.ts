@@ -311,6 +311,17 @@ const promised = <T>(steps: Steps<T>): Promise<T | undefined> =>
     runAsync(steps, (error, result) => (error ? fail(error as Error) : done(result))),
   );
 
+/** The same function, whose errors have no frames of the simulation. These would take the place of the program's. */
+const asNative = (work: (...args: Internal[]) => unknown) =>
+  function native(...args: Internal[]): unknown {
+    try {
+      return work(...args);
+    } catch (error) {
+      Error.captureStackTrace(error as Error, native);
+      throw error;
+    }
+  };
+
 /** A function of the binding. It is asynchronous if one of its arguments is a request, or the symbol for promises. */
 const inAllForms =
   (operation: Operation) =>
@@ -362,7 +373,7 @@ class FileJob {
 export const files: Replacements = {
   fs: () => ({
     ...Object.fromEntries(
-      Object.entries(operations).map(([name, operation]) => [name, inAllForms(operation)]),
+      Object.entries(operations).map(([name, operation]) => [name, asNative(inAllForms(operation))]),
     ),
     // The loader of modules calls these two for thousands of paths.
     internalModuleStat(...args: string[]) {
@@ -373,11 +384,11 @@ export const files: Replacements = {
         ? (fileError('ENOENT', 'stat') as NodeJS.ErrnoException).errno
         : Number(isFolder(status));
     },
-    readFileUtf8(file: Path | number, flags: number) {
+    readFileUtf8: asNative((file: Path | number, flags: number) => {
       const path = typeof file === 'number' ? '' : absolute(file);
       const isReal = path === file && flags === O_RDONLY && !isOnDisk(path) && !isHidden(path);
       return isReal ? nativeFiles.readFileUtf8(path, flags) : runSync(readFile(file, flags)).toString();
-    },
+    }),
     ReadFileJob: function (path: Path, flags: number) {
       return new FileJob(
         (function* () {
