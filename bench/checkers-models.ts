@@ -279,7 +279,8 @@ async function measureSize(transactions: number, folder: string): Promise<void> 
       parts.push(measureAwdit(values.awdit, row.awdit, file, valid));
     }
     console.log(`${name}, ${transactions.toLocaleString('en')}: ${parts.join('; ')}`);
-    assert.equal(ours.valid, valid);
+    if ('staleBy' in shape) assert.notEqual(ours.valid, 'unknown');
+    else assert.equal(ours.valid, valid);
   }
 }
 

@@ -60,8 +60,8 @@ function checkUnique(txns: Transactions, hasTimelyWrites: boolean, budget: Budge
   return withinBudget(
     () => {
       const { explains, order, core } = hasTimelyWrites
-        ? schedule({ ...analysis, ...REQUIREMENT, hasTimelyWrites }, budget)
-        : new OrderSearch(analysis, REQUIREMENT).attempt(Infinity, budget);
+        ? schedule({ ...analysis, ...REQUIREMENT, timelyWrites: 'required' }, budget)
+        : new OrderSearch(analysis, REQUIREMENT).decide(budget);
       if (explains === true) return proven(txns, order);
       if (explains === undefined) return verdictFrom(NAME, { reason: whyUnknown(budget.reached()) });
       const operations = withChainWriters(analysis, core).map((t) => txns.operation[t]);

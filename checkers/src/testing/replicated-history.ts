@@ -24,6 +24,11 @@ export interface ReplicatedLoad extends Partial<Replication> {
    * shows that, and it violates every causal model. With more steps it violates monotonic atomic view.
    */
   readonly hasViolation?: boolean;
+  /**
+   * One transaction in the middle reads a value that is so many writes of its key older than the store's answer, besides another
+   * value. Whether another order of the writes explains that is not known in advance.
+   */
+  readonly staleBy?: number;
 }
 
 /** A history that satisfies the model of its store and, if it is long enough, no stronger one. */
@@ -101,5 +106,22 @@ export function replicatedHistory(load: ReplicatedLoad): SimulatedTransaction[] 
       open--;
     }
   }
+  if (load.staleBy) makeStale(rows, load.staleBy);
   return rows;
+}
+
+function makeStale(rows: readonly SimulatedTransaction[], writes: number): void {
+  const written = new Map<unknown, Steps[number][2][]>();
+  for (const [i, { t, ops }] of rows.entries()) {
+    if (t !== 'ok') continue;
+    const reads = ops.filter(([f]) => f === 'r');
+    if (2 * i > rows.length && reads.length > 1) {
+      const values = written.get(reads[0][1]) ?? [];
+      const older = values.indexOf(reads[0][2]) - writes;
+      if (older >= 0) return void (reads[0][2] = values[older]);
+    }
+    for (const [f, key, value] of ops)
+      if (f === 'w') (written.get(key) ?? written.set(key, []).get(key))?.push(value);
+  }
+  throw new RangeError(`no key that is read has ${writes} earlier writes`);
 }

@@ -84,6 +84,11 @@ export class Budget {
     if (this.isOver()) throw new BudgetExceeded(this.reached());
   }
 
+  /** Whether an array of this size fits into the memory. */
+  hasRoomFor(bytes: number): boolean {
+    return bytes <= this.#limits.memoryBytes;
+  }
+
   /** Throws if an array of this size exceeds the memory. Smaller ones may still be tried. */
   reserve(bytes: number): void {
     const limit = tooLarge(bytes, this.#limits);

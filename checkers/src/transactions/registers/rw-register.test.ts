@@ -16,6 +16,15 @@ import {
   simulatedTransactions,
 } from '../../testing/transaction-history.ts';
 import type { SimulatedTransaction } from '../../testing/transaction-history.ts';
+import { Budget } from '../../tools/budget.ts';
+import type { Transactions } from '../columns.ts';
+import { Findings } from '../findings.ts';
+import { internalAnomalies } from '../internal.ts';
+import { forcedCycle } from './forced-order.ts';
+import type { OrderRequirement } from './minimal-core.ts';
+import { analyseRegisters } from './register-versions.ts';
+import { schedule } from './schedule/schedule.ts';
+import { closedSubHistoryOf } from './sub-history.ts';
 import { NO_READS } from '../verdict.ts';
 
 const kinds = (text: string): string[] =>
@@ -119,6 +128,59 @@ test('the result agrees with brute force on small random histories', () => {
     }),
     { numRuns: runs(1500) },
   );
+});
+
+const requirements = fc.record({
+  family: fc.constantFrom('data', 'process' as const),
+  snapshot: fc.boolean(),
+});
+/** The transactions of a small history in which only the order can be wrong. */
+const orderProblems = fc
+  .tuple(seeds, fc.constantFrom(0, 0.3))
+  .map(([seed, unknown]) => {
+    const random = fractions(seed + 1);
+    const rows = randomHistory(seed).map((row, t) =>
+      random() < unknown ? { ...row, p: 3 + t, t: 'info' as const, e: null } : row,
+    );
+    const findings = new Findings();
+    const analysis = analyseRegisters(fromSimulation(rows), findings);
+    internalAnomalies(analysis.txns, findings);
+    return { analysis, findings };
+  })
+  .filter(({ findings }) => findings.found.length === 0)
+  .map(({ analysis }) => analysis);
+
+function hasOrderByForce(txns: Transactions, { family, snapshot }: OrderRequirement): boolean {
+  return (snapshot ? snapshotIsolatedByForce : serializableByForce)(
+    txns,
+    family === 'data' ? 'nothing' : 'sessions',
+  );
+}
+
+test('a search that assumes timely writes agrees with brute force, which does not', () => {
+  fc.assert(
+    fc.property(orderProblems, requirements, (analysis, requirement) => {
+      const { explains } = schedule({ ...analysis, ...requirement, timelyWrites: 'assumed' }, new Budget());
+      expect(explains).toBe(hasOrderByForce(analysis.txns, requirement));
+    }),
+    { numRuns: runs(1500) },
+  );
+});
+
+test('the transactions of a forced cycle have no order on their own', () => {
+  let cycles = 0;
+  fc.assert(
+    fc.property(orderProblems, requirements, (analysis, requirement) => {
+      const { txns, writers } = analysis;
+      const core = forcedCycle(analysis, requirement, Infinity, new Budget());
+      if (core.length === 0) return;
+      cycles++;
+      expect(hasOrderByForce(txns, requirement)).toBe(false);
+      expect(hasOrderByForce(closedSubHistoryOf(txns, core, writers), requirement)).toBe(false);
+    }),
+    { numRuns: runs(1500) },
+  );
+  expect(cycles).toBeGreaterThan(0);
 });
 
 test('with repeated values the result is unknown or agrees with brute force', () => {

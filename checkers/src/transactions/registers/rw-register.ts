@@ -28,7 +28,8 @@ import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts'
 import { replay, replaySnapshots } from '../replay.ts';
 import { minimalCoreOfSources, searchSources } from './search-sources.ts';
 import type { Schedule } from './schedule/schedule.ts';
-import { OrderSearch } from './order-search.ts';
+import { FIRST_UNDOS, OrderSearch } from './order-search.ts';
+import { withoutSessions } from './sub-history.ts';
 import {
   describeKnown,
   HAS_LISTS,
@@ -160,8 +161,6 @@ function judge(
 
 /** The number of transactions above which a level that holds is not followed by all others. */
 const MAX_FOR_WHOLE_MAP = 50_000;
-/** The effort of the first search for an order, and of those for levels that were not requested: see {@link OrderSearch.attempt}. */
-const FIRST_UNDOS = 4;
 
 /** Decides the requested level, then the others. Returns the reason if the requested one is undecided. */
 function judgeUniqueValues(
@@ -207,8 +206,10 @@ function judgeUniqueValues(
     }
     const mayGoOn = (): boolean => isOpen(level) && exact?.isOver === false;
     if (mayGoOn()) atomicReads();
-    for (let undos = 4 * FIRST_UNDOS; mayGoOn(); undos *= 4)
+    for (let undos = 4 * FIRST_UNDOS; mayGoOn(); undos *= 4) {
+      exact?.inferCycle(undos, budget);
       for (const search of proving) if (mayGoOn()) attempt(search, undos);
+    }
     if (isOpen(level)) proving.forEach(recordRefutation);
   } else if (
     isOpen(level) &&
@@ -329,9 +330,7 @@ const AXIOMS = { 'monotonic atomic view': 'read committed', 'read atomic': 'read
 type AtomicLevel = keyof typeof AXIOMS;
 
 function checkAxioms(txns: Transactions, level: AtomicLevel, budget: Budget): Verdict {
-  const process = txns.process.map((_, t) => t);
-  const processes = [...txns.process].map((p) => txns.processes[p]);
-  return checkWithin({ ...txns, process, processes }, { level: AXIOMS[level] }, budget);
+  return checkWithin(withoutSessions(txns), { level: AXIOMS[level] }, budget);
 }
 
 /** Decides the levels between read committed and parallel snapshot isolation. Lost updates are among the findings. */

@@ -81,3 +81,9 @@ export function writersOfVersions(txns: Transactions): ReadonlyMap<number, numbe
     }
   return writers;
 }
+
+/** The same transactions, each in a session of its own. */
+export function withoutSessions(txns: Transactions): Transactions {
+  const process = txns.process.map((_, t) => t);
+  return { ...txns, process, processes: [...txns.process].map((p) => txns.processes[p]) };
+}

@@ -134,6 +134,23 @@ export class LearnedConstraints {
     return undefined;
   }
 
+  /** Forgets all constraints, in a time that is linear in their number. */
+  clear(): void {
+    for (const move of this.#move) this.#first[move] = -1;
+    const lists = [
+      this.#next,
+      this.#move,
+      this.#waitsFor,
+      this.#alternatives,
+      this.#position,
+      this.#reasons,
+      this.#cycle,
+      this.#isDropped,
+    ];
+    for (const list of lists) list.length = 0;
+    this.#droppedWith.clear();
+  }
+
   positionOf(constraint: number): number {
     return this.#position[constraint];
   }

@@ -23,7 +23,7 @@ export interface Schedule {
   readonly explains: boolean | undefined;
   /** The moves in order. A move is a transaction or, with snapshots, half of one: see {@link startOf}. */
   readonly order: Int32Array;
-  /** Transactions that have no valid order on their own. */
+  /** Transactions that have no valid order on their own. If the search gave up, some of those that made it hard. */
   readonly core: readonly number[];
   readonly conflicts: number;
 }
@@ -38,10 +38,13 @@ export interface ScheduleProblem {
   /** Whether transactions read at one moment and write at a later one, as under snapshot isolation. */
   readonly snapshot: boolean;
   /**
-   * Whether to look only for orders in which the writes of each key respect real time, as they do in most stores, however
-   * stale the reads are. That leaves few choices. If there is no such order, there may still be another one.
+   * Whether the writes of each key respect real time, as they do in most stores, however stale the reads are. That leaves few choices.
+   *
+   * - `required`: only such orders are searched for. If there is none, there may still be another one.
+   * - `assumed`: when some transactions have no such order, the assumption is dropped among them, and kept for all others. So the
+   *   result does not depend on it.
    */
-  readonly hasTimelyWrites?: boolean;
+  readonly timelyWrites?: 'required' | 'assumed';
 }
 
 /** With snapshots, transaction `t` consists of two moves: it reads at `2t` and writes at `2t + 1`. */
@@ -96,6 +99,8 @@ class Scheduler {
   readonly #window: RealTimeWindow;
   readonly #chainOrder: RealTimeChainOrder | undefined;
   readonly #chainStrength: number;
+  /** If timely writes are only assumed: the transactions among which that is a guess. */
+  readonly #exempt: Set<number> | undefined;
   readonly #constraints: LearnedConstraints;
   /** The transaction that must precede this one, if sessions matter. */
   readonly #previous: Int32Array;
@@ -109,6 +114,8 @@ class Scheduler {
   readonly #isOnPath: Uint8Array;
   /** For each move, the strength up to which it makes no more guesses, because one has closed a cycle. */
   readonly #givenUp: Uint8Array;
+  /** The last transactions that had no order with timely writes. */
+  #untimely: readonly number[] | undefined;
   #conflicts = 0;
   #undone = 0;
 
@@ -132,7 +139,8 @@ class Scheduler {
       realTime || txns.timed
         ? new RealTimeChainOrder(txns, writers, versions, executed, realTime ? 'accesses' : 'writes')
         : undefined;
-    this.#chainStrength = realTime || problem.hasTimelyWrites ? CERTAIN : WRITTEN_LATER;
+    this.#chainStrength = realTime || problem.timelyWrites ? CERTAIN : WRITTEN_LATER;
+    this.#exempt = !realTime && problem.timelyWrites === 'assumed' ? new Set() : undefined;
     this.#previous =
       family === 'data' ? new Int32Array(n).fill(-1) : previousInSession(txns, reads.committed);
     const due = dueTimes(txns, reads, realTime);
@@ -148,11 +156,22 @@ class Scheduler {
       const waits = this.#makeWithAllBefore(this.#earliest());
       if (!waits) continue;
       if (this.#conflicts++ === maxConflicts || this.#undone > maxUndos * Math.max(this.#total, FEW_MOVES))
-        return this.#result(undefined, []);
+        return this.#result(undefined, this.#untimely ?? waits.map((wait) => this.#transactionOf(wait.for)));
       const core = this.#learnFrom(waits);
-      if (core) return this.#result(false, core);
+      if (core && !this.#dropAssumptionAmong(core)) return this.#result(false, core);
     }
     return this.#result(true, []);
+  }
+
+  /** Returns false if there was none to drop. Then these transactions have no order at all. */
+  #dropAssumptionAmong(core: readonly number[]): boolean {
+    const exempt = this.#exempt;
+    if (!exempt || core.every((t) => exempt.has(t))) return false;
+    this.#untimely = core;
+    for (const t of core) exempt.add(t);
+    // Any of them may follow from the assumption.
+    this.#constraints.clear();
+    return true;
   }
 
   #result(explains: boolean | undefined, core: readonly number[]): Schedule {
@@ -292,8 +311,12 @@ class Scheduler {
       const source = this.#registers.missingSource(t);
       if (source >= 0) return { for: this.#end(source) };
       const first = this.#chainOrder?.before(t);
-      if (first && this.#givenUp[move] < this.#chainStrength)
-        return { for: this.#end(first.begins), witnesses: first.witnesses, strength: this.#chainStrength };
+      if (first) {
+        const isGuess = this.#exempt?.has(t) === true && this.#exempt.has(first.begins);
+        const strength = isGuess ? WRITTEN_LATER : this.#chainStrength;
+        if (this.#givenUp[move] < strength)
+          return { for: this.#end(first.begins), witnesses: first.witnesses, strength };
+      }
     } else if (!this.#registers.hasRead[t]) return { for: this.#start(t) };
     const constraint = this.#constraints.blocking(move, this.#position);
     if (constraint >= 0)
