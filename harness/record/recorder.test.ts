@@ -155,6 +155,15 @@ test('a simulated history that cannot be written stays in memory, until it can',
   expect(readFileSync(join(folder, 'history.jsonl')).equals(memory.bytes())).toBe(true);
 });
 
+test('a simulated history whose file is removed is not continued with a gap', () => {
+  const folder = scratch();
+  const recorder = openSimulationRecorder(folder, stopped);
+  recordInBoth(recorder);
+  rmSync(join(folder, 'history.jsonl'));
+  expect(recorder.flush()).toBe(false);
+  expect(() => recorder.bytes()).toThrow('history.jsonl was removed or shortened during the run');
+});
+
 test('a simulated history is complete although the disk takes only its beginning', async () => {
   const output = await run(
     scratch(),

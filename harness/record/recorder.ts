@@ -5,6 +5,7 @@ import {
   fsyncSync,
   ftruncateSync,
   openSync,
+  statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -151,7 +152,7 @@ export function openSimulationRecorder(
 ): Recorder & {
   /** Write the events so far. Returns whether the file has all of them. */
   flush(): boolean;
-  /** The contents of the file, followed by what could not be written. */
+  /** The contents of the file, followed by what could not be written. Throws an {@link EnvironmentError} if a part of the file is gone. */
   bytes(): Buffer;
 } {
   const path = join(folder, 'history.jsonl');
@@ -161,11 +162,18 @@ export function openSimulationRecorder(
   let sinceFlush = 0;
   let failure: EnvironmentError | undefined;
 
+  const requireWritten = (): void => {
+    if (written && (statSync(path, { throwIfNoEntry: false })?.size ?? 0) < written)
+      throw new EnvironmentError(`${path} was removed or shortened during the run`, {
+        hint: 'The same seed repeats the run.',
+      });
+  };
   const flush = (): boolean => {
     sinceFlush = 0;
     try {
       using opened = new DisposableStack();
       const fd = opened.adopt(openSync(path, written === undefined ? 'ax' : 'a'), closeSync);
+      requireWritten();
       // An earlier call may have failed in the middle of a part.
       ftruncateSync(fd, (written ??= 0));
       const parts = lines.parts();
@@ -190,6 +198,7 @@ export function openSimulationRecorder(
       if (!flush()) throw failure as EnvironmentError;
     },
     bytes: () => {
+      requireWritten();
       const pieces = written ? Array.from(piecesOf(path), (piece) => Buffer.from(piece)) : [];
       return Buffer.concat([Buffer.concat(pieces, written), ...lines.parts()]);
     },

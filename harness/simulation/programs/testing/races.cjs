@@ -222,7 +222,10 @@ const cases = {
         buffer.write('n');
       }),
   ],
-  'a write that is pending when its file is closed': [['first', 'second', 'EBADF'], () => fileOfLateWrite(fs.closeSync)],
+  'a write that is pending when its file is closed': [
+    ['first', 'second', 'EBADF'],
+    () => fileOfLateWrite(fs.closeSync),
+  ],
   'two reads into one buffer': [
     ['aa', 'ab', 'bb'],
     async () => {
@@ -282,7 +285,10 @@ const cases = {
 const lastByte = firstByte();
 const afterExit = {
   'a write that was pending at the exit': [['x'], () => lastByte],
-  'a write before a close in a pool of one thread': [['first'], () => fileOfLateWrite((file) => new Promise((done) => fs.close(file, done)))],
+  'a write before a close in a pool of one thread': [
+    ['first'],
+    () => fileOfLateWrite((file) => new Promise((done) => fs.close(file, done))),
+  ],
   'jobs in a pool of one thread': [['a b c d'], () => order({ a: hash, b: stat, c: hash, d: stat })],
 };
 
