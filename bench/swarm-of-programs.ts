@@ -1,5 +1,6 @@
 /**
  * What a swarm of a plain HTTP server with a log file costs: `npm run bench -- swarm-of-programs [TESTS] [CHECKOUT...]`.
+ * The default of 115 tests is the usual length of its swarm.
  * CALLS=sync or CALLS=async selects one kind of calls for files. As in `labrys test`, the last test is run again with a folder and a report.
  * Each CHECKOUT is the folder of another version of Labrys, which gets the same load, and the faults that this version has injected.
  * The floor repeats this version's requests and restarts with Node's `fetch`, `http` and `fs` alone, and without the time in the kernel.
@@ -215,7 +216,7 @@ async function compare(tests: number, calls: string, subjects: readonly string[]
   }
 }
 
-const [tests = '40', ...checkouts] = process.argv.slice(2);
+const [tests = '115', ...checkouts] = process.argv.slice(2);
 const subject = process.env['SUBJECT'];
 if (subject) process.on('message', (test: Test) => void serve(subject, test));
 else
