@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { Key, Outcome } from 'knossos-js';
-import { endLine, invokeLine, jsonOf, PART_LENGTH } from '../record/lines.ts';
+import { BufferedLines, endLine, invokeLine, jsonOf } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Time } from '../time.ts';
 
@@ -200,16 +200,12 @@ function linesOf(operations: readonly Operation[]): Buffer {
     events.push(call.index * slots + 2 * i);
     if (end) events.push(end.index * slots + 2 * i + 1);
   }
-  const parts: Buffer[] = [];
-  let text = '';
+  const lines = new BufferedLines();
   for (const event of Float64Array.from(events).sort()) {
     const slot = event % slots;
-    text += lineOf(operations[slot >> 1] as Operation, slot % 2 === 1);
-    if (text.length < PART_LENGTH) continue;
-    parts.push(Buffer.from(text));
-    text = '';
+    lines.add(lineOf(operations[slot >> 1] as Operation, slot % 2 === 1));
   }
-  return Buffer.concat([...parts, Buffer.from(text)]);
+  return Buffer.concat(lines.parts());
 }
 
 function lineOf({ call, process, session, node, f, key, input, end }: Operation, isEnd: boolean): string {

@@ -7,7 +7,25 @@ import { printJson } from 'knossos-js/results';
  */
 
 /** The number of characters of lines to keep in a string. Each line is twenty objects there, which garbage collections copy. */
-export const PART_LENGTH: number = 2 ** 13;
+const PART_LENGTH = 2 ** 13;
+
+/** Keeps lines outside the heap, because a string has at most 512 MB. */
+export class BufferedLines {
+  readonly #parts: Buffer[] = [];
+  #text = '';
+
+  add(line: string): void {
+    this.#text += line;
+    if (this.#text.length >= PART_LENGTH) this.parts();
+  }
+
+  /** All lines. The caller may remove parts from the beginning. */
+  parts(): Buffer[] {
+    if (this.#text !== '') this.#parts.push(Buffer.from(this.#text));
+    this.#text = '';
+    return this.#parts;
+  }
+}
 
 /** The optional fields of a mark. */
 export type MarkExtra = Pick<Mark, 'ends' | 'nodes' | 'details'>;

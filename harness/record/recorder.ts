@@ -15,7 +15,7 @@ import { piecesOf } from 'knossos-js/cli';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
-import { endLine, invokeLine, jsonOf, markLine, PART_LENGTH, type MarkExtra } from './lines.ts';
+import { BufferedLines, endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.ts';
 
 /**
  * Records the invocations and completions of operations in the order of the calls: `history.jsonl`.
@@ -203,24 +203,6 @@ export function openSimulationRecorder(
       return Buffer.concat([Buffer.concat(pieces, written), ...lines.parts()]);
     },
   };
-}
-
-/** Keeps lines outside the heap, because a string has at most 512 MB. */
-class BufferedLines {
-  readonly #parts: Buffer[] = [];
-  #text = '';
-
-  add(line: string): void {
-    this.#text += line;
-    if (this.#text.length >= PART_LENGTH) this.parts();
-  }
-
-  /** All lines. The caller may remove parts from the beginning. */
-  parts(): Buffer[] {
-    if (this.#text !== '') this.#parts.push(Buffer.from(this.#text));
-    this.#text = '';
-    return this.#parts;
-  }
 }
 
 /** Assigns indexes and timestamps. */
