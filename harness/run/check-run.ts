@@ -70,7 +70,7 @@ export async function checkRun(
     onResult: (known) => files.keep(plan, known),
     onVerdict: (known) => {
       progress[Symbol.dispose]();
-      onVerdict?.({ plan, result: known, source: judged.folder });
+      onVerdict?.({ plan, result: known });
     },
   });
   await files.report(plan, result, read);

@@ -23,7 +23,7 @@ export interface Observer extends LoadObserver {
   /** The run has its plan and its folder. Nothing has been started yet. */
   readonly onStart?: (plan: Plan) => void;
   /** The verdict is known, and recorded. The consistency map and the report are still to come. */
-  readonly onVerdict?: (run: Pick<Run, 'plan' | 'result' | 'source'>) => void;
+  readonly onVerdict?: (run: Pick<Run, 'plan' | 'result'>) => void;
 }
 
 export interface RunOptions extends Pick<TestOptions, 'keepData'> {
@@ -105,7 +105,7 @@ export async function runTest(prepared: PreparedTest, options: RunOptions = {}):
       onResult: (known) => store.keepResult(known),
       onVerdict: (known) => {
         progress[Symbol.dispose]();
-        observer.onVerdict?.({ plan, result: known, source });
+        observer.onVerdict?.({ plan, result: known });
       },
     });
   }
