@@ -14,6 +14,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readJsonl, type Operations } from 'knossos-js';
+import { OK } from 'knossos-js/results';
 import { clientFor } from '../harness/client.ts';
 import { drive } from '../harness/drive/drive.ts';
 import { createPlan } from '../harness/plan/create-plan.ts';
@@ -124,7 +125,7 @@ try {
   assert.equal(torn, undefined);
   assert.equal(history.length, operations.invoked, 'every operation is in the history');
   assert.equal(operations.ok, operations.invoked, 'every operation was answered');
-  assert.ok(history.outcome.every((code) => code === 0));
+  assert.ok(history.outcome.every((code) => code === OK));
   assert.ok(history.returnTime.every(Number.isFinite));
   const checks = register.checkers(register.defaults, ['linearizable']);
   for (const checker of checks) {

@@ -203,3 +203,10 @@ test('only the registry of runs creates temporary folders, so that `labrys clean
     'harness/provision/run-registry.ts',
   ]);
 });
+
+test('outcomes are compared with OK, FAIL and INFO, never with bare numbers', () => {
+  const files = globSync('{checkers/src,harness,workloads}/**/*.ts', { cwd: root });
+  expect(
+    files.filter((path) => /\boutcome(\[[^=\n]*\])? [=!]== \d/.test(readFileSync(join(root, path), 'utf8'))),
+  ).toEqual([]);
+});

@@ -1,4 +1,5 @@
 import { checkersOf, restrictTo, SESSION_MODELS, type History } from 'knossos-js';
+import { OK } from 'knossos-js/authoring';
 import type { Random } from '../harness/random.ts';
 import type {
   Invocation,
@@ -255,7 +256,7 @@ function hasResult(
     const f = history.names.indexOf(name);
     // Without creating an object for every operation, which takes longer than checking a register.
     return history.f.some(
-      (one, id) => one === f && history.outcome[id] === 0 && matches(history.operation(id).output),
+      (one, id) => one === f && history.outcome[id] === OK && matches(history.operation(id).output),
     );
   };
 }

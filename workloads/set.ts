@@ -1,4 +1,5 @@
 import { setFull, type History } from 'knossos-js';
+import { OK } from 'knossos-js/authoring';
 import type { Random } from '../harness/random.ts';
 import type { OperationGenerator, Workload } from '../harness/workload.ts';
 import { finalReads } from './shared/final-reads.ts';
@@ -71,5 +72,5 @@ const setName = (number: number): string => `s${number}`;
 
 function hasSucceeded(history: History<SetOps>, f: keyof SetOps): boolean {
   const name = history.names.indexOf(f);
-  return history.f.some((code, id) => code === name && history.outcome[id] === 0);
+  return history.f.some((code, id) => code === name && history.outcome[id] === OK);
 }

@@ -1,6 +1,7 @@
 import type { CheckerDescription, Signatures } from './checker-description.ts';
 import type { Checker, CheckContext, Verdict } from './checker.ts';
 import type { History } from './history.ts';
+import { INFO, OK } from './history/outcome-codes.ts';
 import { NEVER, select } from './history/table.ts';
 import { NOTHING } from './history/values.ts';
 import { withOriginalIds } from './restrict-to.ts';
@@ -46,7 +47,7 @@ export function defineChecker(definition: CheckerDefinition): Checker {
     return verdict?.valid === false ? withOriginalIds(verdict, rows) : unknown(problem.reason);
   };
   const couldRefute = (history: History): boolean =>
-    history.outcome.some((outcome, row) => outcome === 0 && !isUpdate(history, row, description));
+    history.outcome.some((outcome, row) => outcome === OK && !isUpdate(history, row, description));
   return { name, isSafety, description, check: judge, couldRefute };
 }
 
@@ -88,8 +89,8 @@ function unaffected(
   if (excusable !== 'all') for (let row = 0; row < length; row++) if (call[row] < end(row)) rows.push(row);
   const part = select(history, rows);
   for (const [i, row] of rows.entries()) {
-    if (part.outcome[i] !== 0 || part.return[i] < end(row)) continue;
-    part.outcome[i] = 2;
+    if (part.outcome[i] !== OK || part.return[i] < end(row)) continue;
+    part.outcome[i] = INFO;
     part.return[i] = NEVER;
     part.returnTime[i] = Infinity;
     part.output[i] = NOTHING;

@@ -17,6 +17,7 @@ import { transactionsOf } from './transactions/from-history.ts';
 import type { Transactions } from './transactions/columns.ts';
 import { GUARANTEES, checkSessions } from './sessions/sessions.ts';
 import { checkCausal } from './causal/causal.ts';
+import { INFO, OK } from './history/outcome-codes.ts';
 import { checkSequential } from './sequential/sequential.ts';
 
 type Answers = Readonly<Record<string, Verdict['valid']>>;
@@ -127,7 +128,7 @@ test('registers: linearizability equals strict serializability of one-step trans
     fc.property(load, ({ changes, values, reusesProcesses, ...options }) => {
       const { history } = registerHistory({ ...options, ...(values !== undefined && { values }) });
       const reads = Array.from(history.f.keys()).filter(
-        (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === 0,
+        (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === OK,
       );
       for (const { at, value } of changes) {
         const row = reads[at % reads.length];
@@ -191,7 +192,7 @@ function reuseProcesses({ length, outcome, process }: History, clients: number):
   for (let row = 0; row < length; row++) {
     const client = process[row];
     if (client >= clients) process[row] = successors[client - clients];
-    if (outcome[row] === 2) successors.push(process[row]);
+    if (outcome[row] === INFO) successors.push(process[row]);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { History } from './history.ts';
+import { FAIL, OK } from './history/outcome-codes.ts';
 import { dataOf, historyWith } from './history/table.ts';
 import { NOTHING, NULL } from './history/values.ts';
 
@@ -27,7 +28,7 @@ export function asRegisters(history: History): History | undefined {
     code === NOTHING || code === NULL || (code > NULL && values[code - NULL] === '');
   for (const [id, name] of history.f.entries()) {
     // A failed operation had no effect, whatever it is.
-    if (outcome[id] === 1) continue;
+    if (outcome[id] === FAIL) continue;
     const hasInput = !isEmpty(history.input[id]);
     // The input of a `get` can only be its key, which belongs elsewhere.
     const takesInput = actions[name] !== 'read' && history.names[name] !== 'delete';
@@ -42,7 +43,7 @@ export function asRegisters(history: History): History | undefined {
     input: history.input.map((code, id) => (f[id] === write && isEmpty(code) ? NULL : code)),
     output: history.output.map((code, id) => {
       if (f[id] === write) return NOTHING;
-      return f[id] === read && outcome[id] === 0 && isEmpty(code) ? NULL : code;
+      return f[id] === read && outcome[id] === OK && isEmpty(code) ? NULL : code;
     }),
   });
 }

@@ -18,6 +18,7 @@ import { transactionsOf } from './transactions/from-history.ts';
 import type { Transactions } from './transactions/columns.ts';
 import { checkSessions, GUARANTEES } from './sessions/sessions.ts';
 import { checkCausal } from './causal/causal.ts';
+import { OK } from './history/outcome-codes.ts';
 import { checkSequential } from './sequential/sequential.ts';
 
 const context: CheckContext = unlimited();
@@ -60,7 +61,7 @@ test('linearizability implies sequential and causal consistency and the session 
     fc.property(load, ({ changes, ...options }) => {
       const { history } = registerHistory(options);
       const reads = Array.from(history.f.keys()).filter(
-        (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === 0,
+        (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === OK,
       );
       for (const { at, value } of changes) {
         const row = reads[at % reads.length];

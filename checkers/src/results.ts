@@ -9,3 +9,4 @@ export { inferredMap } from './registers/map/inferred.ts';
 export { withDecisiveAppends } from './linearizable/decisive-appends.ts';
 export { mapMsAfter, processorTime } from './tools/budget.ts';
 export { partsOfState } from './linearizable/state-text.ts';
+export { FAIL, INFO, OK } from './history/outcome-codes.ts';

@@ -8,6 +8,7 @@
  */
 import type { CheckerDescription, Form, MalformedOperation } from './checker-description.ts';
 import type { History, Operation } from './history.ts';
+import { FAIL, OK } from './history/outcome-codes.ts';
 import { decode } from './history/values.ts';
 import { print } from './linearizable/models/print.ts';
 
@@ -29,7 +30,7 @@ export function findMisunderstood(
   if (names.length > 0) {
     const unsupported = new Set(names.map((name) => history.names.indexOf(name)));
     for (let id = 0; id < history.length; id++)
-      if (history.outcome[id] !== 1 && unsupported.has(history.f[id])) rows.push(id);
+      if (history.outcome[id] !== FAIL && unsupported.has(history.f[id])) rows.push(id);
     return { rows, reason: whyUnsupported(names, checker) };
   }
   return malformed && { rows, reason: whyMalformed(malformed, checker.id) };
@@ -52,7 +53,7 @@ export function unsupportedOperations(history: History, checker: CheckerDescript
   if (unknown.size === 0) return [];
   const used = new Set<number>();
   for (let id = 0; id < history.length; id++)
-    if (history.outcome[id] !== 1 && unknown.has(history.f[id])) used.add(history.f[id]);
+    if (history.outcome[id] !== FAIL && unknown.has(history.f[id])) used.add(history.f[id]);
   return [...used].map((f) => history.names[f]);
 }
 
@@ -73,12 +74,12 @@ export function* malformedOperations(
   const forms = names.map((name) => (Object.hasOwn(operations, name) ? operations[name] : undefined));
   if (forms.some((form) => form?.input || form?.output))
     for (let id = 0; id < length; id++) {
-      if (outcome[id] === 1) continue;
+      if (outcome[id] === FAIL) continue;
       const form = forms[f[id]];
       const mismatch =
         (form?.input && findMismatch('call', decode(input[id], values), form.input)) ??
         (form?.output &&
-          outcome[id] === 0 &&
+          outcome[id] === OK &&
           findMismatch('return', decode(output[id], values), form.output));
       if (mismatch) yield { id, ...mismatch };
     }
@@ -95,7 +96,8 @@ export function* mismatches(
   name?: string,
 ): Generator<MalformedOperation> {
   for (let id = 0; id < history.length; id++) {
-    if (history.outcome[id] === 1 || (name !== undefined && history.names[history.f[id]] !== name)) continue;
+    if (history.outcome[id] === FAIL || (name !== undefined && history.names[history.f[id]] !== name))
+      continue;
     const mismatch = find(history.operation(id));
     if (mismatch) yield { id, ...mismatch };
   }

@@ -3,6 +3,7 @@ import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 import type { MalformedOperation } from './checker-description.ts';
 import { isMissing, isStatus, meansNothing } from './forms.ts';
+import { OK } from './history/outcome-codes.ts';
 import { dataOf, historyWith } from './history/table.ts';
 import { canonical, decode, NULL } from './history/values.ts';
 
@@ -64,7 +65,7 @@ export function withNullForNothing(history: History): History {
 export function readWithInput(history: History): MalformedOperation | undefined {
   const read = history.names.indexOf('read');
   const id = history.f.findIndex((f, row) => {
-    if (f !== read || history.outcome[row] !== 0) return false;
+    if (f !== read || history.outcome[row] !== OK) return false;
     const input = decode(history.input[row], history.values);
     return (
       typeof input === 'object' &&

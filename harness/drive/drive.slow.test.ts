@@ -1,4 +1,5 @@
 import { linearizable, readJsonl, register, type HistoryEvent, type Mark, type Operations } from 'knossos-js';
+import { FAIL, INFO, OK } from 'knossos-js/results';
 import { describe, expect, test } from 'vitest';
 import { type Call, type ClientBinding, clientFor, NotApplied } from '../client.ts';
 import { ClientError, EnvironmentError, NodeError, UsageError } from '../errors.ts';
@@ -124,7 +125,7 @@ test('operations arrive at the given rate, whatever their results', async () => 
   expect(invoked + shed).toBeLessThan(1100);
   expect(invoked).toBe(history.length);
   expect(ok + failed + unknown).toBe(invoked);
-  expect([0, 1, 2].map((code) => history.outcome.filter((it) => it === code).length)).toEqual([
+  expect([OK, FAIL, INFO].map((code) => history.outcome.filter((it) => it === code).length)).toEqual([
     ok,
     failed,
     unknown,

@@ -1,4 +1,5 @@
 import type { History } from 'knossos-js';
+import { OK } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
 import type { Metrics } from '../record/result.ts';
 import type { Finding } from './finding.ts';
@@ -18,9 +19,9 @@ export function unavailableIn(history: History, deadlineMs: number): Unavailable
   let first: string | undefined;
   for (let id = 0; id < length; id++) {
     const ms = (returnTime[id]! - callTime[id]!) / 1e6;
-    if (outcome[id] === 0 && ms <= deadlineMs) continue;
+    if (outcome[id] === OK && ms <= deadlineMs) continue;
     operations++;
-    const why = outcome[id] === 0 ? `it was answered after ${count(Math.round(ms))} ms` : errors[error[id]!];
+    const why = outcome[id] === OK ? `it was answered after ${count(Math.round(ms))} ms` : errors[error[id]!];
     first ??= `${names[f[id]!]} at ${nodes[node[id]!]}, at ${moment(callTime[id]! / 1e9)}${why ? `: ${why}` : ''}`;
   }
   return { operations, first };

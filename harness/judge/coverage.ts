@@ -1,4 +1,5 @@
 import type { History } from 'knossos-js';
+import { INFO, OK } from 'knossos-js/results';
 import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 
 /** How much of the system the operations of a run have tested. */
@@ -52,11 +53,11 @@ export function coverageOf(
   const undisturbedErrors = new ErrorCounts(history);
   let [operations, unknown] = [0, 0];
   for (let id = 0; id < length; id++) {
-    if (outcome[id] === 0) isOk[(key[id] as number) + 1] = 1;
+    if (outcome[id] === OK) isOk[(key[id] as number) + 1] = 1;
     else errors.add(id);
     if (isDisturbed[id]) continue;
     operations++;
-    if (outcome[id] !== 2) continue;
+    if (outcome[id] !== INFO) continue;
     unknown++;
     undisturbedErrors.add(id);
   }
@@ -73,7 +74,7 @@ export function coverageOf(
 function neverSuccessful(history: History): Pick<Coverage, 'neverOk'> {
   const { length, names, f, outcome } = history;
   const calls = names.map(() => 0);
-  for (let id = 0; id < length; id++) calls[f[id] as number]! += outcome[id] === 0 ? -Infinity : 1;
+  for (let id = 0; id < length; id++) calls[f[id] as number]! += outcome[id] === OK ? -Infinity : 1;
   const most = calls.indexOf(Math.max(1, ...calls));
   if (most === -1) return {};
   const errors = new ErrorCounts(history);
@@ -91,7 +92,7 @@ function answersInTheEnd(history: History, since: number): Coverage['inTheEnd'] 
   for (let id = history.length - 1; id >= 0 && (history.callTime[id] as number) >= since; id--) {
     const key = history.key[id] as number;
     tries.set(key, (tries.get(key) ?? 0) + 1);
-    if (history.outcome[id] === 0) answered.add(key);
+    if (history.outcome[id] === OK) answered.add(key);
     else late.push(id);
   }
   const perKey = history.nodes.length >= 3 ? Math.min(FINAL_TRIES, history.nodes.length) : FINAL_TRIES;

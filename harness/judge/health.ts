@@ -1,4 +1,5 @@
 import type { History, Mark, Operation } from 'knossos-js';
+import { OK } from 'knossos-js/results';
 import { majorityOf } from '../quorum.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { disturbingFaults, type RecordedFault } from '../record/recorded-faults.ts';
@@ -81,7 +82,7 @@ function isolatedWrites(
   for (let id = 0; id < history.length; id++) {
     const node = history.node[id] as number;
     const [from, to] = [history.callTime[id] as number, history.returnTime[id] as number];
-    if (history.outcome[id] !== 0 || node < 0 || to >= (until[node] as number) || !isWrite(id)) continue;
+    if (history.outcome[id] !== OK || node < 0 || to >= (until[node] as number) || !isWrite(id)) continue;
     const isIsolated = isolations[node]?.some(([since, heal]) => since < from && to < heal);
     if (isIsolated && hasChanged(history.operation(id))) writes[node]!++;
   }
@@ -152,7 +153,7 @@ function silenceOf(
   const { callTime, returnTime, outcome } = history;
   const end = Math.min(main.to, marks.at(-1)?.time ?? 0);
   const isAnswer = (time: number, id: number): boolean =>
-    outcome[id] === 0 && time > main.from && time < end && isWrite(id);
+    outcome[id] === OK && time > main.from && time < end && isWrite(id);
   const answers = returnTime.filter(isAnswer).sort();
   const isAffected = (node: string | undefined, time: number): boolean =>
     losses.some((loss) => loss.from <= time && time < loss.to && loss.nodes.includes(node as string));
@@ -200,7 +201,7 @@ function throughputOf(
   const last = Math.max(...losses.map(({ to }) => to)) + electionNs;
   const end = Math.min(main.to, main.from + loadNs, marks.at(-1)?.time ?? 0);
   const countBetween = (from: number, to: number): number =>
-    returnTime.reduce((sum, time, id) => sum + Number(outcome[id] === 0 && time >= from && time < to), 0);
+    returnTime.reduce((sum, time, id) => sum + Number(outcome[id] === OK && time >= from && time < to), 0);
   const before = countBetween(main.from, first) / (first - main.from);
   if (!(end - last >= 1e9 && before * Math.min(first - main.from, end - last) >= MIN_OPERATIONS))
     return undefined;

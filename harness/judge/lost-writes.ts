@@ -1,5 +1,6 @@
 import type { Anomaly, History, Mark, Operation } from 'knossos-js';
 import { atTime, clientName, keyPhrase, print, rowsByKey, writeOf } from 'knossos-js/authoring';
+import { OK } from 'knossos-js/results';
 import { plural } from './operation-phrases.ts';
 
 export interface LostWrites {
@@ -32,7 +33,7 @@ export function lostWrites(history: History, marks: readonly Mark[]): LostWrites
   const finalPhase = finalPhaseOf(marks);
   const nodes = new Set<number>();
   for (let id = 0; id < history.length; id++)
-    if (history.outcome[id] === 0) nodes.add(history.node[id] as number);
+    if (history.outcome[id] === OK) nodes.add(history.node[id] as number);
   const missing: { gone: Operation[]; reads: Operation[]; writes: Operation[] }[] = [];
   // The latest call of a write that was certainly read before the final phase.
   let visible = -1;

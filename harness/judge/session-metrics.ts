@@ -1,4 +1,5 @@
 import type { History } from 'knossos-js';
+import { OK } from 'knossos-js/results';
 import type { Metrics } from '../record/result.ts';
 
 /** How much a run has demanded of its sessions. `undefined` if none were recorded. Linear. */
@@ -13,7 +14,7 @@ export function sessionMetrics(history: History): Metrics['sessions'] {
   for (let id = 0; id < length; id++) {
     const [own, name, at] = [session[id] as number, f[id] as number, node[id] as number];
     if (name === write) lastWrites[key[id] as number] = id;
-    if (outcome[id] !== 0) continue;
+    if (outcome[id] !== OK) continue;
     const last = lastNodes.get(own) ?? new Int32Array(names.length).fill(-1);
     if (last[name] !== -1 && last[name] !== at) moves++;
     last[name] = at;

@@ -1,6 +1,7 @@
 import type { History, Mark, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../support/inspect-error.ts';
 import type { ModelName } from 'knossos-js';
+import { FAIL, OK } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
@@ -254,8 +255,8 @@ function metricsOf(
     const result = outcome[id] as number;
     const from = callTime[id] as number;
     const to = returnTime[id] as number;
-    if (result === 0) latencies[ok++] = (to - from) / 1e6;
-    else if (result === 1) failed++;
+    if (result === OK) latencies[ok++] = (to - from) / 1e6;
+    else if (result === FAIL) failed++;
     if (from > last) last = from;
     if (to > last && to !== Infinity) last = to;
   }

@@ -10,11 +10,14 @@ import {
   type Operations,
 } from 'knossos-js';
 import {
-  extentsByKind,
-  print,
-  rowsByKey,
   decode,
   defineChecker,
+  extentsByKind,
+  FAIL,
+  INFO,
+  OK,
+  print,
+  rowsByKey,
   withPossibleStates,
 } from 'knossos-js/authoring';
 import { verdictOn } from './verdict-on.ts';
@@ -176,8 +179,8 @@ function* instancesOf(history: History): Generator<Instance> {
     for (const id of rows) {
       const isProposal = history.f[id] === propose;
       const input = print(decode(history.input[id], history.values));
-      if (isProposal) (history.outcome[id] === 1 ? rejected : proposed).set(input, id);
-      const value = history.outcome[id] === 0 ? decode(history.output[id], history.values) : null;
+      if (isProposal) (history.outcome[id] === FAIL ? rejected : proposed).set(input, id);
+      const value = history.outcome[id] === OK ? decode(history.output[id], history.values) : null;
       if (value === null || value === undefined) continue;
       decisions.push({
         id,
@@ -198,8 +201,8 @@ function proposalFacts(history: History): Record<string, number> {
   let unanswered = 0;
   for (let id = 0; id < history.length; id++) {
     if (history.f[id] !== propose) continue;
-    if (history.outcome[id] === 0) latenciesMs.push((history.returnTime[id] - history.callTime[id]) / 1e6);
-    else if (history.outcome[id] === 2) unanswered++;
+    if (history.outcome[id] === OK) latenciesMs.push((history.returnTime[id] - history.callTime[id]) / 1e6);
+    else if (history.outcome[id] === INFO) unanswered++;
   }
   const sorted = Float64Array.from(latenciesMs).sort();
   const at = (q: number): number =>

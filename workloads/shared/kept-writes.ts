@@ -3,6 +3,7 @@
  * forget everything at a kill, because a read may return any old state. So do some invariants. A pass needs reads that such nodes cannot answer.
  */
 import { modelImplies, type History, type ModelName, type Operation, type Operations } from 'knossos-js';
+import { OK } from 'knossos-js/authoring';
 import type { RequiredEvent, RunSize } from '../../harness/workload.ts';
 
 /** Predicates on the whole history, by description. */
@@ -70,7 +71,7 @@ export function seenAfterKill<Ops extends Operations>(
 function hasOneNodePerKey<Ops extends Operations>({ key, node, outcome }: History<Ops>): boolean {
   const firstNodes = new Map<number, number>();
   return node.every((at, id) => {
-    if (outcome[id] !== 0) return true;
+    if (outcome[id] !== OK) return true;
     if (!firstNodes.has(key[id] as number)) firstNodes.set(key[id] as number, at);
     return firstNodes.get(key[id] as number) === at;
   });

@@ -1,4 +1,5 @@
 import { SESSION_MODELS, type History, type ModelName, type Operations } from 'knossos-js';
+import { OK } from 'knossos-js/authoring';
 import type { RunSize } from '../../harness/workload.ts';
 import { REPLICATION_HINT, withHint, type Evidence } from './kept-writes.ts';
 
@@ -32,7 +33,7 @@ function isOneNode({ node }: Pick<History, 'node'>): boolean {
 function hasMoved<Ops extends Operations>({ session, f, node, outcome }: History<Ops>): boolean {
   const firstNodes = new Map<string, number>();
   return node.some((at, id) => {
-    if (outcome[id] !== 0) return false;
+    if (outcome[id] !== OK) return false;
     const kind = `${session[id]} ${f[id]}`;
     if (!firstNodes.has(kind)) firstNodes.set(kind, at);
     return firstNodes.get(kind) !== at;

@@ -4,6 +4,7 @@ import { sharedBuffer } from './packed-lists.ts';
 import { NOTHING, NULL, ValueEncoder } from './values.ts';
 import { NEVER, mapColumns, type Columns, historyWith } from './table.ts';
 import { numberIn } from '../tools/groups.ts';
+import { INFO, OK } from './outcome-codes.ts';
 
 /** The columns take 50 bytes for each operation, and the check of many registers 2. */
 const BYTES_PER_ROW = 52;
@@ -89,7 +90,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
       this.#withSession++;
     }
     to.key[row] = key;
-    to.outcome[row] = 2;
+    to.outcome[row] = INFO;
     to.call[row] = index;
     to.return[row] = NEVER;
     to.input[row] = input;
@@ -103,7 +104,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
   }
 
   /**
-   * Adds the end of an operation. `outcome` is 0 for `ok`, 1 for `fail`, 2 for `info`. An `ok` or `fail` may
+   * Adds the end of an operation. `outcome` is {@link OK}, `FAIL` or {@link INFO}. An `ok` or `fail` may
    * follow an `info` of the same operation: its answer came late. `node` is the one that answered, if it was not the one
    * that was asked. Returns why the event is invalid here, or `undefined`.
    */
@@ -118,18 +119,18 @@ export class TableBuilder<Ops extends Operations = Operations> {
     node = -1,
   ): string | undefined {
     const pending = this.#pending.get(process) ?? -1;
-    const row = pending < 0 && outcome !== 2 ? -2 - pending : pending;
+    const row = pending < 0 && outcome !== INFO ? -2 - pending : pending;
     if (row < 0) return `process ${process} ends ${this.names.entries[f]}, but has no pending operation`;
     const to = this.#columns;
     if (to.f[row] !== f)
       return `process ${process} ends ${this.names.entries[f]}, but its pending operation is ${this.names.entries[to.f[row]]}`;
     const problem = this.#checkIndex(index);
     if (problem !== undefined) return problem;
-    this.#pending.set(process, outcome === 2 ? -2 - row : -1);
-    if (outcome !== 2) to.return[row] = index;
+    this.#pending.set(process, outcome === INFO ? -2 - row : -1);
+    if (outcome !== INFO) to.return[row] = index;
     to.outcome[row] = outcome;
     // A read without a result found nothing: many programs omit null when they print JSON.
-    if (outcome === 0)
+    if (outcome === OK)
       to.output[row] = output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
     to.error[row] = error;
     if (node >= 0) to.node[row] = node;

@@ -2,6 +2,7 @@ import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { counterBounds } from '../invariants/counter-bounds/counter-bounds.ts';
 import { extent, withExampleOfLoss } from '../extent.ts';
 import type { History, Operations } from '../history.ts';
+import { INFO } from '../history/outcome-codes.ts';
 import type { Model } from '../model.ts';
 import { checkReads } from '../registers/regular/check-reads.ts';
 import { setFull } from '../invariants/set-full/set-full.ts';
@@ -52,7 +53,7 @@ export function withExtents<Ops extends Operations>(
   context: CheckContext,
 ): Verdict {
   const { checker, mayHideLosses, unit = 'keys' } = COUNTING.get(behaviourOf(model)) ?? {};
-  if (verdict.valid !== false && !(mayHideLosses && history.outcome.includes(2))) return verdict;
+  if (verdict.valid !== false && !(mayHideLosses && history.outcome.includes(INFO))) return verdict;
   const { 'keys violated': violated, keys } = verdict.facts;
   // These checkers answer at once.
   const counted = checker?.(model.initial).check(history, context) as Verdict | undefined;

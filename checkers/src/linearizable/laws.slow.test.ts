@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Verdict } from '../checker.ts';
 import { registerHistory, type RegisterLoad } from '../testing/register-history.ts';
 import type { History, HistoryEvent } from '../history.ts';
+import { OK } from '../history/outcome-codes.ts';
 import { casRegister, type CasRegisterOps } from './models/index.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { Budget } from '../tools/budget.ts';
@@ -113,7 +114,7 @@ const changedHistories = fc
   .map(([load, changes]) => {
     const { history } = registerHistory(load);
     const reads = Array.from(history.f.keys()).filter(
-      (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === 0,
+      (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === OK,
     );
     for (const [at, value] of changes)
       if (reads.length > 0)

@@ -9,6 +9,7 @@ import { decide, type KeyDecision } from './decide.ts';
 import { withExtents } from './extents.ts';
 import { extraBudget, whyUnknown } from '../tools/budget.ts';
 import { defineChecker } from '../define-checker.ts';
+import { INFO, OK } from '../history/outcome-codes.ts';
 
 export interface LinearizableOptions {
   /**
@@ -168,8 +169,8 @@ function concurrencyOf({ length, key: keys, call, return: returned, outcome }: H
   let crashed = 0;
   for (let row = 0; row < length; row++) {
     if (keys[row] !== key) continue;
-    if (outcome[row] === 2) crashed++;
-    if (outcome[row] !== 0) continue;
+    if (outcome[row] === INFO) crashed++;
+    if (outcome[row] !== OK) continue;
     open = open.filter((end) => end > call[row]);
     open.push(returned[row]);
     highest = Math.max(highest, open.length);

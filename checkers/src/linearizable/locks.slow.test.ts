@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Verdict } from '../checker.ts';
 import { lockHistory } from '../testing/lock-history.ts';
 import type { History, HistoryEvent, Operation, Operations } from '../history.ts';
+import { FAIL } from '../history/outcome-codes.ts';
 import type { KnownModel } from '../model.ts';
 import { lock, mutex } from './models/index.ts';
 import { tabulate } from '../history/tabulate.ts';
@@ -157,7 +158,7 @@ test('a token granted twice and a lock granted twice are detected and shown', ()
       fc.pre(freed !== undefined);
       if (token) history.output[second.id] = first.output as number;
       // The next client acquires the lock although it was not released.
-      else history.outcome[freed.id] = 1;
+      else history.outcome[freed.id] = FAIL;
       const verdict = judge(history, model);
       expect(verdict.valid).toBe(false);
       expect(verify(verdict, history, model)).toBeUndefined();

@@ -15,6 +15,7 @@
  * each of those states, alone and together with any of the others. Delta debugging leaves out as many as possible.
  */
 import type { History, Operations } from '../history.ts';
+import { OK } from '../history/outcome-codes.ts';
 import type { Model } from '../model.ts';
 import type { Budget } from '../tools/budget.ts';
 import { minimise } from '../tools/minimise.ts';
@@ -63,7 +64,7 @@ export function deadEnd<Ops extends Operations, State>(
   for (const [end, edge] of sweep.edges.entries()) {
     moments.set(end, moment);
     sweep.held += moment.configurations.length;
-    const open = moment.pending.find((row) => object.outcome[row] === 0) ?? edge.row;
+    const open = moment.pending.find((row) => object.outcome[row] === OK) ?? edge.row;
     for (; sweep.edges[oldest + LOOK_BACK]?.at < object.call[open]; moments.delete(oldest++))
       sweep.held -= (moments.get(oldest) as Moment).configurations.length;
     moment = sweep.after(moment, edge, true, maxSteps);

@@ -1,4 +1,5 @@
 import type { History, Operations } from '../history.ts';
+import { FAIL, INFO, OK } from '../history/outcome-codes.ts';
 import type { Model } from '../model.ts';
 import type { Budget } from '../tools/budget.ts';
 import { Kinds } from './search.ts';
@@ -72,8 +73,8 @@ export class Sweep<Ops extends Operations, State> {
     this.#kinds = new Kinds(object, isAnonymous);
     const edges: Edge[] = [];
     for (const [row, outcome] of object.outcome.entries()) {
-      if (outcome !== 1) edges.push({ row, at: object.call[row], isCall: true });
-      if (outcome === 0) edges.push({ row, at: object.return[row], isCall: false });
+      if (outcome !== FAIL) edges.push({ row, at: object.call[row], isCall: true });
+      if (outcome === OK) edges.push({ row, at: object.return[row], isCall: false });
     }
     this.edges = edges.toSorted((a, b) => a.at - b.at);
     const free: bigint[] = [];
@@ -82,7 +83,7 @@ export class Sweep<Ops extends Operations, State> {
     for (const { row, isCall } of this.edges) {
       if (isCall) this.#bit[row] = free.pop() ?? 1n << slots++;
       else free.push(this.#bit[row]);
-      if (object.outcome[row] !== 2) continue;
+      if (object.outcome[row] !== INFO) continue;
       this.#twin[row] = lastOfKind.get(this.#kinds.of(row)) ?? 0n;
       lastOfKind.set(this.#kinds.of(row), this.#bit[row]);
     }
@@ -99,7 +100,7 @@ export class Sweep<Ops extends Operations, State> {
     const queue: [Configuration, untried: readonly number[]][] = [];
     for (const old of moment.configurations) {
       if (isCall) {
-        const called = this.#outcome[row] === 0 ? { ...old, owed: old.owed | bit } : old;
+        const called = this.#outcome[row] === OK ? { ...old, owed: old.owed | bit } : old;
         const settled = this.#settle(called, [row]);
         // The other pending operations have been tried before, unless this one has just taken effect.
         queue.push([settled, settled === called ? [row] : pending]);

@@ -1,6 +1,7 @@
 import { firstWhere } from '../tools/binary-search.ts';
 import { groupBy } from '../tools/groups.ts';
 import type { History } from '../history.ts';
+import { FAIL, OK } from '../history/outcome-codes.ts';
 import { densePositions, type Positions } from './register/positions.ts';
 
 /**
@@ -55,8 +56,8 @@ export function timeline(
   const optional: { readonly row: number; readonly kind: string | number | undefined }[] = [];
   let n = 0;
   for (let row = 0; row < length; row++) {
-    if (outcome[row] === 1 || !matters(row)) continue;
-    if (outcome[row] === 0) rows[n++] = row;
+    if (outcome[row] === FAIL || !matters(row)) continue;
+    if (outcome[row] === OK) rows[n++] = row;
     else optional.push({ row, kind: kind(row) });
   }
   const events = eventsOf(rows.subarray(0, n), densePositions(history));

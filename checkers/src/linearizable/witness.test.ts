@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Verdict } from '../checker.ts';
+import { OK } from '../history/outcome-codes.ts';
 import { registerHistory } from '../testing/register-history.ts';
 import { casRegister } from './models/index.ts';
 import { linearizable } from './linearizable.ts';
@@ -32,7 +33,7 @@ test('an order reported by the system is used as the proof if it is correct, and
       expect(verify(withOrder, history)).toBeUndefined();
       if (String(withOrder.facts['algorithm']).includes('the order reported by the system')) followed++;
       for (const [id, value] of changes)
-        if (history.outcome[id % history.length] === 0 && history.f[id % history.length] === 0)
+        if (history.outcome[id % history.length] === OK && history.f[id % history.length] === 0)
           history.output[id % history.length] = 1 + (value % 3);
       const { valid } = judge();
       expect(judge(order).valid).toBe(valid);

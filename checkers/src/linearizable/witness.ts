@@ -1,4 +1,5 @@
 import type { History, Operations } from '../history.ts';
+import { FAIL, OK } from '../history/outcome-codes.ts';
 import type { Model } from '../model.ts';
 import { successorsOfAll } from './successors.ts';
 
@@ -16,11 +17,11 @@ export function isLinearization<Ops extends Operations, State>(
   let states: readonly State[] = [model.initial];
   let latestCall = -1;
   for (const row of order) {
-    if (isPlaced[row] || outcome[row] === 1 || returned[row] < latestCall) return false;
+    if (isPlaced[row] || outcome[row] === FAIL || returned[row] < latestCall) return false;
     isPlaced[row] = 1;
     latestCall = Math.max(latestCall, call[row]);
     states = successorsOfAll(model, states, object.operation(row));
     if (states.length === 0) return false;
   }
-  return outcome.every((ended, row) => ended !== 0 || isPlaced[row] === 1);
+  return outcome.every((ended, row) => ended !== OK || isPlaced[row] === 1);
 }

@@ -1,7 +1,7 @@
+import { FAIL } from '../history/outcome-codes.ts';
 import { Budget, type Limits } from '../tools/budget.ts';
 import { minimise } from '../tools/minimise.ts';
 import {
-  FAIL,
   INITIAL,
   isRefusal,
   isRequirement,

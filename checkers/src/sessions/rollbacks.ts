@@ -1,5 +1,6 @@
+import { FAIL, OK } from '../history/outcome-codes.ts';
 import { firstWhere } from '../tools/binary-search.ts';
-import { FAIL, INITIAL, nodeOf, OK, READ, WRITE, type Transactions } from '../transactions/columns.ts';
+import { INITIAL, nodeOf, READ, WRITE, type Transactions } from '../transactions/columns.ts';
 import { asRegisters } from '../transactions/registers/initial-writes.ts';
 
 /** Two positions between which a node has lost a write. */

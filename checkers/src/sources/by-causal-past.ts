@@ -1,5 +1,6 @@
+import { OK } from '../history/outcome-codes.ts';
 import { groupBy } from '../tools/groups.ts';
-import { INITIAL, nodeOf, OK } from '../transactions/columns.ts';
+import { INITIAL, nodeOf } from '../transactions/columns.ts';
 import type { Alternative } from './choices.ts';
 import { horizonsOf } from './horizon.ts';
 import type { Guesser } from './likely-sources.ts';

@@ -1,4 +1,5 @@
-import { INITIAL, OK } from '../transactions/columns.ts';
+import { OK } from '../history/outcome-codes.ts';
+import { INITIAL } from '../transactions/columns.ts';
 import type { OpenReads } from './open-reads.ts';
 
 /** The limits of a horizon, in transactions. */

@@ -1,11 +1,10 @@
+import { FAIL, OK } from '../history/outcome-codes.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import { grouped, type Groups } from '../tools/groups.ts';
 import {
-  FAIL,
   INITIAL,
   isRefusal,
   isRequirement,
-  OK,
   OPEN,
   READ,
   WRITE,

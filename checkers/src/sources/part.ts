@@ -1,12 +1,11 @@
+import { FAIL, OK } from '../history/outcome-codes.ts';
 import { numberIn } from '../tools/groups.ts';
 import { valueName } from '../transactions/anomaly-phrases.ts';
 import { densePositions } from '../transactions/builder.ts';
 import {
-  FAIL,
   INITIAL,
   isRefusal,
   isRequirement,
-  OK,
   READ,
   UNREAD,
   WRITE,

@@ -1,7 +1,8 @@
 import type { Verdict } from '../checker.ts';
+import { FAIL } from '../history/outcome-codes.ts';
 import type { Budget } from '../tools/budget.ts';
 import { groupBy } from '../tools/groups.ts';
-import { APPEND, FAIL, LIST, transactionOf, UNREAD, type Transactions } from '../transactions/columns.ts';
+import { APPEND, LIST, transactionOf, UNREAD, type Transactions } from '../transactions/columns.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { Choices } from './choices.ts';
 import { refutation } from './refutation.ts';

@@ -1,5 +1,6 @@
 import type { Key, Operations } from '../history.ts';
 import { TableBuilder } from '../history/builder.ts';
+import { OK } from '../history/outcome-codes.ts';
 
 /** A builder that takes names instead of their numbers. */
 export class NamedBuilder<Ops extends Operations = Operations> extends TableBuilder<Ops> {
@@ -21,6 +22,6 @@ export class NamedBuilder<Ops extends Operations = Operations> extends TableBuil
 
   /** Ends an operation with `ok`. */
   end(index: number, time: number, process: number, f: keyof Ops & string, output: number): void {
-    this.endOf(index, time, process, this.names.indexOf(f), 0, output, -1);
+    this.endOf(index, time, process, this.names.indexOf(f), OK, output, -1);
   }
 }

@@ -1,6 +1,6 @@
 import type { Key } from '../history.ts';
+import { FAIL, INFO, OK } from '../history/outcome-codes.ts';
 import { TransactionsBuilder } from '../transactions/builder.ts';
-import { FAIL, INFO, OK } from '../transactions/columns.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { addStep } from '../transactions/from-history.ts';
 import { seededRandom } from './seeded-random.ts';

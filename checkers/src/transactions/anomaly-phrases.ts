@@ -1,5 +1,6 @@
 import { printJson } from '../exact-json.ts';
-import { APPEND, INITIAL, LIST, OK, READ, UNREAD, WRITE } from './columns.ts';
+import { FAIL, OK } from '../history/outcome-codes.ts';
+import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE } from './columns.ts';
 import type { Transactions } from './columns.ts';
 
 /** The name of a transaction in explanations: `T` and the id of its operation. */
@@ -70,7 +71,7 @@ export function describe(
   for (let m = from; m < to; m++)
     if (to - from <= MAX_STEPS || isIncluded(txns.key[m])) steps.push(stepName(txns, m));
   if (steps.length < to - from) steps.push('…');
-  const suffix = txns.outcome[t] === OK ? '' : txns.outcome[t] === 1 ? ' (failed)' : ' (outcome unknown)';
+  const suffix = txns.outcome[t] === OK ? '' : txns.outcome[t] === FAIL ? ' (failed)' : ' (outcome unknown)';
   return `${nameOf(txns, t)}: ${steps.join(', ')}${suffix}`;
 }
 

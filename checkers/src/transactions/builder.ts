@@ -1,7 +1,8 @@
 import { firstWhere } from '../tools/binary-search.ts';
 import type { Key } from '../history.ts';
+import { FAIL } from '../history/outcome-codes.ts';
 import { keyOf, mapKey } from '../history/values.ts';
-import { APPEND, FAIL, INITIAL, LIST, OPEN, READ, UNREAD, WRITE, type Transactions } from './columns.ts';
+import { APPEND, INITIAL, LIST, OPEN, READ, UNREAD, WRITE, type Transactions } from './columns.ts';
 import { PairMap } from '../tools/pair-map.ts';
 import { doubled } from '../tools/doubled.ts';
 import { numberIn } from '../tools/groups.ts';

@@ -91,10 +91,6 @@ export const INITIAL = -1;
 /** The return position of a transaction that never returned. */
 export const OPEN: number = 2 ** 31 - 1;
 
-export const OK = 0;
-export const FAIL = 1;
-export const INFO = 2;
-
 /** Whether a step is a read of unknown result that must have found a certain value. */
 export const isRequirement = ({ kind, size }: Transactions, m: number): boolean =>
   kind[m] === UNREAD && size[m] === 1;

@@ -1,4 +1,5 @@
 import type { History, Key } from '../history.ts';
+import { INFO } from '../history/outcome-codes.ts';
 import { canonical } from '../history/values.ts';
 import { stepsIn } from '../supported-operations.ts';
 
@@ -21,7 +22,7 @@ export function confirmedCas(history: History): ReadonlySet<number> {
   const unknown = new Set<number>();
   const processesWithLater = new Set<number>();
   for (let row = length - 1; row >= 0; row--) {
-    if (outcome[row] === 2 && isCas[f[row]] && !processesWithLater.has(process[row])) unknown.add(row);
+    if (outcome[row] === INFO && isCas[f[row]] && !processesWithLater.has(process[row])) unknown.add(row);
     processesWithLater.add(process[row]);
   }
   const confirmed = new Set<number>();

@@ -1,8 +1,8 @@
 import { printJson } from '../exact-json.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, Key } from '../history.ts';
+import { FAIL, INFO, OK } from '../history/outcome-codes.ts';
 import { decode } from '../history/values.ts';
-import { FAIL, INFO, OK } from './columns.ts';
 import type { Transactions } from './columns.ts';
 import { confirmedCas } from './confirmed-cas.ts';
 import { TransactionsBuilder } from './builder.ts';

@@ -1,4 +1,5 @@
-import { APPEND, LIST, OK, READ, UNREAD, WRITE } from './columns.ts';
+import { OK } from '../history/outcome-codes.ts';
+import { APPEND, LIST, READ, UNREAD, WRITE } from './columns.ts';
 import type { Transactions } from './columns.ts';
 import type { Findings } from './findings.ts';
 import type { AnomalyClass } from './levels.ts';

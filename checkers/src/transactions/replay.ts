@@ -1,4 +1,5 @@
-import { APPEND, INITIAL, isRequirement, LIST, OK, READ, WRITE, type Transactions } from './columns.ts';
+import { OK } from '../history/outcome-codes.ts';
+import { APPEND, INITIAL, isRequirement, LIST, READ, WRITE, type Transactions } from './columns.ts';
 
 /**
  * Executes transactions one at a time, in the given order, on an empty store. Returns an error message, or `undefined` if the order

@@ -1,4 +1,5 @@
-import { APPEND, FAIL, WRITE } from './columns.ts';
+import { FAIL } from '../history/outcome-codes.ts';
+import { APPEND, WRITE } from './columns.ts';
 import type { Transactions } from './columns.ts';
 
 /** The writer of each version. */

@@ -1,5 +1,5 @@
 import type { History } from 'knossos-js';
-import { printJson } from 'knossos-js/results';
+import { OK, printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { listsByKey, type ListRead } from './compared-lists.ts';
 import { formatCount, formatKey, formatName, formatValue } from '../format.ts';
@@ -71,7 +71,7 @@ function lastReads(history: History, key: ShownOperation['key']): ListRead[] {
   const [read, index] = [history.names.indexOf('read'), history.keys.indexOf(key as string)];
   const last = new Map<number, number>();
   for (let id = 0; id < history.length; id++)
-    if (history.f[id] === read && history.key[id] === index && history.outcome[id] === 0)
+    if (history.f[id] === read && history.key[id] === index && history.outcome[id] === OK)
       last.set(history.node[id] as number, id);
   return [...last.values()]
     .map((id) => history.operation(id))

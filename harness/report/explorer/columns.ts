@@ -10,7 +10,7 @@ export interface OperationColumns {
   readonly session: Int32Array;
   /** Index of the operation's name. */
   readonly f: Uint8Array;
-  /** 0 ok, 1 failed, 2 unknown. */
+  /** `OK`, `FAIL` or `INFO`, as in a history. */
   readonly outcome: Uint8Array;
   /** Indices of the key, the node and the error; −1 for none. */
   readonly key: Int32Array;

@@ -4,6 +4,7 @@ import { readJsonl, tabulate, type History } from 'knossos-js';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { executablePath, noChromium, ReusedPages, unlessChromium } from '../testing/chromium.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { INFO } from 'knossos-js/results';
 import { generateLoad } from '../testing/load.ts';
 import { pass, sampleRuns, staleRead, writeRun, type SampleRun, type TemporaryRun } from '../testing/runs.ts';
 import { renderRun } from '../report.ts';
@@ -87,7 +88,9 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
   test('the filter matches the same operations as the history has', async () => {
     await page.fill('run-explorer .bar input', 'is:info f:write');
     const write = history.names.indexOf('write');
-    const kept = history.outcome.filter((outcome, row) => outcome === 2 && history.f[row] === write).length;
+    const kept = history.outcome.filter(
+      (outcome, row) => outcome === INFO && history.f[row] === write,
+    ).length;
     expect(kept).toBeGreaterThan(0);
     await expect(page.locator('run-explorer output').innerText()).resolves.toBe(`${kept} match`);
     await page.fill('run-explorer .bar input', 'colour:red');

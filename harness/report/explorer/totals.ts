@@ -1,3 +1,4 @@
+import type { FAIL, INFO, OK } from 'knossos-js/results';
 import type { OperationColumns } from './columns.ts';
 
 /** The whole run divided into equal bins. Used if there are too many visible operations to count them for each frame. */
@@ -43,7 +44,7 @@ export function totalsOf(
     if (mask !== undefined && mask[row] === 0) continue;
     const start = (run.start[row] as number) / perMicrosecond;
     const end = Math.min(run.duration, (run.end[row] as number) / perMicrosecond);
-    const ofOutcome = counts[run.outcome[row] as 0 | 1 | 2];
+    const ofOutcome = counts[run.outcome[row] as typeof OK | typeof FAIL | typeof INFO];
     const endBin = Math.min(BINS - 1, Math.floor(end * scale));
     ofOutcome[endBin] = (ofOutcome[endBin] as number) + 1;
     const startBin = Math.min(BINS - 1, Math.floor(start * scale));

@@ -1,4 +1,5 @@
 import type { History } from 'knossos-js';
+import { OK } from 'knossos-js/results';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { lowerBound } from '../../support/lower-bound.ts';
 
@@ -66,7 +67,7 @@ function okEnds(history: History): Float64Array {
   const ends = new Float64Array(history.length);
   let n = 0;
   for (let i = 0; i < history.length; i++)
-    if (history.outcome[i] === 0) ends[n++] = (history.returnTime[i] as number) / 1e9;
+    if (history.outcome[i] === OK) ends[n++] = (history.returnTime[i] as number) / 1e9;
   return ends.subarray(0, n).toSorted();
 }
 

@@ -1,5 +1,5 @@
 import type { History, Key } from 'knossos-js';
-import { rowsByKey, decode } from 'knossos-js/authoring';
+import { decode, FAIL, OK, rowsByKey } from 'knossos-js/authoring';
 
 /** A node's state in one transaction. */
 export type State = 'unknown' | 'prepared' | 'commit' | 'abort';
@@ -58,8 +58,8 @@ export function* transactionRecords(history: History): Generator<TransactionReco
     let clientReport: StateReport | undefined;
     for (const row of rows) {
       const f = history.f[row];
-      const ok = history.outcome[row] === 0;
-      if (f === transact && history.outcome[row] === 1) rejectedId = row;
+      const ok = history.outcome[row] === OK;
+      if (f === transact && history.outcome[row] === FAIL) rejectedId = row;
       else if (f === transact) {
         requestId = row;
         if (ok) reports.push((clientReport = stateReport(history, row, false)));

@@ -1,5 +1,5 @@
+import { OK } from '../../history/outcome-codes.ts';
 import { groupBy } from '../../tools/groups.ts';
-import { OK } from '../../transactions/columns.ts';
 import type { Edges } from '../../transactions/graph/graph.ts';
 import { successor, type CausalBase } from '../base.ts';
 import { readFrom, sessionOf } from './contradiction.ts';

@@ -1,6 +1,7 @@
 import type { ChainStep } from '../../checker.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { joinNames } from '../../phrases.ts';
-import { OK, transactionOf, WRITE } from '../../transactions/columns.ts';
+import { transactionOf, WRITE } from '../../transactions/columns.ts';
 import { lastWriteTo } from '../../transactions/registers/register-reads.ts';
 import type { CausalBase } from '../base.ts';
 import {

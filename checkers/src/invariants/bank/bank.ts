@@ -15,6 +15,7 @@ import { extraBudget } from '../../tools/budget.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
 import { UPDATE } from '../../forms.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import { malformedTransactions } from '../../transactions/supported-steps.ts';
 
 export interface BankOptions {
@@ -204,7 +205,7 @@ function snapshotsOf(history: History, rows: Int32Array): Snapshot[] {
   const snapshots: Snapshot[] = [];
 
   for (const row of rows) {
-    if (history.outcome[row] !== 0) continue;
+    if (history.outcome[row] !== OK) continue;
     const operation = history.operation(row);
     const { f, output } = operation;
     const balances = f === 'read' || f === 'txn' ? balancesOf(output) : undefined;
@@ -223,7 +224,7 @@ function countTransfers(history: History, rows: Int32Array): number {
   let found = 0;
   for (const row of rows) {
     const name = history.names[history.f[row]];
-    if (name === 'read' || history.outcome[row] === 1) continue;
+    if (name === 'read' || history.outcome[row] === FAIL) continue;
     if (name !== 'txn' || !balancesOf(history.operation(row).output ?? history.operation(row).input)) found++;
   }
   return found;

@@ -2,6 +2,7 @@ import type { History } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
 import { elementsOf, updateValue, isRemoval } from './contents.ts';
 import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { counterBounds } from '../counter-bounds/counter-bounds.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { withElementStates } from '../../linearizable/possible-states.ts';
@@ -42,7 +43,7 @@ export function countElements(
   for (const row of updates) {
     const element = canonical(updateValue(history, row));
     if (isRemoval(history, row)) removed.add(element);
-    else if (history.outcome[row] === 0) acknowledged.add(element);
+    else if (history.outcome[row] === OK) acknowledged.add(element);
   }
   const expected = acknowledged.difference(removed);
   const missing = new Set<string>();
@@ -66,7 +67,7 @@ function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
   const found = readsByElement(history, finalReads.values());
   const reads = [...finalReads.values()].map((row) => history.operation(row));
   const nodes = joinNames([...finalReads.keys()]);
-  const isAcknowledged = (row: number): boolean => history.outcome[row] === 0;
+  const isAcknowledged = (row: number): boolean => history.outcome[row] === OK;
   const anomalies: Anomaly[] = [];
   const report = (one: Anomaly, element: string): void =>
     void anomalies.push(
@@ -145,7 +146,7 @@ export function deliveryTimes(history: History, rows: Iterable<number>): readonl
   const sent: { readonly element: string; readonly acknowledged: number }[] = [];
   const reads: number[] = [];
   for (const row of rows) {
-    if (history.outcome[row] !== 0) continue;
+    if (history.outcome[row] !== OK) continue;
     const name = history.names[history.f[row]];
     if (name === 'read') reads.push(row);
     if (name === 'broadcast')

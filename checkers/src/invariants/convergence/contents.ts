@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { INFO } from '../../history/outcome-codes.ts';
 import { canonical, decode, NOTHING } from '../../history/values.ts';
 import { replicaOf, type Kind, type Replicas } from './replicas.ts';
 import { numberIn } from '../../tools/groups.ts';
@@ -33,7 +34,7 @@ export class Comparison {
     this.#kind = kind;
     this.#reads = reads;
     const name = (row: number): string => canonical(updateValue(history, row));
-    this.#uncertain = new Set(updates.filter((row) => history.outcome[row] === 2).map(name));
+    this.#uncertain = new Set(updates.filter((row) => history.outcome[row] === INFO).map(name));
     const removed = new Set(updates.filter((row) => isRemoval(history, row)).map(name));
     this.#uncertainAdditions = new Set([...this.#uncertain].filter((element) => !removed.has(element)));
   }

@@ -1,5 +1,6 @@
 import type { Anomaly } from '../../checker.ts';
 import type { History, Operation } from '../../history.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { canonical } from '../../history/values.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, joinNames, keyPhrase } from '../../phrases.ts';
@@ -17,7 +18,7 @@ export function registerAnomalies(history: History, replicas: Replicas): Anomaly
   return [...groupBy(finalReads.values(), returned)].flatMap(([value, rows]) => {
     const isInitial = value === 'null';
     const writes = updates.filter((_, i) => written[i] === value);
-    const others = updates.filter((row, i) => written[i] !== value && history.outcome[row] === 0);
+    const others = updates.filter((row, i) => written[i] !== value && history.outcome[row] === OK);
     const reads = rows.map((row) => history.operation(row));
     const nodes = joinNames(rows.map((row) => replicaOf(history, row)));
     const end = `In the end ${nodes} had ${isInitial ? 'no value' : print(reads[0].output)}${keyPhrase(reads[0], 'in')}`;

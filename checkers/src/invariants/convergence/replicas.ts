@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import { decode } from '../../history/values.ts';
 
 /** The kind of object that a key holds, derived from its operations. */
@@ -50,8 +51,8 @@ export function replicasOf(
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i];
     const name = history.names[history.f[row]];
-    if (history.outcome[row] === 1) continue;
-    if (name === 'read' && history.outcome[row] === 0) {
+    if (history.outcome[row] === FAIL) continue;
+    if (name === 'read' && history.outcome[row] === OK) {
       reads.push(row);
       returnsNumbers ||= typeof decode(history.output[row], history.values) === 'number';
     } else if (Object.hasOwn(UPDATES, name)) {
@@ -64,9 +65,9 @@ export function replicasOf(
   if (kind === undefined) return undefined;
   if (kind === 'set' && returnsNumbers) kind = 'counter';
   const endOf = (row: number): number =>
-    history.outcome[row] === 0 ? history.return[row] : history.call[row];
+    history.outcome[row] === OK ? history.return[row] : history.call[row];
   const lastUpdate = updates.reduce((last, row) => (endOf(row) > endOf(last) ? row : last));
-  const quietSince = (history.outcome[lastUpdate] === 0 ? history.returnTime : history.callTime)[lastUpdate];
+  const quietSince = (history.outcome[lastUpdate] === OK ? history.returnTime : history.callTime)[lastUpdate];
   const readsAfter = reads.filter((row) => history.call[row] > endOf(lastUpdate));
   const finalReads = new Map<string, number>();
   for (const row of readsAfter)

@@ -12,6 +12,7 @@ import { atTime, keyPhrase, subject } from '../../phrases.ts';
 import { anomaly, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { UPDATE, orNone } from '../../forms.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 
 /**
  * Every read of a counter returns at least the sum that had certainly been added when it began, and at most
@@ -108,7 +109,7 @@ function unseenLoss(
   let [added, uncertain] = [0, 0];
   for (const [row, amount] of amounts.entries()) {
     if (amount < 0) lowered.add(history.key[row]);
-    if (history.outcome[row] === 0) added += Math.abs(amount);
+    if (history.outcome[row] === OK) added += Math.abs(amount);
     else uncertain += Math.abs(amount);
   }
   if (uncertain === 0) return {};
@@ -130,7 +131,7 @@ function amountsOf(history: History): { readonly of: Float64Array; readonly adds
   let adds = 0;
   for (let row = 0; row < history.length; row++) {
     const f = history.names[history.f[row]];
-    if (f === 'read' || history.outcome[row] === 1) continue;
+    if (f === 'read' || history.outcome[row] === FAIL) continue;
     of[row] = amountOf(f, decode(history.input[row], history.values));
     adds++;
   }
@@ -147,7 +148,7 @@ function boundReads(
   const { length, f, outcome, key } = history;
   const read = history.names.indexOf('read');
   const at = densePositions(history);
-  const events = rowsAt(at, length, (row) => (f[row] === read ? outcome[row] === 0 : outcome[row] !== 1));
+  const events = rowsAt(at, length, (row) => (f[row] === read ? outcome[row] === OK : outcome[row] !== FAIL));
   const keys = history.keys.length + 1;
   /** Sums of completed additions and of all invoked ones, separately for positive and negative amounts. */
   const raised = new Float64Array(keys);

@@ -1,5 +1,6 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import type { History } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import { decode, mapKey } from '../../history/values.ts';
 
 /** No operation. */
@@ -116,7 +117,7 @@ function addsAndReads(
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i];
     if (f[row] === add) adds.push(row);
-    else if (f[row] === read && outcome[row] === 0) reads.push(row);
+    else if (f[row] === read && outcome[row] === OK) reads.push(row);
   }
   return { adds, reads };
 }
@@ -173,8 +174,8 @@ class Runs {
     const { outcome } = this.#history;
     // If an element is added again after a failure, the attempt that may have succeeded counts.
     const add = this.#add[element];
-    if (add === NONE || outcome[add] === 1) this.#add[element] = row;
-    if (outcome[row] === 0) this.#setKnown(element, row);
+    if (add === NONE || outcome[add] === FAIL) this.#add[element] = row;
+    if (outcome[row] === OK) this.#setKnown(element, row);
   }
 
   markPrevious(element: number, turn: number): void {

@@ -9,6 +9,7 @@ import { verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
 import { PUT, LIST, orNone } from '../../forms.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import { readWithInput } from '../../unlike-written.ts';
 
 export interface SetFullOptions {
@@ -94,7 +95,7 @@ class Tally {
     this.#healedAt = healedAt;
     this.#mayBeStale = mayBeStale;
     const remove = history.names.indexOf('remove');
-    this.#removes = remove >= 0 && history.f.some((f, row) => f === remove && history.outcome[row] !== 1);
+    this.#removes = remove >= 0 && history.f.some((f, row) => f === remove && history.outcome[row] !== FAIL);
   }
 
   /** Adds the elements of one set.  */
@@ -110,9 +111,9 @@ class Tally {
       const isKnown = known[element] !== NONE;
       const isMissed = lastMissed[element] !== NONE;
       if (isFound) counts.found++;
-      if (isFound && addId !== NONE && outcome[addId] === 2) counts.recovered++;
+      if (isFound && addId !== NONE && outcome[addId] === INFO) counts.recovered++;
       if (isKnown && !isFound && !isMissed) counts['never read']++;
-      const isAcknowledged = addId !== NONE && outcome[addId] === 0;
+      const isAcknowledged = addId !== NONE && outcome[addId] === OK;
       if (isKnown && (isFound || isMissed)) {
         this.#judged.known++;
         if (isAcknowledged) this.#judged.acknowledged++;
@@ -129,7 +130,7 @@ class Tally {
       if (duplicatedIn[element] !== NONE) this.#report('duplicated', element, records, 0);
       // A read returned the element before its add was called.
       const isEarly = isFound && addId !== NONE && returned[known[element]] < call[addId];
-      if (isFound && (addId === NONE || outcome[addId] === 1 || isEarly))
+      if (isFound && (addId === NONE || outcome[addId] === FAIL || isEarly))
         this.#report('unexpected', element, records, 0);
     }
   }

@@ -1,5 +1,6 @@
 import { firstWhere } from '../../tools/binary-search.ts';
 import type { History } from '../../history.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import type { Element, QueueContents } from './queue-contents.ts';
 import { NEVER } from '../../history/table.ts';
 
@@ -62,7 +63,7 @@ export function losses(
     // Most elements were dequeued as often as enqueued.
     if (element.out.length >= element.in.length) continue;
     const due = element.in
-      .filter((row) => history.outcome[row] === 0)
+      .filter((row) => history.outcome[row] === OK)
       .map((enqueue): Missing => {
         const foundEmpty = foundEmptyAfter(history.return[enqueue]);
         return {

@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import { decode, mapKey, NOTHING, NULL } from '../../history/values.ts';
 
 /** The enqueued and dequeued elements of one queue. Operations are rows of the history. */
@@ -43,10 +44,10 @@ export function queueContents(history: History, rows: ArrayLike<number>): QueueC
     const name = history.names[history.f[row]];
     const outcome = history.outcome[row];
     if (name === 'enqueue') {
-      add(element(decode(history.input[row], history.values)), outcome === 1 ? 'rejected' : 'in', row);
-    } else if (name === 'dequeue' && outcome === 2) mayTakeOne.push(row);
-    else if (name === 'drain' && outcome === 2) mayTakeAll.push(row);
-    else if ((name === 'dequeue' || name === 'drain') && outcome === 0) taken.push(row);
+      add(element(decode(history.input[row], history.values)), outcome === FAIL ? 'rejected' : 'in', row);
+    } else if (name === 'dequeue' && outcome === INFO) mayTakeOne.push(row);
+    else if (name === 'drain' && outcome === INFO) mayTakeAll.push(row);
+    else if ((name === 'dequeue' || name === 'drain') && outcome === OK) taken.push(row);
   }
   taken.sort((a, b) => history.return[a] - history.return[b]);
   for (const row of taken) {

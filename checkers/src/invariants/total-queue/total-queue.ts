@@ -10,6 +10,7 @@ import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts'
 import { defineChecker } from '../../define-checker.ts';
 import { having, type Form } from '../../checker-description.ts';
 import { isMissing, LIST, meansNothing, PUT } from '../../forms.ts';
+import { OK } from '../../history/outcome-codes.ts';
 
 export interface TotalQueueOptions {
   /**
@@ -72,7 +73,7 @@ function check(history: History, mayDuplicate: boolean): Verdict {
 
     for (const element of queue.elements.values()) {
       let acknowledged = 0;
-      for (const row of element.in) if (history.outcome[row] === 0) acknowledged++;
+      for (const row of element.in) if (history.outcome[row] === OK) acknowledged++;
       counts.enqueued += element.in.length + element.rejected.length;
       counts.acknowledged += acknowledged;
       counts.dequeued += element.out.length;

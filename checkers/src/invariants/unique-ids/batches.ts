@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { dataOf, historyWith, select } from '../../history/table.ts';
 import { decode, ValueEncoder } from '../../history/values.ts';
 
@@ -26,7 +27,7 @@ export function inBatches(history: History): Batches | undefined {
   const rows: number[] = [];
   const lists: (readonly unknown[])[] = [];
   for (let row = 0; row < history.length; row++) {
-    if (history.f[row] !== f || history.outcome[row] !== 0) continue;
+    if (history.f[row] !== f || history.outcome[row] !== OK) continue;
     const list = onlyField(decode(history.output[row], history.values));
     if (!Array.isArray(list)) return undefined;
     lists.push(list);

@@ -10,6 +10,7 @@ import { withOriginalIds } from '../../restrict-to.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { isStatus, SUCCESS } from '../../forms.ts';
 import { having, type Form } from '../../checker-description.ts';
+import { OK } from '../../history/outcome-codes.ts';
 
 /**
  * No two operations return the same id.
@@ -70,7 +71,7 @@ function check(history: History): Verdict {
   for (let row = 0; row < history.length; row++) {
     if (history.f[row] !== f) continue;
     attempted++;
-    if (history.outcome[row] !== 0 || history.output[row] === NOTHING || history.output[row] === NULL)
+    if (history.outcome[row] !== OK || history.output[row] === NOTHING || history.output[row] === NULL)
       continue;
     given++;
     const key = history.key[row];

@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, INFO } from '../../history/outcome-codes.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { NOTHING, NULL, sameCodes } from '../../history/values.ts';
 import { putsOf } from './elements.ts';
@@ -45,10 +46,10 @@ export function numberElements(history: History, operations: ContainerOperations
   const remaining = new Int32Array(count);
   for (const row of rows) remaining[element[row]]++;
   for (let row = 0; row < length; row++) {
-    if (!puts.isTake[f[row]] || outcome[row] === 1) continue;
+    if (!puts.isTake[f[row]] || outcome[row] === FAIL) continue;
     isTake[row] = 1;
     const value = output[row];
-    if (outcome[row] === 2) element[row] = UNKNOWN_ELEMENT;
+    if (outcome[row] === INFO) element[row] = UNKNOWN_ELEMENT;
     else if (value === NULL || value === NOTHING) element[row] = EMPTY;
     else {
       const number = numbers.get(0, same(value));

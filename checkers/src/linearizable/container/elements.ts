@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { decode, NOTHING, NULL, sameCodes } from '../../history/values.ts';
 import { densePositions, type Positions } from '../register/positions.ts';
@@ -68,9 +69,9 @@ export function elementsOf(history: History, operations: ContainerOperations): E
   const emptyTakes: number[] = [];
   const unknown: number[] = [];
   for (let i = 0; i < length; i++) {
-    if (!isTake[f[i]] || outcome[i] === 1) continue;
+    if (!isTake[f[i]] || outcome[i] === FAIL) continue;
     const value = output[i];
-    if (outcome[i] === 2) unknown.push(i);
+    if (outcome[i] === INFO) unknown.push(i);
     else if (value === NULL || value === NOTHING) emptyTakes.push(i);
     else {
       const e = numbers.get(0, same(value));
@@ -105,7 +106,7 @@ export function putsOf(
   let count = 0;
   for (let i = 0; i < length; i++) {
     const which = f[i];
-    if (outcome[i] === 1) continue;
+    if (outcome[i] === FAIL) continue;
     if (!isPut[which] && !isTake[which]) return { inapplicable: `unsupported operation ${names[which]}` };
     if (!isPut[which]) continue;
     const value = same(input[i]);
@@ -123,7 +124,7 @@ function intervals(
   outcome: Uint8Array,
   at: Positions,
 ): Pick<Elements, 'count' | 'put' | 'take' | 'putFrom' | 'putUntil' | 'takeFrom' | 'takeUntil'> {
-  const known = putRow.map((_, e) => e).filter((e) => takeRow[e] !== NONE || outcome[putRow[e]] === 0);
+  const known = putRow.map((_, e) => e).filter((e) => takeRow[e] !== NONE || outcome[putRow[e]] === OK);
   const [put, take] = [gather(putRow, known), gather(takeRow, known)];
   const putFrom = gather(at.call, put);
   const takeUntil = take.map((t) => (t === NONE ? NEVER : at.return[t]));

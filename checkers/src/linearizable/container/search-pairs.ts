@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { INFO } from '../../history/outcome-codes.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { Configurations } from '../configurations.ts';
 import { Frontier } from '../frontier.ts';
@@ -262,8 +263,8 @@ class PairSearch {
       const put = this.#pathOfPuts.pop() as number;
       const take = this.#pathOfTakes.pop() as number;
       if (put === NONE) continue;
-      if (outcome[put] === 2) this.#unknown.changePuts(this.#element[put], -1);
-      if (outcome[take] === 2) this.#unknown.changeTakes(this.#element[put], -1);
+      if (outcome[put] === INFO) this.#unknown.changePuts(this.#element[put], -1);
+      if (outcome[take] === INFO) this.#unknown.changeTakes(this.#element[put], -1);
     }
   }
 

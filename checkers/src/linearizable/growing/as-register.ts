@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import type { GrowthOperations } from '../../model.ts';
 import { decode } from '../../history/values.ts';
 import { READ, CAS_OK, CAS_UNKNOWN, WRITE, type RegisterSteps } from '../register/steps.ts';
@@ -44,11 +45,11 @@ export function asRegister(history: History, operations: GrowthOperations): Regi
   let nonEmptyFrom = Infinity;
   for (let i = 0; i < length; i++) {
     const which = f[i];
-    if (outcome[i] === 1 || isRead[which]) continue;
+    if (outcome[i] === FAIL || isRead[which]) continue;
     if (!isAppend[which] && !isPut[which])
       return { inapplicable: `unsupported operation ${history.names[which]}` };
     writers.push(i);
-    if (outcome[i] === 0 && returned[i] < nonEmptyFrom) nonEmptyFrom = returned[i];
+    if (outcome[i] === OK && returned[i] < nonEmptyFrom) nonEmptyFrom = returned[i];
   }
   const inputOf = (row: number): unknown => decode(input[row], values);
   const parts = partsOf(writers.map(inputOf), operations.contents);
@@ -77,7 +78,7 @@ export function asRegister(history: History, operations: GrowthOperations): Regi
     }
   }
   for (let i = 0; i < length; i++) {
-    if (outcome[i] !== 0 || !isRead[f[i]]) continue;
+    if (outcome[i] !== OK || !isRead[f[i]]) continue;
     const splitParts = parts.split(decode(output[i], values));
     if (!splitParts) return { violation: [i] };
     kind[i] = READ;
@@ -98,11 +99,11 @@ export function asRegister(history: History, operations: GrowthOperations): Regi
     const [produced] = contents;
     for (const row of rows)
       if (produced !== undefined) {
-        kind[row] = outcome[row] === 0 ? CAS_OK : CAS_UNKNOWN;
+        kind[row] = outcome[row] === OK ? CAS_OK : CAS_UNKNOWN;
         from[row] = tree.parentOf(produced);
         value[row] = produced;
         swaps++;
-      } else if (outcome[row] === 0) {
+      } else if (outcome[row] === OK) {
         kind[row] = WRITE;
         value[row] = nextUnseen++;
       }

@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import type { GrowthOperations } from '../../model.ts';
 import { canonical, decode } from '../../history/values.ts';
 import { ANYTHING, APPEND, READ, PUT, type GrowingSteps } from './prefix-search.ts';
@@ -25,12 +26,12 @@ export function growingSteps(
   const numbers = new Map<string, number>();
   const texts = new Map<number, string>();
   for (let row = 0; row < length; row++) {
-    if (outcome[row] === 1) continue;
+    if (outcome[row] === FAIL) continue;
     const name = names[f[row]];
     if (name === operations.read) {
-      const text = outcome[row] === 0 ? encoding.contents(decode(output[row], values)) : '';
+      const text = outcome[row] === OK ? encoding.contents(decode(output[row], values)) : '';
       if (text === undefined) readContents[row] = IMPOSSIBLE;
-      else if (outcome[row] === 0) texts.set(row, text);
+      else if (outcome[row] === OK) texts.set(row, text);
       continue;
     }
     if (name !== operations.append && name !== operations.put)

@@ -1,10 +1,11 @@
+import { INFO } from '../../history/outcome-codes.ts';
 import type { Budget } from '../../tools/budget.ts';
 import type { SearchResult } from '../search.ts';
 import { WordStack } from '../../tools/word-stack.ts';
 import { timeline, type Timeline } from '../timeline.ts';
 import { LazyConfigurations, type PendingMasks } from './lazy-configurations.ts';
 import { BEFORE_LAST_WRITE, replay, type Effects } from './lazy-replay.ts';
-import { READ, CAS_REFUSED, CAS_OK, CAS_UNKNOWN, WRITE, type RegisterSteps } from './steps.ts';
+import { READ, CAS_REFUSED, CAS_OK, CAS_UNKNOWN, SKIP, WRITE, type RegisterSteps } from './steps.ts';
 import { gather } from '../../history/table.ts';
 import { doubled } from '../../tools/doubled.ts';
 
@@ -425,14 +426,14 @@ interface Prepared {
 function prepare(steps: RegisterSteps): Prepared {
   // An unobserved write of unknown outcome is omitted, unless it may explain a refused compare-and-set.
   const observed = new Set<number>();
-  const crashes = steps.history.outcome.some((outcome) => outcome === 2);
+  const crashes = steps.history.outcome.some((outcome) => outcome === INFO);
   for (let row = 0; crashes && row < steps.length; row++) {
     if (steps.kind[row] === READ) observed.add(steps.value[row]);
     else if (steps.kind[row] > WRITE) observed.add(steps.from[row]);
   }
   const line = timeline(
     steps.history,
-    (row) => steps.kind[row] !== 0,
+    (row) => steps.kind[row] !== SKIP,
     (row) => {
       const v = steps.value[row];
       if (steps.refused === 0 && !observed.has(v)) return undefined;

@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import type { RegisterAction } from '../../model.ts';
 import { isScalar, canonical, decode, FALSE, NOTHING, NULL, sameCodes, TRUE } from '../../history/values.ts';
 
@@ -49,9 +50,9 @@ export function registerSteps(
   for (let i = 0; i < n; i++) {
     const ended = outcome[i];
     const action = actionOfName[f[i]];
-    if (ended === 1 || action.kind === SKIP) continue;
+    if (ended === FAIL || action.kind === SKIP) continue;
     if (action.kind === READ) {
-      if (ended !== 0) continue;
+      if (ended !== OK) continue;
       kind[i] = READ;
       value[i] = canonicalCode ? canonicalCode(output[i]) : output[i];
       continue;
@@ -62,8 +63,8 @@ export function registerSteps(
       value[i] = input[i] === NOTHING ? NULL : canonicalCode ? canonicalCode(input[i]) : input[i];
       continue;
     }
-    const isRefused = ended === 0 && output[i] === FALSE;
-    kind[i] = ended === 2 ? CAS_UNKNOWN : isRefused ? CAS_REFUSED : CAS_OK;
+    const isRefused = ended === OK && output[i] === FALSE;
+    kind[i] = ended === INFO ? CAS_UNKNOWN : isRefused ? CAS_REFUSED : CAS_OK;
     const pair = action.pair ?? codes.pair(input[i]);
     from[i] = pair.from;
     value[i] = pair.to;

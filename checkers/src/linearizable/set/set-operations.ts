@@ -1,4 +1,5 @@
 import type { History } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import type { SetAction } from '../../model.ts';
 import { print } from '../models/print.ts';
 import { decode, FALSE, TRUE } from '../../history/values.ts';
@@ -63,11 +64,11 @@ function keyOfValue(value: unknown): unknown {
 }
 
 function kindOf(move: SetAction | undefined, outcome: number, output: number): number {
-  if (outcome === 1) return SKIP;
+  if (outcome === FAIL) return SKIP;
   if (move === undefined) return UNSUPPORTED;
   if (move === 'add') return ADD;
   if (move === 'remove') return REMOVE;
-  if (outcome !== 0) return SKIP;
+  if (outcome !== OK) return SKIP;
   if (move === 'read') return READ;
   return output === TRUE ? FOUND : output === FALSE ? MISSED : UNSUPPORTED;
 }

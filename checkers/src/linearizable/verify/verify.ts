@@ -1,10 +1,11 @@
 import { asRegisters } from '../../transactions/registers/initial-writes.ts';
 import type { Verdict } from '../../checker.ts';
 import type { AnyHistory, History, Operations } from '../../history.ts';
+import { FAIL } from '../../history/outcome-codes.ts';
 import { historyOf } from '../../history/tabulate.ts';
 import type { Model } from '../../model.ts';
 import { LEVELS, requirementOf, type Requirement, type Family } from '../../transactions/levels.ts';
-import { type Transactions, FAIL } from '../../transactions/columns.ts';
+import type { Transactions } from '../../transactions/columns.ts';
 import { findLinearizationError } from './linearization.ts';
 import { readNilAsEmpty } from '../../transactions/lists/list-append.ts';
 import { anyHistory } from '../../history/table.ts';

@@ -6,6 +6,7 @@ import { convergence } from '../../invariants/convergence/convergence.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { registerHistory } from '../../testing/register-history.ts';
 import type { History } from '../../history.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkers } from '../../named-checkers.ts';
 import { GUARANTEES, sessions } from '../../sessions/sessions.ts';
@@ -56,7 +57,7 @@ const histories: fc.Arbitrary<History> = fc
   .map(({ changes, values, ...options }) => {
     const { history } = registerHistory({ ...options, ...(values !== undefined && { values }) });
     const reads = Array.from(history.f.keys()).filter(
-      (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === 0,
+      (row) => history.names[history.f[row]] === 'read' && history.outcome[row] === OK,
     );
     for (const { at, value } of changes) {
       const row = reads[at % reads.length];

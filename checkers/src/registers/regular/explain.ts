@@ -1,5 +1,6 @@
 import type { Anomaly } from '../../checker.ts';
 import type { Key, Operation } from '../../history.ts';
+import { FAIL } from '../../history/outcome-codes.ts';
 import type { Positions } from '../../linearizable/register/positions.ts';
 import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
 import { print } from '../../linearizable/models/print.ts';
@@ -126,7 +127,7 @@ export function keyOf({ key }: Operation): { readonly key?: Key } {
 /** A failed write of the value that was read. */
 function rejectedWrite(read: Operation, { history }: RegisterSteps): Operation | undefined {
   for (let i = 0; i < history.length; i++) {
-    if (history.outcome[i] !== 1) continue;
+    if (history.outcome[i] !== FAIL) continue;
     const op = history.operation(i);
     if (
       (op.f === 'write' || op.f === 'cas') &&

@@ -1,11 +1,10 @@
 import type { History } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 import { canonical } from '../../history/values.ts';
 import {
   APPEND,
-  FAIL,
   INITIAL,
   LIST,
-  OK,
   OPEN,
   READ,
   UNREAD,

@@ -1,4 +1,5 @@
-import { OK, OPEN, type Transactions } from '../columns.ts';
+import { OK } from '../../history/outcome-codes.ts';
+import { OPEN, type Transactions } from '../columns.ts';
 import { addEdge, RT, SO, JUNCTION, type Edges } from './graph.ts';
 import { sortByPosition } from '../estimated-order.ts';
 

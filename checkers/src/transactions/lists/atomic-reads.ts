@@ -1,6 +1,7 @@
 import type { Anomaly } from '../../checker.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { keyName, listName, nameOf, valueName } from '../anomaly-phrases.ts';
-import { APPEND, LIST, OK } from '../columns.ts';
+import { APPEND, LIST } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
 import type { Level, Requirement } from '../levels.ts';
 import { sizeWithoutOwn } from './list-edges.ts';

@@ -1,4 +1,5 @@
-import { APPEND, FAIL, LIST, OK } from '../columns.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
+import { APPEND, LIST } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
 import { isPrefix } from './list-order.ts';
 import type { ListOrder } from './list-order.ts';

@@ -1,5 +1,5 @@
 import type { Anomaly, CheckContext, Checker } from '../../checker.ts';
-import { INITIAL, LIST, OK, READ, type Transactions } from '../columns.ts';
+import { INITIAL, LIST, READ, type Transactions } from '../columns.ts';
 import { findCycles, type CycleReport, type Dependencies, type Step } from '../graph/cycles.ts';
 import { extentsOfTransactions, withExtentsOfSteps } from '../extents.ts';
 import { graphOf, RT, SO } from '../graph/graph.ts';
@@ -28,6 +28,7 @@ import { replay } from '../replay.ts';
 import { NO_READS, verdictOf, type TransactionVerdict } from '../verdict.ts';
 import { writersOf, type Writers } from '../writers.ts';
 import { defineChecker } from '../../define-checker.ts';
+import { OK } from '../../history/outcome-codes.ts';
 import { Budget, whyUnknown, withinBudget } from '../../tools/budget.ts';
 import { readWithInput } from '../../unlike-written.ts';
 import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';

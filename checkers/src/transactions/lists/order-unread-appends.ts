@@ -1,5 +1,6 @@
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import { components } from '../graph/components.ts';
-import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE, type Transactions } from '../columns.ts';
+import { APPEND, INITIAL, LIST, READ, WRITE, type Transactions } from '../columns.ts';
 import { Findings } from '../findings.ts';
 import { graphOf, JUNCTION, WR, WW, type Edges } from '../graph/graph.ts';
 import { FAMILIES, implies, type Level } from '../levels.ts';

@@ -1,4 +1,5 @@
 import type { History, Key } from '../../history.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
 
 /** A step of a transaction. */
 type Step = readonly [f: string, key: Key, value: unknown];
@@ -43,7 +44,7 @@ export function snapshotsOf(history: History): Snapshots {
   const distinct = new Map<string, Snapshot>();
   const counts = { reads: 0, beforeAllWrites: 0, afterAllWrites: 0, partial: 0 };
   for (let row = 0; row < history.length; row++) {
-    if (history.outcome[row] === 1) continue;
+    if (history.outcome[row] === FAIL) continue;
     const steps = stepsOf(history, row);
     if (!steps) continue;
     const writing = steps.filter(([f]) => f !== 'r' && f !== 'read');
@@ -52,7 +53,7 @@ export function snapshotsOf(history: History): Snapshots {
       if (firstWriter[number] === -1) firstWriter[number] = row;
       writeCounts[number]++;
     }
-    if (writing.length > 0 || history.outcome[row] !== 0) continue;
+    if (writing.length > 0 || history.outcome[row] !== OK) continue;
     counts.reads++;
     const keyStates = steps.map(
       ([, key, value]) => [numberOf(key), value !== null && value !== undefined] as const,

@@ -7,8 +7,9 @@ import { EXTRA_MS, extraBudget, tooLarge, whyUnknown } from '../../tools/budget.
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { extentOfExamples } from '../../extent.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import { TransactionsBuilder } from '../builder.ts';
-import { FAIL, INFO, OK, type Transactions } from '../columns.ts';
+import type { Transactions } from '../columns.ts';
 import { combineTables, provenOnly } from './by-table.ts';
 import { goneBy, likelySources, type Sources } from './likely-sources.ts';
 import { implies, LEVELS, requirementOf, type Consistency, type Level } from '../levels.ts';

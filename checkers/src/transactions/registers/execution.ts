@@ -1,14 +1,5 @@
-import {
-  FAIL,
-  INFO,
-  isRefusal,
-  isRequirement,
-  OK,
-  OPEN,
-  READ,
-  WRITE,
-  type Transactions,
-} from '../columns.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
+import { isRefusal, isRequirement, OPEN, READ, WRITE, type Transactions } from '../columns.ts';
 import { estimatedPositions, sortByPosition } from '../estimated-order.ts';
 import type { Budget } from '../../tools/budget.ts';
 

@@ -1,6 +1,7 @@
+import { INFO } from '../../history/outcome-codes.ts';
 import type { Budget } from '../../tools/budget.ts';
 import { indexesBy, membersOf } from '../../tools/groups.ts';
-import { INFO, transactionOf } from '../columns.ts';
+import { transactionOf } from '../columns.ts';
 import { previousInSession } from '../graph/order-edges.ts';
 import type { OrderRequirement } from './minimal-core.ts';
 import type { RegisterAnalysis } from './register-versions.ts';

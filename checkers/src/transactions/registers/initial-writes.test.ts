@@ -1,11 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkCausal } from '../../causal/causal.ts';
+import { INFO, OK } from '../../history/outcome-codes.ts';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkSequential } from '../../sequential/sequential.ts';
 import { checkSessions } from '../../sessions/sessions.ts';
 import { TransactionsBuilder } from '../builder.ts';
-import { INFO, OK, type Transactions } from '../columns.ts';
+import type { Transactions } from '../columns.ts';
 import { asRegisters } from './initial-writes.ts';
 import { checkRwRegister } from './rw-register.ts';
 import { serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';

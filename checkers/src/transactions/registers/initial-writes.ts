@@ -1,6 +1,7 @@
 import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
+import { FAIL } from '../../history/outcome-codes.ts';
 import { mapKey } from '../../history/values.ts';
-import { APPEND, FAIL, INITIAL, LIST, OPEN, READ, WRITE } from '../columns.ts';
+import { APPEND, INITIAL, LIST, OPEN, READ, WRITE } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
 import { implies, LEVELS } from '../levels.ts';
 import type { Consistency, Level } from '../levels.ts';

@@ -1,4 +1,5 @@
-import { OK, WRITE, type Transactions } from '../columns.ts';
+import { OK } from '../../history/outcome-codes.ts';
+import { WRITE, type Transactions } from '../columns.ts';
 import type { Family } from '../levels.ts';
 import type { AmbiguousRead, ReadSources } from './read-sources.ts';
 import { NOT_EXTERNAL, type RegisterReads } from './register-reads.ts';

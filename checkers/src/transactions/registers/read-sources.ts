@@ -1,4 +1,5 @@
-import { FAIL, INITIAL, OK, READ, UNREAD, WRITE } from '../columns.ts';
+import { FAIL, OK } from '../../history/outcome-codes.ts';
+import { INITIAL, READ, UNREAD, WRITE } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
 import { estimatedPositions } from '../estimated-order.ts';
 import { lastWriteTo } from './register-reads.ts';

@@ -1,4 +1,5 @@
-import { FAIL, INFO, INITIAL, OK, READ, UNREAD, WRITE, type Transactions } from '../columns.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
+import { INITIAL, READ, UNREAD, WRITE, type Transactions } from '../columns.ts';
 import type { Findings } from '../findings.ts';
 import type { Writers } from '../writers.ts';
 import { keyName, nameOf, valueName } from '../anomaly-phrases.ts';

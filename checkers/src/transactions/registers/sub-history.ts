@@ -1,4 +1,5 @@
-import { INITIAL, OPEN, READ, WRITE, type Transactions, FAIL, isRefusal, isRequirement } from '../columns.ts';
+import { FAIL } from '../../history/outcome-codes.ts';
+import { INITIAL, OPEN, READ, WRITE, type Transactions, isRefusal, isRequirement } from '../columns.ts';
 import { TransactionsBuilder } from '../builder.ts';
 import type { Writers } from '../writers.ts';
 

@@ -1,4 +1,5 @@
-import { APPEND, FAIL, INFO, INITIAL, LIST, OK, READ, WRITE } from '../columns.ts';
+import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
+import { APPEND, INITIAL, LIST, READ, WRITE } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
 import { replay, respects } from '../replay.ts';
 

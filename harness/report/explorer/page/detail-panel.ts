@@ -1,3 +1,4 @@
+import { INFO, OK } from 'knossos-js/results';
 import { createElement, button } from './dom.ts';
 import { logPanel } from './log-panel.ts';
 import { idOf } from './rows.ts';
@@ -81,7 +82,7 @@ function details(timeline: Timeline, row: number): Node[] {
     ...(run.manifest.hasSessions ? ([['session', session]] as const) : []),
     ...(clientOf(run, row) === run.process[row] ? [] : ([['lane', `client ${clientOf(run, row)}`]] as const)),
     ['called', formatMicros(run.start[row] as number, 6)],
-    ['returned', outcome === 2 ? 'no answer' : formatMicros(run.end[row] as number, 6)],
+    ['returned', outcome === INFO ? 'no answer' : formatMicros(run.end[row] as number, 6)],
     ['took', formatLatency(run, row)],
     ['during', faultsDuring(run, row)],
     ...(error === undefined ? [] : ([['error', error]] as const)),
@@ -124,7 +125,7 @@ function neighbours(timeline: Timeline, row: number): Node[] {
             () => timeline.select(other),
             { class: 'text' },
           ),
-          ` ${run.outcome[other] === 0 ? '' : outcomes[run.outcome[other] as number]} c${run.process[other]}`,
+          ` ${run.outcome[other] === OK ? '' : outcomes[run.outcome[other] as number]} c${run.process[other]}`,
         ),
       ),
     ),

@@ -1,3 +1,4 @@
+import { OK } from 'knossos-js/results';
 import { NOTHING, WORD } from '../columns.ts';
 import { formatDuration } from '../../format.ts';
 import type { Run } from './load.ts';
@@ -37,7 +38,7 @@ export function valueOf(run: Run, code: number): string {
 export function formatOperation(run: Run, row: number): string {
   const second = valueOf(run, run.second[row] as number);
   const input = valueOf(run, run.input[row] as number) + (second === '' ? '' : ` → ${second}`);
-  const output = run.outcome[row] === 0 ? valueOf(run, run.output[row] as number) : '';
+  const output = run.outcome[row] === OK ? valueOf(run, run.output[row] as number) : '';
   const response = output === '' || (output === 'nothing' && input !== '') ? '' : `→ ${output}`;
   return [fOf(run, row), keyOf(run, row), input, response].filter((part) => part !== '').join(' ');
 }

@@ -1,3 +1,4 @@
+import { FAIL, OK } from 'knossos-js/results';
 import type { Lanes } from './lanes.ts';
 import type { Run } from './load.ts';
 import { rowFrom } from './rows.ts';
@@ -66,7 +67,13 @@ export class LaneBins {
       if ((run.end[row] as number) < from || (laneOf[row] as number) < 0) continue;
       if (this.#mask !== undefined && this.#mask[row] === 0) continue;
       const outcome = run.outcome[row] as number;
-      add(binned, run, row, laneOf[row] as number, outcome === 0 ? BUSY : outcome === 1 ? FAILED : UNKNOWN);
+      add(
+        binned,
+        run,
+        row,
+        laneOf[row] as number,
+        outcome === OK ? BUSY : outcome === FAIL ? FAILED : UNKNOWN,
+      );
     }
     for (const row of this.#impossible)
       if ((laneOf[row] as number) >= 0 && this.#mask?.[row] !== 0)

@@ -1,3 +1,4 @@
+import { INFO } from 'knossos-js/results';
 import { formatCount, formatDuration } from '../../format.ts';
 import { lowerBound } from '../../../support/lower-bound.ts';
 import type { LogLine } from '../manifest.ts';
@@ -196,7 +197,7 @@ function messageList(timeline: Timeline): Node[] {
       item(createElement('span', {}, 'operation called'), step(run.start[row] as number, 'at')),
       ...items,
       path.length > MESSAGES && item(`and ${formatCount(path.length - MESSAGES)} more`),
-      run.outcome[row] !== 2 &&
+      run.outcome[row] !== INFO &&
         item(createElement('span', {}, 'operation returned'), step(run.end[row] as number, 'at')),
     ),
   ];

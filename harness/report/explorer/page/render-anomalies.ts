@@ -1,3 +1,4 @@
+import { INFO } from 'knossos-js/results';
 import { formatDuration } from '../../format.ts';
 import type { ShownAnomaly } from '../manifest.ts';
 import { groupFlags, type FlagGroup } from './group-flags.ts';
@@ -10,7 +11,7 @@ const FLAG = 12;
 
 /** The operations of an anomaly by the time of their answer. Those without one are first, because they show nothing. */
 export function byAnswer(run: Pick<Run, 'end' | 'outcome'>, { operations }: ShownAnomaly): number[] {
-  const answered = (row: number): number => (run.outcome[row] === 2 ? -1 : (run.end[row] as number));
+  const answered = (row: number): number => (run.outcome[row] === INFO ? -1 : (run.end[row] as number));
   return operations.toSorted((a, b) => answered(a) - answered(b));
 }
 

@@ -1,3 +1,4 @@
+import { FAIL, INFO, OK } from 'knossos-js/results';
 import { firstFrom } from './lanes.ts';
 import { IMPOSSIBLE, FAILED, UNKNOWN } from './lane-bins.ts';
 import { fitted, font, isDetailed, MONO, nameRow, within, x, type Scene } from './scene.ts';
@@ -133,13 +134,13 @@ function bar(scene: Scene, row: number, hasMoved = false): void {
   const token = run.manifest.tokens[run.f[row] as number] ?? 'other';
   const faded = focusedKey < 0 ? focusedAnomaly >= 0 : run.key[row] !== focusedKey;
   ctx.globalAlpha = faded && !involved.has(row) ? 0.18 : 1;
-  ctx.fillStyle = outcome === 0 ? colours[impossible.has(row) ? 'bad-fill' : token] : colours.panel;
+  ctx.fillStyle = outcome === OK ? colours[impossible.has(row) ? 'bad-fill' : token] : colours.panel;
   ctx.fillRect(left, top, width, height);
-  if (outcome === 2) {
+  if (outcome === INFO) {
     ctx.fillStyle = hatch;
     ctx.fillRect(left, top, width, height);
   }
-  if (outcome === 1) {
+  if (outcome === FAIL) {
     ctx.strokeStyle = colours.failed;
     ctx.lineWidth = 1;
     ctx.strokeRect(left + 0.5, top + 0.5, Math.max(1, width - 1), height - 1);
@@ -163,11 +164,11 @@ function label(
   const text = fitted(ctx, `${prefix}${formatOperation(run, row)}`, left + width - from - 3);
   if (text === '') return;
   const outcome = run.outcome[row];
-  if (outcome === 2) {
+  if (outcome === INFO) {
     ctx.fillStyle = colours.panel;
     ctx.fillRect(from - 1, top + 1, ctx.measureText(text).width + 3, height - 2);
   }
-  ctx.fillStyle = outcome === 0 ? '#ffffff' : colours.text;
+  ctx.fillStyle = outcome === OK ? '#ffffff' : colours.text;
   ctx.fillText(text, from, top + height / 2 + 0.5);
 }
 

@@ -1,3 +1,4 @@
+import { FAIL, INFO } from 'knossos-js/results';
 import { font, LATENCY, nameScale, within, x, type Scene } from './scene.ts';
 import { pixel } from './theme.ts';
 import { height, STEPS, type Totals } from '../totals.ts';
@@ -45,9 +46,9 @@ function dots(
     const outcome = run.outcome[row] as number;
     const start = run.start[row] as number;
     ctx.fillStyle =
-      outcome === 1
+      outcome === FAIL
         ? colours.failed
-        : outcome === 2
+        : outcome === INFO
           ? colours.unknown
           : colours[run.manifest.tokens[run.f[row] as number] ?? 'other'];
     ctx.fillRect(x(scene, start) - size / 2, y((run.end[row] as number) - start) - size / 2, size, size);

@@ -1,3 +1,4 @@
+import { FAIL, OK } from 'knossos-js/results';
 import { formatCount } from '../../format.ts';
 import { font, nameScale, RATE, within, x, type Scene } from './scene.ts';
 import { hasGap, rowFrom } from './rows.ts';
@@ -30,7 +31,7 @@ export function renderRate(scene: Scene): void {
         const room = bottom - layout.rate;
         const height = Math.min(room, (((ofOutcome[bar] as number) * perSecond(bar)) / highest) * RATE);
         if (height <= 0) continue;
-        ctx.fillStyle = outcome === 0 ? colours.ok : outcome === 1 ? colours.failed : scene.hatch;
+        ctx.fillStyle = outcome === OK ? colours.ok : outcome === FAIL ? colours.failed : scene.hatch;
         ctx.fillRect(a, bottom - height, Math.max(0.5, b - a - 0.4), height);
         bottom -= height;
       }

@@ -1,3 +1,4 @@
+import { OK } from 'knossos-js/results';
 import type { StateSeries } from '../manifest.ts';
 import type { Run } from './load.ts';
 import { formatMicros, formatOperation, keyOf, nodeOf } from './format-operation.ts';
@@ -66,7 +67,7 @@ export function valueAt(run: Run, node: number, key: string, time: number): Know
   let last = -1;
   for (let row = 0; row < run.start.length && (run.start[row] as number) < time; row++) {
     const end = run.end[row] as number;
-    if (run.outcome[row] !== 0 || end > time || end < (run.end[last] ?? 0)) continue;
+    if (run.outcome[row] !== OK || end > time || end < (run.end[last] ?? 0)) continue;
     if (keyOf(run, row) === key && nodeOf(run, row) === name) last = row;
   }
   if (last < 0) return {};

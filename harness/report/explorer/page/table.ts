@@ -1,3 +1,4 @@
+import { INFO } from 'knossos-js/results';
 import { formatCount } from '../../format.ts';
 import { button, createElement } from './dom.ts';
 import type { Run } from './load.ts';
@@ -96,7 +97,7 @@ export class OperationTable {
       outcomes[outcome] ?? '',
       `${run.process[row]}${run.manifest.hasSessions ? `, session ${run.session[row]}` : ''}${node === '' ? '' : ` → ${node}`}`,
       formatMicros(run.start[row] as number, 6),
-      outcome === 2 ? 'no answer' : formatLatency(run, row),
+      outcome === INFO ? 'no answer' : formatLatency(run, row),
       faultsDuring(run, row),
     ];
     const attributes = {

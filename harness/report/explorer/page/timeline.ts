@@ -1,3 +1,4 @@
+import { INFO } from 'knossos-js/results';
 import { byAnswer, impossibleRow, renderAnomalies } from './render-anomalies.ts';
 import { renderGaps } from './render-gaps.ts';
 import { box, renderLanes } from './render-lanes.ts';
@@ -227,7 +228,7 @@ export class Timeline {
     this.selected = row;
     this.path = row < 0 ? [] : pathOf(this.run, row);
     const answer = this.path.findLast((i) => messages.client[i] !== -1 && messages.replyTo[i] !== -1);
-    this.moment = outcome[row] === 2 ? start[row] : (messages.sent[answer ?? -1] ?? end[row]);
+    this.moment = outcome[row] === INFO ? start[row] : (messages.sent[answer ?? -1] ?? end[row]);
     if (row >= 0) this.#reveal(row);
     this.redraw();
   }
