@@ -24,6 +24,7 @@ import { defineSystem } from '../harness/system.ts';
 import { realTime } from '../harness/support/time-real.ts';
 import type { Workload } from '../harness/workload.ts';
 import register from '../workloads/register.ts';
+import { traitsOf } from '../harness/traits.ts';
 
 const target = 50_000;
 const seconds = Number(process.argv[2] ?? 5);
@@ -105,6 +106,7 @@ try {
     plan,
     system,
     settings: { options: {}, bug: undefined, runtime: 'local' },
+    traits: traitsOf('local', system),
     // The driver accepts any workload, and passes its operations only to the matching client.
     workload: register as unknown as Workload<Operations, Record<string, unknown>>,
     faults: [],

@@ -2,6 +2,7 @@ import type { Evidence, Fault, Injection } from '../harness/fault.ts';
 import { confirmed, evidenceOfState, messageOf, probed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import { inRole } from './shared/targets.ts';
+import { ofSlowScenario } from './shared/swarm-weights.ts';
 
 /**
  * Runs an operator's command during the load: compaction, defragmentation, backup, leadership transfer.
@@ -13,6 +14,7 @@ const admin: Fault = {
   about: 'runs operator commands under load: compaction, defragmentation, backup, leadership transfer',
   confirmedBy: 'the system file checks the command’s effect',
   needs: [],
+  swarmWeight: ofSlowScenario,
   needsFeatures: ['admin'],
   variants: [],
   variantsOf: ({ admin = {} }) => Object.keys(admin),

@@ -13,9 +13,10 @@ import { indeterminate, namesIn, probed } from './shared/evidence.ts';
 import { forEachNode } from './shared/for-each-node.ts';
 import { nothing, once } from './shared/heal.ts';
 import { randomTargets, targetVariants } from './shared/targets.ts';
+import { OCCASIONAL } from './shared/swarm-weights.ts';
 
 /** They leave the monotonic clock as it is. */
-export const wallClockVariants = ['ahead', 'behind', 'fast', 'slow', 'strobe'] as const;
+const wallClockVariants = ['ahead', 'behind', 'fast', 'slow', 'strobe'] as const;
 const variants = [...wallClockVariants, 'monotonic-ahead', 'monotonic-fast', 'monotonic-slow'] as const;
 type Variant = (typeof variants)[number];
 
@@ -29,7 +30,9 @@ const clock: Fault = {
   about: 'skews the clocks of nodes: they jump, run fast or slow, or strobe between two times',
   confirmedBy: 'another program reads the clocks as each process sees them',
   needs: ['clock'],
+  swarmWeight: OCCASIONAL,
   variants,
+  wallClockVariants,
   async inject(context, variant): Promise<Injection> {
     const { clock, skew, says } = randomSkew(variant as Variant, context.random.fork('skew'));
     const target = context.random.pick(targetVariants);

@@ -5,6 +5,7 @@ import { nothing, once } from './shared/heal.ts';
 import { repeat } from './shared/repeat.ts';
 import { restartAll } from './shared/restart-all.ts';
 import { randomTargets, targetVariants } from './shared/targets.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** Upper limit, for very long faults. */
 const crashes = 200;
@@ -18,6 +19,7 @@ const crashLoop: Fault = {
   about: 'kills nodes with kill -9 repeatedly, soon after each restart',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['kill'],
+  swarmWeight: RARE,
   leaves: 'restarted',
   variants: targetVariants,
   async inject(context, variant): Promise<Injection> {

@@ -4,6 +4,7 @@ import { confirmed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import { restartAll } from './shared/restart-all.ts';
 import { randomTargets } from './shared/targets.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** Nodes with any load reach their failpoints much sooner. */
 const reachedMs = 3000;
@@ -18,6 +19,7 @@ const failpoint: Fault = {
   about: 'crashes a node at a chosen place in its code, and restarts it',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['write', 'kill'],
+  swarmWeight: RARE,
   leaves: 'dead',
   needsFeatures: ['failpoints'],
   variants: [],

@@ -5,6 +5,7 @@ import { baseline, confirmed, evidenceOfLinks, indeterminate, probed } from './s
 import { nothing, once } from './shared/heal.ts';
 import { repeat } from './shared/repeat.ts';
 import type { ShapeName } from './shared/shapes.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** Upper limit, for very long faults. */
 const cuts = 2000;
@@ -22,6 +23,7 @@ const flaky: Fault = {
   about: 'cuts and restores links between nodes a few times per second',
   confirmedBy: 'repeated probes find its links open at times and blocked at others',
   needs: ['cut'],
+  swarmWeight: RARE,
   variants,
   async inject(context, variant): Promise<Injection> {
     const pace = context.random.fork('pace');

@@ -1,4 +1,5 @@
 import { powerFault } from './shared/power-fault.ts';
+import { LOSS } from './shared/power-loss.ts';
 
 /**
  * POSIX makes the creation, renaming or removal of a file durable only when its folder is synced; syncing the
@@ -8,4 +9,5 @@ import { powerFault } from './shared/power-fault.ts';
 export default powerFault({
   name: 'lost-names',
   about: 'like power-failure, and also reverts file names whose folder was not synced',
+  loss: LOSS.ofNames,
 });

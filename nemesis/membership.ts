@@ -4,6 +4,7 @@ import type { ClusterMember } from '../harness/system.ts';
 import { confirmed, indeterminate, messageOf, namesIn, probed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import { randomTargets } from './shared/targets.ts';
+import { OCCASIONAL } from './shared/swarm-weights.ts';
 
 /** Systems refuse changes while members are unreachable. etcd does so for five seconds after losing one. */
 const removeMs = 12_000;
@@ -30,6 +31,7 @@ const membership: Fault = {
   confirmedBy: 'the list of members, read back from another node',
   // The system file tells a new member that it joins; it may need the capability `write` for that.
   needs: ['kill'],
+  swarmWeight: OCCASIONAL,
   needsFeatures: ['membership'],
   variants: ['one', 'minority', 'leader', 'replace', 'learner'],
   async inject(context, variant): Promise<Injection> {

@@ -5,6 +5,7 @@ import { died } from './failpoint.ts';
 import { nothing, once } from './shared/heal.ts';
 import { restartAll } from './shared/restart-all.ts';
 import { randomTargets } from './shared/targets.ts';
+import { OCCASIONAL } from './shared/swarm-weights.ts';
 
 /** Other faults wait meanwhile. */
 const arrivesMs = 600;
@@ -19,6 +20,7 @@ const messageCrash: Fault = {
   about: 'crashes nodes just as a message of a random kind arrives, and restarts them',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['kill'],
+  swarmWeight: OCCASIONAL,
   leaves: 'dead',
   needsFeatures: ['failpoints'],
   variants: ['one', 'leader', 'pair'],

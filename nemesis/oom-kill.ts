@@ -1,5 +1,6 @@
 import { nodeFault } from './shared/node-fault.ts';
 import { restartAll } from './shared/restart-all.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /**
  * The kernel's out-of-memory killer kills nodes, as it does with containers that exceed their memory limit.
@@ -10,6 +11,7 @@ export default nodeFault({
   name: 'oom-kill',
   about: 'makes the kernel’s out-of-memory killer kill nodes, and restarts them',
   needs: ['group', 'kill'],
+  swarmWeight: RARE,
   leaves: 'dead',
   async apply(node) {
     if (node.group === undefined) throw new Error('it has no control group');

@@ -1,4 +1,6 @@
 import { powerFault } from './shared/power-fault.ts';
+import { LOSS } from './shared/power-loss.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /**
  * Loses acknowledged writes that were never synced. On real nodes, file names are durable at once. A simulated disk also has
@@ -9,4 +11,7 @@ export default powerFault({
   name: 'power-failure',
   about:
     'kills nodes, and discards their unsynced writes; if simulated, also tears writes and undoes renames',
+  loss: LOSS.ofPages,
+  // A kill of a simulated Node program keeps its unsynced data, so this fault is as important as a kill.
+  swarmWeight: ({ isSimulated }) => (isSimulated ? 0.7 : RARE),
 });

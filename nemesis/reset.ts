@@ -1,5 +1,6 @@
 import { linkFault } from './shared/link-fault.ts';
 import { between, percent } from './shared/link-measurement.ts';
+import { OCCASIONAL } from './shared/swarm-weights.ts';
 
 /** Long enough for a reset at the lowest share, 5 % of packets. */
 const TALK_MS = 800;
@@ -9,6 +10,7 @@ export default linkFault({
   name: 'reset',
   about: 'repeatedly resets TCP connections between nodes',
   confirmedBy: 'a TCP connection over some of its links, before and during the fault',
+  swarmWeight: OCCASIONAL,
   draw(random) {
     const reset = between(0.05, 0.3, random.fraction());
     return {

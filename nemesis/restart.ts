@@ -1,5 +1,6 @@
 import { nodeFault } from './shared/node-fault.ts';
 import { restartAll } from './shared/restart-all.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** A node that has not stopped by then is killed. */
 const STOP_MS = 3000;
@@ -12,6 +13,7 @@ export default nodeFault({
   name: 'restart',
   about: 'stops nodes in an orderly way, and restarts them later',
   needs: ['stop', 'kill'],
+  swarmWeight: RARE,
   apply: async (node) => {
     const ended = await node.stop?.(STOP_MS);
     return ended === 'killed'

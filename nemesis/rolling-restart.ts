@@ -6,6 +6,7 @@ import { nothing, once } from './shared/heal.ts';
 import { repeat } from './shared/repeat.ts';
 import { restartAll } from './shared/restart-all.ts';
 import { already, leaves } from './shared/targets.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** Upper limit, for very long faults. */
 const restarts = 200;
@@ -20,6 +21,7 @@ const rollingRestart: Fault = {
   about: 'kills and restarts one node after the other, with or without waiting for each',
   confirmedBy: 'the operating system reports that the processes are gone',
   needs: ['kill'],
+  swarmWeight: RARE,
   leaves: 'restarted',
   variants: ['patient', 'eager'],
   async inject(context, variant): Promise<Injection> {

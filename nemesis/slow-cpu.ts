@@ -4,6 +4,7 @@ import { confirmed, indeterminate, namesIn, probed } from './shared/evidence.ts'
 import { forEachNode } from './shared/for-each-node.ts';
 import { nothing, once } from './shared/heal.ts';
 import { randomTargets, targetVariants } from './shared/targets.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** Long enough for many scheduling periods, in each of which a limited group is throttled. */
 const LOOK_MS = 300;
@@ -20,6 +21,7 @@ const slowCpu: Fault = {
   confirmedBy:
     'a busy program in the node’s control group measures its CPU share and how often it is throttled',
   needs: ['group'],
+  swarmWeight: RARE,
   variants: targetVariants,
   async inject(context, variant): Promise<Injection> {
     const share = context.random.fork('share').pick([0.05, 0.1, 0.2]);

@@ -1,9 +1,15 @@
 import { logUniform } from '../harness/random.ts';
 import { diskFault } from './shared/disk-fault.ts';
+import { OCCASIONAL } from './shared/swarm-weights.ts';
 
 /** Syncs take long, as on a disk that is shared with other programs. */
 export default diskFault(
-  { name: 'slow-disk', needs: ['disk'], about: 'makes each sync slow on the disks of nodes' },
+  {
+    name: 'slow-disk',
+    needs: ['disk'],
+    about: 'makes each sync slow on the disks of nodes',
+    swarmWeight: ({ isSimulated }) => (isSimulated ? 0.3 : OCCASIONAL),
+  },
   (random) => {
     const delayMs = Math.round(logUniform(20, 1500, random));
     return { operation: 'sync', trouble: { delayMs }, says: `each sync takes ${delayMs} ms` };

@@ -5,6 +5,7 @@ import { forEachNode } from './shared/for-each-node.ts';
 import { nothing, once } from './shared/heal.ts';
 import { repeat } from './shared/repeat.ts';
 import { randomTargets, targetVariants } from './shared/targets.ts';
+import { RARE } from './shared/swarm-weights.ts';
 
 /** Upper limit, for very long faults. */
 const stops = 5000;
@@ -22,6 +23,7 @@ const stutter: Fault = {
   about: 'slows nodes down by pausing them many times per second',
   confirmedBy: 'the operating system reports them paused at times and running at others',
   needs: ['pause'],
+  swarmWeight: RARE,
   variants: targetVariants,
   async inject(context, variant): Promise<Injection> {
     const random = context.random.fork('pace');

@@ -1,4 +1,5 @@
 import { powerFault } from './shared/power-fault.ts';
+import { LOSS } from './shared/power-loss.ts';
 
 /**
  * The power fails during writes: some unsynced pages are on disk and others are not, in no order. A program
@@ -7,4 +8,5 @@ import { powerFault } from './shared/power-fault.ts';
 export default powerFault({
   name: 'torn-writes',
   about: 'kills nodes, and discards a random half of their unsynced pages',
+  loss: LOSS.ofSomePages,
 });

@@ -4,6 +4,7 @@ import { evidenceOfState, probed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import { restartAll } from './shared/restart-all.ts';
 import { already, leaves } from './shared/targets.ts';
+import { ofSlowScenario } from './shared/swarm-weights.ts';
 
 /** A node that has not stopped by then is killed, as Docker does. */
 const STOP_MS = 10_000;
@@ -24,6 +25,7 @@ const upgrade: Fault = {
   about: 'replaces one node after the other by the version of --upgrade, and back',
   confirmedBy: 'the old processes are gone; the node reports its version when it is ready',
   needs: ['upgrade', 'stop', 'kill'],
+  swarmWeight: ofSlowScenario,
   leaves: 'restarted',
   variants: ['rollback'],
   namedVariants: ['forward', 'downgrade'],

@@ -27,7 +27,7 @@ const mayImport: Record<string, readonly string[]> = {
   'harness/report': harness('record'),
   'harness/simulation': harness('drive'),
   'harness/kit': harness('simulation'),
-  'harness/plan': [...harness('record', 'provision', 'simulation', 'adapters'), 'nemesis'],
+  'harness/plan': harness('record', 'provision', 'simulation', 'adapters'),
   'harness/run': harness('plan', 'provision', 'drive', 'record', 'judge', 'report'),
   'harness/nightly': harness('run', 'plan', 'provision', 'record', 'report'),
   'harness/in-tests': harness('run', 'plan', 'drive', 'record'),
@@ -118,6 +118,17 @@ test('in the harness, only `judge/` calls a checker', () => {
   expect(new Set(callers.map(home))).toEqual(new Set(['harness/judge']));
 });
 
+test('the driver and the judge ask for the traits of a runtime, and never which one it is', () => {
+  const asking = sources
+    .filter((file) => ['harness/drive', 'harness/judge'].includes(home(file)))
+    .filter((file) =>
+      /['"`](sim|vm)['"`]|\bruntime [=!]==|\.simulation\b|[{,] simulation[ ,]*[,}]|isSimulated|traitsOf/.test(
+        codeOf(file),
+      ),
+    );
+  expect(asking).toEqual([]);
+});
+
 test('the systems under test import `labrys` by name, as a user’s file does', () => {
   // A catalog of bugs is a table for the tests, and not part of its system.
   const own = imports.filter(({ file }) => file.startsWith('docker/') && !file.endsWith('/seeded-bugs.ts'));
@@ -173,6 +184,11 @@ test('the core of knossos-js does not import Node modules, so it runs in browser
   );
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
 });
+
+/** The text of a source file without the lines that are comments. */
+function codeOf(file: string): string {
+  return readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/\/|\/?\*).*$/gm, '');
+}
 
 function home(path: string): string {
   return (

@@ -13,6 +13,7 @@ import type { Time } from '../time.ts';
 import { registerCluster } from './testing/register-cluster.ts';
 import { virtualTime } from './testing/virtual-time.ts';
 import { collectMessages } from './collect-messages.ts';
+import { traitsOf } from '../traits.ts';
 
 const names = ['n1', 'n2', 'n3'];
 
@@ -68,6 +69,7 @@ async function collected(skews: Readonly<Record<string, Skew>>) {
       {
         system,
         settings: { options: {}, bug: undefined, runtime: 'local' },
+        traits: traitsOf('local', system),
         time,
         nodes: cluster.nodes,
         messageLog,

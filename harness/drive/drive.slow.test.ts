@@ -15,6 +15,7 @@ import * as faults from './testing/faults.ts';
 import { anyRegisters, registers, registerCluster, type Misbehaviour } from './testing/register-cluster.ts';
 import { virtualTime } from './testing/virtual-time.ts';
 import type { DriveRequest, DriveSummary, Progress } from './request.ts';
+import { traitsOf } from '../traits.ts';
 
 const basePlan: Plan = {
   format: 'labrys/plan@2',
@@ -80,6 +81,7 @@ async function driven(
       plan: whole,
       system: systemFrom?.(world.system) ?? world.system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
+      traits: traitsOf(whole.runtime, {}),
       workload: anyRegisters,
       faults: Object.values(faults),
       cluster: { ...world.cluster, ...(lost && { lost }) },
@@ -329,6 +331,7 @@ test('if the runtime reports roles, they are marked when they are taken', async 
       plan: { ...basePlan, nodes: ['n1'] },
       system: world.system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
+      traits: traitsOf('sim', {}),
       workload: anyRegisters,
       faults: [],
       cluster,
@@ -605,6 +608,7 @@ test('an unexpected crash is recorded, and the node is started again at the end'
       plan: { ...basePlan, faults: [scheduled(0, 'isolate', 1000, 500)] },
       system: made.system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
+      traits: traitsOf('sim', {}),
       workload: anyRegisters,
       faults: [faults.isolate],
       cluster: made.cluster,
@@ -634,6 +638,7 @@ test('a node that crashes while the recovery is checked is started again for the
         plan: { ...basePlan, faults: [scheduled(0, 'isolate', 1000, 20_000)] },
         system,
         settings: { options: {}, bug: undefined, runtime: 'sim' },
+        traits: traitsOf('sim', {}),
         workload: anyRegisters,
         faults: [faults.isolate],
         cluster,
@@ -662,6 +667,7 @@ test('a crash just before the end of the run is recorded, with the exit status',
       plan: { ...basePlan, phases: [{ name: 'main', perSecond: 100, seconds: 2, faultsAllowed: true }] },
       system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
+      traits: traitsOf('sim', {}),
       workload: anyRegisters,
       faults: [],
       cluster: { ...cluster, nodes: [n1, n2, exiting] },

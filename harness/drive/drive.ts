@@ -52,8 +52,16 @@ function bindingOf({ system, workload, cluster, plan }: DriveRequest): ClientBin
   });
 }
 
-async function prepareCluster({ system, settings, time, cluster, signal, log }: DriveRequest): Promise<void> {
-  await untilAllReady({ system, settings, time, log }, cluster.nodes, signal);
+async function prepareCluster({
+  system,
+  settings,
+  time,
+  traits,
+  cluster,
+  signal,
+  log,
+}: DriveRequest): Promise<void> {
+  await untilAllReady({ system, settings, time, traits, log }, cluster.nodes, signal);
   try {
     const limitMs = readySeconds(system, time) * startShare(cluster.nodes.length) * 1000;
     await withTimeout(time, limitMs, signal, async (limit) => {

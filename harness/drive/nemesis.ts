@@ -15,7 +15,7 @@ import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
 import type { MarkExtra } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
-import type { Cluster, Node, Reaction } from '../runtime.ts';
+import { CLIENTS, type Cluster, type Node, type Reaction } from '../runtime.ts';
 import { exitDescription } from '../support/last-output.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
@@ -32,7 +32,6 @@ const injectTimeoutMs = 25_000;
 /** In addition to the time that a restart may take. */
 const healTimeoutMs = 30_000;
 /** The power of a simulated Node program fails at one of its system calls, or at any other event. */
-const POWER_FAULTS = new Set(['power-failure', 'torn-writes', 'lost-names']);
 const DISK_EVENTS = ['write', 'write', 'sync', undefined] as const;
 /**
  * When all faults are healed, the time from the start of one heal to the next. They overlap, because one may
@@ -51,8 +50,10 @@ const exclusiveWaitMs = 10_000;
 const lateExitMs = 5000;
 const lateExitPollMs = 250;
 
-/** The faults that stop all processes of their nodes from beginning to end. */
-const takesDown: ReadonlySet<string> = new Set(['kill', 'pause', 'power-failure']);
+/** Whether a fault stops all processes of its nodes from its beginning to its end. */
+const takesDown = ({ leaves }: Fault): boolean => leaves === 'dead' || leaves === 'paused';
+/** Whether a fault kills nodes and discards what they have not synced. */
+const isPowerFailure = ({ leaves, needs }: Fault): boolean => leaves === 'dead' && needs.includes('disk');
 
 /** A node that is killed after the main phase, see {@link Nemesis.takeDown}. */
 const outage: Fault = {
@@ -100,6 +101,7 @@ export interface FaultCounts {
 
 /** An active fault. */
 interface InjectedFault {
+  readonly fault: Fault;
   readonly scheduled: ScheduledFault;
   readonly injection: Injection;
   readonly injectedAt: number;
@@ -166,7 +168,8 @@ export class Nemesis {
       (node) => this.#injecting > 0 || this.#activeFaults.nodesAffectedBy(['kill', 'pause', 'cut']).has(node),
     );
     this.#lastNumber = request.plan.faults.at(-1)?.number ?? -1;
-    this.#cut = sharedCuts(request.cluster.network).add;
+    const cut = sharedCuts(request.cluster.network).add;
+    this.#cut = request.plan.requires.availability === undefined ? cut : betweenNodesOnly(cut);
     this.#shape = sharedShaping(request.cluster.network).add;
   }
 
@@ -190,8 +193,8 @@ export class Nemesis {
    * not among them.
    */
   get downNodes(): readonly { readonly node: string; readonly since: number }[] {
-    return this.#stack.flatMap(({ scheduled: { fault }, injection: { nodes }, injectedAt: since, healing }) =>
-      takesDown.has(fault) && healing === undefined ? nodes.map((node) => ({ node, since })) : [],
+    return this.#stack.flatMap(({ fault, injection: { nodes }, injectedAt: since, healing }) =>
+      takesDown(fault) && healing === undefined ? nodes.map((node) => ({ node, since })) : [],
     );
   }
 
@@ -331,8 +334,10 @@ export class Nemesis {
 
   /** Wait for a moment. If the fault hits one node, it is that of the moment, unless that is down. */
   async #aim(due: DueFault, signal: AbortSignal): Promise<DueFault> {
-    const { eventsOf, scenario } = this.#request;
-    const aimsAtDisk = scenario.tolerated.has('disk') && POWER_FAULTS.has(due.fault);
+    const { eventsOf, scenario, faults } = this.#request;
+    const aimsAtDisk =
+      scenario.tolerated.has('disk') &&
+      faults.some((fault) => fault.name === due.fault && isPowerFailure(fault));
     const events = eventsOf(aimsAtDisk ? due.random.fork('event').pick(DISK_EVENTS) : undefined);
     const moment = await events.next('any', aimMs, due.random.fork('moment'), signal);
     if (moment === undefined) return due;
@@ -462,6 +467,7 @@ export class Nemesis {
     this.#counts[evidence.outcome === 'confirmed' ? 'confirmed' : 'unconfirmed']++;
     const active: InjectedFault = {
       injectedAt: this.#request.time.now(),
+      fault,
       scheduled,
       injection,
       mark: this.#mark('fault', `${scheduled.fault} ${what}`, { nodes, details }),
@@ -494,7 +500,7 @@ export class Nemesis {
         active.release();
         if (!injection.finished) this.#checkNodesAfter(injection);
         this.healedAt.push(time.now());
-        if (this.#request.faults.find(({ name }) => name === scheduled.fault)?.mayEndPrograms)
+        if (active.fault.mayEndPrograms)
           for (const node of injection.nodes) this.#mayExitUntil.set(node, time.now() + lateExitMs * 1e6);
         log({ number: scheduled.number, fault: scheduled.fault, message: 'healed', evidence });
         this.#mark('heal', `${scheduled.fault} ${injection.what}`, {
@@ -583,6 +589,14 @@ export class Nemesis {
       return undefined;
     }
   }
+}
+
+/** No system can answer clients that cannot reach it, so a test that requires availability must not cut their links. */
+function betweenNodesOnly(cut: FaultContext['cut']): FaultContext['cut'] {
+  return (links) =>
+    links.some(({ from, to }) => from === CLIENTS || to === CLIENTS)
+      ? Promise.reject(new Error('it would cut the links of clients, which --availability does not allow'))
+      : cut(links);
 }
 
 function withMoment(evidence: Evidence, moment: Moment | undefined): Evidence {

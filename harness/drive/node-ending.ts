@@ -1,7 +1,7 @@
 import type { ExitStatus, Node } from '../runtime.ts';
 import { excerptOf, SEARCHED_LINES } from '../support/last-output.ts';
-import type { Settings } from '../system.ts';
 import type { Time } from '../time.ts';
+import type { RuntimeTraits } from '../traits.ts';
 import { withTimeout } from './timeout.ts';
 
 /** How long after the end of a real node its last output may arrive. */
@@ -17,11 +17,11 @@ export interface NodeEnding {
 /** How a dead node has ended. Never rejects. */
 export async function endingOf(
   node: Node,
-  { time, settings }: { readonly time: Time; readonly settings: Settings },
+  { time, traits }: { readonly time: Time; readonly traits: RuntimeTraits },
 ): Promise<NodeEnding> {
   const exitStatus = await withTimeout(time, STATUS_TIMEOUT_MS, undefined, async () =>
     node.exitStatus?.(),
   ).catch(() => undefined);
-  if (settings.runtime !== 'sim') await time.sleep(OUTPUT_MS);
+  if (!traits.hasVirtualTime) await time.sleep(OUTPUT_MS);
   return { exitStatus, lastLines: excerptOf(node.lastLines(SEARCHED_LINES)) };
 }

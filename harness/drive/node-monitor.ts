@@ -208,13 +208,13 @@ export class NodeMonitor {
 
   /** Mark a crash in the history, and tell the user at once. Only the first one is shown with its output. */
   recordCrash(crash: Omit<Crash, 'time'>, what: string): void {
-    const { time, settings, log } = this.#request;
+    const { time, traits, log } = this.#request;
     const { node, exitStatus, lastLines } = crash;
     const count = this.crashes.push({ ...crash, time: time.now() });
     log({ node, message: 'crashed unexpectedly', ...exitStatus, lastLines });
     this.#mark('crash', what, node, { ...exitStatus, lastLines });
     // Otherwise the verdict follows at once, and shows it.
-    if (settings.runtime === 'sim' || this.#isRunOver) return;
+    if (traits.hasVirtualTime || this.#isRunOver) return;
     for (const progress of count === 1 ? lastOutputLines(what, lastLines) : [what]) log({ progress });
   }
 

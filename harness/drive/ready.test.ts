@@ -7,6 +7,9 @@ import { realTime } from '../support/time-real.ts';
 import { untilAllReady, untilReady } from './ready.ts';
 import { listeningAddresses } from './refused-connection.ts';
 import { virtualTime } from './testing/virtual-time.ts';
+import { traitsOf } from '../traits.ts';
+
+const traits = traitsOf('local', {});
 
 /** A local address at which nothing listens. */
 async function unusedAddress(): Promise<string> {
@@ -39,7 +42,7 @@ test.each([
     const node = { name: 'n1', state: () => Promise.resolve(state), lastLines: () => [] } as unknown as Node;
     const settings = { options: {}, bug: undefined, runtime: 'local' } as const;
     const time = { ...realTime(), slowdown: () => 1 };
-    const ready = untilReady({ system, settings, time }, node, new AbortController().signal);
+    const ready = untilReady({ system, settings, traits, time }, node, new AbortController().signal);
     await expect(ready.catch(({ message, hint }) => `${message} ${hint}`)).resolves.toMatch(says);
   },
 );
@@ -73,7 +76,7 @@ test.each([
   const node = { name: 'n1', state: async () => 'running', lastLines: () => [] } as unknown as Node;
   const settings = { options: {}, bug: undefined, runtime: 'local' } as const;
   const nodes = Array.from({ length: count }, () => node);
-  const ready = time.run(() => untilAllReady({ system, settings, time }, nodes, signal));
+  const ready = time.run(() => untilAllReady({ system, settings, traits, time }, nodes, signal));
   await expect(ready).rejects.toThrow(`never became ready in ${seconds} s: not yet`);
 });
 
@@ -88,7 +91,9 @@ test('the error says why the node was not ready, also if the last attempt was cu
   } as unknown as System;
   const node = { name: 'n1', state: async () => 'running', lastLines: () => [] } as unknown as Node;
   const settings = { options: {}, bug: undefined, runtime: 'local' } as const;
-  const ready = time.run(() => untilReady({ system, settings, time }, node, new AbortController().signal));
+  const ready = time.run(() =>
+    untilReady({ system, settings, traits, time }, node, new AbortController().signal),
+  );
   await expect(ready).rejects.toThrow('never became ready in 1 s: it is catching up');
 });
 
@@ -108,7 +113,7 @@ test('on a busy machine, nodes have longer, and the user learns what they wait f
   const lines: unknown[] = [];
   const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
   const ready = time.run(() =>
-    untilAllReady({ system, settings, time, log }, nodes, new AbortController().signal),
+    untilAllReady({ system, settings, traits, time, log }, nodes, new AbortController().signal),
   );
   await expect(ready.catch(({ message, hint }) => `${message} ${hint}`)).resolves.toMatch(
     /never became ready in 40 s: it is starting up This machine is busy: 9 processes share each processor\. Try again/,
@@ -150,7 +155,7 @@ test.each([
     const lines: unknown[] = [];
     const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
     await time.run(() =>
-      untilAllReady({ system, settings, time, log }, [node], new AbortController().signal),
+      untilAllReady({ system, settings, traits, time, log }, [node], new AbortController().signal),
     );
     expect(lines).toEqual(advice);
   },
@@ -176,7 +181,7 @@ test.each([
     const lines: unknown[] = [];
     const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
     await time.run(() =>
-      untilAllReady({ system, settings, time, log }, [node], new AbortController().signal),
+      untilAllReady({ system, settings, traits, time, log }, [node], new AbortController().signal),
     );
     expect(lines).toEqual(advice);
   },

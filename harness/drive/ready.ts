@@ -4,6 +4,7 @@ import type { Node } from '../runtime.ts';
 import { exitDescription } from '../support/last-output.ts';
 import type { Settings, System } from '../system.ts';
 import type { Time } from '../time.ts';
+import type { RuntimeTraits } from '../traits.ts';
 import { endingOf } from './node-ending.ts';
 import { whyRefused } from './refused-connection.ts';
 import { explain, withTimeout } from './timeout.ts';
@@ -12,6 +13,7 @@ export interface Readiness {
   readonly system: System;
   readonly settings: Settings;
   readonly time: Time;
+  readonly traits: RuntimeTraits;
   readonly log?: Log;
   /** Called before each attempt, see {@link repairOf}. */
   readonly repair?: ((node: Node, signal: AbortSignal) => Promise<void>) | undefined;
@@ -85,7 +87,7 @@ export function repairOf(
  * @param onWait called after each attempt that failed, with the reason
  */
 export async function untilReady(
-  { system, settings, time, repair, onAttempt }: Readiness,
+  { system, settings, time, traits, repair, onAttempt }: Readiness,
   node: Node,
   signal: AbortSignal,
   share = 1,
@@ -119,7 +121,7 @@ export async function untilReady(
         throw notReady(`the system’s \`ready\` failed: ${explain(error)}`, error);
       // A dead node will not become ready. One that was paused or isolated may.
       if ((await node.state()) === 'dead') {
-        const { exitStatus, lastLines } = await endingOf(node, { time, settings });
+        const { exitStatus, lastLines } = await endingOf(node, { time, traits });
         const reason = `its process ended${exitDescription(exitStatus)} before it was ready (${explain(error)})`;
         throw notReady(reason, error, '', lastLines);
       }

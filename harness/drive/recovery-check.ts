@@ -83,9 +83,9 @@ export class RecoveryCheck {
   /** Record that the system did not recover, if this run shows that it can. */
   recordFailure(what: string): void {
     const { recoveries } = this;
-    const { plan, faults } = this.#request;
+    const { traits, faults } = this.#request;
     // In the simulation, no slow machine can be the reason. Few systems survive damaged files.
-    const isEvident = recoveries > 0 || (plan.runtime === 'sim' && this.#writes > 0);
+    const isEvident = recoveries > 0 || (traits.hasVirtualTime && this.#writes > 0);
     if (!isEvident || faults.some(({ outsideFaultModel }) => outsideFaultModel)) return;
     const before =
       recoveries > 0
@@ -125,13 +125,12 @@ export class RecoveryCheck {
    * while that one is down.
    */
   async #nodesToKill(): Promise<readonly Node[]> {
-    const { plan, cluster, system, settings, time, signal } = this.#request;
+    const { plan, cluster, system, settings, time, traits, signal } = this.#request;
     const known = new Set(this.#dispensable.keys());
     const all = cluster.nodes
       .slice(plan.clients === 1 ? 1 : 0)
       .toSorted((a, b) => Number(known.has(b.name)) - Number(known.has(a.name)));
-    if (system.simulation !== undefined || cluster.nodes.length < 3)
-      return all.filter(({ name }) => known.has(name));
+    if (traits.mayNeedEveryNode || cluster.nodes.length < 3) return all.filter(({ name }) => known.has(name));
     if (!system.fixedLeader) return all;
     const leaders = await system.leaders?.(all, { settings, time, signal }).catch(() => undefined);
     return all.filter(({ name }) => known.has(name) || leaders?.every(({ node }) => node !== name));
@@ -139,12 +138,12 @@ export class RecoveryCheck {
 
   /** Record a violation if the others do not serve without this node, and this run shows that they can. */
   async #toleratesLossOf(node: Node): Promise<boolean> {
-    const { plan } = this.#request;
+    const { traits } = this.#request;
     const before = this.#dispensable.get(node.name);
     const seconds = this.#extended(before === undefined ? unknownNodeSeconds : recoverySeconds);
     if (await this.#servesWithout(node, seconds)) return true;
     // On a real machine, another node may still have been catching up.
-    if (plan.runtime !== 'sim' && (await this.#servesWithout(node, seconds))) return true;
+    if (!traits.hasVirtualTime && (await this.#servesWithout(node, seconds))) return true;
     const how =
       before !== undefined
         ? `although they had done so at ${(before / 1e9).toFixed(3)} s`

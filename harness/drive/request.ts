@@ -8,6 +8,7 @@ import type { Log } from '../record/run-log.ts';
 import type { Cluster } from '../runtime.ts';
 import type { Settings, System } from '../system.ts';
 import type { Time } from '../time.ts';
+import type { RuntimeTraits } from '../traits.ts';
 import type { Workload } from '../workload.ts';
 import type { Counts } from './load.ts';
 import type { FaultCounts } from './nemesis.ts';
@@ -24,6 +25,7 @@ export interface DriveRequest {
   /** All its nodes must run. The caller disposes it. */
   readonly cluster: Cluster;
   readonly time: Time;
+  readonly traits: RuntimeTraits;
   readonly recorder: Recorder;
   /**
    * The log for messages between nodes, if the system reports them. In the simulation, the runtime writes it.

@@ -37,9 +37,8 @@ export class ReturningNodes {
    * @param returning the nodes that the fault had made unavailable
    */
   afterFault(nodes: readonly Node[], returning: readonly string[], signal: AbortSignal): void {
-    const { system, time } = this.#readiness;
-    // A node on the kit is ready whenever it runs.
-    if (signal.aborted || (system.simulation && !system.repair)) return;
+    const { system, time, traits } = this.#readiness;
+    if (signal.aborted || (traits.isReadyWhileRunning && !system.repair)) return;
     for (const name of returning) this.#notReady.add(name);
     // A server of MySQL that wakes up reports for 3 s that it is a member, and only then learns that it was excluded.
     if (system.repair) this.#watchUntil = time.now() + maxElectionMs(system) * 1e6;

@@ -47,12 +47,12 @@ const startLimitMs = ({ restartedBy }: Node): number =>
 function toleratedIn({
   system,
   settings,
+  traits,
   workload: { intolerantOf = [] },
 }: DriveRequest): ReadonlySet<Tolerated> {
-  if (settings.runtime !== 'sim') return new Set();
+  if (!traits.hasVirtualTime) return new Set();
   const ofSystem = intolerancesOf(system, settings.options);
-  // Each kill of a node of the kit loses unsynced data already.
-  const disk = system.simulation ? [] : (['disk'] as const);
+  const disk = traits.killLosesUnsyncedData ? [] : (['disk'] as const);
   const tolerated = (['cut', 'shape', 'pause', 'clock', ...disk] as const).filter(
     (need) => !ofSystem.includes(need) && !intolerantOf.includes(need),
   );
@@ -95,8 +95,7 @@ export class Run {
       return index;
     };
     const request = { ...given, recorder: { ...given.recorder, mark }, moments, suspects };
-    const { plan, cluster, workload, journal = noJournal } = request;
-    const isSimulated = request.settings.runtime === 'sim';
+    const { plan, cluster, workload, traits, journal = noJournal } = request;
     this.#request = request;
     this.#moments = moments;
     this.#random = seeded(plan.seed);
@@ -115,7 +114,7 @@ export class Run {
       mayBeDownByFault: (node) => this.#nemesis.mayHaveKilled(node),
       isTargetOfFault: (node) => this.#nemesis.isTarget(node),
       onAllCrashed: () => {
-        if (!isSimulated && !plan.requires.allowCrashes)
+        if (!traits.hasVirtualTime && !plan.requires.allowCrashes)
           this.#allCrashed.abort(new Error('all nodes have crashed'));
         return this.#cannotRun;
       },
@@ -133,7 +132,7 @@ export class Run {
       readiness: this.#readiness,
       eventsOf: (at) => {
         const isReported =
-          request.system.simulation || at === 'further write' || (at && moments.ofReaction(at).count > 0);
+          traits.reportsEveryReaction || at === 'further write' || (at && moments.ofReaction(at).count > 0);
         return at && cluster.watchReactions && isReported ? moments.ofReaction(at) : moments;
       },
       restart: (node) => this.#restart(node),
@@ -145,7 +144,7 @@ export class Run {
         maxElectionMs: maxElectionMs(request.system),
         electionsMs: [],
         successorMs:
-          request.system.fixedLeader || request.system.simulation
+          request.system.fixedLeader || traits.electsQuickly
             ? quickSuccessorMs
             : maxElectionMs(request.system),
         tolerated: toleratedIn(request),
@@ -169,10 +168,8 @@ export class Run {
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
         sessions: sessionRulesOf(plan, workload),
         returnsObjects: workload.returnsObjects,
-        mayAnswerAtOnce:
-          (isSimulated && request.system.simulation !== undefined) ||
-          Object.keys(request.system.ports).length === 0,
-        virtualTime: isSimulated ? request.time : undefined,
+        mayAnswerAtOnce: traits.mayAnswerAtOnce || Object.keys(request.system.ports).length === 0,
+        virtualTime: traits.hasVirtualTime ? request.time : undefined,
         random: this.#random,
         onWrite: (name, invokedAt) => this.#recovery.onWrite(name, invokedAt),
       },
@@ -261,7 +258,7 @@ export class Run {
 
   /** Inject faults while the load runs, and heal them when the phase ends. */
   async #withFaults(phase: Phase, runLoad: () => Promise<void>): Promise<void> {
-    const { plan, time, signal } = this.#request;
+    const { time, traits, signal } = this.#request;
     const phaseEnd = new AbortController();
     const end = (): void => phaseEnd.abort(new Error('the phase has ended'));
     signal.addEventListener('abort', end, { once: true });
@@ -283,7 +280,7 @@ export class Run {
       if (reason instanceof NodeError)
         this.#recovery.recordFailure(`${reason.message} (${errorLine(reason.lastLines) ?? 'no output'})`);
       // A simulated fault ends when it is told to. What cannot be undone then is a change of the system.
-      else if (plan.runtime === 'sim' && reason instanceof EnvironmentError)
+      else if (traits.hasVirtualTime && reason instanceof EnvironmentError)
         this.#recovery.recordFailure(reason.message);
       throw reason;
     }
@@ -312,7 +309,7 @@ export class Run {
   }
 
   async #recover(main?: { phase: Phase; source: OperationGenerator<Operations> }): Promise<void> {
-    const { plan, cluster, recorder, time, signal, log } = this.#request;
+    const { plan, cluster, recorder, time, traits, signal, log } = this.#request;
     this.#stage = 'healing';
     recorder.mark('phase', 'healing');
     try {
@@ -326,7 +323,7 @@ export class Run {
     } catch (error) {
       if (signal.aborted) return;
       // A lost machine, for example, says nothing about the system.
-      if (plan.runtime !== 'sim' && error instanceof EnvironmentError) throw error;
+      if (!traits.hasVirtualTime && error instanceof EnvironmentError) throw error;
       // The message tells the system's author that the faults had been healed before.
       if (plan.faults.length > 0 && error instanceof Error) {
         error.message = `the system did not recover after all faults were healed: ${error.message}`;

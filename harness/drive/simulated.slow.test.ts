@@ -14,6 +14,7 @@ import type { Fault } from '../fault.ts';
 import type { Settings } from '../system.ts';
 import type { Workload } from '../workload.ts';
 import { drive } from './drive.ts';
+import { traitsOf } from '../traits.ts';
 
 const raft = await loadSystem('raft');
 /** A complete run except for the check, with the real workload, faults and protocol. */
@@ -54,6 +55,7 @@ async function simulated(
       plan,
       system: raft,
       settings,
+      traits: traitsOf('sim', raft),
       // The driver accepts any workload, and invokes only its operations.
       workload: register as unknown as Workload<Operations, Record<string, unknown>>,
       faults,

@@ -8,6 +8,7 @@ import type { Node, Release } from '../runtime.ts';
 import { drive } from './drive.ts';
 import { anyRegisters, registerCluster } from './testing/register-cluster.ts';
 import { virtualTime } from './testing/virtual-time.ts';
+import { traitsOf } from '../traits.ts';
 
 interface Case {
   readonly variant: string;
@@ -55,6 +56,7 @@ async function upgraded({ variant, nodes: size = 3, bootMs = 30, refusesDowngrad
       plan,
       system: { ...system, version: async ({ name }) => (fresh.has(name) ? '2.0' : '1.0') },
       settings: { options: {}, bug: undefined, runtime: 'sim' },
+      traits: traitsOf('sim', {}),
       workload: anyRegisters,
       faults: [upgrade],
       cluster: { ...cluster, nodes },

@@ -39,8 +39,11 @@ export class RollingUpgrade implements Upgrade {
 
   /** If nodes need longer than planned, the last steps of the plan are missed. */
   readonly stepsLeft = (): number => {
-    const { plan, time } = this.#request;
-    const planned = plan.faults.filter(({ fault }) => fault === 'upgrade').map(({ atMs }) => atMs);
+    const { plan, faults, time } = this.#request;
+    const upgrading = new Set(
+      faults.filter(({ needs }) => needs.includes('upgrade')).map(({ name }) => name),
+    );
+    const planned = plan.faults.filter(({ fault }) => upgrading.has(fault)).map(({ atMs }) => atMs);
     const nowMs = (time.now() - this.#began) / 1e6;
     const [firstMs = 0] = planned;
     const msPerStep = this.#steps === 0 ? 0 : (nowMs - firstMs) / this.#steps;

@@ -137,8 +137,9 @@ test('in a user’s model, null is shown as an answer only for operations that c
 
 test('a fault that kills nodes is shown with the time of their restart', () => {
   const evidence = { outcome: 'confirmed', how: 'seen' } as const;
-  const faults = ['kill', 'pause'].map((name): RecordedFault => ({
-    name,
+  const faults = (['dead', 'paused'] as const).map((leaves): RecordedFault => ({
+    name: 'mine',
+    leaves,
     what: 'n1',
     nodes: ['n1'],
     from: 1,

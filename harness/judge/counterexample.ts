@@ -213,10 +213,8 @@ export function faultsOf(
   return { faults: drawn.map(intervalOf), ...(others.length > 0 && { otherFaults: others.map(intervalOf) }) };
 }
 
-/** Faults whose heal consists of a restart. */
-const healedByRestart: ReadonlySet<string> = new Set(['kill', 'outage', 'power-failure']);
-
-function intervalOf({ name, what, nodes, from, to, steady }: RecordedFault): FaultInterval {
-  const restart = steady && healedByRestart.has(name) && { restart: steady[1] };
+function intervalOf({ name, what, nodes, from, to, steady, leaves }: RecordedFault): FaultInterval {
+  // Dead nodes are restarted when the heal begins.
+  const restart = steady && leaves === 'dead' && { restart: steady[1] };
   return { name, what, nodes, from, to, ...restart };
 }

@@ -381,8 +381,10 @@ test('with an interval, faults follow each other with pauses, and even a short r
 
 test('availability is required only while clients can reach running nodes', () => {
   const available = { ...request, availability: 'total' } as const;
-  expect(() => createPlan(available)).toThrow('--availability cannot be required under kill:leader');
-  const faults = [{ name: 'partition', variants: ['one', 'clients'] }];
+  expect(() => createPlan({ ...available, faults: request.faults.slice(1) })).toThrow(
+    '--availability cannot be required under kill:leader',
+  );
+  const faults = [{ name: 'partition', variants: ['one', 'clients'], onlyCuts: true }];
   const plan = createPlan({ ...available, faults });
   expect([plan.requires.availability, new Set(plan.faults.map(({ variant }) => variant))]).toEqual([
     1,

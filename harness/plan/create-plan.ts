@@ -98,8 +98,8 @@ export function createPlan(request: PlanRequest): Plan {
 
 /** No system can answer at a node that is down, or that clients cannot reach. So availability is only required in partitions between nodes. */
 function betweenNodes(fault: PossibleFault): PossibleFault {
-  const { name, variant, variants } = fault;
-  if (name !== 'partition' || variant === 'clients')
+  const { name, variant, variants, onlyCuts } = fault;
+  if (!onlyCuts || variant === 'clients')
     throw new UsageError(`--availability cannot be required under ${name}${variant ? `:${variant}` : ''}`, {
       hint: 'It is about nodes that run, and that their clients can reach. Use --nemesis partition.',
     });

@@ -9,6 +9,7 @@ import { loadWorkload } from './plugins.ts';
 import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from './select-models.ts';
 import { swarmTarget, wantsScenario } from './swarm.ts';
 import type { Pairs, TestOptions } from './test-options.ts';
+import { traitsOf } from '../traits.ts';
 
 /** The choices for the size of a test. Rates are operations per second. */
 interface Shape {
@@ -50,7 +51,7 @@ export async function drawTest(
 ): Promise<TestOptions> {
   const { runtime = 'local' } = given;
   const random = seeded(seed).fork('test');
-  const target = swarmTarget(system, runtime);
+  const target = swarmTarget(traitsOf(runtime, system));
   const hasScenario = wantsScenario(seed, target);
   const mix = target === 'kit' ? SIMULATED_MIX : MIX_OF_PROGRAMS;
   const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : mix;

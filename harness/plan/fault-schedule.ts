@@ -1,3 +1,4 @@
+import { isScenario } from '../fault.ts';
 import type { ScheduledFault } from '../record/plan.ts';
 import { logUniform, type Random } from '../random.ts';
 
@@ -13,6 +14,8 @@ export interface PossibleFault {
   readonly killsNodes?: boolean;
   /** Other nodes cannot reach the affected nodes while it is active. Default true. */
   readonly disablesNodes?: boolean;
+  /** It is no scenario, and does nothing but cut links. */
+  readonly onlyCuts?: boolean;
   /** For scenarios: how long the injection takes, in ms. It replaces the duration of other faults. */
   readonly injectionMs?: number;
   /** See {@link Fault.continuous}. */
@@ -173,8 +176,6 @@ function fillWindows(
   }
   return includeEveryFault(schedule, faults, random);
 }
-
-const isScenario = ({ injectionMs }: PossibleFault): boolean => injectionMs !== undefined;
 
 /** Remove the variant `leader`, which has no target in leaderless systems, unless it is the only one. */
 export function withoutLeaderVariant(fault: PossibleFault): PossibleFault {

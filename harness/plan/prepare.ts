@@ -2,7 +2,7 @@ import { release } from 'node:os';
 import { matchesGlob } from 'node:path';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import type { Config } from '../config.ts';
-import { needFailingDisks, type Fault } from '../fault.ts';
+import { isScenario, needFailingDisks, type Fault } from '../fault.ts';
 import { createPlan, defaultNodes } from './create-plan.ts';
 import { minOneByOneMs } from './schedule-one-by-one.ts';
 import { printDuration } from './parse.ts';
@@ -178,7 +178,7 @@ export async function prepare(
       nodeNames: (count) => system.nodeNames?.(count, settings),
       rate: system.rate ?? (environment.system && SIMULATED_PROGRAM_RATE),
       // Protocols on the kit have short timeouts.
-      ...(system.simulation === undefined && { electionMs: maxElectionMs(system) }),
+      ...(!environment.traits.electsQuickly && { electionMs: maxElectionMs(system) }),
     },
     options: settings.options,
     workload: {
@@ -380,6 +380,7 @@ async function loadFaults(
       variants,
       killsNodes: fault.needs.includes('kill'),
       disablesNodes: fault.needs.some((need) => disablingCapabilities.has(need)),
+      onlyCuts: fault.needs.join() === 'cut' && !isScenario(fault),
       injectionMs: fault.injectionMs,
       ...(fault.continuous && { continuous: true }),
       variant,

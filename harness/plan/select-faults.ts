@@ -1,11 +1,11 @@
 import type { Fault } from '../fault.ts';
-import { wallClockVariants } from '../../nemesis/clock.ts';
 import { parseNemesis, type NamedFault } from './parse.ts';
 import type { Capability, Runtime } from '../runtime.ts';
 import { intolerancesOf, type Settings, type System } from '../system.ts';
 import { supportedFaults } from './supported-faults.ts';
 import { allFaults } from './fault-support.ts';
 import { drawFaults, swarmTarget } from './swarm.ts';
+import { traitsOf } from '../traits.ts';
 
 /** The faults that `--nemesis` selects. */
 export interface SelectedFaults {
@@ -37,10 +37,10 @@ export async function selectFaults(
     const { supported } = await supportedFaults(faults, runtime, system, intolerantOf);
     const wallClock = system.monotonicLeases
       ? (await supportedFaults(faults, runtime, system, ofSystem)).supported.filter(
-          (fault) => fault.name === 'clock' && !supported.includes(fault),
+          (fault) => fault.wallClockVariants !== undefined && !supported.includes(fault),
         )
       : [];
-    const target = swarmTarget(system, runtime.name);
+    const target = swarmTarget(traitsOf(runtime.name, system));
     // To a simulated node of the kit, a fault of its disk is a kill or a slow sync, and the swarm has those already.
     // A single Node program has no links to shape.
     const isIdle = ({ needs }: Fault): boolean =>
@@ -55,7 +55,7 @@ export async function selectFaults(
       ),
       named: named.flatMap((fault): readonly NamedFault[] =>
         wallClock.includes(fault)
-          ? wallClockVariants.map((variant) => ({ name: fault.name, variant }))
+          ? (fault.wallClockVariants ?? []).map((variant) => ({ name: fault.name, variant }))
           : [{ name: fault.name }],
       ),
     };

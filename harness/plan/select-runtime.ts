@@ -11,9 +11,10 @@ import { systemOptions } from './plugin-options.ts';
 import type { TestOptions } from './test-options.ts';
 import { parseNemesis } from './parse.ts';
 import { isProgram, loadFault, systemFile } from './plugins.ts';
+import { traitsOf, type RuntimeTraits } from '../traits.ts';
 
-/** A runtime with its clock. Only the simulation has a clock of its own, and only that of Node programs has the rest. */
-export type SelectedRuntime = Simulation & Partial<ProgramSimulation>;
+/** A runtime with its clock and its traits. Only the simulation has a clock of its own, and only that of Node programs has the rest. */
+export type SelectedRuntime = Simulation & Partial<ProgramSimulation> & { readonly traits: RuntimeTraits };
 
 /** What decides where the nodes run, besides the name of the runtime. */
 interface Placement {
@@ -36,8 +37,19 @@ export async function selectRuntime(
   specifier: string,
   seed: number,
   settings: Settings,
-  { config = {}, project, nemesis, isGuest = false }: Placement = {},
+  placement: Placement = {},
 ): Promise<SelectedRuntime> {
+  const opened = await openRuntime(system, specifier, seed, settings, placement);
+  return { ...opened, traits: traitsOf(settings.runtime, system) };
+}
+
+async function openRuntime(
+  system: System,
+  specifier: string,
+  seed: number,
+  settings: Settings,
+  { config = {}, project, nemesis, isGuest = false }: Placement,
+): Promise<Omit<SelectedRuntime, 'traits'>> {
   if (settings.runtime !== 'sim') {
     const test = { system: specifier, options: { runtime: settings.runtime, nemesis } };
     const placed = project

@@ -102,11 +102,11 @@ export function markEnd(
 
 async function recordEvents(run: Running, recording: Recording): Promise<Recorded> {
   const { prepared, store, teardown, observer, interrupts } = run;
-  const { plan, environment } = prepared;
+  const { environment } = prepared;
   const watch = watchHistory(prepared, recording.recorder, store);
   const { recorder } = watch ?? recording;
   let hasViolation = false;
-  const isSimulated = plan.runtime === 'sim';
+  const isSimulated = environment.traits.hasVirtualTime;
   const violation = new AbortController();
   const ended = new AbortController();
   // The simulation delivers such errors to its nodes.
@@ -211,6 +211,7 @@ function driveCluster(
     faults: [...faults.values()],
     cluster,
     time: environment.time,
+    traits: environment.traits,
     recorder,
     messageLog,
     journal,

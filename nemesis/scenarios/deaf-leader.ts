@@ -1,5 +1,6 @@
 import { scenario } from '../shared/scenario.ts';
 import { linksTo } from '../shared/scenario-cluster.ts';
+import { ofSlowScenario } from '../shared/swarm-weights.ts';
 
 /**
  * The leader's messages arrive, but the answers to it do not, until another node leads. The followers have committed what
@@ -15,6 +16,7 @@ export default scenario({
   name: 'deaf-leader',
   about: 'lets the leader send but not receive, until another one leads',
   needs: ['cut'],
+  swarmWeight: ofSlowScenario,
   needsFeatures: ['leaders'],
   durationMs: 3000,
   async run(cluster) {

@@ -1,6 +1,7 @@
 import type { Node } from '../../harness/runtime.ts';
 import { scenario, type ScenarioCluster, type Undo } from '../shared/scenario.ts';
 import { linksBetween } from '../shared/scenario-cluster.ts';
+import { ofSlowScenario } from '../shared/swarm-weights.ts';
 
 /** The variants. Each makes a node fail, and returns what brings it back. */
 const FAILURES = {
@@ -30,6 +31,7 @@ export default scenario({
   name: 'failover',
   about: 'isolates, kills or pauses the leader until another node leads, and then its successor',
   needs: ['cut', 'kill', 'pause'],
+  swarmWeight: ofSlowScenario,
   needsFeatures: ['leaders'],
   variants: Object.keys(FAILURES),
   durationMs: 2000,

@@ -3,6 +3,7 @@ import { logUniform } from '../../harness/random.ts';
 import type { Node } from '../../harness/runtime.ts';
 import { scenario, type ScenarioCluster, type Undo } from '../shared/scenario.ts';
 import { linksBetween, linksFrom, linksTo, orGiveUp } from '../shared/scenario-cluster.ts';
+import { inLargeClusters } from '../shared/swarm-weights.ts';
 
 const DURATION_MS = 5500;
 const ROUND_MS = 1500;
@@ -21,6 +22,7 @@ export default scenario({
   name: 'former-members',
   about: 'changes the members, and then separates a bare majority of the voters from all other nodes',
   needs: ['cut', 'kill'],
+  swarmWeight: inLargeClusters,
   needsFeatures: ['membership', 'leaders'],
   forSimulation: true,
   continuous: true,

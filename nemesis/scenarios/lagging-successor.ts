@@ -1,6 +1,7 @@
 import type { Node } from '../../harness/runtime.ts';
 import { scenario } from '../shared/scenario.ts';
 import { linksBetween } from '../shared/scenario-cluster.ts';
+import { ofSlowScenario } from '../shared/swarm-weights.ts';
 
 /**
  * A follower falls behind, and then the leader dies.
@@ -17,6 +18,7 @@ export default scenario({
   name: 'lagging-successor',
   about: 'cuts one follower off from the leader, and kills the leader when the follower has fallen behind',
   needs: ['cut', 'kill'],
+  swarmWeight: ofSlowScenario,
   needsFeatures: ['leaders'],
   durationMs: 3500,
   minHealthyNodes: 3,

@@ -2,6 +2,7 @@ import { majorityOf } from '../../harness/quorum.ts';
 import { logUniform } from '../../harness/random.ts';
 import { scenario } from '../shared/scenario.ts';
 import { linksBetween, orGiveUp } from '../shared/scenario-cluster.ts';
+import { inLargeClusters } from '../shared/swarm-weights.ts';
 
 const DURATION_MS = 12_200;
 const BEGIN_MS = [300, 3000] as const;
@@ -23,6 +24,7 @@ export default scenario({
   name: 'long-outage',
   about: 'kills a node or divides the cluster during many operations, for about ten seconds',
   needs: ['kill'],
+  swarmWeight: inLargeClusters,
   forSimulation: true,
   continuous: true,
   durationMs: DURATION_MS,

@@ -1,6 +1,7 @@
 import type { Node } from '../../harness/runtime.ts';
 import { scenario, type Undo } from '../shared/scenario.ts';
 import { linksBetween } from '../shared/scenario-cluster.ts';
+import { ofSlowScenario } from '../shared/swarm-weights.ts';
 
 /**
  * The successor of an isolated leader restarts, and can then reach only that old leader.
@@ -17,6 +18,7 @@ export default scenario({
   name: 'restarted-successor',
   about: 'restarts the successor of an isolated leader, and connects it to that old leader only',
   needs: ['cut', 'kill'],
+  swarmWeight: ofSlowScenario,
   needsFeatures: ['leaders'],
   durationMs: 3500,
   minHealthyNodes: 3,

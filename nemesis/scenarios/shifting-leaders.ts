@@ -14,6 +14,8 @@ export default scenario({
   name: 'shifting-leaders',
   about: 'pauses or isolates one leader after the other, until its successor has acknowledged writes',
   needs: ['cut', 'shape', 'kill', 'pause'],
+  // A real product needs seconds for an election. This scenario makes the most of the few that fit into a test.
+  swarmWeight: ({ isSimulated }) => (isSimulated ? 0.05 : 3),
   needsFeatures: ['leaders'],
   continuous: true,
   durationMs: SHIFTS_MS,

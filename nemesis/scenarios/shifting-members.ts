@@ -1,6 +1,7 @@
 import type { Node } from '../../harness/runtime.ts';
 import { scenario } from '../shared/scenario.ts';
 import { shiftMajorities, SHIFTS_MS } from '../shared/shifts.ts';
+import { inLargeClusters } from '../shared/swarm-weights.ts';
 
 /**
  * As `shifting-majorities`, while members leave and return. In each turn, a random node is asked to remove another one. Those outside
@@ -10,6 +11,7 @@ export default scenario({
   name: 'shifting-members',
   about: 'removes and adds members, while one bare majority after the other serves',
   needs: ['cut', 'shape', 'kill'],
+  swarmWeight: inLargeClusters,
   needsFeatures: ['membership'],
   forSimulation: true,
   continuous: true,

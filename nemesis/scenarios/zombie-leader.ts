@@ -1,6 +1,7 @@
 import type { Link, Node } from '../../harness/runtime.ts';
 import { scenario } from '../shared/scenario.ts';
 import { linksTo, type ScenarioCluster, type Undo } from '../shared/scenario-cluster.ts';
+import { ofSlowScenario } from '../shared/swarm-weights.ts';
 
 /**
  * A leader is paused while the others elect a new one. When it resumes, it still assumes that it leads, and
@@ -23,6 +24,7 @@ export default scenario({
   name: 'zombie-leader',
   about: 'resumes a deposed leader with old messages and waiting clients',
   needs: ['pause', 'cut', 'shape'],
+  swarmWeight: ofSlowScenario,
   needsFeatures: ['leaders'],
   durationMs: 3200,
   async run(cluster) {

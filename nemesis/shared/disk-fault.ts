@@ -5,6 +5,7 @@ import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
 import { restartAll } from './restart-all.ts';
 import { randomTargets, targetVariants } from './targets.ts';
+import { ofDiskFault } from './swarm-weights.ts';
 
 /** How the disks fail, chosen at random for each fault. */
 export interface DiskFaultSpec {
@@ -28,7 +29,7 @@ export function diskFault(
   {
     hitsNodes = false,
     ...about
-  }: Pick<Fault, 'name' | 'about' | 'needs'> & {
+  }: Pick<Fault, 'name' | 'about' | 'needs' | 'swarmWeight'> & {
     /** Wait until operations of the nodes themselves have been affected, and skip the fault if there are none. */
     readonly hitsNodes?: boolean;
   },
@@ -38,6 +39,7 @@ export function diskFault(
     confirmedBy: hitsNodes
       ? 'operations of the nodes themselves have failed'
       : 'the same operation on a file of the harness, on the node’s disk',
+    swarmWeight: ofDiskFault,
     ...about,
     ...(about.needs.includes('kill') && { mayEndPrograms: true }),
     variants: targetVariants,

@@ -7,6 +7,7 @@ import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
 import { restartAll } from './restart-all.ts';
 import { randomTargets, targetVariants } from './targets.ts';
+import { ofDiskFault } from './swarm-weights.ts';
 
 /** Maximum length of a path in messages. */
 const SHOWN = 24;
@@ -25,6 +26,7 @@ export function fileFault(
     ...about,
     confirmedBy: 'the file is read again and compared with the original',
     needs: ['disk', 'kill'],
+    swarmWeight: ofDiskFault,
     leaves: 'restarted',
     outsideFaultModel: true,
     variants: targetVariants,

@@ -5,6 +5,7 @@ import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
 import { restartAll } from './restart-all.ts';
 import { randomTargets, targetVariants } from './targets.ts';
+import { RARE } from './swarm-weights.ts';
 
 /** A resource that processes run out of. */
 export interface LimitFaultSpec extends Pick<Fault, 'name' | 'about'> {
@@ -27,6 +28,7 @@ export function limitFault({ name, about, resource, beyond, spare, says }: Limit
     about,
     confirmedBy: 'each process requests more and is refused; the operating system reports the limit',
     needs: ['limit', 'kill'],
+    swarmWeight: RARE,
     mayEndPrograms: true,
     variants: targetVariants,
     async inject(context, variant): Promise<Injection> {

@@ -4,9 +4,10 @@ import { confirmed, indeterminate, probed } from './evidence.ts';
 import { nothing, once } from './heal.ts';
 import { allLinks } from './shapes.ts';
 import { randomTargets, targetVariants } from './targets.ts';
+import { RARE } from './swarm-weights.ts';
 
 /** A kind of degraded link. */
-export interface LinkFaultSpec extends Pick<Fault, 'name' | 'about' | 'confirmedBy'> {
+export interface LinkFaultSpec extends Pick<Fault, 'name' | 'about' | 'confirmedBy' | 'swarmWeight'> {
   /** Choose its strength at random. */
   draw(random: FaultContext['random']): Degradation;
 }
@@ -39,12 +40,19 @@ const RETRY_MS = 70;
  * Make a fault of degraded links: for one node, several, the leader or all, and for sent traffic, received
  * traffic or both. Probes a sample of the links before it, during it, and after it is healed.
  */
-export function linkFault({ name, about, confirmedBy = packetTrains, draw }: LinkFaultSpec): Fault {
+export function linkFault({
+  name,
+  about,
+  confirmedBy = packetTrains,
+  swarmWeight = RARE,
+  draw,
+}: LinkFaultSpec): Fault {
   return {
     name,
     about,
     confirmedBy,
     needs: ['shape'],
+    swarmWeight,
     variants: targetVariants,
     async inject(context, variant): Promise<Injection> {
       const { shaping, says, look } = draw(context.random.fork('how'));

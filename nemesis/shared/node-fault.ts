@@ -6,7 +6,7 @@ import { nothing, once } from './heal.ts';
 import { randomTargets, targetVariants } from './targets.ts';
 
 /** What the fault does to each node, and the state that confirms it. */
-export interface NodeFaultSpec extends Pick<Fault, 'name' | 'about' | 'needs'> {
+export interface NodeFaultSpec extends Pick<Fault, 'name' | 'about' | 'needs' | 'swarmWeight'> {
   /** May return details, to be shown after the node's name. */
   apply(node: Node, context: FaultContext): Promise<string | void>;
   /** The state of an affected node, as the operating system reports it. */
@@ -15,12 +15,10 @@ export interface NodeFaultSpec extends Pick<Fault, 'name' | 'about' | 'needs'> {
 }
 
 /** Make a fault that does the same to one or more nodes, selected by its variant. */
-export function nodeFault({ name, about, needs, apply, leaves, heal }: NodeFaultSpec): Fault {
+export function nodeFault({ apply, leaves, heal, ...declared }: NodeFaultSpec): Fault {
   return {
-    name,
-    about,
+    ...declared,
     confirmedBy: `the operating system reports that the processes are ${says[leaves]}`,
-    needs,
     leaves,
     variants: targetVariants,
     async inject(context, variant): Promise<Injection> {

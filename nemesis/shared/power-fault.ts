@@ -7,14 +7,19 @@ import { nothing, once } from './heal.ts';
 import { drawSurvivors, type PowerLoss } from './power-loss.ts';
 import { restartAll } from './restart-all.ts';
 import { randomTargets, targetVariants } from './targets.ts';
+import { ofDiskFault } from './swarm-weights.ts';
 
 /**
  * Make a fault of lost power: the processes die, and unsynced data is lost, except for a share of its pages.
  * With `kill -9`, data that was handed to the operating system survives.
  */
-export function powerFault(about: { readonly name: PowerLoss; readonly about: string }): Fault {
+export function powerFault({
+  loss,
+  ...declared
+}: Pick<Fault, 'name' | 'about' | 'swarmWeight'> & { readonly loss: PowerLoss }): Fault {
   return {
-    ...about,
+    swarmWeight: ofDiskFault,
+    ...declared,
     confirmedBy: 'unsynced writes to a file of the harness on the same disk, counted afterwards',
     needs: ['disk', 'kill'],
     leaves: 'dead',
@@ -24,7 +29,7 @@ export function powerFault(about: { readonly name: PowerLoss; readonly about: st
       if ('none' in targets) return nothing(targets.none);
       const { nodes } = targets;
       const names = nodes.map((node) => node.name);
-      const { keep, writesBack } = drawSurvivors(about.name, nodes, context.random.fork('keep'));
+      const { keep, writesBack } = drawSurvivors(loss, nodes, context.random.fork('keep'));
       const written = new Map<Node, UnsyncedData>();
       const gone = { pages: 0, names: 0 };
       let isTorn = false;

@@ -2,7 +2,11 @@ import type { Random } from '../../harness/random.ts';
 import type { Node, UnsyncedData } from '../../harness/runtime.ts';
 import { diskOf } from './disk-fault.ts';
 
+/** The kinds of power failure. They differ in what survives of the unsynced data, see {@link drawSurvivors}. */
 export type PowerLoss = 'power-failure' | 'torn-writes' | 'lost-names';
+
+/** The same kinds, for the files of the faults. A copy of such a file may change its name, and must still do the same. */
+export const LOSS = { ofPages: 'power-failure', ofSomePages: 'torn-writes', ofNames: 'lost-names' } as const;
 
 /** What a power failure of this kind keeps, and whether {@link NodeDisk.writeBack} comes first. The shares are from 0 to 1. */
 export function drawSurvivors(

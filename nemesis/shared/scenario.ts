@@ -39,6 +39,8 @@ export interface Scenario {
   readonly needsFeatures?: NonNullable<Fault['needsFeatures']>;
   readonly forSimulation?: true;
   readonly continuous?: true;
+  /** How often a swarm draws it, relative to the other scenarios. Default 1. See {@link Fault.swarmWeight}. */
+  readonly swarmWeight?: Fault['swarmWeight'];
   /** Default: one variant, `default`. */
   readonly variants?: readonly string[];
   /** How long it usually takes, in ms; at most 25,000. The schedule leaves room for it. */

@@ -36,6 +36,7 @@ import {
 import { queueClient } from '../queue.ts';
 import system from '../system.ts';
 import { testFolder } from '../../../../harness/support/testing/test-folder.ts';
+import { traitsOf } from '../../../../harness/traits.ts';
 
 const names = ['n1', 'n2', 'n3'];
 const time = realTime();
@@ -225,7 +226,10 @@ export function etcdConformance(runtime: Runtime): void {
   });
 
   test('a member is removed with its data, and rejoins as a learner before it becomes a voter', async () => {
-    const members = membersOf({ system, settings, time }, cluster.nodes) as Members;
+    const members = membersOf(
+      { system, settings, traits: traitsOf(settings.runtime, system), time },
+      cluster.nodes,
+    ) as Members;
     const testbed = {
       cluster,
       time,

@@ -9,6 +9,7 @@ import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
+import { traitsOf } from '../../../../harness/traits.ts';
 
 /**
  * Tests a MongoDB replica set on a runtime.
@@ -35,7 +36,10 @@ export function mongodbConformance(runtime: Runtime, { thorough }: { readonly th
 
   test('a primary that was removed returns with empty data, at first without a vote', async () => {
     const settings = { options: {}, bug: undefined, runtime: runtime.name };
-    const members = membersOf({ system, settings, time: realTime() }, mongodb.nodes) as Members;
+    const members = membersOf(
+      { system, settings, traits: traitsOf(settings.runtime, system), time: realTime() },
+      mongodb.nodes,
+    ) as Members;
     const removed = mongodb.node((await mongodb.leader()).node);
     const other = mongodb.nodes.find((node) => node !== removed) as Node;
     await (await mongodb.openClient(register, removed.name)).write(invocation('j', 1));
