@@ -5,13 +5,20 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toJsonSchemaDefs, type JsonSchema } from '@valibot/to-json-schema';
-import { API, type Symbol as TypeScriptSymbol, type Type } from 'typescript/unstable/sync';
+import {
+  API,
+  type Symbol as TypeScriptSymbol,
+  type LiteralType,
+  type Type,
+  type UnionType,
+} from 'typescript/unstable/sync';
 import type { Schema } from '../harness/support/schema.ts';
 
 const root = join(import.meta.dirname, '..');
 const FILES = {
   plan: 'Plan',
   result: 'Result',
+  mark: 'Mark',
   errors: 'ErrorsResult',
   trend: 'TrendLine',
   config: 'Config',
@@ -21,6 +28,7 @@ const MODULES = [
   'harness/record/plan.ts',
   'harness/record/result.ts',
   'harness/record/verdict.ts',
+  'harness/record/marks.ts',
   'harness/judge/write-errors.ts',
   'harness/run/errors-result.ts',
   'harness/report/trend/trend.ts',
@@ -70,11 +78,23 @@ for (const [file, name] of Object.entries(FILES)) {
 function describe(schema: JsonSchema, type: Type, description?: string): void {
   if (description !== undefined) schema.description = description;
   const present = checker.getNonNullableType(type)!;
+  // The cases of a union of records, which a constant `name` tells apart.
+  for (const option of (schema.oneOf ?? []) as JsonSchema[]) {
+    const { const: name } = option.properties!['name'] as JsonSchema;
+    describe(
+      option,
+      (present as UnionType).getTypes().find((one) => nameOf(one) === name)!,
+    );
+  }
   if (schema.items) describe(schema.items as JsonSchema, checker.getTypeArguments(present as never)[0]!);
   for (const [name, field] of Object.entries(schema.properties ?? {})) {
     const symbol = checker.getPropertyOfType(present, name)!;
     describe(field as JsonSchema, checker.getTypeOfSymbol(symbol)!, commentOf(symbol));
   }
+}
+
+function nameOf(type: Type): unknown {
+  return (checker.getTypeOfSymbol(checker.getPropertyOfType(type, 'name')!) as LiteralType).value;
 }
 
 function commentOf(symbol: TypeScriptSymbol): string | undefined {

@@ -8,6 +8,7 @@ import { docs } from '../support/hints.ts';
 import { excerptOf, lastOutputLines, printableLine, SEARCHED_LINES } from '../support/last-output.ts';
 import { extendedWhileBusy } from './ready.ts';
 import { messageOf } from './timeout.ts';
+import type { MarkArguments } from '../record/marks.ts';
 
 /** Long enough for twenty virtual machines that start at once. */
 const START_MS = 15_000;
@@ -109,12 +110,12 @@ export class ClientPrograms {
     const what = `${name} ${failure}`;
     // Otherwise the verdict is likely to follow at once, and shows it.
     if (this.#hasWorked) for (const progress of lastOutputLines(what, lastLines)) log({ progress });
-    this.#mark('client failure', what, { lastLines });
+    this.#mark('client failure', what, { details: { lastLines } });
   }
 
-  #mark(name: string, what: string, details?: Readonly<Record<string, unknown>>): void {
+  #mark(...mark: MarkArguments): void {
     try {
-      this.#request.recorder.mark(name, what, { details });
+      this.#request.recorder.mark(...mark);
     } catch {
       // The history is no longer writable. The load generator gets the same error and stops the run.
     }

@@ -1,4 +1,3 @@
-import type { Mark } from 'knossos-js';
 import type { FaultContext, Members } from '../fault.ts';
 import type { Node } from '../runtime.ts';
 import type { MembershipContext, MemberRole } from '../system.ts';
@@ -16,10 +15,6 @@ const retryMs = 200;
 const joinTimeoutMs = 60_000;
 const readyTimeoutMs = 5000;
 const never = new AbortController().signal;
-const AS_NEW = 'to add it as a new';
-
-/** Whether the node of this mark next starts as a new member, with empty data. */
-export const isReplacement = ({ name, what }: Mark): boolean => name === 'step' && what.includes(AS_NEW);
 
 /**
  * The members of the cluster, with a timeout for each request. Undefined if the system does not support membership
@@ -51,7 +46,10 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
     first?: Node,
   ): Promise<void> => {
     for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
-      note?.(`kill ${node.name}, ${AS_NEW} ${as}`, [node.name]);
+      note?.(`kill ${node.name}, to add it as a new ${as}`, [node.name], {
+        actsAs: 'kill',
+        replacesMember: true,
+      });
       await node.kill();
       await viaAnother(node, first, `add ${node.name}`, (at) =>
         request((context) => membership.add(node, at, context, as)),

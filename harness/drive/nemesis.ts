@@ -13,7 +13,6 @@ import type { Plan, ScheduledFault } from '../record/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
 import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
-import type { MarkExtra } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { CLIENTS, type Cluster, type Node, type Reaction } from '../runtime.ts';
 import { exitDescription } from '../support/last-output.ts';
@@ -26,6 +25,7 @@ import type { NodeMonitor } from './node-monitor.ts';
 import type { Readiness } from './ready.ts';
 import { ReturningNodes } from './returning-nodes.ts';
 import { messageOf, withTimeout } from './timeout.ts';
+import type { MarkArguments } from '../record/marks.ts';
 
 /** In addition to the time that scenarios wait for an election. */
 const injectTimeoutMs = 25_000;
@@ -470,7 +470,10 @@ export class Nemesis {
       fault,
       scheduled,
       injection,
-      mark: this.#mark('fault', `${scheduled.fault} ${what}`, { nodes, details }),
+      mark: this.#mark('fault', `${scheduled.fault} ${what}`, {
+        nodes,
+        details: { ...details, effect: what },
+      }),
       release: this.#activeFaults.add(injection, fault),
       healing: undefined,
     };
@@ -506,7 +509,12 @@ export class Nemesis {
         this.#mark('heal', `${scheduled.fault} ${injection.what}`, {
           ends: mark,
           nodes: injection.nodes,
-          details: { fault: scheduled.fault, number: scheduled.number, since, evidence },
+          details: {
+            fault: scheduled.fault,
+            number: scheduled.number,
+            since,
+            evidence: evidence ?? undefined,
+          },
         });
         journal.healed(scheduled.number);
         return;
@@ -553,10 +561,10 @@ export class Nemesis {
       leaders: (among) => monitor.leaders(signal, among),
       inRole: (role, among) => monitor.inRole(role, signal, among),
       clients: this.#request.clients(),
-      note: (what, nodes) =>
+      note: (what, nodes, step) =>
         void this.#mark('step', what, {
           nodes,
-          details: { fault: scheduled.fault, number: scheduled.number },
+          details: { fault: scheduled.fault, number: scheduled.number, ...step },
         }),
       restart,
       features,
@@ -581,9 +589,9 @@ export class Nemesis {
     return { ...injection, evidence: { outcome: 'skipped', reason } };
   }
 
-  #mark(name: string, what: string, extra: MarkExtra): number | undefined {
+  #mark(...mark: MarkArguments): number | undefined {
     try {
-      return this.#request.recorder.mark(name, what, extra);
+      return this.#request.recorder.mark(...mark);
     } catch {
       // The history is no longer writable. That ends the load, but faults must still be healed.
       return undefined;

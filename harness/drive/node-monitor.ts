@@ -5,6 +5,7 @@ import type { Leader } from '../system.ts';
 import { endingOf, type NodeEnding } from './node-ending.ts';
 import type { Readiness } from './ready.ts';
 import { messageOf, withTimeout } from './timeout.ts';
+import type { MarkArguments } from '../record/marks.ts';
 
 const intervalMs = 200;
 /** Checking processes is more expensive than asking for the leader. */
@@ -166,8 +167,7 @@ export class NodeMonitor {
   }
 
   #markRole(node: string, what: string, role: string, term?: number): void {
-    const details = { role, term };
-    this.#mark('role', `${node} ${what}`, node, details);
+    this.#mark('role', `${node} ${what}`, { nodes: [node], details: { role, term } });
   }
 
   /** Record each node that has ended since the last call without a fault that may have killed it. */
@@ -212,15 +212,15 @@ export class NodeMonitor {
     const { node, exitStatus, lastLines } = crash;
     const count = this.crashes.push({ ...crash, time: time.now() });
     log({ node, message: 'crashed unexpectedly', ...exitStatus, lastLines });
-    this.#mark('crash', what, node, { ...exitStatus, lastLines });
+    this.#mark('crash', what, { nodes: [node], details: { ...exitStatus, lastLines } });
     // Otherwise the verdict follows at once, and shows it.
     if (traits.hasVirtualTime || this.#isRunOver) return;
     for (const progress of count === 1 ? lastOutputLines(what, lastLines) : [what]) log({ progress });
   }
 
-  #mark(name: string, what: string, node: string, details: Readonly<Record<string, unknown>>): void {
+  #mark(...mark: MarkArguments): void {
     try {
-      this.#request.recorder.mark(name, what, { nodes: [node], details });
+      this.#request.recorder.mark(...mark);
     } catch {
       // The history is no longer writable. The load generator gets the same error and stops the run.
     }

@@ -2,7 +2,7 @@ import type { Operations } from 'knossos-js';
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
 import { errorLine } from '../support/inspect-error.ts';
-import type { Tolerated } from '../fault.ts';
+import type { Tolerated, Step } from '../fault.ts';
 import type { Phase } from '../record/plan.ts';
 import { seeded, type Random } from '../random.ts';
 import { noJournal } from '../record/heal-journal.ts';
@@ -85,12 +85,12 @@ export class Run {
     const suspects = new SuspectNodes(given.time);
     given.cluster.watchMessages?.((kind, from, to) => moments.happened(kind, to, from));
     given.cluster.watchReactions?.((event, kind, node) => moments.ofReaction(event).happened(kind, node));
-    const mark: Recorder['mark'] = (name, what, extra) => {
-      const index = given.recorder.mark(name, what, extra);
-      if (name === 'role')
-        moments.happened(`became ${String(extra?.details?.['role'])}`, extra?.nodes?.[0] ?? '');
+    const mark: Recorder['mark'] = (...recorded) => {
+      const index = given.recorder.mark(...recorded);
+      if (recorded[0] === 'role')
+        moments.happened(`became ${recorded[2].details.role}`, recorded[2].nodes?.[0] ?? '');
       // Not from within the code of a simulated node, which may have caused the mark.
-      for (const node of suspects.marked(name, extra))
+      for (const node of suspects.marked(...recorded))
         given.time.after(0, () => this.#load.readAt((one) => one === node));
       return index;
     };
@@ -316,7 +316,7 @@ export class Run {
       // Before dead nodes are started again.
       await this.#monitor.detectCrashes();
       if (plan.faults.length > 0)
-        await restoreMembers(this.#request, cluster.nodes, log, (what, nodes) => this.#note(what, nodes));
+        await restoreMembers(this.#request, cluster.nodes, log, (...step) => this.#note(...step));
       await recover(this.#readiness, cluster.nodes, signal, log);
       if (plan.faults.length === 0) return;
       await time.sleep(settleMs, signal);
@@ -350,8 +350,8 @@ export class Run {
     if (node.hasRestarted) await node.hasRestarted();
   }
 
-  #note(what: string, nodes: readonly string[]): void {
-    this.#request.recorder.mark('step', what, { nodes });
+  #note(what: string, nodes: readonly string[], details?: Step): void {
+    this.#request.recorder.mark('step', what, { nodes, details });
   }
 
   #mark(mark: () => void): Error | undefined {

@@ -1,9 +1,9 @@
-import type { MarkExtra } from '../record/lines.ts';
 import type { Time } from '../time.ts';
+import type { MarkArguments, MarkName } from '../record/marks.ts';
 
 /** How long a node is suspect after a change. */
 const SUSPECT_MS = 500;
-const CHANGES: ReadonlySet<string> = new Set(['fault', 'heal', 'step', 'role']);
+const CHANGES: ReadonlySet<MarkName> = new Set<MarkName>(['fault', 'heal', 'step', 'role']);
 
 /**
  * The nodes that are most likely to answer with outdated values: those that are cut off, or have just been restarted, resumed or
@@ -21,9 +21,10 @@ export class SuspectNodes {
   }
 
   /** Returns the nodes that have become suspect. */
-  marked(name: string, { nodes = [], details }: MarkExtra = {}): readonly string[] {
+  marked(...[name, , extra]: MarkArguments): readonly string[] {
+    const nodes = extra?.nodes ?? [];
     this.#hasChanged ||= CHANGES.has(name);
-    const isCut = name === 'fault' && details?.['cuts'] !== undefined;
+    const isCut = name === 'fault' && extra?.details?.cuts !== undefined;
     if (!isCut && name !== 'heal' && name !== 'role') return [];
     for (const node of nodes)
       if (name !== 'role' || this.#until.get(node) !== Infinity)

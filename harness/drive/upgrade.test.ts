@@ -9,6 +9,7 @@ import { drive } from './drive.ts';
 import { anyRegisters, registerCluster } from './testing/register-cluster.ts';
 import { virtualTime } from './testing/virtual-time.ts';
 import { traitsOf } from '../traits.ts';
+import { knownMark } from '../record/marks.ts';
 
 interface Case {
   readonly variant: string;
@@ -67,7 +68,7 @@ async function upgraded({ variant, nodes: size = 3, bootMs = 30, refusesDowngrad
     }),
   );
   expect({ failure, unconfirmed: faults.unconfirmed }).toEqual({ failure: undefined, unconfirmed: 0 });
-  return { counts, marks: readJsonl(recorder.text()).marks };
+  return { counts, marks: readJsonl(recorder.text()).marks.map(knownMark) };
 }
 
 test.each([

@@ -1,9 +1,10 @@
 /** The one place in which the checkers of a workload are called. */
-import type { Mark, ModelName, ReadHistory } from 'knossos-js';
+import type { ModelName } from 'knossos-js';
 import { processorTime } from 'knossos-js/results';
 import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
+import { marksNamed, type Mark, type ReadHistory } from '../record/marks.ts';
 
 /** What a history is checked against. */
 export interface Subject {
@@ -48,7 +49,7 @@ export async function check(
 
 /** The final phase begins when all faults are healed. A history without phases says nothing about it. */
 function healedAt(marks: readonly Mark[]): number {
-  const phases = marks.filter(({ name }) => name === 'phase');
+  const phases = marksNamed(marks, 'phase');
   return phases.length === 0 ? -Infinity : (phases.find(({ what }) => what === 'final')?.time ?? Infinity);
 }
 

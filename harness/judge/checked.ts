@@ -1,9 +1,10 @@
-import type { Anomaly, History, Mark, Verdict } from 'knossos-js';
+import type { Anomaly, History, Verdict } from 'knossos-js';
 import { withDecisiveAppends } from 'knossos-js/results';
 import type { Counterexample } from '../record/result.ts';
 import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
 import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
+import type { Mark } from '../record/marks.ts';
 
 /**
  * A checker's verdict, with the operations of the anomaly to show, so that the caller does not need the

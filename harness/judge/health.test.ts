@@ -3,6 +3,7 @@ import { tabulate } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import { healthOf } from './health.ts';
+import { knownMark } from '../record/marks.ts';
 
 type Event = Omit<HistoryEvent, 'index'> | Omit<Mark, 'index'>;
 
@@ -62,7 +63,8 @@ function health(
     const ends = sorted.findIndex((one) => 'details' in one && one.details?.['since'] === began);
     return { ...event, index, ends } as Mark;
   });
-  const { history, marks } = tabulate(numbered);
+  const { history, marks: recorded } = tabulate(numbered);
+  const marks = recorded.map(knownMark);
   return healthOf(history, marks, recordedFaults(marks), {
     loadSeconds,
     nodes: ['n1', 'n2', 'n3'],

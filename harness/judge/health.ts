@@ -1,9 +1,10 @@
-import type { History, Mark, Operation } from 'knossos-js';
+import type { History, Operation } from 'knossos-js';
 import { OK } from 'knossos-js/results';
 import { majorityOf } from '../quorum.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { disturbingFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { countBelow } from './coverage.ts';
+import { marksNamed, type Mark, type MarkNamed } from '../record/marks.ts';
 
 /**
  * How the cluster as a whole has worked, as far as the clients saw it. Times are in seconds since the run began.
@@ -73,9 +74,7 @@ function isolatedWrites(
 ): Health['isolated'] {
   const isolations = history.nodes.map((node) => isolationsOf(node, nodes, faults));
   // When the clients of each node began to use others, whose answers say nothing about that node.
-  const usedOthersSince = marks.at(-1)?.details?.['usedOthersSince'] as
-    | Readonly<Record<string, number>>
-    | undefined;
+  const usedOthersSince = marksNamed(marks, 'phase').at(-1)?.details?.usedOthersSince;
   if (usedOthersSince === undefined || isolations.every(({ length }) => length === 0)) return undefined;
   const until = history.nodes.map((node) => usedOthersSince[node] ?? Infinity);
   const writes = isolations.map(() => 0);
@@ -132,9 +131,11 @@ function lossesOf(
     from: from * 1e9,
     to: to * 1e9,
   }));
-  const crashes = marks
-    .filter(({ name }) => name === 'crash')
-    .map(({ nodes: dead = [], time }): Loss => ({ nodes: dead, from: time, to: Infinity }));
+  const crashes = marksNamed(marks, 'crash').map(({ nodes: dead = [], time }): Loss => ({
+    nodes: dead,
+    from: time,
+    to: Infinity,
+  }));
   return [...injected, ...crashes];
 }
 
@@ -217,11 +218,11 @@ function growthOf({ callTime }: History, marks: readonly Mark[], nodes: readonly
   if (main === undefined) return undefined;
   const to = Math.min(main.to, marks.at(-1)?.time ?? 0);
   const from = (main.from + to) / 2;
-  const measured = marks.filter(({ name, time }) => name === 'size' && time < to);
+  const measured = marksNamed(marks, 'size').filter(({ time }) => time < to);
   const grown = nodes.flatMap((node) => {
     const own = measured.filter((mark) => mark.nodes?.[0] === node);
     return (['memory', 'disk'] as const).map((of) => {
-      const sizeOf = ({ details }: Mark): number => Number(details?.[of]);
+      const sizeOf = ({ details }: MarkNamed<'size'>): number => details[of];
       const sizes = own.filter(({ time }) => time >= from).map(sizeOf);
       // A node that was restarted grows until it has its earlier size again.
       const earlier = own

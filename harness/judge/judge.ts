@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { dataOf, type ReadHistory } from 'knossos-js';
+import { dataOf } from 'knossos-js';
 import { inferredMap, mapMsAfter } from 'knossos-js/results';
 import pMap from 'p-map';
 import type { Plan } from '../record/plan.ts';
@@ -14,6 +14,7 @@ import { resultOf, type JudgedRun } from './result-of.ts';
 import { emptySurvey, survey, type CutShort } from './survey.ts';
 import { inThread } from './threads.ts';
 import type { NamedSubject } from './worker.ts';
+import type { ReadHistory } from '../record/marks.ts';
 
 /** The test that a history is of. */
 export interface JudgedTest {

@@ -8,12 +8,12 @@ import {
   setFull,
   tabulate,
   type HistoryEvent,
-  type Mark,
   type Operation,
 } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { checkedOf } from './checked.ts';
 import { lostWrites } from './lost-writes.ts';
+import type { Mark } from '../record/marks.ts';
 
 interface Step {
   readonly f: 'read' | 'write' | 'cas' | 'refused cas';

@@ -1,7 +1,8 @@
-import type { Anomaly, History, Mark, Operation } from 'knossos-js';
+import type { Anomaly, History, Operation } from 'knossos-js';
 import { atTime, clientName, keyPhrase, print, rowsByKey, writeOf } from 'knossos-js/authoring';
 import { OK } from 'knossos-js/results';
 import { plural } from './operation-phrases.ts';
+import { phaseMark, type Mark } from '../record/marks.ts';
 
 export interface LostWrites {
   /** The ids of the writes and compare-and-sets that are lost. */
@@ -84,8 +85,7 @@ export function finalReadsDiffer(history: History, marks: readonly Mark[]): bool
   return false;
 }
 
-const finalPhaseOf = (marks: readonly Mark[]): number =>
-  marks.find(({ name, what }) => name === 'phase' && what === 'final')?.index ?? Infinity;
+const finalPhaseOf = (marks: readonly Mark[]): number => phaseMark(marks, 'final')?.index ?? Infinity;
 
 const mayHaveWritten = ({ f, outcome, output }: Operation): boolean =>
   outcome !== 'fail' && (f === 'write' || f === 'delete' || (f === 'cas' && output !== false));

@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { HistoryTooLong, MalformedHistory, readJsonl, type ReadHistory } from 'knossos-js';
+import { HistoryTooLong, MalformedHistory, readJsonl } from 'knossos-js';
 import { piecesOf } from 'knossos-js/cli';
 import { UsageError } from '../errors.ts';
 import { requireRegularFile } from '../support/regular-files.ts';
+import { withKnownMarks, type ReadHistory } from '../record/marks.ts';
 
 /** The folder of a run, or the contents of its `history.jsonl`. */
 export type HistorySource = string | Uint8Array;
@@ -14,10 +15,10 @@ export type HistorySource = string | Uint8Array;
  */
 export function readHistory(source: HistorySource): ReadHistory {
   try {
-    if (typeof source !== 'string') return readJsonl(source);
+    if (typeof source !== 'string') return withKnownMarks(readJsonl(source));
     const path = join(source, 'history.jsonl');
     requireRegularFile(path);
-    return existsSync(path) ? readJsonl(piecesOf(path), path) : readJsonl('');
+    return withKnownMarks(existsSync(path) ? readJsonl(piecesOf(path), path) : readJsonl(''));
   } catch (cause) {
     if (cause instanceof HistoryTooLong) throw new UsageError(cause.message, { cause });
     if (!(cause instanceof MalformedHistory)) throw cause;

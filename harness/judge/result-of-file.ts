@@ -1,4 +1,4 @@
-import type { History, MapLine, Mark, Verdict } from 'knossos-js';
+import type { History, MapLine, Verdict } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import type { Result } from '../record/result.ts';
 import { checkedOf, type Checked } from './checked.ts';
@@ -6,6 +6,7 @@ import { faultsOf } from './counterexample.ts';
 import { violatedPart } from './result-of.ts';
 import { summarize } from './sentence.ts';
 import { emptySurvey, surveyFile } from './survey.ts';
+import type { Mark } from '../record/marks.ts';
 
 /** A history file that was checked. */
 export interface CheckedFile {

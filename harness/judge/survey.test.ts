@@ -3,6 +3,7 @@ import { tabulate, type HistoryEvent, type Mark, type Operations } from 'knossos
 import { expect, test } from 'vitest';
 import type { Workload } from '../workload.ts';
 import { survey } from './survey.ts';
+import { knownMark } from '../record/marks.ts';
 
 const workload: Workload<Operations, object> = {
   name: 'reads',
@@ -73,7 +74,12 @@ test('the numbers of operations that overlap a fault, and of concurrent ones, eq
   fc.assert(
     fc.property(fc.array(operation), fc.array(fault, { maxLength: 5 }), (operations, faults) => {
       const { history, marks } = historyOf(operations, faults);
-      const { metrics, concurrency, faults: seen, coverage } = survey(history, marks, workload, {}, size);
+      const {
+        metrics,
+        concurrency,
+        faults: seen,
+        coverage,
+      } = survey(history, marks.map(knownMark), workload, {}, size);
       const until = ({ to, ends }: (typeof operations)[number]): number => (ends ? to : Infinity);
       const overlapped = operations.filter((one) =>
         faults.some(({ from, to, struck }) => struck && from <= until(one) && one.from <= to),
@@ -100,7 +106,7 @@ test('the numbers of operations that overlap a fault, and of concurrent ones, eq
 test('latencies include only successful operations', () => {
   const operations = Array.from({ length: 100 }, (_, i) => ({ from: 0, to: (i + 1) * 1e6, ends: i < 99 }));
   const { history, marks } = historyOf(operations, []);
-  expect(survey(history, marks, workload, {}, size).metrics.latencyMs).toEqual({
+  expect(survey(history, marks.map(knownMark), workload, {}, size).metrics.latencyMs).toEqual({
     p50: 50,
     p99: 99,
     max: 99,
@@ -109,7 +115,7 @@ test('latencies include only successful operations', () => {
 
 test('an event that cannot be evaluated counts as missing, with the reason', () => {
   const { history, marks } = historyOf([{ from: 0, to: 1, ends: true }], []);
-  expect(survey(history, marks, workload, {}, size).sometimes).toEqual([
+  expect(survey(history, marks.map(knownMark), workload, {}, size).sometimes).toEqual([
     { what: 'something happened', seen: true },
     { what: 'this could be evaluated', seen: false, reason: 'it could not' },
   ]);

@@ -1,4 +1,4 @@
-import type { History, Mark, Operations, Verdict } from 'knossos-js';
+import type { History, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../support/inspect-error.ts';
 import type { ModelName } from 'knossos-js';
 import { FAIL, OK } from 'knossos-js/results';
@@ -14,6 +14,7 @@ import { coverageOf, overlapping, type Coverage } from './coverage.ts';
 import { recordedFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { recordedVersions } from '../record/recorded-versions.ts';
 import { moment } from './operation-phrases.ts';
+import { marksNamed, phaseMark, type Mark, type MarkNamed } from '../record/marks.ts';
 
 /** Facts about a run that do not depend on a consistency model. */
 export interface Survey {
@@ -34,7 +35,7 @@ export interface Survey {
   /** Why the run did not complete, if it recorded a reason. */
   readonly cutShort?: CutShort;
   /** The phases that were started, and `end`. Empty if the history records no phases. */
-  readonly phases: readonly string[];
+  readonly phases: readonly MarkNamed<'phase'>['what'][];
   readonly crashes: readonly RecordedCrash[];
   /** Whether a client program has failed, or has missed a deadline. */
   readonly hasFailedClient?: boolean;
@@ -162,7 +163,7 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
       history,
       faults,
       marksNamed(marks, 'crash').map(({ time }) => time),
-      marksNamed(marks, 'phase').find(({ what }) => what === 'final')?.time ?? Infinity,
+      phaseMark(marks, 'final')?.time ?? Infinity,
     ),
     faults,
     sometimes: [],
@@ -182,57 +183,50 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
 
 /** The reason that the run recorded as a mark. Marks with evidence are about faults. */
 function recordedCutShort(marks: readonly Mark[]): CutShort | undefined {
-  const mark = marks.findLast(
-    ({ name, details }) =>
-      (name === 'failed' || name === 'interrupted') && details?.['evidence'] === undefined,
+  const mark = marksNamed(marks, 'failed', 'interrupted').findLast(
+    (one) => one.name === 'interrupted' || one.details?.evidence === undefined,
   );
   return (
-    mark && {
-      why: mark.name === 'failed' ? 'failed' : 'interrupted',
-      message: mark.what,
-      ...(mark.details?.['faultyClient'] === true && { faultyClient: true }),
-    }
+    mark && { why: mark.name, message: mark.what, ...(mark.details?.faultyClient && { faultyClient: true }) }
   );
 }
 
-function recordedCrash({ what, time, details }: Mark): RecordedCrash {
-  const lines = details?.['lastLines'];
-  const output = Array.isArray(lines) ? errorLine(lines.map(String)) : undefined;
-  return { what: `${what} at ${moment(time / 1e9)}`, output };
+function recordedCrash({ what, time, details }: MarkNamed<'crash'>): RecordedCrash {
+  return {
+    what: `${what} at ${moment(time / 1e9)}`,
+    output: details?.lastLines && errorLine(details.lastLines),
+  };
 }
 
 const MAX_OUTPUTS = 3;
 
 /** See {@link Result.lastOutput}. Processes that differ only in names and numbers have failed alike. */
 function lastOutputOf(marks: readonly Mark[]): Result['lastOutput'] {
-  const outputs = marks.flatMap(({ name, what, time, nodes, details }) => {
-    const lines = details?.['lastLines'];
-    if (!Array.isArray(lines) || (name === 'failed' && lines.length === 0)) return [];
+  const withOutput = marksNamed(marks, 'crash', 'client failure', 'failed', 'interrupted');
+  const outputs = withOutput.flatMap(({ name, what, time, nodes, details }) => {
+    const lines = details?.lastLines;
+    if (lines === undefined || (name === 'failed' && lines.length === 0)) return [];
     // The sentence of the verdict says why a run has failed.
     const title = name === 'failed' ? `${nodes?.[0]} has failed` : `At ${moment(time / 1e9)}, ${what}`;
-    return [{ what: title, lines: lines.map(String), kind: errorLine(lines.map(String)) ?? name }];
+    return [{ what: title, lines, kind: errorLine(lines) ?? name }];
   });
   const kinds = Map.groupBy(outputs, ({ kind }) => kind.replace(/\d+/g, '0'));
   const first = [...kinds.values()].flatMap((alike) => alike.slice(0, 1)).slice(0, MAX_OUTPUTS);
   return first.length === 0 ? undefined : first.map(({ what, lines }) => ({ what, lines }));
 }
 
-function recordedViolation({ what, time, details = {} }: Mark): RecordedViolation {
+function recordedViolation({ what, time, details = {} }: MarkNamed<'violation'>): RecordedViolation {
   const { check = 'violation', kind = 'violation', since = time } = details;
   return {
-    check: String(check),
-    kind: String(kind),
-    explanation: `${what}, at ${moment(Number(since) / 1e9)}.`,
+    check,
+    kind,
+    explanation: `${what}, at ${moment(since / 1e9)}.`,
   };
 }
 
-function recordedCheck({ what, details: { valid, reason, facts } = {} }: Mark): Verdict {
-  const found = { checker: what, anomalies: [], facts: { ...(facts as Verdict['facts']) } };
+function recordedCheck({ what, details: { valid, reason, facts } = {} }: MarkNamed<'checked'>): Verdict {
+  const found = { checker: what, anomalies: [], facts: { ...facts } };
   return valid === true ? { ...found, valid } : { ...found, valid: 'unknown', reason: String(reason) };
-}
-
-function marksNamed(marks: readonly Mark[], name: string): Mark[] {
-  return marks.filter((mark) => mark.name === name);
 }
 
 function evaluate(what: string, seen: () => boolean): Sometimes {

@@ -1,7 +1,7 @@
 /** The program of a thread that runs checkers. See threads.ts. */
 import { pathToFileURL } from 'node:url';
 import { parentPort } from 'node:worker_threads';
-import { historyWith, registerMap, type MapLine, type Mark, type TableData, type Verdict } from 'knossos-js';
+import { historyWith, registerMap, type MapLine, type TableData, type Verdict } from 'knossos-js';
 import { processorTime } from 'knossos-js/results';
 import { workloadIn } from '../support/bound-workload.ts';
 import { redirectConsole } from '../support/output.ts';
@@ -10,6 +10,7 @@ import type { AnyWorkload } from '../workload.ts';
 import { check, firstViolation, type Budget, type Subject } from './check.ts';
 import type { Checked } from './checked.ts';
 import { readHistory, type HistorySource } from './read-history.ts';
+import type { Mark } from '../record/marks.ts';
 
 /** Checkers are functions and cannot be sent to a thread, so it imports the workload itself. */
 export interface NamedSubject extends Omit<Subject, 'workload'> {

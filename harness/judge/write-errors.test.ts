@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { tabulate, type HistoryEvent, type Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { adviceOn, kindsOfErrors, surveyWrites, type WriteError } from './write-errors.ts';
+import { knownMark } from '../record/marks.ts';
 
 interface Write {
   readonly f: 'add';
@@ -39,7 +40,7 @@ function surveyOf(operations: readonly (Write | Read)[], final: number) {
   const { history, marks } = tabulate(
     [...events, ...late].map((event, index) => ({ ...event, index }) as HistoryEvent | Mark),
   );
-  return surveyWrites(history, marks, ['read']);
+  return surveyWrites(history, marks.map(knownMark), ['read']);
 }
 
 /** `read` returns the whole object, `take` one element or nothing. */

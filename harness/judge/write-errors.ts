@@ -1,4 +1,4 @@
-import type { History, Key, Mark } from 'knossos-js';
+import type { History, Key } from 'knossos-js';
 import {
   flag,
   list,
@@ -9,6 +9,7 @@ import {
   type ObjectWith,
   type TypeOf,
 } from '../support/schema.ts';
+import { phaseMark, type Mark } from '../record/marks.ts';
 
 /** All writes that ended with the same error and the same outcome. */
 export const writeErrorFields = {
@@ -50,7 +51,7 @@ export function surveyWrites(
   marks: readonly Mark[],
   reads: readonly string[],
 ): WriteSurvey {
-  const finalPhase = marks.find(({ name, what }) => name === 'phase' && what === 'final')?.index ?? Infinity;
+  const finalPhase = phaseMark(marks, 'final')?.index ?? Infinity;
   const seen = new Map<Key | undefined, Set<unknown>>();
   const complete = new Set<Key | undefined>();
   const consumedUnseen = new Set<Key | undefined>();

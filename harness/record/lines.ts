@@ -1,4 +1,4 @@
-import type { Key, Mark, Outcome } from 'knossos-js';
+import type { Key, Outcome } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 
 /*
@@ -27,9 +27,6 @@ export class BufferedLines {
   }
 }
 
-/** The optional fields of a mark. */
-export type MarkExtra = Pick<Mark, 'ends' | 'nodes' | 'details'>;
-
 export function invokeLine(
   index: number,
   now: number,
@@ -57,10 +54,6 @@ export function endLine(
   const by = node === undefined ? '' : field('node', quoted(node));
   const why = error === undefined ? '' : field('error', jsonOf(error));
   return `{"index":${index},"time":${now},"process":${process}${by},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}}\n`;
-}
-
-export function markLine(index: number, now: number, name: string, what: string, extra?: MarkExtra): string {
-  return `${JSON.stringify({ index, time: now, type: 'mark', name, what, ...extra })}\n`;
 }
 
 /** A cache for the names of nodes, operations and keys. It is emptied when it is full. */

@@ -1,11 +1,12 @@
 import type { Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { recordedFaults } from './recorded-faults.ts';
+import { knownMark } from './marks.ts';
 
 const confirmed = { outcome: 'confirmed', how: 'a probe got no answer' };
 
-function mark(index: number, name: string, what: string, more: Partial<Mark> = {}): Mark {
-  return { index, time: index * 1e9, type: 'mark', name, what, ...more };
+function mark(index: number, name: string, what: string, more: Partial<Mark> = {}) {
+  return knownMark({ index, time: index * 1e9, type: 'mark', name, what, ...more });
 }
 
 const details = (fault: string, since: number, evidence: object = confirmed) => ({

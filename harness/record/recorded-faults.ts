@@ -1,6 +1,6 @@
-import type { Mark } from 'knossos-js';
 import type { Evidence, Fault } from '../fault.ts';
 import type { FaultInterval } from './result.ts';
+import { marksNamed, type Mark } from './marks.ts';
 
 /** A fault of the schedule, as recorded in the history's marks. Times are in seconds since the run began. */
 export interface RecordedFault extends FaultInterval, Pick<Fault, 'leaves'> {
@@ -16,54 +16,46 @@ export interface RecordedFault extends FaultInterval, Pick<Fault, 'leaves'> {
 }
 
 /**
- * The faults of a run by their start, skipped ones included. A mark with evidence begins a fault, unless it is about a heal.
+ * The faults of a run by their start, skipped ones included.
  * Each lasts from the start of its injection until a probe confirmed its heal, because it may be active all that time.
  */
 export function recordedFaults(marks: readonly Mark[]): RecordedFault[] {
-  const heals = new Map<number, Mark>();
-  for (const mark of marks) if (mark.ends !== undefined && !heals.has(mark.ends)) heals.set(mark.ends, mark);
-  const faults = marks.flatMap((mark): RecordedFault[] => {
-    const { index, name: role, what, nodes = [], time, ends, details = {} } = mark;
-    const evidence = recordedEvidence(mark);
-    if (evidence === undefined || ends !== undefined || role === 'heal') return [];
-    const { fault, since, variant, cuts, finished, leaves } = details;
-    const name = typeof fault === 'string' ? fault : role;
-    const tookEffect = role !== 'skipped' && role !== 'failed';
-    const heal = heals.get(index);
+  const heals = Map.groupBy(marksNamed(marks, 'heal'), ({ ends }) => ends);
+  const faults = marksNamed(marks, 'fault', 'skipped', 'failed').flatMap((mark): RecordedFault[] => {
+    const { index, what, nodes = [], time, details = {} } = mark;
+    const {
+      fault: name = mark.name,
+      evidence,
+      since = time,
+      variant,
+      effect,
+      cuts,
+      finished,
+      leaves,
+    } = details;
+    if (evidence === undefined) return [];
+    const tookEffect = mark.name === 'fault';
+    const [heal] = heals.get(index) ?? [];
     const to = tookEffect ? heal?.time : time;
-    const healSince = heal?.details?.['since'];
+    const healSince = heal?.details?.since;
     return [
       {
         name,
-        what:
-          !tookEffect && typeof variant === 'string'
-            ? variant
-            : what.startsWith(`${name} `)
-              ? what.slice(name.length + 1)
-              : what,
+        what: (tookEffect ? effect : variant) ?? what,
         nodes,
-        from: (typeof since === 'number' ? since : time) / 1e9,
+        from: since / 1e9,
         ...(to !== undefined && { to: to / 1e9 }),
         evidence,
         tookEffect,
         ...(evidence.outcome === 'confirmed' &&
-          typeof healSince === 'number' && { steady: [time / 1e9, healSince / 1e9] as const }),
+          healSince !== undefined && { steady: [time / 1e9, healSince / 1e9] as const }),
         ...(finished === true && { isScenario: true }),
-        ...((leaves === 'dead' || leaves === 'paused' || leaves === 'restarted') && { leaves }),
-        ...(Array.isArray(cuts) && { cuts: cuts.map(String) }),
+        ...(leaves && { leaves }),
+        ...(cuts && { cuts }),
       },
     ];
   });
   return faults.toSorted((a, b) => a.from - b.from);
-}
-
-/** The evidence in a mark of the history, if any. */
-function recordedEvidence({ details }: Mark): Evidence | undefined {
-  const { outcome, how, reason } = (details?.['evidence'] ?? {}) as Record<string, unknown>;
-  if (outcome === 'confirmed' && typeof how === 'string') return { outcome, how };
-  if ((outcome === 'skipped' || outcome === 'indeterminate') && typeof reason === 'string')
-    return { outcome, reason };
-  return undefined;
 }
 
 /** The faults that were injected. Unconfirmed ones may not have taken effect. */

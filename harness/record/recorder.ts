@@ -10,12 +10,13 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Key, Mark, Outcome } from 'knossos-js';
+import type { Key, Outcome } from 'knossos-js';
 import { piecesOf } from 'knossos-js/cli';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
-import { BufferedLines, endLine, invokeLine, jsonOf, markLine, type MarkExtra } from './lines.ts';
+import { BufferedLines, endLine, invokeLine, jsonOf } from './lines.ts';
+import type { Mark, MarkArguments } from './marks.ts';
 
 /**
  * Records the invocations and completions of operations in the order of the calls: `history.jsonl`.
@@ -44,7 +45,7 @@ export interface Recorder {
     node?: string,
   ): number;
   /** Record an event that is not an operation, such as a fault or the start of a phase. */
-  mark(name: string, what: string, extra?: MarkExtra): number;
+  mark(...mark: MarkArguments): number;
   /** The marks so far. */
   readonly marks: readonly Mark[];
   /** Write and sync the remaining events. Can be called repeatedly. */
@@ -222,10 +223,10 @@ function eventWriter(time: Time, append: (line: string, now: number) => void): O
       append(endLine(next, now, process, type, f, key, json, error, node), now);
       return next++;
     },
-    mark: (name, what, extra) => {
-      const now = time.now();
-      append(markLine(next, now, name, what, extra), now);
-      marks.push({ index: next, time: now, type: 'mark', name, what, ...extra });
+    mark: (...[name, what, extra]) => {
+      const mark = { index: next, time: time.now(), type: 'mark', name, what, ...extra } as Mark;
+      append(`${JSON.stringify(mark)}\n`, mark.time);
+      marks.push(mark);
       return next++;
     },
   };

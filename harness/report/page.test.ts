@@ -30,6 +30,7 @@ import { verdictBlock } from './terminal.ts';
 import { renderRun } from './report.ts';
 import { readRun } from './run-files.ts';
 import { NO_PROOF } from './verdict-sentence.ts';
+import { knownMark } from '../record/marks.ts';
 
 const pages = new Map<SampleName, Promise<string>>();
 
@@ -180,7 +181,12 @@ test('thousands of faults and crashes, and logs that do not compress, leave the 
   const noise = (i: number): string => hash('sha512', String(i));
   const crashes = faults.map(({ from }, i) => mark(i, from, 'crash', { what: noise(i) }));
   const logs = faults.map(({ from }, i) => ({ node: 'n1', at: from, text: noise(i) }));
-  const page = reportPage({ ...run, marks: [...run.marks, ...crashes], logs, pageBytes: 900_000 });
+  const page = reportPage({
+    ...run,
+    marks: [...run.marks, ...crashes.map(knownMark)],
+    logs,
+    pageBytes: 900_000,
+  });
   const data = [...page.matchAll(/<template\s[\s\S]*?<\/template\s*>/g)].join('').length;
   expect(Buffer.byteLength(page)).toBeLessThanOrEqual(900_000);
   expect(Buffer.byteLength(page) - data).toBeLessThan(600_000);
@@ -296,7 +302,7 @@ test('what the nodes reported is below the verdict, in the terminal, and among t
   const marks = reports.map(([kind, what, at], i) =>
     mark(i, at, 'violation', { what, details: { check, kind } }),
   );
-  const page = reportPage({ plan: base.plan, result, marks });
+  const page = reportPage({ plan: base.plan, result, marks: marks.map(knownMark) });
   const [verdict = '', steps = ''] = page.split('id="why"').map(textOf);
   for (const [, sentence] of reports) expect(verdict).toContain(sentence);
   expect(steps).toMatch(

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { ReadHistory } from 'knossos-js';
 import { reportPage } from './page.ts';
 import { replaceFile } from '../support/replace-file.ts';
 import { readRun, type RunFiles } from './run-files.ts';
 import { factsOf, regressionOf, SHRUNK } from './trend/regression.ts';
 import { sinceWhen } from './trend/since.ts';
 import { isFolderName, readTrend, trendLine, type TrendLine } from './trend/trend.ts';
+import type { ReadHistory } from '../record/marks.ts';
 
 /**
  * Writes the report of a run, `index.html`, from the files in its folder. Returns the report's path.

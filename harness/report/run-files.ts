@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readJsonl, type History, type Mark, type ReadHistory } from 'knossos-js';
+import { readJsonl, type History } from 'knossos-js';
 import { parseJson } from 'knossos-js/results';
 import { piecesOf } from 'knossos-js/cli';
 import { readPlan, readValid } from '../record/plan-file.ts';
@@ -12,6 +12,7 @@ import { readTrace } from './nodes/read-messages.ts';
 import type { NodeState } from './nodes/states.ts';
 import { readNodeLogs, type LogEntry } from './nodes/logs.ts';
 import { command } from '../support/hints.ts';
+import { withKnownMarks, type Mark, type ReadHistory } from '../record/marks.ts';
 
 /** The files of a run's folder that the report needs. All but `plan` and `result` may be missing. */
 export interface RunFiles {
@@ -44,7 +45,7 @@ export async function readRun(folder: string, read?: ReadHistory): Promise<RunFi
   const path = join(folder, 'history.jsonl');
   if (!existsSync(path)) return { plan, result, marks: [], historyProblem: 'This run has no history.' };
   try {
-    const { history, marks, torn } = read ?? readJsonl(piecesOf(path), 'history.jsonl');
+    const { history, marks, torn } = read ?? withKnownMarks(readJsonl(piecesOf(path), 'history.jsonl'));
     const historyProblem = torn && `The history’s last line, ${torn.line}, is incomplete and was ignored.`;
     const logs = await readNodeLogs(folder, plan.nodes);
     return {

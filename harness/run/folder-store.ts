@@ -1,7 +1,6 @@
 /** The store of a run that has a folder. */
 import { rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { ReadHistory } from 'knossos-js';
 import { writeResult } from '../record/result-file.ts';
 import { recordVersions, writePlan } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
@@ -19,6 +18,7 @@ import { command } from '../support/hints.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import { removeMessagesIfFull } from '../record/full-disk.ts';
 import { openRecording, type Print, type Store } from './store.ts';
+import type { ReadHistory } from '../record/marks.ts';
 
 /**
  * Create the folder of a run in `results`, with its plan. Each step leaves its files there, so that after any failure the history can

@@ -9,6 +9,7 @@ import type { System } from '../system.ts';
 import { realTime } from '../support/time-real.ts';
 import { checkLogs } from './check-logs.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
+import { marksNamed } from '../record/marks.ts';
 
 /** What a node prints, or that it is replaced. Each step takes 1 ms. */
 type Step = readonly [node: string, text: string, stream?: Printed['stream']];
@@ -24,14 +25,18 @@ async function check(steps: readonly Step[], printedReports: System['printedRepo
   for (const [at, [node, text, stream = 'stdout']] of steps.entries()) {
     now = at * 1e6;
     if (text !== REPLACED) outputs.get(node)?.push({ at, stream, text });
-    else recorder.mark('step', `kill ${node}, to add it as a new voter`, { nodes: [node] });
+    else
+      recorder.mark('step', `kill ${node}, to add it as a new voter`, {
+        nodes: [node],
+        details: { replacesMember: true },
+      });
   }
   for (const [node, output] of outputs) writeOutput(folder.path, node, output);
   const prepared = { system: { printedReports }, plan: { nodes } } as unknown as PreparedTest;
   await checkLogs(prepared, folder.path, recorder);
-  const { details } = recorder.marks.find(({ name }) => name === 'checked') ?? {};
+  const { details } = marksNamed(recorder.marks, 'checked')[0] ?? {};
   const violations = recorder.marks.filter(({ name }) => name === 'violation').map(({ what }) => what);
-  return violations.length > 0 ? violations : (details?.['reason'] ?? details?.['valid']);
+  return violations.length > 0 ? violations : (details?.reason ?? details?.valid);
 }
 
 const json = (labrys: unknown): string => `${JSON.stringify({ labrys })}\n`;

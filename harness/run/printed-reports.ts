@@ -2,13 +2,13 @@
 import { inspect } from 'node:util';
 import type { Verdict } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
-import { isReplacement } from '../drive/members.ts';
 import { contradictionRecorder, NodeReports, type Contradiction } from '../drive/node-reports.ts';
 import { messageOf } from '../drive/timeout.ts';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { RawLine } from '../report/nodes/logs.ts';
 import type { NodeReport, System } from '../system.ts';
+import { marksNamed } from '../record/marks.ts';
 
 type Format = NonNullable<System['printedReports']>;
 
@@ -27,7 +27,7 @@ export function checkPrintedReports(
   const { printed, problem } = readReports(format, lines);
   const reports = new NodeReports();
   const record = contradictionRecorder(recorder, PRINTED_REPORTS);
-  const replacements = recorder.marks.filter(isReplacement);
+  const replacements = marksNamed(recorder.marks, 'step').filter(({ details }) => details?.replacesMember);
   const facts: Record<string, number> = {};
   let isViolated = false;
   for (const { line, kind, report } of printed) {

@@ -1,6 +1,6 @@
 /** The engine: the one way from a plan to a verdict. */
 import { resolve } from 'node:path';
-import type { History, Mark } from 'knossos-js';
+import type { History } from 'knossos-js';
 import type { Progress } from '../drive/request.ts';
 import type { LabrysError } from '../errors.ts';
 import { judge, type JudgeOptions } from '../judge/judge.ts';
@@ -15,6 +15,7 @@ import { ClusterTeardown } from './cluster-teardown.ts';
 import { folderStore } from './folder-store.ts';
 import { recordHistory, type LoadObserver } from './record-history.ts';
 import { memoryStore } from './store.ts';
+import type { Mark } from '../record/marks.ts';
 
 export type { Progress };
 

@@ -1,5 +1,4 @@
 /** Many simulated runs in memory, of which only the one that matters is run again with a folder. */
-import type { Mark } from 'knossos-js';
 import type { Test } from '../plan/command-line.ts';
 import { divideSwarm, isBudgetSpent, type Outcome, type Work } from '../plan/divide-swarm.ts';
 import type { Plan } from '../record/plan.ts';
@@ -9,6 +8,7 @@ import type { TestOptions } from '../plan/test-options.ts';
 import { injectedFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { runTest, type Run, type RunOptions } from './run-test.ts';
+import { marksNamed, type MarkNamed } from '../record/marks.ts';
 
 /** A test of a swarm, and its run. */
 export interface SwarmTest extends Run {
@@ -134,21 +134,21 @@ export const outcomeOf = ({ plan, result, marks }: Run): Required<Outcome> => ({
 
 export function summaryOf(run: Run): Tried {
   const { plan, result, marks } = run;
-  const roles = marks.filter(({ name }) => name === 'role');
+  const roles = marksNamed(marks, 'role');
   return {
     ...outcomeOf(run),
     violation: result.verdict === 'violation' ? { plan, result } : undefined,
     seconds: result.metrics.seconds,
-    elections: roles.filter(({ details }) => details?.['role'] === 'leader').length,
+    elections: roles.filter(({ details }) => details.role === 'leader').length,
     faults: injectedFaults(recordedFaults(marks)).map(({ name }) => name),
     states: statesOf(roles),
   };
 }
 
-function statesOf(changes: readonly Mark[]): readonly string[] {
+function statesOf(changes: readonly MarkNamed<'role'>[]): readonly string[] {
   const roles = new Map<unknown, string>();
   const states = changes.map(({ nodes, details }) =>
-    [...roles.set(nodes?.[0], String(details?.['role'])).values()].toSorted().join(),
+    [...roles.set(nodes?.[0], details.role).values()].toSorted().join(),
   );
   return [...new Set(states)];
 }

@@ -1,5 +1,4 @@
 /** Where a run is recorded: in a folder, or in memory. The engine is the same for both. */
-import type { ReadHistory } from 'knossos-js';
 import type { HistorySource } from '../judge/read-history.ts';
 import type { Plan } from '../record/plan.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
@@ -13,6 +12,7 @@ import type { Result } from '../record/result.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Time } from '../time.ts';
 import { needsLogs } from './check-logs.ts';
+import type { ReadHistory } from '../record/marks.ts';
 
 export type Print = (line: string) => void;
 

@@ -1,18 +1,9 @@
-import type { Mark } from 'knossos-js';
 import type { SwarmTotals } from '../record/plan.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import type { SwarmTest } from './search.ts';
+import { marksNamed, type Mark } from '../record/marks.ts';
 
 export const NO_TESTS: SwarmTotals = { tests: 0, undecided: 0, operations: 0, ok: 0, faults: {} };
-
-/** The steps of scenarios that do what a fault does, by the name of that fault. Other such steps begin with that name. */
-const STEPS: Readonly<Record<string, RegExp>> = {
-  partition: /^cut /,
-  slow: /^(hold|delay) /,
-  'slow-disk': /^let syncs hang /,
-  clock: /^(run the clock|let the \w+ clock jump) /,
-  membership: /^ask \S+ to remove /,
-};
 
 /** The totals with one more test. */
 export function withTest(
@@ -34,11 +25,9 @@ export function withTest(
 function faultsIn(marks: readonly Mark[]): readonly string[] {
   const all = recordedFaults(marks);
   const scenarios = new Set<unknown>(all.flatMap(({ name, isScenario }) => (isScenario ? name : [])));
-  const steps = marks.filter(({ name, details }) => name === 'step' && scenarios.has(details?.['fault']));
+  const steps = marksNamed(marks, 'step').filter(({ details }) => scenarios.has(details?.fault));
   return [
     ...all.flatMap(({ name, evidence }) => (evidence.outcome === 'confirmed' ? name : [])),
-    ...steps.map(
-      ({ what }) => Object.keys(STEPS).find((name) => STEPS[name]?.test(what)) ?? what.replace(/ .*/s, ''),
-    ),
+    ...steps.flatMap(({ details }) => details?.actsAs ?? []),
   ];
 }

@@ -185,8 +185,10 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     const refused = await forEachNode(on, does);
     if (refused.length > 0) throw new Error(`could not ${what} ${refused.join('; ')}`);
   };
-  const note = (what: string, on: readonly { readonly name: string }[]): void =>
-    context.note(`${what} ${on.map(({ name }) => name).join(' ')}`, [...new Set(on.map(({ name }) => name))]);
+  const note = (what: string, on: readonly { readonly name: string }[], actsAs?: string): void => {
+    const names = on.map(({ name }) => name);
+    context.note(`${what} ${names.join(' ')}`, [...new Set(names)], { actsAs });
+  };
   const mark = (on: readonly Node[]): void => on.forEach(({ name }) => affected.add(name));
 
   /** Pause or kill nodes, and confirm it with the operating system. `back` reverts it. */
@@ -207,7 +209,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     }
     mark(on);
     await act(verb, on, does);
-    note(verb, on);
+    note(verb, on, verb);
     const evidence = await evidenceOfState(time, on, state);
     if (evidence.outcome === 'confirmed') effects.push(...on.map(({ name }) => `${name} ${state}`));
     else unconfirmed.push(evidence.reason);
@@ -218,7 +220,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       await pending.get(node)?.();
       pending.delete(node);
     });
-    if (some.length > 0) note(verb, some);
+    if (some.length > 0) note(verb, some, verb);
   };
 
   const crashes = tolerated.has('disk') ? random.fork('crashes') : undefined;
@@ -237,7 +239,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       await scenario.next('any', SECOND_CRASH.ms, 'write');
       const how = drawCrash();
       await crash(node, how);
-      note(how, [node]);
+      note(how, [node], how);
     }
     // A link that cannot be unblocked stays pending, and `undoAll` reports it.
     const timer = time.after(BLOCKED_RESTART_MS, () => void Promise.allSettled(unblocks.map((one) => one())));
@@ -261,7 +263,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     };
     pending.set(key, unblock);
     unblocks.push(unblock);
-    context.note(`${verb} ${names}`, ends);
+    context.note(`${verb} ${names}`, ends, { actsAs: verb === 'cut' ? 'partition' : 'slow' });
     probes.push(
       network.probe(links).then(
         (arrives) => {
@@ -308,7 +310,8 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
   ): Promise<void> => {
     const disk = diskOf(node);
     await disk.setFault(operation, trouble);
-    note(operation === 'allocate' ? 'disk-full' : `disk-error in ${operation}s of`, [node]);
+    if (operation === 'allocate') note('disk-full', [node], 'disk-full');
+    else note(`disk-error in ${operation}s of`, [node], 'disk-error');
     try {
       if (operation === 'read') {
         await node.start();
@@ -371,7 +374,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
     stallSyncs: async (on, ms) => {
       if (on.length === 0 || !tolerated.has('pause')) return;
       for (const { name } of on) delays?.stallSyncs(name, ms + 1);
-      note(`let syncs hang for ${Math.round(ms)} ms on`, on);
+      note(`let syncs hang for ${Math.round(ms)} ms on`, on, 'slow-disk');
       // A sync cannot be hurried. If the time for faults is over, the scenario waits for it before it ends.
       const ended = time.sleep(ms);
       pending.set(ended, () => ended);
@@ -399,7 +402,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       );
       delays.late = late;
       pending.set(delays, async () => void (delays.late = undefined));
-      context.note(`delay ${what}`, node === undefined ? [] : [node]);
+      context.note(`delay ${what}`, node === undefined ? [] : [node], { actsAs: 'slow' });
       return () => void (delays.late = undefined);
     },
     delay: async (links, delayMs) => {
@@ -410,7 +413,9 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
       };
       pending.set(undo, undo);
       for (const { from } of links) affected.add(from);
-      context.note(`delay all messages by ${delayMs} ms`, [...new Set(links.map(({ from }) => from))]);
+      context.note(`delay all messages by ${delayMs} ms`, [...new Set(links.map(({ from }) => from))], {
+        actsAs: 'slow',
+      });
       return undo;
     },
     removeMember: (node, at) => {
@@ -422,7 +427,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
         Promise.all([removed.get(node), asked]).then(() => {}),
       );
       mark([node]);
-      context.note(`ask ${at.name} to remove ${node.name}`, [at.name, node.name]);
+      context.note(`ask ${at.name} to remove ${node.name}`, [at.name, node.name], { actsAs: 'membership' });
       return asked;
     },
     returnMember: (node, as) => {
@@ -460,6 +465,7 @@ export async function openScenarioCluster(context: FaultContext, needs: readonly
           ? `run the clock at ${rate.toFixed(2)} × normal speed on`
           : `let the ${clock} clock jump by ${jumpMs} ms on`,
         on,
+        'clock',
       );
       const evidence = await evidenceOfSkew(time, on, { clock, skew, before });
       if (evidence.outcome === 'confirmed') effects.push(evidence.how);

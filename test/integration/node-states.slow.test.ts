@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
 import { runTest } from '../../harness/run/run-test.ts';
 import { readTrace } from '../../harness/report/nodes/read-messages.ts';
+import { marksNamed } from '../../harness/record/marks.ts';
 
 test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
   '%s: the recorded value of a node is what it answers to reads, and its answers to writes follow messages of peers',
@@ -70,14 +71,12 @@ test('a report has the time at which its node made it, and not that of its colle
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-states-'));
   const { marks, history } = await runTest(await prepare('raft', options), { logFolder: folder.path });
   const { messages } = readTrace(folder.path);
-  const reports = marks.filter(
-    ({ name, what }) => name === 'violation' && what.includes('answered a client'),
-  );
+  const reports = marksNamed(marks, 'violation').filter(({ what }) => what.includes('answered a client'));
   expect(reports.length).toBeGreaterThan(0);
   const returns = Array.from({ length: history.length }, (_, id) => history.operation(id).returnTime ?? 0);
   // The client gets the outdated answer a moment later.
   for (const { time, details, nodes } of reports) {
-    const since = Number(details?.['since']);
+    const since = Number(details?.since);
     expect(since).toBeLessThan(time);
     expect(returns.some((returned) => returned >= since && returned < since + 2e7)).toBe(true);
     const answers = messages.filter(({ name, from }) => name === 'answer' && from === nodes?.[0]);

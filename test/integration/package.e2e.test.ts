@@ -177,6 +177,7 @@ test('the JSON Schemas have the doc comments as descriptions', () => {
       errors: { items: { properties: { notApplied: described('Whether the client threw it') } } },
     },
   });
+  expect(JSON.stringify(schema('mark'))).toContain('The name of the fault that has the same effect');
   expect(schema('trend')).toMatchObject({ properties: { bug: described('The seeded bug') } });
   expect(schema('config')).toMatchObject({
     definitions: { SshHost: { properties: { user: described('sudo') } } },

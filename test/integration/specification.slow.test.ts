@@ -6,6 +6,7 @@ import { prepare } from '../../harness/plan/prepare.ts';
 import { runTest } from '../../harness/run/run-test.ts';
 import { memoryRecorder } from '../../harness/record/recorder.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
+import { marksNamed } from '../../harness/record/marks.ts';
 
 const MODEL = join(import.meta.dirname, '../../docker/protocols/two-phase-commit/specification.ts');
 const traced = { runtime: 'sim', options: { trace: 'yes' }, time: 5000, seed: 1 } as const;
@@ -14,7 +15,7 @@ test('correct two-phase commit follows its specification under faults', async ()
   const { marks } = await runTest(
     await prepare('two-phase-commit', { ...traced, nemesis: 'kill,partition' }),
   );
-  const { what, details } = marks.find(({ name }) => name === 'checked') ?? {};
+  const { what, details } = marksNamed(marks, 'checked')[0] ?? {};
   expect({ what, ...details }).toMatchObject({ what: 'specification TwoPhase', valid: true });
   expect(marks.filter(({ name }) => name === 'violation')).toEqual([]);
 });
@@ -23,7 +24,9 @@ test('a seeded bug is the first unexplained event, in the run and in its trace',
   using folder = scratch();
   const prepared = await prepare('two-phase-commit', { ...traced, time: 1000, bug: 'majority-commits' });
   const { marks } = await runTest(prepared, { logFolder: folder.path });
-  const sentence = marks.find(({ details }) => details?.['check'] === 'specification TwoPhase')?.what;
+  const sentence = marksNamed(marks, 'violation').find(
+    ({ details }) => details?.check === 'specification TwoPhase',
+  )?.what;
   expect(sentence).toMatch(/^No action of TwoPhase explains n1’s TMCommit on x\d+.*RMAbort/);
   const { code, stdout } = await labrysInProcess('check', join(folder.path, 'trace.jsonl'), '--model', MODEL);
   expect(stdout).toContain(sentence);

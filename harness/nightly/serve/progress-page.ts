@@ -12,12 +12,13 @@ import { header } from '../../report/sections/header.ts';
 import { renderDocument } from '../../report/markup/document.ts';
 import { recordedFaults } from '../../record/recorded-faults.ts';
 import { formatCount, plural, formatDuration, nameOfSystem, systemName } from '../../report/format.ts';
+import { withKnownMarks } from '../../record/marks.ts';
 
 /** A run without a verdict, as far as it is recorded. The page reloads itself until the report is available at its URL. */
 export async function progressPage(folder: string): Promise<string> {
   const plan = readPlan(folder);
   const bytes = await readFile(join(folder, 'history.jsonl')).catch(() => Buffer.alloc(0));
-  const { history, marks } = readJsonl(bytes);
+  const { history, marks } = withKnownMarks(readJsonl(bytes));
   const faults = recordedFaults(marks);
   const run = { plan, history, marks };
   const subject = `${nameOfSystem(plan)} · ${systemName(plan.workload.name)}`;

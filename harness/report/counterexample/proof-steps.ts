@@ -1,4 +1,3 @@
-import type { Mark } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { html, type Html } from '../markup/html.ts';
@@ -14,6 +13,7 @@ import {
   plural,
   formatDuration,
 } from '../format.ts';
+import type { Mark } from '../../record/marks.ts';
 
 /** The most characters for possible states. */
 const STATES = 160;

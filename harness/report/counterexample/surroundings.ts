@@ -1,4 +1,3 @@
-import type { Mark } from 'knossos-js';
 import type { FaultInterval } from '../../record/result.ts';
 import { formatName, formatTime } from '../format.ts';
 import { html, type Html } from '../markup/html.ts';
@@ -7,6 +6,7 @@ import { recordedVersions } from '../../record/recorded-versions.ts';
 import { versionLabel, versionsAt } from '../nodes/versions.ts';
 import type { Proof } from './proof.ts';
 import { formatFault } from '../verdict-sentence.ts';
+import type { Mark } from '../../record/marks.ts';
 
 /** One step of the textual description of a counterexample, shown beside its figure. */
 export interface ProofStep {
@@ -32,7 +32,7 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
   const { faults, otherFaults = [], anomaly } = counterexample;
   const start = operations[0]?.call ?? 0;
   const end = Math.max(...operations.map(({ call, return: returned = call }) => returned));
-  const between = (kind: string): Mark[] =>
+  const between = (kind: Mark['name']): Mark[] =>
     marks.filter(({ name, time }) => name === kind && time >= start * 1e9 && time <= end * 1e9);
   const step = (label: string) => (mark: Mark) => ({
     at: mark.time / 1e9,

@@ -1,7 +1,7 @@
-import type { Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { nodeIntervals } from './intervals.ts';
+import type { Mark } from '../../record/marks.ts';
 
 function role(seconds: number, node: string, label: string, term?: number): Mark {
   const details = { role: label, ...(term !== undefined && { term }) };

@@ -1,6 +1,6 @@
-import type { Mark } from 'knossos-js';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { recordedVersions } from '../../record/recorded-versions.ts';
+import { marksNamed, type Mark } from '../../record/marks.ts';
 
 /** A node's role or state during an interval. Times are in seconds since the run began. */
 export interface NodeInterval {
@@ -38,17 +38,15 @@ export function nodeIntervals(
   // A node that ends during an upgrade is started with its former version.
   const replacedAt = (node: string, time: number): number =>
     recordedVersions(marks)?.find((one) => one.node === node && one.from >= time / 1e9)?.from ?? until;
-  const died = marks
-    .filter(({ name }) => name === 'crash')
-    .flatMap(({ nodes = [], time }) =>
-      nodes.map((node): NodeInterval => ({
-        node,
-        kind: 'died',
-        label: 'died',
-        from: time / 1e9,
-        to: replacedAt(node, time),
-      })),
-    );
+  const died = marksNamed(marks, 'crash').flatMap(({ nodes = [], time }) =>
+    nodes.map((node): NodeInterval => ({
+      node,
+      kind: 'died',
+      label: 'died',
+      from: time / 1e9,
+      to: replacedAt(node, time),
+    })),
+  );
   const roles = rolesOf(marks, until);
   const leaders = roles.filter(({ kind }) => kind === 'leader');
   return [...roles.flatMap((role) => splitAtDeposition(role, leaders)), ...impaired, ...died];
@@ -93,17 +91,15 @@ function rolesOf(marks: readonly Mark[], until: number): Role[] {
         term: last.term,
       });
   };
-  for (const { name, nodes = [], time, details } of marks) {
-    const role = details?.['role'];
-    if (name !== 'role' || typeof role !== 'string') continue;
-    const term = details?.['term'];
+  for (const { nodes = [], time, details } of marksNamed(marks, 'role')) {
+    const { role, term } = details;
     for (const node of nodes) {
       close(node, time / 1e9);
       open.set(node, {
         role,
-        label: typeof term === 'number' ? `${role} · term ${term}` : role,
+        label: term !== undefined ? `${role} · term ${term}` : role,
         from: time / 1e9,
-        ...(typeof term === 'number' && { term }),
+        ...(term !== undefined && { term }),
       });
     }
   }

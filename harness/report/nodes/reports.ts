@@ -1,7 +1,8 @@
-import type { Anomaly, Key, Mark } from 'knossos-js';
+import type { Anomaly, Key } from 'knossos-js';
 import { isCheckOfNodes, keysIn } from '../../record/node-reports-check.ts';
 import type { Result } from '../../record/result.ts';
 import { formatName } from '../format.ts';
+import { marksNamed, type Mark } from '../../record/marks.ts';
 
 /** More would hide the example. */
 const MOST_IN_VERDICT = 3;
@@ -26,13 +27,12 @@ export function nodeReports({ checks, counterexample, sentence }: Result): {
 export const reportsOf = (
   marks: readonly Mark[],
 ): readonly (Pick<Anomaly, 'kind' | 'explanation'> & { readonly at: number; readonly isOfNode: boolean })[] =>
-  marks
-    .filter(({ name }) => name === 'violation')
+  marksNamed(marks, 'violation')
     .map(({ time, what, details = {} }) => ({
-      at: Number(details['since'] ?? time) / 1e9,
-      kind: String(details['kind']),
+      at: (details.since ?? time) / 1e9,
+      kind: details.kind ?? 'violation',
       explanation: what,
-      isOfNode: isCheckOfNodes(details['check']),
+      isOfNode: isCheckOfNodes(details.check),
     }))
     .toSorted((a, b) => a.at - b.at);
 

@@ -1,16 +1,14 @@
-import type { Mark } from 'knossos-js';
 import { html, type Html } from '../markup/html.ts';
 import { formatTime, formatName, plural } from '../format.ts';
 import { scroll } from './scroll.ts';
+import { marksNamed, type Mark } from '../../record/marks.ts';
 
 /** A node may crash again and again. */
 const SHOWN = 30;
 
 /** Events that no fault caused: crashed nodes, errors of clients, and a harness that was too slow for exact times. */
 export function incidents(marks: readonly Mark[]): Html | '' {
-  const found = marks.filter(({ name: kind }) =>
-    ['crash', 'client failure', 'coarse', 'errors'].includes(kind),
-  );
+  const found = marksNamed(marks, 'crash', 'client failure', 'coarse', 'errors');
   if (found.length === 0) return '';
   return html`<section class="card" id="incidents">
     <h2>Incidents <small>not caused by an injected fault</small></h2>
@@ -33,8 +31,8 @@ export function incidents(marks: readonly Mark[]): Html | '' {
 }
 
 /** The last lines of a crashed node or client. */
-function lastLines({ details }: Mark): Html | '' {
-  const lines = details?.['lastLines'];
-  if (!Array.isArray(lines) || lines.length === 0) return '';
-  return html`<pre class="log">${lines.map((line) => [formatName(String(line), 400), html`<br />`])}</pre>`;
+function lastLines(mark: Mark): Html | '' {
+  const lines = mark.name === 'crash' || mark.name === 'client failure' ? mark.details?.lastLines : undefined;
+  if (lines === undefined || lines.length === 0) return '';
+  return html`<pre class="log">${lines.map((line) => [formatName(line, 400), html`<br />`])}</pre>`;
 }

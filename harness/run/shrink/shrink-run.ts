@@ -16,6 +16,7 @@ import { recordedTest } from '../recorded-test.ts';
 import { tryTest } from '../search.ts';
 import type { Print } from '../store.ts';
 import { reduce, type Reduced } from './reduce.ts';
+import { phaseMark } from '../../record/marks.ts';
 
 const REAL_BUDGET_MS = 30 * 60_000;
 
@@ -37,7 +38,7 @@ export async function shrinkRun(
   const end = performance.now() + (budget ?? (isSimulated ? Infinity : REAL_BUDGET_MS));
   const isOver = (): boolean => interrupted.stop.aborted || performance.now() > end;
 
-  const mainEnd = marks.find(({ name, what }) => name === 'phase' && what === 'healing')?.time ?? Infinity;
+  const mainEnd = phaseMark(marks, 'healing')?.time ?? Infinity;
   const invoked = history.callTime.filter((time) => time < mainEnd).length;
   const all: Reduced = {
     faults: plan.faults.map(({ number }) => number),

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import type { Key, Outcome } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import { EnvironmentError, UsageError } from '../../errors.ts';
-import { markLine } from '../../record/lines.ts';
 import type { Recorder } from '../../record/recorder.ts';
 import type { Log } from '../../record/run-log.ts';
 import { writeFailure } from '../../support/inspect-error.ts';
@@ -166,12 +165,15 @@ class ArrivingHistory {
     }
   }
 
-  readonly mark: Recorder['mark'] = (name, what, extra) => {
+  readonly mark: Recorder['mark'] = (...[name, what, extra]) => {
     const index = this.#last.index + 1;
     try {
       appendFileSync(this.#path, '');
       truncateSync(this.#path, this.#length);
-      appendFileSync(this.#path, markLine(index, this.now, name, what, extra));
+      appendFileSync(
+        this.#path,
+        `${JSON.stringify({ index, time: this.now, type: 'mark', name, what, ...extra })}\n`,
+      );
     } catch {
       // The disk is full. The verdict still says why the run has ended.
     }
