@@ -1,4 +1,5 @@
 import type { RunVerdict } from '../record/result.ts';
+import { isSwarm } from './parse.ts';
 import { seedOf, TIME_MS, type TestOptions } from './test-options.ts';
 
 /** The approximate duration of each test. */
@@ -22,7 +23,7 @@ const MIN_TESTS = 12;
  */
 export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   const { nemesis, runtime, time: ms = TIME_MS.swarm } = options;
-  if (runtime !== 'sim' || nemesis?.trim() !== 'swarm') return [options];
+  if (runtime !== 'sim' || !isSwarm(nemesis)) return [options];
   const seed = seedOf(options);
   const count = Math.max(1, Math.round(ms / TEST_MS));
   return Array.from({ length: count }, (_, i) => ({

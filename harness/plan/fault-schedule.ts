@@ -5,8 +5,6 @@ import { logUniform, type Random } from '../random.ts';
 /** A fault that the schedule may use. */
 export interface PossibleFault {
   readonly name: string;
-  /** The path that `--nemesis` gave, if the fault comes from a user's own file. */
-  readonly specifier?: string;
   readonly variants: readonly string[];
   /** The only variant to use, if `--nemesis` named one. */
   readonly variant?: string;

@@ -50,6 +50,14 @@ export function parseNemesis(text: string): readonly NamedFault[] {
   });
 }
 
+/** Whether a part of `--nemesis` is one of the words `all` and `swarm`, which stand for many faults. */
+export const isKeyword = ({ name, variant }: NamedFault): boolean =>
+  (name === 'all' || name === 'swarm') && variant === undefined;
+
+/** Whether a value of `--nemesis` asks for a swarm: `swarm`, or `swarm,./my-fault.ts`. */
+export const isSwarm = (nemesis: string | undefined): boolean =>
+  nemesis?.split(',').some((part) => part.trim() === 'swarm') ?? false;
+
 const maxNumbers = 1_000_000;
 
 /** Parse a set of whole numbers: `3,7-9`, or `none`. Returns them in ascending order. */

@@ -1,76 +1,120 @@
-import type { Fault } from '../fault.ts';
-import { parseNemesis, type NamedFault } from './parse.ts';
+import { UsageError } from '../errors.ts';
+import { isScenario, type Fault } from '../fault.ts';
 import type { Capability, Runtime } from '../runtime.ts';
-import { intolerancesOf, type Settings, type System } from '../system.ts';
-import { supportedFaults } from './supported-faults.ts';
+import { intolerancesOf } from '../system.ts';
+import type { RuntimeTraits } from '../traits.ts';
 import { allFaults } from './fault-support.ts';
+import { loadNamedFaults, type ChosenFault } from './named-faults.ts';
+import { isKeyword, parseNemesis } from './parse.ts';
+import type { ResolvedTest } from './resolve-test.ts';
+import { supportedFaults } from './supported-faults.ts';
 import { drawFaults, swarmTarget } from './swarm.ts';
-import { traitsOf } from '../traits.ts';
 
 /** The faults that `--nemesis` selects. */
 export interface SelectedFaults {
-  readonly named: readonly NamedFault[];
+  readonly chosen: readonly ChosenFault[];
   /** With `swarm`: the names of the faults, other than scenarios, that it has drawn from. */
   readonly kinds?: readonly string[];
-  /** With `all`: the value of `--nemesis`, and for each unavailable fault the reason. */
-  readonly everyFault?: string;
+  /** With `all`: each fault is first injected by itself. */
+  readonly oneByOne?: true;
+  /** With `all`: the faults that are left out, with the reasons. */
   readonly unavailable?: readonly string[];
 }
 
+/** What decides, besides the test's options, which faults it can have. */
+export interface FaultTarget {
+  readonly runtime: Pick<Runtime, 'name' | 'subject' | 'capabilities' | 'whyUnavailable'>;
+  readonly traits: RuntimeTraits;
+  readonly nodes: number;
+  /** See {@link Workload.intolerantOf}. */
+  readonly workloadIntolerantOf: readonly Capability[];
+}
+
 /**
- * Select faults by name; `swarm` for a random selection; or `all`, possibly with additional ones:
- * `all,bit-flips:one`.
+ * Select the faults that `--nemesis` names. The word `all` adds every included fault that suits the test, and the word `swarm` draws
+ * from those and the named ones: `all,bit-flips:one`, or `swarm,./my-fault.ts`. A named fault replaces an included one of the same name.
  */
-export async function selectFaults(
-  nemesis: string,
-  runtime: Runtime,
-  system: System,
-  seed: number,
-  nodes: number,
-  workloadIntolerantOf: readonly Capability[],
-  options: Settings['options'] = {},
-): Promise<SelectedFaults> {
-  const ofSystem = intolerancesOf(system, options);
-  const intolerantOf = [...ofSystem, ...workloadIntolerantOf];
-  if (nemesis.trim() === 'swarm') {
-    const faults = await allFaults();
-    const { supported } = await supportedFaults(faults, runtime, system, intolerantOf);
-    const wallClock = system.monotonicLeases
-      ? (await supportedFaults(faults, runtime, system, ofSystem)).supported.filter(
-          (fault) => fault.wallClockVariants !== undefined && !supported.includes(fault),
-        )
-      : [];
-    const target = swarmTarget(traitsOf(runtime.name, system));
-    // To a simulated node of the kit, a fault of its disk is a kill or a slow sync, and the swarm has those already.
-    // A single Node program has no links to shape.
-    const isIdle = ({ needs }: Fault): boolean =>
-      target === 'kit'
-        ? needs.includes('disk')
-        : target === 'programs' && nodes === 1 && needs.includes('shape');
-    const applicable = supported.filter((fault) => (fault.minNodes ?? 1) <= nodes && !isIdle(fault));
-    const named = drawFaults([...applicable, ...wallClock], seed, target, nodes);
-    return {
-      kinds: [...applicable, ...wallClock].flatMap(({ name, injectionMs }) =>
-        injectionMs === undefined ? name : [],
-      ),
-      named: named.flatMap((fault): readonly NamedFault[] =>
-        wallClock.includes(fault)
-          ? (fault.wallClockVariants ?? []).map((variant) => ({ name: fault.name, variant }))
-          : [{ name: fault.name }],
-      ),
-    };
-  }
-  const named = parseNemesis(nemesis);
-  const isAll = ({ name, variant }: NamedFault): boolean => name === 'all' && variant === undefined;
-  if (!named.some(isAll)) return { named };
-  const byName = named.filter((one) => !isAll(one));
-  const others = (await allFaults()).filter(
-    (fault: Fault) => !byName.some(({ name }) => name === fault.name),
+export async function selectFaults(test: ResolvedTest, target: FaultTarget): Promise<SelectedFaults> {
+  const parts = parseNemesis(test.nemesis);
+  const keywords = new Set(parts.filter(isKeyword).map(({ name }) => name));
+  if (keywords.size > 1)
+    throw new UsageError(`--nemesis ${test.nemesis}: all and swarm exclude each other`, {
+      hint: 'Use all to inject every fault in one test, or swarm to let the seed choose some.',
+    });
+  const named = await loadNamedFaults(
+    parts.filter((part) => !isKeyword(part)),
+    target.runtime,
+    test.system,
   );
-  const { supported, unavailable } = await supportedFaults(others, runtime, system, intolerantOf);
+  if (keywords.size === 0) return { chosen: named };
+  const included = (await allFaults()).filter(({ name }) => !named.some(({ fault }) => fault.name === name));
+  if (keywords.has('swarm'))
+    return drawSwarm([...(await forSwarm(included, test, target)), ...named], test, target);
+  const { supported, unavailable } = await toleratedFaults(included, test, target);
+  return { chosen: [...supported.map((fault) => asIncluded(fault)), ...named], oneByOne: true, unavailable };
+}
+
+const asIncluded = (fault: Fault, variant?: string): ChosenFault => ({
+  fault,
+  specifier: fault.name,
+  variant,
+});
+
+/** The faults that work here, and that both the system and the workload tolerate. */
+function toleratedFaults(
+  faults: readonly Fault[],
+  { system, settings }: ResolvedTest,
+  { runtime, workloadIntolerantOf }: FaultTarget,
+) {
+  return supportedFaults(faults, runtime, system, [
+    ...intolerancesOf(system, settings.options),
+    ...workloadIntolerantOf,
+  ]);
+}
+
+/** The included faults that a swarm draws from. */
+async function forSwarm(
+  faults: readonly Fault[],
+  test: ResolvedTest,
+  target: FaultTarget,
+): Promise<readonly ChosenFault[]> {
+  const { traits, nodes } = target;
+  const { supported } = await toleratedFaults(faults, test, target);
+  // If every kill loses unsynced data, a fault of the disk is a kill or a slow sync, and the swarm has those already.
+  // A single Node program has no links to shape.
+  const isIdle = ({ needs }: Fault): boolean =>
+    traits.killLosesUnsyncedData
+      ? needs.includes('disk')
+      : traits.hasVirtualTime && nodes === 1 && needs.includes('shape');
+  const useful = supported.filter((fault) => !isIdle(fault)).map((fault) => asIncluded(fault));
+  if (!test.system.monotonicLeases) return useful;
+  // Such a system keeps the workload's guarantees under a wrong wall clock, even if they depend on time.
+  const others = faults.filter((fault) => !supported.includes(fault));
+  const forSystem = await toleratedFaults(others, test, { ...target, workloadIntolerantOf: [] });
+  return [
+    ...useful,
+    ...forSystem.supported.flatMap((fault) =>
+      (fault.wallClockVariants ?? []).map((variant) => asIncluded(fault, variant)),
+    ),
+  ];
+}
+
+function drawSwarm(
+  candidates: readonly ChosenFault[],
+  { options }: ResolvedTest,
+  { traits, nodes }: FaultTarget,
+): SelectedFaults {
+  const upgrading = candidates.find(({ fault }) => fault.needs.includes('upgrade'));
+  if (upgrading)
+    throw new UsageError(`a swarm cannot draw ${upgrading.fault.name}, which needs --upgrade in every test`, {
+      hint: `Name the other faults instead, as in --nemesis ${upgrading.specifier},partition.`,
+    });
+  const faults = [...new Set(candidates.map(({ fault }) => fault))].filter(
+    ({ minNodes = 1 }) => minNodes <= nodes,
+  );
+  const drawn = drawFaults(faults, options.seed, swarmTarget(traits), nodes);
   return {
-    named: [...supported.map(({ name }) => ({ name })), ...byName],
-    everyFault: nemesis.trim(),
-    unavailable: unavailable,
+    chosen: candidates.filter(({ fault }) => drawn.includes(fault)),
+    kinds: faults.filter((fault) => !isScenario(fault)).map(({ name }) => name),
   };
 }

@@ -9,7 +9,7 @@ import { realTime } from '../support/time-real.ts';
 import { startsNodeWithoutImage } from './check-recipes.ts';
 import { systemOptions } from './plugin-options.ts';
 import type { TestOptions } from './test-options.ts';
-import { parseNemesis } from './parse.ts';
+import { isKeyword, parseNemesis } from './parse.ts';
 import { isProgram, loadFault, systemFile } from './plugins.ts';
 import { traitsOf, type RuntimeTraits } from '../traits.ts';
 
@@ -106,7 +106,7 @@ async function hasChildProcesses({
   if (runtime !== 'local' || !isProgram(system)) return false;
   if (process.platform !== 'linux') return true;
   const portable = (await import('../adapters/maelstrom/runtime.ts')).portableCapabilities();
-  const named = parseNemesis(nemesis).filter(({ name }) => name !== 'swarm' && name !== 'all');
+  const named = parseNemesis(nemesis).filter((part) => !isKeyword(part));
   const faults = await Promise.all(named.map(({ name }) => loadFault(name)));
   return faults.every(({ needs }) => needs.every((need) => portable.has(need)));
 }

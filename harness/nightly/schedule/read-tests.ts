@@ -1,6 +1,7 @@
 import { UsageError } from '../../errors.ts';
 import { parseTest, type Test } from '../../plan/command-line.ts';
 import { isPath } from '../../plan/plugins.ts';
+import { isSwarm } from '../../plan/parse.ts';
 import { prepare } from '../../plan/prepare.ts';
 import { argumentsOf, quoted } from '../../support/shell-words.ts';
 import { asOneLine } from './run-guarded.ts';
@@ -38,7 +39,7 @@ async function readTest(
     const { system, options } = parseTest(words);
     const { workload = '', nemesis = '' } = options;
     // A night has the time for outages. A swarm decides for each of its tests.
-    read = { system, options: { config, outages: nemesis === 'swarm' ? undefined : true, ...options } };
+    read = { system, options: { config, outages: isSwarm(nemesis) ? undefined : true, ...options } };
     // A user's file may end the process that loads it, so only the test's own process does that.
     if (![system, workload, ...nemesis.split(',')].some(isPath))
       await prepare(system, read.options, { checkMachine: false });

@@ -1,0 +1,113 @@
+/** Loads the faults that `--nemesis` names, and refuses those that the test cannot use. */
+import { EnvironmentError, UsageError } from '../errors.ts';
+import type { Fault } from '../fault.ts';
+import type { Runtime } from '../runtime.ts';
+import { command, docs } from '../support/hints.ts';
+import { rolesOf, type System } from '../system.ts';
+import type { NamedFault } from './parse.ts';
+import { availableNames } from './plugin-options.ts';
+import { loadFault } from './plugins.ts';
+
+/** A fault that a test may inject. */
+export interface ChosenFault {
+  readonly fault: Fault;
+  /** The name or path by which it is loaded. */
+  readonly specifier: string;
+  /** The only variant to use. By default the seed chooses one for each injection. */
+  readonly variant?: string | undefined;
+}
+
+/** Load these faults. Throws a {@link UsageError} if one does not exist, or if the runtime or the system lacks something that it needs. */
+export async function loadNamedFaults(
+  named: readonly NamedFault[],
+  runtime: Pick<Runtime, 'name' | 'subject' | 'capabilities'>,
+  system: System,
+): Promise<readonly ChosenFault[]> {
+  const chosen: ChosenFault[] = [];
+  for (const { name: specifier, variant } of named) {
+    const fault = await loadFault(specifier);
+    if (chosen.some((other) => other.fault.name === fault.name && other.fault !== fault))
+      throw new UsageError(`${specifier}: another selected fault has the same name, ${fault.name}`, {
+        hint: 'Rename one of them: the history identifies faults by their names.',
+      });
+    requireCapabilities(fault, runtime);
+    requireFeatures(fault, system);
+    if (variant !== undefined) requireVariant(fault, variant, system);
+    chosen.push({ fault, specifier, variant });
+  }
+  return chosen;
+}
+
+/** Try on this machine what the faults need. Throws an {@link EnvironmentError} if something does not work. */
+export async function requireMachineSupports(faults: Iterable<Fault>, runtime: Runtime): Promise<void> {
+  const neededBy = new Map(
+    [...faults].flatMap(({ name, needs }) => needs.map((need) => [need, name] as const)),
+  );
+  for (const [capability, name] of neededBy) {
+    const reason = await runtime.whyUnavailable?.(capability);
+    if (reason !== undefined)
+      throw new EnvironmentError(`${name} is not supported on this machine: ${reason}`, {
+        hint: `Omit this fault, or choose another runtime. \`${command('doctor')}\` shows what works here.`,
+      });
+  }
+}
+
+/** The variants of a fault among which the seed chooses. */
+export const variantsOf = (fault: Fault, system: System): readonly string[] =>
+  fault.variantsOf?.(system) ?? fault.variants;
+
+function requireCapabilities(
+  { name, needs }: Fault,
+  runtime: Pick<Runtime, 'name' | 'subject' | 'capabilities'>,
+): void {
+  const missing = needs.filter((need) => !runtime.capabilities.has(need));
+  if (missing.length > 0)
+    throw new UsageError(
+      `${name} is not supported by ${runtime.subject ?? `the runtime ${runtime.name}`}: it needs ${missing.join(', ')}`,
+      {
+        hint: runtime.subject
+          ? 'Omit this fault. `--nemesis all` selects those that work.'
+          : 'Choose another runtime, or omit this fault.',
+      },
+    );
+}
+
+function requireFeatures({ name, needsFeatures = [] }: Fault, system: System): void {
+  const undefinedFeatures = needsFeatures.filter((feature) => system[feature] === undefined);
+  if (undefinedFeatures.length > 0)
+    throw new UsageError(
+      `${name} is not supported by ${system.name}, which does not define ${undefinedFeatures.join(', ')}`,
+      {
+        hint: `Add \`${undefinedFeatures[0]}\` to its system.ts (${docs('how-to/a-system.md')}), or omit this fault.`,
+      },
+    );
+}
+
+/** A variant must be one of the fault's, or `@` and a role of the system. */
+function requireVariant(fault: Fault, variant: string, system: System): void {
+  const { name, namedVariants = [] } = fault;
+  const variants = [...variantsOf(fault, system), ...namedVariants];
+  if (!variant.startsWith('@')) {
+    if (!variants.includes(variant))
+      throw new UsageError(`${name} has no variant ${JSON.stringify(variant)}`, {
+        hint: availableNames(variants),
+      });
+    if (variant === 'leader' && system.leaders === undefined)
+      throw new UsageError(
+        `${name}:leader needs to know the leader, and ${system.name} does not define \`leaders\``,
+        {
+          hint: `Add \`leaders(nodes)\`, which asks the nodes and returns those that lead, as in [{ node: "n1" }] (${docs('how-to/a-system.md')}). Or omit \`:leader\`.`,
+        },
+      );
+    return;
+  }
+  if (!variants.includes('leader'))
+    throw new UsageError(`${name} cannot target a role, as in ${name}:${variant}`, {
+      hint: availableNames(variants),
+    });
+  const roles = rolesOf(system);
+  if (roles.includes(variant.slice(1))) return;
+  throw new UsageError(`${system.name} has no role ${JSON.stringify(variant.slice(1))}`, {
+    hint: roles.length > 0 ? availableNames(roles.map((role) => `@${role}`)) : 'It defines no roles.',
+  });
+}

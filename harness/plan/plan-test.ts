@@ -1,0 +1,148 @@
+import { release } from 'node:os';
+import { UsageError } from '../errors.ts';
+import { isScenario } from '../fault.ts';
+import type { Plan, Requirements } from '../record/plan.ts';
+import type { Capability } from '../runtime.ts';
+import { versionOf } from '../support/version.ts';
+import { intolerancesOf, maxElectionMs, type Limits, type System } from '../system.ts';
+import type { RuntimeTraits } from '../traits.ts';
+import { reproduceCommand } from './command-line.ts';
+import { commitsOf } from './commit.ts';
+import { createPlan } from './create-plan.ts';
+import type { PossibleFault } from './fault-schedule.ts';
+import { variantsOf, type ChosenFault } from './named-faults.ts';
+import { printDuration } from './parse.ts';
+import type { PlanRequest } from './request.ts';
+import type { ResolvedTest } from './resolve-test.ts';
+import { minOneByOneMs } from './schedule-one-by-one.ts';
+import type { SelectedFaults } from './select-faults.ts';
+import type { SelectedWorkload } from './select-workload.ts';
+import { swarmTarget } from './swarm.ts';
+import { TIME_MS, type TestOptions } from './test-options.ts';
+
+/** Operations per second. Bugs depend on the order of events more than on their number, so many quiet runs find most. With
+ * fewer, the operations of a fast program rarely overlap. */
+const SIMULATED_PROGRAM_RATE = 100;
+
+/** Everything that has been selected for a test. */
+export interface Selection extends ResolvedTest {
+  readonly load: SelectedWorkload;
+  readonly faults: SelectedFaults;
+  readonly traits: RuntimeTraits;
+  readonly nodes: number;
+}
+
+/** Describe a test as plain data, and create its plan from that. Throws a {@link UsageError} if the test is too short for its faults. */
+export function planTest(test: Selection): Plan {
+  const { specifier, system, options, settings, runtime, load, faults, traits, nodes } = test;
+  const { time = TIME_MS.test } = options;
+  const possible = faults.chosen.map((chosen) => describeFault(chosen, system));
+  if (faults.oneByOne) checkTime(possible, time);
+  return createPlan({
+    ...options,
+    now: new Date(),
+    system: describeSystem(test),
+    options: settings.options,
+    workload: describeWorkload(load),
+    models: load.models.length > 0 ? load.models : undefined,
+    promisesLinearizability: load.promisesLinearizability || undefined,
+    runtime,
+    nodes,
+    time,
+    faults: possible,
+    oneByOne: faults.oneByOne,
+    hasLeader: system.leaders !== undefined,
+    quorum: quorumOf(test),
+    outages: hasOutages(test),
+    requires: requirementsOf(system, traits),
+    reproduce: reproduceCommand({ system: specifier, options: repeatingOptions(test) }),
+    versions: { labrys: versionOf(), ...commitsOf(specifier), node: process.version, kernel: release() },
+  });
+}
+
+/** The options that repeat a test, with the workload and the faults that were chosen for it. */
+export function repeatingOptions(test: Selection): TestOptions {
+  const { options, nemesis, load, faults } = test;
+  const named = faults.chosen.map(({ specifier, variant }) =>
+    variant === undefined ? specifier : `${specifier}:${variant}`,
+  );
+  return {
+    ...options,
+    workload: load.requested,
+    nemesis: faults.oneByOne ? nemesis.trim() : named.join(',') || undefined,
+    outages: hasOutages(test) && named.length > 0,
+  };
+}
+
+/** Outages are kills, during which the others must acknowledge a write. Without stored data, writes may be seconds apart. */
+function hasOutages({ options, system, settings, load: { workload } }: Selection): boolean | undefined {
+  return (
+    options.outages && !workload.storesNothing && !intolerancesOf(system, settings.options).includes('kill')
+  );
+}
+
+/** If a compose file has only one or two services, none of them could fail without the majority. */
+function quorumOf({ options: { quorum }, project, system }: Selection): TestOptions['quorum'] {
+  return project && (system.size ?? 0) < 3 && quorum !== 'never' ? 'always' : quorum;
+}
+
+function describeSystem({ specifier, system, settings, traits }: Selection): PlanRequest['system'] {
+  const isSimulatedProgram = swarmTarget(traits) === 'programs';
+  return {
+    specifier,
+    name: system.name,
+    size: system.size,
+    nodeNames: (count) => system.nodeNames?.(count, settings),
+    rate: system.rate ?? (isSimulatedProgram ? SIMULATED_PROGRAM_RATE : undefined),
+    electionMs: traits.electsQuickly ? undefined : maxElectionMs(system),
+  };
+}
+
+function describeWorkload({
+  workload,
+  specifier,
+  inSystem,
+  options,
+}: SelectedWorkload): PlanRequest['workload'] {
+  const finalWaitMs = workload.final && (workload.finalWaitMs?.(options) ?? 0);
+  return { name: workload.name, specifier, inSystem, options, finalWaitMs };
+}
+
+const DISABLING: ReadonlySet<Capability> = new Set(['kill', 'pause', 'cut']);
+
+function describeFault({ fault, variant }: ChosenFault, system: System): PossibleFault {
+  const { name, needs, injectionMs, continuous } = fault;
+  return {
+    name,
+    variants: variantsOf(fault, system),
+    variant,
+    killsNodes: needs.includes('kill'),
+    disablesNodes: needs.some((need) => DISABLING.has(need)),
+    onlyCuts: needs.length === 1 && needs.includes('cut') && !isScenario(fault),
+    injectionMs,
+    continuous,
+  };
+}
+
+/** A leader that is never replaced answers alone, and nobody does while it is down. A cache has no copies. */
+function requirementsOf(
+  { limits, fixedLeader, mayForget, electionSeconds }: System,
+  { electsQuickly }: RuntimeTraits,
+): Partial<Requirements> {
+  const all: Limits = {
+    ...((fixedLeader || mayForget) && { isolatedWrites: 'any' }),
+    ...(fixedLeader && { silence: 'any' }),
+    ...limits,
+  };
+  return { mayForget, limits: all, electionSeconds: electionSeconds ?? (electsQuickly ? 1 : undefined) };
+}
+
+/** With `--nemesis all`, refuse a test that is too short for each fault. */
+function checkTime(faults: readonly PossibleFault[], ms: number): void {
+  const requiredMs = Math.ceil(minOneByOneMs(faults) / 30_000) * 30_000;
+  if (ms < requiredMs)
+    throw new UsageError(
+      `--nemesis all: ${faults.length} faults, first one by one and then mixed, need more than ${printDuration(ms)}`,
+      { hint: `Use --time ${printDuration(requiredMs)}, or more.` },
+    );
+}

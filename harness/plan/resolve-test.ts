@@ -1,0 +1,63 @@
+import type { ModelName } from 'knossos-js';
+import { UsageError } from '../errors.ts';
+import type { Project } from '../provision/docker/compose/project.ts';
+import type { RuntimeName } from '../runtime.ts';
+import type { Settings, System } from '../system.ts';
+import { needsImage } from './check-recipes.ts';
+import { withRuntimeOf } from './compose/compose-file.ts';
+import { drawTest } from './draw-test.ts';
+import { isSwarm } from './parse.ts';
+import { availableNames, systemOptions } from './plugin-options.ts';
+import { combinations, parseModels, refutableBy } from './select-models.ts';
+import { withRuntimeHere } from './select-runtime.ts';
+import { selectSystem } from './select-system.ts';
+import { seedOf, type TestOptions } from './test-options.ts';
+
+/** The system of a test, and the options that all later steps of {@link prepare} use. */
+export interface ResolvedTest {
+  /** The name or path by which the system was loaded. */
+  readonly specifier: string;
+  readonly system: System;
+  /** The system's compose file, if it has one. */
+  readonly project: Project | undefined;
+  /** The given options with a seed, with the full names of the models, and with whatever a swarm has drawn. */
+  readonly options: TestOptions & { readonly seed: number; readonly model: readonly ModelName[] | undefined };
+  readonly runtime: RuntimeName;
+  /** The value of `--nemesis`, or its default. */
+  readonly nemesis: string;
+  /** What the system's own functions are told about the test. */
+  readonly settings: Settings;
+}
+
+/** Load the system, and complete the options. Throws a {@link UsageError} if the system does not accept them. */
+export async function resolveTest(specifier: string, requested: TestOptions): Promise<ResolvedTest> {
+  const forFile = withRuntimeOf(specifier, requested);
+  const { system, project, account } = await selectSystem(specifier, forFile);
+  const options = await completeOptions(system, withRuntimeHere(system, specifier, forFile));
+  const { runtime = 'local', nemesis = options.upgrade ? 'upgrade' : 'none', bug } = options;
+  const chosen = { options: systemOptions(system, options.options), bug, ...(account && { account }) };
+  if (bug !== undefined && !Object.hasOwn(system.bugs ?? {}, bug))
+    throw new UsageError(`${system.name} has no bug called ${JSON.stringify(bug)}`, {
+      hint: availableNames(Object.keys(system.bugs ?? {})),
+    });
+  const test = { specifier, system, project, options, runtime, nemesis, settings: { ...chosen, runtime } };
+  return runtime === 'vm' ? inGuest(test) : test;
+}
+
+/** Draw a seed if there is none, and let it choose what a swarm leaves open. */
+async function completeOptions(system: System, given: TestOptions): Promise<ResolvedTest['options']> {
+  const seed = seedOf(given);
+  const model = given.model && parseModels(given.model, combinations(await refutableBy(system)));
+  const drawn = isSwarm(given.nemesis) ? await drawTest(system, given, seed, model) : given;
+  return { ...drawn, seed, model };
+}
+
+/** The nodes in a virtual machine use the recipes of another runtime: those of `docker` if they need an image, and otherwise of `local`. */
+function inGuest(test: ResolvedTest): ResolvedTest {
+  const useImage = test.options.useImage ?? needsImage(test.system, test.settings);
+  return {
+    ...test,
+    options: { ...test.options, useImage },
+    settings: { ...test.settings, runtime: useImage ? 'docker' : 'local' },
+  };
+}

@@ -1,0 +1,87 @@
+import type { ModelName } from 'knossos-js';
+import { UsageError } from '../errors.ts';
+import type { System } from '../system.ts';
+import type { AnyWorkload } from '../workload.ts';
+import { workloadOptions } from './plugin-options.ts';
+import { bringsWorkload, loadWorkload, workloadFile } from './plugins.ts';
+import type { ResolvedTest } from './resolve-test.ts';
+import {
+  combinations,
+  isPromised,
+  promisesOf,
+  refutableBy,
+  requireRefutable,
+  usualModels,
+  usualWorkload,
+  workloadFor,
+} from './select-models.ts';
+
+/** The workload of a test, with its options and the consistency models that it checks. */
+export interface SelectedWorkload {
+  readonly workload: AnyWorkload;
+  /** The value of `--workload` that selects it, which may be an alias that the system defines. */
+  readonly requested: string;
+  /** The name or path of the workload itself. */
+  readonly specifier: string;
+  /** Whether the system's file brings the workload. */
+  readonly inSystem: boolean;
+  /** The path of the file that exports it. */
+  readonly file: string;
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly models: readonly ModelName[];
+  readonly promisesLinearizability: boolean;
+}
+
+/**
+ * Load the workload that `--workload` names, or else the one that best checks `--model` or the system's promises. Throws a
+ * {@link UsageError} if the system has no client for it, or if it does not accept the options or cannot refute the models.
+ */
+export async function selectWorkload(test: ResolvedTest): Promise<SelectedWorkload> {
+  const { system, options, settings } = test;
+  const refutable = await refutableBy(system);
+  const requested =
+    options.workload ??
+    (options.model
+      ? workloadFor(options.model, system, refutable)
+      : usualWorkload(system, settings.options, refutable));
+  const { workload: specifier, with: preset } = system.workloads?.[requested] ?? { workload: requested };
+  const inSystem = await bringsWorkload(test.specifier, system, specifier);
+  const source = inSystem ? test.specifier : specifier;
+  const workload = await loadWorkload(source, specifier);
+  requireClient(system, workload);
+  if (options.model) requireRefutable(workload, options.model, combinations(refutable));
+  const promises = promisesOf(system, settings.options, workload.name);
+  const usual = usualModels(workload, promises);
+  const presetOptions = typeof preset === 'function' ? preset(settings.options) : preset;
+  const selected = {
+    workload,
+    requested,
+    specifier,
+    inSystem,
+    file: workloadFile(source),
+    options: workloadOptions(workload, { ...presetOptions, ...options.with }),
+    models: options.model ?? usual,
+    promisesLinearizability: isPromised('linearizable', [...promises, ...usual]),
+  };
+  if (options.stopOnViolation) requireEarlyVerdict(selected);
+  return selected;
+}
+
+function requireClient({ name, clients, workloads = {} }: System, workload: AnyWorkload): void {
+  const bound = clients.map((client) => client.workload);
+  if (bound.includes(workload.name)) return;
+  throw new UsageError(`${name} has no client for the workload ${workload.name}`, {
+    hint: `Available: ${[...new Set([...bound, ...Object.keys(workloads)])].join(', ')}. Add others with clientFor(workload, open) in its file.`,
+  });
+}
+
+/** `--stop-on-violation` needs a check that can fail before the test has ended. */
+function requireEarlyVerdict({ workload, options, models }: SelectedWorkload): void {
+  if (workload.checkers(options, models).some(({ isSafety }) => isSafety)) return;
+  throw new UsageError(
+    `--stop-on-violation: what ${workload.name} checks is known only at the end of the test`,
+    {
+      hint: 'Omit it; the history is checked at the end.',
+    },
+  );
+}
