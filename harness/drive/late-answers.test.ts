@@ -10,7 +10,12 @@ test('calls are kept open for 30 s, at most 60 at a time, and then their clients
   const closed: number[] = [];
   const late = new LateAnswers(time, ({ value }) => void givenUp.push(value as number));
   const calls = Array.from({ length: 60 }, (_, i) => {
-    const operation = new Operation({ node: {}, process: i } as ClientWorker, 'write', 'x', i, 0);
+    const operation = new Operation(
+      { node: {}, process: i } as ClientWorker,
+      { f: 'write', key: 'x', value: i },
+      false,
+      0,
+    );
     return { operation, signal: operation.signal, close: async () => void closed.push(i) };
   });
   await time.run(async () => {

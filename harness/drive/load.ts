@@ -1,12 +1,12 @@
 import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
-import type { Call } from '../client.ts';
-import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
+import type { Call, Client } from '../client.ts';
+import { EnvironmentError, UsageError } from '../errors.ts';
 import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Node } from '../runtime.ts';
-import type { Time, Timer } from '../time.ts';
+import type { Time } from '../time.ts';
 import type { OperationGenerator, Turn } from '../workload.ts';
 import { ClientMistakes, type ClientMistakesOptions } from './client-mistakes.ts';
 import { ClientNodes } from './client-nodes.ts';
@@ -15,30 +15,28 @@ import { ClientWorker, type ClientOptions } from './client-worker.ts';
 import { ClientCall, isNotApplied, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
-import { BlockedWrites } from './blocked-writes.ts';
 import { OperationErrors } from './operation-errors.ts';
+import {
+  OutcomeRecorder,
+  outcomeWithoutAnswer,
+  UnrecordableOutput,
+  type OutcomeCounts,
+} from './outcome-recorder.ts';
+import { PendingOperations } from './pending-operations.ts';
+import { RunningPhase } from './running-phase.ts';
 import type { Moments } from './moments.ts';
 import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
+import { TargetedReads } from './targeted-reads.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
-export interface Counts {
-  readonly invoked: number;
-  readonly ok: number;
-  readonly failed: number;
-  readonly unknown: number;
-  /** Operations of known outcome whose answer came after the deadline. They are included in `ok` or `failed`. */
-  readonly late: number;
+export interface Counts extends OutcomeCounts {
   /** Arrivals at which all clients were busy. They were dropped. */
   readonly shed: number;
 }
 
 /** If a client lacks this many operations in a row, the workload cannot do without them. */
 const MAX_SKIPPED = 1000;
-/** The number of reads after a write of unknown outcome. */
-const FOLLOW_UPS = 8;
-/** The share of arrivals that become reads at suspect nodes, if there are any. */
-const SUSPECT_READS = 0.2;
 
 const TOKEN_UNUSED =
   '`session.token` is never used, so sessions cannot move; keep the token there, or set it to null if the system has none';
@@ -64,7 +62,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
 }
 
 /**
- * Generates load: assigns operations to client workers throughout a run, and records them.
+ * Generates load: assigns operations to client workers throughout a run, and decides on the outcome of each.
+ * {@link OutcomeRecorder} writes the outcomes to the history, and {@link TargetedReads} observes them to propose additional reads.
  *
  * ```
  *  arrivals ──► idle worker ──► source.next() ──► recorder.invoke ──► client ──┬─► ok    idle again
@@ -80,11 +79,10 @@ export class Load {
   readonly #time: Time;
   readonly #workers: readonly ClientWorker[];
   readonly #loopMonitor: EventLoopMonitor;
-  /** In the order of their deadlines, because all have the same timeout. */
-  readonly #underWay = new Set<Operation>();
-  #deadlineTimer: Timer | undefined;
+  readonly #pending: PendingOperations;
   readonly #lateAnswers: LateAnswers;
-  readonly #blockedWrites: BlockedWrites;
+  readonly #outcomes: OutcomeRecorder;
+  readonly #targetedReads: TargetedReads;
   readonly #errors: OperationErrors;
   readonly #mistakes: ClientMistakes;
   readonly #clientNodes: ClientNodes;
@@ -92,32 +90,24 @@ export class Load {
   readonly #nodesWithoutClient: Node[];
   /** The operations that were skipped because the client lacks them. */
   readonly #leftOut = new Set<string>();
-  readonly #suspectRandom: Random;
-  #acknowledgedWrites = 0;
-  /** The keys of the last one, and of the last successful operation. A node whose clients were paused is asked for them first. */
-  #lastWritten: Key | undefined;
-  #lastAnswered: Key | undefined;
-  /** How many further reads each key gets, whose last write has an unknown outcome. */
-  readonly #followUps = new Map<Key, number>();
-  readonly #counts = { invoked: 0, ok: 0, failed: 0, unknown: 0, late: 0, shed: 0 };
   /** Workers with a connected client and no operation. */
   readonly #idle: ClientWorker[] = [];
   /** What faults currently request of the clients. */
   readonly clients = new ClientRequests(
     (resumed) => {
-      for (const key of new Set([this.#lastWritten, this.#lastAnswered]))
-        for (const name of resumed ?? []) this.readAt((node) => node === name, key);
+      if (resumed) this.#targetedReads.onResume(resumed);
       this.#startIdleWorkers();
     },
     () => this.#assignNodes(),
   );
   #phase: RunningPhase | undefined;
   #failure: Error | undefined;
+  /** See {@link Counts.shed}. */
+  #shed = 0;
 
   constructor(request: LoadRequest, onTick: () => void) {
     this.#request = request;
     this.#time = request.time;
-    this.#suspectRandom = request.random.fork('suspects');
     const { nodes } = request;
     this.#clientNodes = new ClientNodes(nodes, request.time);
     const options = { ...request, clientNodes: this.#clientNodes };
@@ -139,7 +129,15 @@ export class Load {
       const ms = request.deadlineMs + Math.round((this.#time.now() - operation.deadline) / 1e6);
       this.#onLateEnd(operation, 'info', undefined, `no answer in ${ms} ms`);
     });
-    this.#blockedWrites = new BlockedWrites(this.#workers);
+    this.#pending = new PendingOperations(request.time, (operation) => this.#onDeadline(operation));
+    this.#outcomes = new OutcomeRecorder(request.recorder);
+    this.#targetedReads = new TargetedReads({
+      ...request,
+      random: request.random.fork('suspects'),
+      workers: this.#workers,
+      available: () => this.#availableForRead(),
+      invokeRead: (worker, key) => this.#invokeRead(worker, key),
+    });
     this.#errors = new OperationErrors(request.time);
     this.#mistakes = new ClientMistakes(request);
     this.#loopMonitor = new EventLoopMonitor(request.time, () => {
@@ -150,12 +148,12 @@ export class Load {
   }
 
   get counts(): Counts {
-    return this.#counts;
+    return { ...this.#outcomes.counts, shed: this.#shed };
   }
 
   /** The number of acknowledged writes. */
   get acknowledgedWrites(): number {
-    return this.#acknowledgedWrites;
+    return this.#outcomes.acknowledgedWrites;
   }
 
   /** Errors that the user can probably fix, see {@link OperationErrors.lines}. */
@@ -169,7 +167,7 @@ export class Load {
   }
 
   get underWay(): number {
-    return this.#underWay.size;
+    return this.#pending.size;
   }
 
   /**
@@ -184,37 +182,22 @@ export class Load {
     for (const worker of this.#workers) worker.done = false;
     // Every node needs clients for the final reads.
     if (this.#sessions && phase.name === 'final') this.#assignNodes();
-    await new Promise<void>((resolve) => {
-      const timers = new PhaseTimers();
-      const stop = (): void => {
-        running.stopped = true;
-        timers.cancel();
-        signal.removeEventListener('abort', interrupt);
-        this.#endPhaseIfDrained();
-      };
-      const interrupt = (): void => {
-        stop();
-        for (const operation of this.#underWay) this.#abandon(operation, 'the run was interrupted');
-      };
-      const running: RunningPhase = {
-        name: phase.name,
-        source,
-        random: this.#request.random.fork(`operations ${phase.name}`),
-        closedLoop: phase.perSecond === undefined,
-        perSecond: phase.perSecond ?? Infinity,
-        ...(phase.operations && { selected: new Set(phase.operations) }),
-        generated: 0,
-        stopped: false,
-        stop,
-        onDrained: resolve,
-      };
-      this.#phase = running;
-      if (phase.seconds !== undefined) timers.end = this.#time.after(phase.seconds * 1000, stop);
-      signal.addEventListener('abort', interrupt, { once: true });
-      if (signal.aborted) return interrupt();
-      if (phase.perSecond === undefined) this.#startIdleWorkers();
-      else this.#startArrivals(running, phase.perSecond, timers);
-    });
+    const running = new RunningPhase(phase, source, this.#request, () => this.#pending.size === 0);
+    this.#phase = running;
+    const interrupt = (): void => {
+      if (running.isStopped) return;
+      running.stop();
+      for (const operation of this.#pending) this.#abandon(operation, 'the run was interrupted');
+    };
+    signal.addEventListener('abort', interrupt);
+    if (signal.aborted) interrupt();
+    else if (phase.perSecond === undefined) this.#startIdleWorkers();
+    else {
+      const random = this.#request.random.fork('arrivals');
+      running.startArrivals(random, () => this.#onArrival(random));
+    }
+    await running.ended;
+    signal.removeEventListener('abort', interrupt);
     this.#phase = undefined;
     const failure = this.#failure as Error | undefined; // Set by callbacks, which the compiler does not see.
     if (failure) throw failure;
@@ -222,7 +205,7 @@ export class Load {
 
   async close(): Promise<LoopDelay> {
     const delay = this.#loopMonitor.stop();
-    this.#deadlineTimer?.cancel();
+    this.#pending.close();
     const { time, log } = this.#request;
     await withTimeout(time, 2000, undefined, () =>
       Promise.all([this.#lateAnswers.stop(), ...this.#workers.map((worker) => worker.close())]),
@@ -230,67 +213,27 @@ export class Load {
     return delay;
   }
 
-  /**
-   * In the main phase, let an idle client of one of these nodes read, if the workload has reads. The last idle client is left for
-   * later, because a node that is cut off may block it. Returns whether an operation was invoked.
-   */
-  readAt(isWanted: (node: string) => boolean, written?: Key): boolean {
-    if (this.#phase?.name !== 'main' || (this.#request.reads.size === 0 && written === undefined))
-      return false;
-    const wanted = this.#idle.filter(({ node, done }) => !done && isWanted(node.name));
-    if (wanted.length < (written === undefined ? 2 : 1) || this.clients.isLimited(this.#time.now()))
-      return false;
-    const worker = this.#suspectRandom.pick(wanted);
+  /** See {@link TargetedReads.onSuspect}. */
+  onSuspect(node: string): void {
+    this.#targetedReads.onSuspect(node);
+  }
+
+  /** The idle workers that may invoke a targeted read. The other phases have only the workload's own operations. */
+  #availableForRead(): readonly ClientWorker[] {
+    if (this.#phase?.name !== 'main' || this.clients.isLimited(this.#time.now())) return [];
+    return this.#idle.filter(({ done }) => !done);
+  }
+
+  #invokeRead(worker: ClientWorker, key: Key | undefined): boolean {
     this.#idle.splice(this.#idle.indexOf(worker), 1);
-    if (this.#tryInvoke(worker, true, written)) return true;
+    if (this.#tryInvoke(worker, true, key)) return true;
     this.#idle.push(worker);
     return false;
   }
 
-  /**
-   * A write of unknown outcome may have reached only its own node. So its key is read there, and then at one other node after the other,
-   * once between two acknowledged writes. If a read has returned its value, all later ones must.
-   */
-  #followUp({ f, key, worker }: Operation, type: Outcome): void {
-    const isRead = this.#request.reads.has(f);
-    const left = isRead
-      ? this.#followUps.get(key)
-      : type === 'info' && !this.#followUps.has(key) && FOLLOW_UPS;
-    if (!isRead && type === 'ok') this.#followUps.delete(key);
-    if (!left || this.#request.reads.size === 0) return;
-    this.#followUps.set(key, left - 1);
-    this.#time.after(0, () => this.readAt((node) => (node === worker.node.name) !== isRead, key));
-  }
-
-  /** A node that has been replaced without its knowledge shows it only to a read of what its successor has written. */
-  #readEverywhere(written: Key | undefined): void {
-    for (const { name } of this.#request.nodes) this.readAt((node) => node === name, written);
-  }
-
-  /** Open-loop load: operations arrive at the given rate, however slow the replies are. */
-  #startArrivals(running: RunningPhase, perSecond: number, timers: PhaseTimers): void {
-    const random = this.#request.random.fork('arrivals');
-    // In whole nanoseconds. A timer cannot fire with a higher resolution, and would be set again and again.
-    const gap = (): number => Math.ceil((-Math.log(1 - random.fraction()) * 1e9) / perSecond);
-    let due = this.#time.now() + gap();
-    const tick = (): void => {
-      const now = this.#time.now();
-      // After a stall of more than a second, missed arrivals are skipped instead of invoked all at once.
-      if (now - due > 1e9) due = now;
-      for (; due <= now && !running.stopped; due += gap()) this.#onArrival(random);
-      if (!running.stopped) timers.arrival = this.#time.after((due - now) / 1e6, tick);
-    };
-    tick();
-  }
-
   /** Handle an arrival: pick a random idle worker for which the source has an operation. */
   #onArrival(random: Random): void {
-    if (this.clients.isLimited(this.#time.now())) return;
-    if (
-      this.#suspectRandom.fraction() < SUSPECT_READS &&
-      this.readAt((node) => this.#request.suspects.has(node))
-    )
-      return;
+    if (this.clients.isLimited(this.#time.now()) || this.#targetedReads.onArrival()) return;
     const idle = this.#idle;
     for (let untried = idle.length; untried > 0; untried--) {
       const at = random.below(untried);
@@ -302,11 +245,11 @@ export class Load {
       if (this.#tryInvoke(worker)) return;
       idle.push(worker);
     }
-    this.#counts.shed++;
+    this.#shed++;
   }
 
   get #isClosedLoop(): boolean {
-    return this.#phase !== undefined && (this.#phase.closedLoop || this.clients.isFullSpeed);
+    return this.#phase !== undefined && (this.#phase.perSecond === Infinity || this.clients.isFullSpeed);
   }
 
   /** Closed-loop load: every idle worker invokes its next operation. */
@@ -373,14 +316,14 @@ export class Load {
   #tryInvoke(worker: ClientWorker, prefersRead = false, written?: Key): boolean {
     const phase = this.#phase;
     const { client } = worker;
-    if (phase === undefined || phase.stopped || worker.done || client === undefined) return false;
+    if (phase === undefined || phase.isStopped || worker.done || client === undefined) return false;
     const now = this.#time.now();
     if (this.#isClosedLoop && (this.clients.isLimited(now) || this.#loopMonitor.isLate(now))) return false;
     if (this.clients.isPaused(worker.node)) return false;
     try {
       const { source, random } = phase;
       const { process, node } = worker;
-      const isBlocked = !this.clients.allowsBlockedWrites && this.#blockedWrites.isLimitReached(node, now);
+      const isBlocked = !this.clients.allowsBlockedWrites && this.#targetedReads.hasBlockedWrites(node, now);
       const readOnly = prefersRead || isBlocked || this.clients.isReadOnly(node);
       const session = this.#sessions?.idFor(worker);
       const turn: Turn = { process, session, node: node.name, time: now, random, readOnly };
@@ -392,32 +335,32 @@ export class Load {
         if (this.#workers.every(({ done }) => done)) phase.stop();
         return false;
       }
-      if (phase.selected?.has(phase.generated++) === false) {
+      if (phase.skipsNext()) {
         // The operation is skipped at the time at which it would have been invoked.
         this.#idle.push(worker);
         return true;
       }
-      const { f, key, value } = next;
-      const method = client[f] as (call: Call) => Promise<unknown>;
-      const operation = new Operation(worker, f, key, value, now + this.#request.deadlineMs * 1e6);
-      operation.afterwards = next.afterwards;
-      this.#mistakes.invoked(key, value);
-      this.#request.recorder.invoke(process, node.name, f, key, value, session);
-      this.#counts.invoked++;
-      this.clients.invoked(now, phase.perSecond);
-      this.#underWay.add(operation);
-      if (!this.#request.reads.has(f)) {
-        this.#blockedWrites.started(operation, now);
-        this.#request.moments.happened(`${f} was invoked`, node.name);
-      }
-      source.observe?.({ process, type: 'invoke', f, key, value });
-      this.#armDeadline();
-      this.#call(operation, client, method);
+      const { reads, deadlineMs } = this.#request;
+      const operation = new Operation(worker, next, reads.has(next.f), now + deadlineMs * 1e6);
+      this.#begin(operation, phase, session, now);
+      this.#call(operation, client);
       return true;
     } catch (error) {
       this.#failRun(error);
       return false;
     }
+  }
+
+  /** Records the invocation of an operation, and tells all who observe operations. */
+  #begin(operation: Operation, phase: RunningPhase, session: number | undefined, now: number): void {
+    const { process, node, f, key, value } = operation;
+    this.#mistakes.invoked(key, value);
+    this.#outcomes.invoked(operation, session);
+    this.#pending.add(operation);
+    this.clients.invoked(now, phase.perSecond);
+    this.#targetedReads.onInvoke(operation, now);
+    if (!operation.isRead) this.#request.moments.happened(`${f} was invoked`, node);
+    phase.source.observe?.({ process, type: 'invoke', f, key, value });
   }
 
   /** With fewer clients than nodes, a worker that has done its final reads repeats them at a node without a client. */
@@ -446,8 +389,9 @@ export class Load {
     }
   }
 
-  #call(operation: Operation, client: object, method: (call: Call) => Promise<unknown>): void {
+  #call(operation: Operation, client: Client<Operations>): void {
     const { f, value } = operation;
+    const method = client[f] as (call: Call) => Promise<unknown>;
     const mistakeOfCall = this.#mistakes.call(f);
     const onReply = (output: unknown): void => {
       const mistake =
@@ -476,10 +420,7 @@ export class Load {
     if (!this.#end(operation, 'ok', output)) return;
     this.#errors.succeeded(operation.f);
     worker.failures = 0;
-    this.#sessions?.succeeded(
-      worker,
-      operation.afterwards ?? (this.#request.reads.has(operation.f) ? 'read' : 'write'),
-    );
+    this.#sessions?.succeeded(worker, operation.afterwards ?? (operation.isRead ? 'read' : 'write'));
     this.#onIdle(worker);
   }
 
@@ -515,9 +456,8 @@ export class Load {
   /** The result is unknown: record that, and replace the client. */
   #abandon(operation: Operation, reason: string): void {
     if (operation.ended) return;
-    const { worker, f } = operation;
-    // Whether a read happened makes no difference.
-    const type = this.#request.reads.has(f) ? 'fail' : 'info';
+    const { worker } = operation;
+    const type = outcomeWithoutAnswer(operation);
     this.#end(operation, type, undefined, reason);
     // The session continues on a copy before the call learns that it was given up.
     this.#sessions?.disconnected(worker);
@@ -541,7 +481,7 @@ export class Load {
       this.#request.hadFaults() && this.#phase?.name !== 'final',
     );
     this.#countError(operation.f, reason);
-    if (!this.#expectsLateAnswer(operation.f)) return this.#abandon(operation, reason);
+    if (!this.#expectsLateAnswer(operation)) return this.#abandon(operation, reason);
     const { worker } = operation;
     if (!this.#end(operation, 'info', undefined, reason)) return;
     this.#lateAnswers.expect(operation, worker.detachClient());
@@ -551,11 +491,10 @@ export class Load {
     this.#reconnect(worker);
   }
 
-  #expectsLateAnswer(f: string): boolean {
-    const { reads, ignoreLateAnswers } = this.#request;
-    if (ignoreLateAnswers.has(f) || !this.#lateAnswers.hasRoom) return false;
+  #expectsLateAnswer({ f, isRead }: Operation): boolean {
+    if (this.#request.ignoreLateAnswers.has(f) || !this.#lateAnswers.hasRoom) return false;
     // In the final phase, a process repeats its own reads until they succeed.
-    return !reads.has(f) || this.#phase?.name === 'main';
+    return !isRead || this.#phase?.name === 'main';
   }
 
   #reconnect(worker: ClientWorker): void {
@@ -572,122 +511,46 @@ export class Load {
 
   /** A call has ended after its deadline, or was given up. */
   #onLateEnd(operation: Operation, type: Outcome, output: unknown, error?: string): void {
-    const { process, f, key } = operation;
-    const isRead = this.#request.reads.has(f);
-    // Without an answer, the recorded `info` is final, except for reads.
-    if (type === 'info' && !isRead) return;
-    const outcome = type === 'info' ? 'fail' : type;
     try {
-      this.#request.recorder.end(process, outcome, f, key, output, error, operation.otherNode);
+      this.#outcomes.endedLate(operation, type, output, error);
     } catch (cause) {
-      // Without a representation in JSON, the result cannot be recorded, so it remains unknown.
-      if (type !== 'ok' || cause instanceof LabrysError) this.#failRun(cause);
-      return;
+      if (!(cause instanceof UnrecordableOutput)) this.#failRun(cause);
     }
-    if (type === 'ok' && !isRead) this.#acknowledgedWrites++;
-    if (type !== 'info') this.#counts.late++;
-    this.#counts.unknown--;
-    this.#counts[outcome === 'ok' ? 'ok' : 'failed']++;
   }
 
+  /** Records the outcome of a pending operation, and tells all who observe operations. Returns false if it could not be recorded. */
   #end(operation: Operation, type: Outcome, output: unknown, error?: string): boolean {
-    operation.ended = true;
-    this.#underWay.delete(operation);
-    this.#blockedWrites.ended(operation);
-    const { process, f, key } = operation;
     try {
-      this.#request.recorder.end(process, type, f, key, output, error, operation.otherNode);
+      this.#outcomes.ended(operation, type, output, error);
     } catch (cause) {
-      if (type !== 'ok' || cause instanceof LabrysError) {
-        this.#failRun(cause);
-        return false;
-      }
-      // Without a representation in JSON, the result cannot be recorded, so it counts as unknown.
-      operation.ended = false;
-      this.#abandon(operation, `the client returned a value that is not JSON: ${messageOf(cause)}`);
+      if (cause instanceof UnrecordableOutput) this.#abandon(operation, cause.message);
+      else this.#failRun(cause);
       return false;
     }
-    if (type === 'ok') this.#lastAnswered = key;
-    if (key !== undefined) this.#followUp(operation, type);
-    if (type === 'ok' && !this.#request.reads.has(f)) {
-      this.#acknowledgedWrites++;
-      this.#lastWritten = key;
-      this.#request.moments.happened(`${f} was acknowledged`, operation.worker.node.name);
-      if (this.#request.suspects.takeChange()) this.#time.after(0, () => this.#readEverywhere(key));
+    this.#pending.delete(operation);
+    this.#targetedReads.onEnd(operation, type);
+    const { process, node, f, key } = operation;
+    if (type === 'ok' && !operation.isRead) {
+      this.#request.moments.happened(`${f} was acknowledged`, node);
       this.#request.onWrite?.(f, operation.deadline - this.#request.deadlineMs * 1e6);
     }
-    this.#counts[type === 'ok' ? 'ok' : type === 'fail' ? 'failed' : 'unknown']++;
     try {
-      this.#phase?.source.observe?.({
-        process,
-        type,
-        f,
-        key,
-        ...(type === 'ok' && { value: output }),
-      });
+      this.#phase?.source.observe?.({ process, type, f, key, ...(type === 'ok' && { value: output }) });
     } catch (cause) {
       this.#failRun(cause);
     }
-    this.#endPhaseIfDrained();
+    this.#phase?.endIfDrained();
     return true;
-  }
-
-  /** One timer for all operations, set to the earliest deadline. */
-  #armDeadline(): void {
-    if (this.#deadlineTimer !== undefined) return;
-    const [first] = this.#underWay;
-    if (first === undefined) return;
-    this.#deadlineTimer = this.#time.after(Math.max(0, (first.deadline - this.#time.now()) / 1e6), () => {
-      this.#deadlineTimer = undefined;
-      const now = this.#time.now();
-      for (const operation of this.#underWay) {
-        if (operation.deadline > now) break;
-        this.#onDeadline(operation);
-      }
-      this.#armDeadline();
-    });
-  }
-
-  #endPhaseIfDrained(): void {
-    const phase = this.#phase;
-    if (phase?.stopped && this.#underWay.size === 0) phase.onDrained();
   }
 
   #failRun(cause: unknown): void {
     this.#failure ??= cause instanceof Error ? cause : new Error(String(cause));
-    for (const operation of this.#underWay) {
-      operation.ended = true;
+    for (const operation of this.#pending) {
+      this.#pending.delete(operation);
       operation.abort('the run failed');
     }
-    this.#underWay.clear();
     this.#phase?.stop();
   }
-}
-
-class PhaseTimers {
-  end: Timer | undefined;
-  arrival: Timer | undefined;
-
-  cancel(): void {
-    this.end?.cancel();
-    this.arrival?.cancel();
-  }
-}
-
-interface RunningPhase {
-  readonly name: Phase['name'];
-  readonly source: OperationGenerator<Operations>;
-  readonly random: Random;
-  /** Whether a worker invokes its next operation as soon as the last one has completed. */
-  readonly closedLoop: boolean;
-  readonly perSecond: number;
-  /** See {@link Phase.operations}. Absent if all are invoked. */
-  readonly selected?: ReadonlySet<number>;
-  /** The number of operations that the source has generated. */
-  generated: number;
-  stopped: boolean;
-  stop(): void;
-  onDrained(): void;
 }
 
 function unknownNode({ nodes }: LoadRequest, { f, answeredBy }: Operation): UsageError | undefined {

@@ -1,7 +1,7 @@
-import type { Key } from 'knossos-js';
+import type { Key, Operations } from 'knossos-js';
 import type { Call, Session } from '../client.ts';
 import { ExpectedError } from '../errors.ts';
-import type { Afterwards } from '../workload.ts';
+import type { Afterwards, Invocation } from '../workload.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
 
@@ -15,18 +15,21 @@ export class Operation {
   readonly f: string;
   readonly key: Key;
   readonly value: unknown;
+  /** Whether it has no side effects. */
+  readonly isRead: boolean;
+  readonly afterwards: Afterwards | undefined;
   /** In ns since the run began. */
   readonly deadline: number;
   /** Refused connections are failures, also if the client only passes on the error. */
   readonly requests: HttpRequests = new HttpRequests();
   /** The node that has answered, if the client has named one. */
   answeredBy: string | undefined;
-  afterwards: Afterwards | undefined;
   ended = false;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;
 
-  constructor(worker: ClientWorker, f: string, key: Key | undefined, value: unknown, deadline: number) {
+  constructor(worker: ClientWorker, invocation: Invocation<Operations>, isRead: boolean, deadline: number) {
+    const { f, key, value, afterwards } = invocation;
     this.worker = worker;
     this.process = worker.process;
     this.session = worker.session;
@@ -35,6 +38,8 @@ export class Operation {
     // Either all operations of a workload have keys or none has, and its clients know which.
     this.key = key as Key;
     this.value = value;
+    this.isRead = isRead;
+    this.afterwards = afterwards;
     this.deadline = deadline;
   }
 

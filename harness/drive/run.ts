@@ -90,8 +90,7 @@ export class Run {
       if (recorded[0] === 'role')
         moments.happened(`became ${recorded[2].details.role}`, recorded[2].nodes?.[0] ?? '');
       // Not from within the code of a simulated node, which may have caused the mark.
-      for (const node of suspects.marked(...recorded))
-        given.time.after(0, () => this.#load.readAt((one) => one === node));
+      for (const node of suspects.marked(...recorded)) given.time.after(0, () => this.#load.onSuspect(node));
       return index;
     };
     const request = { ...given, recorder: { ...given.recorder, mark }, moments, suspects };
@@ -207,7 +206,7 @@ export class Run {
     return {
       interrupted: signal.aborted,
       failure,
-      operations: { ...this.#load.counts },
+      operations: this.#load.counts,
       faults: this.#nemesis.counts,
       crashes: this.#monitor.crashes,
       loop,

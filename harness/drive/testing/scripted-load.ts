@@ -1,0 +1,91 @@
+import { readJsonl, type Operation, type Operations } from 'knossos-js';
+import type { Call, Connection } from '../../client.ts';
+import { seeded } from '../../random.ts';
+import type { Phase } from '../../record/plan.ts';
+import { memoryRecorder } from '../../record/recorder.ts';
+import type { Node } from '../../runtime.ts';
+import type { Time } from '../../time.ts';
+import type { OperationGenerator } from '../../workload.ts';
+import { Load, type LoadRequest } from '../load.ts';
+import { Moments } from '../moments.ts';
+import { SuspectNodes } from '../suspect-nodes.ts';
+import { virtualTime } from './virtual-time.ts';
+
+/** What a test can use to act on a load while it runs. */
+export interface Scene {
+  readonly load: Load;
+  readonly time: Time;
+  readonly suspects: SuspectNodes;
+  readonly nodes: readonly Node[];
+}
+
+export interface Script extends Partial<LoadRequest> {
+  /** Makes the generator of each phase. */
+  readonly source: (phase: Phase) => OperationGenerator<Operations>;
+  /** Performs each `read` and `write` of each client, 1 ms after its invocation. By default, it returns `null`. */
+  readonly perform?: (f: string, call: Call, connection: Connection) => unknown;
+  /** By default, there is a main phase of one second with 100 arrivals. */
+  readonly phases?: readonly Phase[];
+  /** Called before the first phase. */
+  readonly prepare?: (scene: Scene) => void;
+  readonly signal?: AbortSignal;
+}
+
+export interface Played {
+  readonly load: Load;
+  readonly operations: readonly Operation[];
+  /** The contents of `history.jsonl`. */
+  readonly text: string;
+}
+
+/** Runs a {@link Load} alone, in virtual time. By default it has six clients at three nodes, and a deadline of 100 ms. */
+export async function play(script: Script): Promise<Played> {
+  const { source, perform, prepare, signal = new AbortController().signal } = script;
+  const { phases = [{ name: 'main', perSecond: 100, seconds: 1, faultsAllowed: true }] } = script;
+  const time = virtualTime();
+  const recorder = memoryRecorder(time);
+  const suspects = new SuspectNodes(time);
+  const nodes = ['n1', 'n2', 'n3'].map((name) => ({ name }) as Node);
+  const open = async (connection: Connection) => {
+    const method = (f: string) => async (call: Call) => {
+      await time.sleep(1);
+      return (await perform?.(f, call, connection)) ?? null;
+    };
+    return { read: method('read'), write: method('write') };
+  };
+  const load = new Load(
+    {
+      binding: { workload: 'register', open },
+      settings: { options: {}, bug: undefined, runtime: 'sim' },
+      time,
+      nodes,
+      recorder,
+      suspects,
+      clients: 6,
+      deadlineMs: 100,
+      openTimeoutMs: 100,
+      reads: new Set(['read']),
+      ignoreLateAnswers: new Set(),
+      hadFaults: () => true,
+      mayAnswerAtOnce: true,
+      random: seeded(1),
+      moments: new Moments(time),
+      log: () => {},
+      ...script,
+    },
+    () => {},
+  );
+  await time.run(async () => {
+    await time.sleep(0);
+    prepare?.({ load, time, suspects, nodes });
+    for (const phase of phases) await load.run(phase, source(phase), signal);
+    await load.close();
+  });
+  const text = recorder.text();
+  return { load, text, operations: [...readJsonl(text).history] };
+}
+
+export const msOf = (ns: number): number => Math.round(ns / 1e6);
+
+/** An answer that never comes. */
+export const never = (): Promise<never> => new Promise(() => {});
