@@ -41,11 +41,13 @@ const computing = {
   maxWorkers: availableParallelism(),
 };
 
+export const unit = project('unit', ['**/*.test.ts'], [...slow, ...Object.values(waiting).flat()], computing);
+
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
-      project('unit', ['**/*.test.ts'], [...slow, ...Object.values(waiting).flat()], computing),
+      unit,
       project('slow', slow, [], computing),
       ...Object.entries(waiting).map(([name, include]) =>
         project(name, include, name === 'local' ? alone : [], {

@@ -1,0 +1,27 @@
+// The configuration of `npm run mutate`, which CONTRIBUTING.md describes.
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+export default {
+  // Stryker cannot activate a mutant in another thread, so it could never kill one in `judge/worker.ts`.
+  mutate: ['harness/{drive,judge}/*.ts', '!**/*.test.ts', '!harness/judge/worker.ts'],
+  // Most strings are the words of messages, on which no verdict depends.
+  mutator: { excludedMutations: ['StringLiteral'] },
+  // Each mutant of a module's constants would need a run of all tests.
+  ignoreStatic: true,
+  plugins: ['@stryker-mutator/vitest-runner', join(import.meta.dirname, 'sample.ts')],
+  checkers: ['sample'],
+  testRunner: 'vitest',
+  vitest: { configFile: 'test/mutate/vitest.config.ts', related: false },
+  concurrency: 1,
+  // A timeout counts as a detection, so a busy machine must not cause one.
+  timeoutMS: 120_000,
+  dryRunTimeoutMinutes: 30,
+  // Stryker would load the API of the compiler to rewrite tsconfig.json, and TypeScript 7 does not have that API.
+  tsconfigFile: 'none',
+  disableTypeChecks: false,
+  ignorePatterns: ['/results', 'dist'],
+  tempDirName: join(tmpdir(), 'labrys-mutate'),
+  reporters: ['clear-text', 'progress-append-only'],
+  clearTextReporter: { reportTests: false, logTests: false },
+};
