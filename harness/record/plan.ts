@@ -150,9 +150,11 @@ export const Plan = record({
   name: v.optional(text),
   /**
    * The night of `labrys nightly` that the run is part of, and the test's command line and seed there. A simulated swarm
-   * derives the seed of the run from that seed.
+   * derives the seed of the run from that seed, and `tests` is the number of its tests that had a verdict.
    */
-  night: v.optional(record({ name: text, test: text, seed: v.optional(seed) })),
+  night: v.optional(
+    record({ name: text, test: text, seed: v.optional(seed), tests: v.optional(wholeFrom(0)) }),
+  ),
   /** The totals of the simulated swarm that has passed, and that this run stands for. */
   swarm: v.optional(SwarmTotals),
   options: mapOf(string),

@@ -10,7 +10,7 @@ import { locatedMessage, locationOf } from '../support/source-location.ts';
 import { checkRun } from './check-run.ts';
 import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
 import type { Observer } from './run-test.ts';
-import { searchSwarm, summaryOf } from './search.ts';
+import { summarizeSwarm } from './search.ts';
 import { shrinkRun } from './shrink/shrink-run.ts';
 import { testSystem } from './test-system.ts';
 
@@ -47,7 +47,7 @@ const functions: ChildFunctions = {
     );
     return { folder, plan, result };
   },
-  search: (swarm) => Array.fromAsync(searchSwarm(swarm), summaryOf),
+  search: ({ limitMs, ...swarm }) => summarizeSwarm(swarm, limitMs),
   check: (request) => checkRun(request, { print }),
   shrink: (request) => interruptibly(() => shrinkRun(request, print)),
   async control(name, action) {

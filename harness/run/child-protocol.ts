@@ -12,8 +12,8 @@ export interface ChildFunctions {
     request: Test &
       Pick<RunOptions, 'needsMap'> & { readonly night?: Plan['night']; readonly waitsForParent?: boolean },
   ): Promise<Judged>;
-  /** See {@link searchSwarm}. */
-  search(swarm: Test): Promise<readonly Tried[]>;
+  /** See {@link summarizeSwarm}. */
+  search(swarm: Test & { readonly limitMs?: number }): Promise<readonly Tried[]>;
   /** See {@link checkRun}. */
   check(request: CheckRequest): Promise<Judged>;
   /** See {@link shrinkRun}. */

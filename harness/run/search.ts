@@ -117,6 +117,10 @@ export const reusesThreads = (prepared: PreparedTest): boolean =>
 
 /** What remains of a run in memory. */
 export interface Tried extends Outcome {
+  /** These options repeat the test alone, also if it is part of a swarm. */
+  readonly options: TestOptions;
+  /** How long it took, in real time. */
+  readonly tookMs: number;
   readonly violation?: { readonly plan: Plan; readonly result: Result };
   /** Of virtual time. */
   readonly seconds: number;
@@ -132,7 +136,25 @@ export const outcomeOf = ({ plan, result, marks }: Run): Required<Outcome> => ({
   hasCrashed: !plan.requires.allowCrashes && marks.some(({ name }) => name === 'crash'),
 });
 
-export function summaryOf(run: Run): Tried {
+/**
+ * {@link searchSwarm} for a caller in another process.
+ *
+ * @param limitMs no further test begins if it would probably end after this time. The first one always runs.
+ */
+export async function summarizeSwarm(swarm: Test, limitMs = Infinity): Promise<readonly Tried[]> {
+  const began = performance.now();
+  const tried: Tried[] = [];
+  let last = began;
+  for await (const test of searchSwarm(swarm)) {
+    const tookMs = performance.now() - last;
+    tried.push({ ...summaryOf(test), options: test.options, tookMs });
+    last += tookMs;
+    if (last - began + tookMs > limitMs) break;
+  }
+  return tried;
+}
+
+function summaryOf(run: Run): Omit<Tried, 'options' | 'tookMs'> {
   const { plan, result, marks } = run;
   const roles = marksNamed(marks, 'role');
   return {

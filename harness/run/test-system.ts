@@ -39,7 +39,14 @@ export async function testSystem(
   const onVerdict: Observer['onVerdict'] = (known) =>
     void (isRepeated(known.result) && observer.onVerdict?.(known));
   const run = await recordTest(
-    { ...prepared, plan: { ...prepared.plan, night, swarm: selected.swarm } },
+    {
+      ...prepared,
+      plan: {
+        ...prepared.plan,
+        night: night && { ...night, tests: selected.decided },
+        swarm: selected.swarm,
+      },
+    },
     options,
     { ...observer, onVerdict },
     { began, needsMap },
@@ -61,6 +68,8 @@ const isFailure = (verdict: RunVerdict | undefined): boolean =>
 interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
   readonly options: TestOptions;
   readonly sentence?: string;
+  /** How many tests of the swarm have passed or shown a violation. */
+  readonly decided?: number;
 }
 
 async function selectTest(swarm: Test, print: Print): Promise<Selected> {
@@ -68,7 +77,7 @@ async function selectTest(swarm: Test, print: Print): Promise<Selected> {
   if (tests.length === 1) return { options: tests[0] as TestOptions };
   // Without a time, the work that the tests take decides how many there are.
   const count = swarm.options.time === undefined ? '' : ` of ${tests.length}`;
-  const done: Required<Omit<Selected, 'swarm'>>[] = [];
+  const done: Required<Omit<Selected, 'swarm' | 'decided'>>[] = [];
   let totals = NO_TESTS;
   for await (const test of searchSwarm(swarm)) {
     const { options, plan, result } = test;
@@ -79,7 +88,8 @@ async function selectTest(swarm: Test, print: Print): Promise<Selected> {
     if (verdict !== 'violation')
       print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
   }
-  const recorded = recordedOf(done);
+  const decided = done.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation').length;
+  const recorded = { ...recordedOf(done), decided };
   return recorded.verdict === 'pass' ? { ...recorded, swarm: totals } : recorded;
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Searched } from '../../harness/report/trend/trend.ts';
@@ -100,6 +100,53 @@ test('--stop-on-violation ends a search, and the violation appears again alone',
   expect([code, runs[0]?.verdict], stderr).toEqual([0, 'violation']);
   expect(runs[0]?.searched.violations).toBeGreaterThan(0);
 }, 120_000);
+
+test('a budget that is spent cuts a swarm short, and leaves a violation as it is', async () => {
+  using folder = scratch();
+  const swarm = 'raft --runtime sim --nemesis swarm --seed 1';
+  const broken = `${join(import.meta.dirname, '../../examples/toykv/system.ts')} --runtime sim --time 2s --seed 1`;
+  const argv = ['nightly', swarm, broken, '--budget', '1ms', '--json', '--results', folder.path];
+  const { stdout, stderr } = await start(argv).finished;
+  const { runs } = JSON.parse(stdout) as { runs: Run[] };
+  expect(
+    runs.map(({ verdict, searched }) => [verdict === 'violation', searched.tests]),
+    stderr,
+  ).toEqual([
+    [true, 1],
+    [false, 1],
+  ]);
+  expect(readFileSync(join(folder.path, 'trend.jsonl'), 'utf8')).not.toMatch(/"(shrunk|replays)"/);
+}, 120_000);
+
+test('a harmless edit does not fix a violation, and removing the bug does', async () => {
+  using folder = scratch();
+  const raft = join(folder.path, 'raft');
+  cpSync(join(import.meta.dirname, '../../docker/protocols/raft'), raft, { recursive: true });
+  const edit = (file: string, from: string, to: string): void => {
+    const code = readFileSync(join(raft, file), 'utf8');
+    expect(code).toContain(from);
+    writeFileSync(join(raft, file), code.replace(from, to));
+  };
+  const line = `${raft}/system.ts --runtime sim -w register --nemesis shifting-members --time 10s --nodes 4 --rate 30 --quorum always --seed 2`;
+  const night = async (...more: string[]): Promise<string> =>
+    (
+      await start(['nightly', line, '--shrink', '0', '--results', join(folder.path, 'results'), ...more])
+        .finished
+    ).stdout;
+  const [correctCode, wrongCode] = [" && bug !== 'early-change')", ' && false)'];
+
+  edit('leadership.ts', correctCode, wrongCode);
+  expect(await night('--budget', '1h', '--stop-on-violation')).toMatch(/^1 new violation/);
+  edit('raft.ts', 'FIRST_ELECTION_MS = 100', 'FIRST_ELECTION_MS = 110');
+  expect(await night()).toMatch(/^No new violation, 1 unfixed violation/);
+  edit('leadership.ts', wrongCode, correctCode);
+  const last = await night();
+  expect(last).toMatch(/^1 violation fixed/);
+  const numbers = /It took (\d+) tests? to find, and has not appeared in (\d+) tests with new seeds/;
+  const [, toFind, fresh] = numbers.exec(last) ?? [];
+  expect(Number(fresh)).toBeGreaterThanOrEqual(Math.max(50, 5 * Number(toFind)));
+  expect(readFileSync(join(folder.path, 'results/index.html'), 'utf8')).toMatch(numbers);
+}, 300_000);
 
 test('a search whose process dies could not run', async () => {
   using folder = scratch();

@@ -94,5 +94,6 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
   const third = await labrys('nightly', '--seed', '3', ...notify);
   expect([third.code, hub.issues.map(({ state }) => state)], third.stderr).toEqual([0, ['closed']]);
   expect(third.stdout).toContain('1 violation fixed');
+  expect(third.stdout).toMatch(/took 1 test to find, and has not appeared in 50 tests with new seeds/);
   expect(hub.issues[0]?.comments).toEqual([expect.stringContaining(`git log ${bad}..${fixed}`)]);
 }, 300_000);

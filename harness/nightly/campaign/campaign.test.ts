@@ -9,6 +9,7 @@ import * as samples from '../../report/testing/runs.ts';
 import { renderResults } from '../overview/overview.ts';
 import { casesOfNight } from '../reports/junit.ts';
 import { detailOf } from '../reports/labels.ts';
+import { searchedSeeds } from '../testing/nights.ts';
 import { campaignOf, ranLast, type Change } from './campaign.ts';
 import { headlineOf, nightSummary } from '../overview/summary.ts';
 import { addToTrend, readTrend, TREND, trendLine, type TrendLine } from '../../report/trend/trend.ts';
@@ -16,7 +17,7 @@ import { addToTrend, readTrend, TREND, trendLine, type TrendLine } from '../../r
 const base = trendLine(samples.pass().plan, samples.pass().result);
 const day = (n: number) => `2026-10-${String(n).padStart(2, '0')}`;
 
-/** A test over several nights, one letter for each: pass, violation, undecided, could not run. A dot: it did not run. The seed is always the same. */
+/** A test over several nights, one letter for each: pass, violation, undecided, could not run. A dot: it did not run. The seed is always the same, and each pass comes with 20 new ones. */
 function nights(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
   const verdicts: Readonly<Record<string, RunVerdict>> = {
     p: 'pass',
@@ -34,8 +35,10 @@ function nights(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
             ...base,
             run: `${night}T02-00-00-${more.test ?? 'x'}-${i}`,
             night,
+            commit: `c0ffee${i}`,
             verdict,
             signatures: letter === 'v' ? [more.test ?? 'x'] : [],
+            ...(letter === 'p' && searchedSeeds(1000 * (i + 1), 20)),
             ...more,
           },
         ];

@@ -1,5 +1,6 @@
 import type { RunVerdict } from '../../record/result.ts';
 import { bySeverity } from '../../report/headline.ts';
+import { hardestOf, type Absence } from '../../report/trend/absence.ts';
 import { signatureStates, type SignatureState } from '../../report/trend/signature-states.ts';
 import { isAccepted, isKnown, knownStatus, type KnownStatus } from './known-violations.ts';
 import { joinNights, testsOf, type NightPlan } from './night-plan.ts';
@@ -29,6 +30,8 @@ export interface Test {
   readonly nights: readonly Night[];
   /** What changed on the last night. Absent if the result is as expected, and as before. */
   readonly change?: Change;
+  /** The evidence for the change `fixed` or `not seen`. Of several violations, it is that of the one that needs the most tests. */
+  readonly absence?: Absence;
 }
 
 export type Change =
@@ -103,7 +106,12 @@ export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaig
       return linesOfNight === undefined ? [] : [nightOf(night, linesOfNight, fresh)];
     });
     const change = changeOf(nightsOfTest, nights, unexpected);
-    return { test, nights: nightsOfTest, change };
+    return {
+      test,
+      nights: nightsOfTest,
+      change,
+      absence: absenceOf(test, change, unexpected, nights.at(-1)),
+    };
   });
   return {
     nights,
@@ -153,6 +161,24 @@ export function outcomeOf({ bug, verdict, known }: TrendLine): Outcome {
   return verdict === 'violation' ? 'found' : 'missed';
 }
 
+/** The violations of a test that are neither fixed nor known. */
+const openIn = (test: string, states: readonly SignatureState[]): readonly Absence[] =>
+  states.flatMap(({ open }) => open.filter(({ last }) => last.test === test && !last.known));
+
+/** The violations whose fix a test has confirmed in this night. */
+const fixedIn = (test: string, states: readonly SignatureState[], night?: string): readonly Absence[] =>
+  states.flatMap(({ fixed, line }) => (fixed && line.test === test && line.night === night ? [fixed] : []));
+
+function absenceOf(
+  test: string,
+  change: Change | undefined,
+  states: readonly SignatureState[],
+  night: string | undefined,
+): Absence | undefined {
+  if (change?.kind === 'not seen') return hardestOf(openIn(test, states));
+  return change?.kind === 'fixed' ? hardestOf(fixedIn(test, states, night)) : undefined;
+}
+
 /** @param all the nights on which any test ran. */
 function changeOf(
   nights: readonly Night[],
@@ -178,14 +204,9 @@ function changeOf(
     case 'found':
       return undefined;
     case 'pass': {
-      if (states.some(({ kind, line }) => kind === 'fixed' && last.runs.includes(line)))
-        return { kind: 'fixed' };
-      // Other violations may be old ones whose fix is not among the lines that were read.
-      const isPending = ({ test, night, seed, known }: TrendLine): boolean =>
-        test === last.worst.test &&
-        !known &&
-        (night === nights.at(-2)?.night || last.runs.some((run) => run.seed === seed));
-      return states.some(({ open }) => open.some(isPending)) ? { kind: 'not seen' } : undefined;
+      // A test is not fixed while another one of its violations may still be there.
+      if (openIn(last.worst.test, states).length > 0) return { kind: 'not seen' };
+      return fixedIn(last.worst.test, states, last.night).length > 0 ? { kind: 'fixed' } : undefined;
     }
   }
 }

@@ -5,6 +5,7 @@ import { isKnown, type KnownStatus } from './known-violations.ts';
 import type { NightPlan } from './night-plan.ts';
 import { campaignOf, type Change } from './campaign.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';
+import { noteOf } from '../reports/sentences.ts';
 import { headlineOf } from '../overview/summary.ts';
 import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
 
@@ -56,16 +57,16 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
   ['p b', 'new', 'shown'],
   ['l n', 'new', 'absent'],
   ['l p', undefined, 'absent'],
-  // Whatever happens on other nights, it is fixed only if its seed passes three times.
-  ['l p p p p', undefined, 'absent'],
-  ['l pPP', undefined, 'absent'],
-  ['l pPPP', 'fixed', 'fixed'],
-  ['l pPPP p', undefined, 'fixed'],
-  // Two of three runs showed it, so three passes may be chance.
-  ['l p l pPPP', undefined, 'absent'],
-  ['l p l pPPP pPPP', 'fixed', 'fixed'],
-  ['l pPPC', 'could-not-run', 'absent'],
-  ['l pPPN', 'new', 'fixed'],
+  // It is fixed only if its seed has passed, and ten new ones.
+  ['l ppppp ppppp', undefined, 'absent'],
+  ['l pppppppppPPP', undefined, 'absent'],
+  ['l ppppppppppP', 'fixed', 'fixed'],
+  ['l ppppp Pppppp p', undefined, 'fixed'],
+  // One of three runs showed it, so ten passes may be chance.
+  ['lpp Ppppppppppp', undefined, 'absent'],
+  ['lpp Ppppppppppp ppppp', 'fixed', 'fixed'],
+  ['l ppppppppppC', 'could-not-run', 'absent'],
+  ['l ppppppppppN', 'new', 'fixed'],
   ['l b l b', 'still', 'shown'],
   ['l pPPL', 'known', 'shown'],
   [Array(21).fill('l').join(' '), 'new', 'expired'],
@@ -76,7 +77,10 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
 
 test('the headline asks to remove the entry of a fixed violation', () => {
   expect(headlineOf(campaign('l l')).text).toBe('No new violation, 1 known violation');
-  expect(headlineOf(campaign('l pPPP')).text).toBe('1 known violation fixed: remove its entry');
+  expect(headlineOf(campaign('l Ppppppppppp')).text).toBe('1 known violation fixed: remove its entry');
+  expect(campaign('l Ppp').known.map((status) => noteOf(status)?.text)).toEqual([
+    expect.stringMatching(/took 1 test to find.* 2 tests with new seeds.* fixed after 10/),
+  ]);
 });
 
 test('a signature does not depend on the seed, and tells violations with faults from those without', () => {

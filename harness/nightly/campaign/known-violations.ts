@@ -1,4 +1,5 @@
 import type { KnownViolation } from '../../config.ts';
+import { hardestOf, type Absence } from '../../report/trend/absence.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
 import type { NightPlan } from './night-plan.ts';
 import { covers } from '../../report/trend/signature.ts';
@@ -14,6 +15,8 @@ export interface KnownStatus {
    * - `not run`: no test of the last night has ever shown it.
    */
   readonly state: 'shown' | 'expired' | 'absent' | 'fixed' | 'not run';
+  /** The evidence for the state `absent` or `fixed`. */
+  readonly absence?: Absence;
 }
 
 /** Whether a day, `2026-12-31`, is over when a night begins. */
@@ -38,14 +41,15 @@ export function knownStatus(
   states: readonly SignatureState[],
 ): KnownStatus[] {
   const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
-  return known.map((entry) => {
+  return known.map((entry): KnownStatus => {
     const shown = lines.filter(({ signatures }) => signatures?.some((found) => covers(entry, found)));
-    const stateOf = (): KnownStatus['state'] => {
-      if (shown.some((line) => line.night === night)) return isOver(entry.until, night) ? 'expired' : 'shown';
-      if (!shown.some(({ test, bug }) => bug === undefined && tonight.has(test))) return 'not run';
-      const open = states.flatMap((one) => (covers(entry, one.signature) ? one.open : []));
-      return open.some(({ test }) => tonight.has(test)) ? 'absent' : 'fixed';
-    };
-    return { entry, state: stateOf() };
+    if (shown.some((line) => line.night === night))
+      return { entry, state: isOver(entry.until, night) ? 'expired' : 'shown' };
+    if (!shown.some(({ test, bug }) => bug === undefined && tonight.has(test)))
+      return { entry, state: 'not run' };
+    const covered = states.filter(({ signature }) => covers(entry, signature));
+    const open = covered.flatMap((state) => state.open.filter(({ last }) => tonight.has(last.test)));
+    if (open.length > 0) return { entry, state: 'absent', absence: hardestOf(open) };
+    return { entry, state: 'fixed', absence: hardestOf(covered.flatMap(({ fixed }) => fixed ?? [])) };
   });
 }

@@ -1,33 +1,45 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as samples from '../../report/testing/runs.ts';
 import { campaignOf } from './campaign.ts';
 import { rangeOf, regressionOf } from '../../report/trend/regression.ts';
 import { headlineOf } from '../overview/summary.ts';
-import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
+import { seeded } from '../../random.ts';
+import { searchedSeeds } from '../testing/nights.ts';
+import { trendLine, type Searched, type TrendLine } from '../../report/trend/trend.ts';
 
 const base = trendLine(samples.pass().plan, samples.pass().result);
 const VERDICTS: Readonly<Record<string, TrendLine['verdict']>> = { p: 'pass', u: 'undecided' };
 
+function expand(run: string): string[] {
+  const [range = '', from, to] = /(\d+)-(\d+)/.exec(run) ?? [];
+  if (range === '') return [run];
+  return Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) =>
+    run.replace(range, String(Number(from) + i)),
+  );
+}
+
 /**
  * Nights, each with runs such as `A1`: a seed after its signatures, or after `p` (pass), `u` (undecided) or `c` (could not run).
- * `'` marks a second test. The commit of night 2 is `2222222`.
+ * `p10-19` stands for ten runs. `'` marks a second test. The commit of night 2 is `2222222`.
  */
 const linesOf = (nights: readonly string[]): TrendLine[] =>
   nights.flatMap((runs, n) =>
-    runs.split(' ').map((run, i): TrendLine => {
-      const signatures = run.match(/[A-Z]/g) ?? [];
-      return {
-        ...base,
-        run: `${n}-${i}`,
-        night: `2026-10-01T00-00-${n}`,
-        test: run.endsWith("'") ? 'second' : 'first',
-        seed: Number(/\d+/.exec(run)?.[0]),
-        verdict: signatures.length > 0 ? 'violation' : (VERDICTS[run.charAt(0)] ?? 'could-not-run'),
-        signatures,
-        commit: String(n).repeat(7),
-      };
-    }),
+    runs
+      .split(' ')
+      .flatMap(expand)
+      .map((run, i): TrendLine => {
+        const signatures = run.match(/[A-Z]/g) ?? [];
+        return {
+          ...base,
+          run: `${n}-${i}`,
+          night: `2026-10-01T00-00-${n}`,
+          test: run.endsWith("'") ? 'second' : 'first',
+          seed: Number(/\d+/.exec(run)?.[0]),
+          verdict: signatures.length > 0 ? 'violation' : (VERDICTS[run.charAt(0)] ?? 'could-not-run'),
+          signatures,
+          commit: String(n).repeat(7),
+        };
+      }),
   );
 
 const kinds = (lines: readonly TrendLine[]): string =>
@@ -40,23 +52,31 @@ test.each([
   [['A1', 'p2 A1'], 'A again 1-1'],
   [['A1', 'c2', 'A3'], 'A again 2-0'],
   [['A1', 'AB2'], 'A again 1-0, B new 1-0'],
-  // Other seeds, and runs without a verdict, show nothing.
-  [['A1', 'p2 p3 p4 c1 c1 c1', 'A5'], 'A again 2-0'],
-  [['A1', 'p2 p1 p1 p1', 'p3'], 'A fixed 1-3'],
-  [['A1', 'u2 u1 u1 u1'], 'A new 0-0'],
-  [['A1', 'p2 u1 u1 u1'], 'A fixed 1-3'],
-  [['AB1', 'B2 B1 B1 B1'], 'A fixed 1-3, B again 1-0'],
-  [['A1', 'p1 p1 p1', 'A2'], 'A returned 2-0'],
-  [['A1', 'p1 p1 p1 A2'], 'A again 1-3'],
-  // Two of four runs have shown it, so its seed must pass six times.
-  [['A1', 'p2', 'p3', 'A4', 'p4 p4 p4'], 'A again 3-0'],
-  [['A1', 'p2', 'p3', 'A4', 'p4 p4 p4', 'p4 p4 p4'], 'A fixed 5-2'],
+  [['A1', 'p1 p10-19', 'p3'], 'A fixed 1-10'],
+  [['A1', 'p10-14', 'p1 p15-19'], 'A fixed 2-5'],
+  // Its own seed is no evidence however often it passes, but it must have passed.
+  [['A1', 'p1 p1 p1 p1 p1 p1 p1 p1 p1 p1 p1'], 'A new 0-0'],
+  [['A1', 'c1 p10-99'], 'A new 0-0'],
+  // A seed counts once, and not at all if it passed while the bug was there.
+  [['A1', 'p1 p10-18', 'p10-18'], 'A new 0-0'],
+  [['p0 A1', 'p0-10'], 'A new 0-1'],
+  // Runs without a verdict show nothing.
+  [['A1', 'p1 u10-19 c20-29'], 'A new 0-0'],
+  [['A1', 'u1 p10-19'], 'A fixed 1-10'],
+  [['AB1', 'B1 B10-19'], 'A fixed 1-10, B again 1-0'],
+  [['A1', 'p1 p10-19', 'A2'], 'A returned 2-0'],
+  [['A1', 'p1 p10-19 A2'], 'A again 1-11'],
+  // Two of eight tests have shown it, so it takes four to find, and twenty to call it fixed.
+  [['A1', 'p2-7', 'A8', 'p8 p10-28'], 'A again 2-0'],
+  [['A1', 'p2-7', 'A8', 'p8 p10-29'], 'A fixed 3-20'],
+  // Repeating the seed that shows it does not make it common.
+  [['A1', 'p2 A1', 'p3 A1', 'p4 A1', 'p1 p10-28'], 'A again 3-1'],
   // The good nights between a fix and the return do not make it rare.
-  [['A1', 'p1 p1 p1', 'p2', 'p3', 'A4', 'p4 p4 p4'], 'A fixed 5-2'],
-  [["A1 A1'", "p1 p1 p1 c1'"], 'A new 0-0'],
-  [["A1 A1'", "p1 p1 p1 c1'", "p1' p1' p1'"], 'A fixed 2-2'],
+  [['A1', 'p1 p10-19', 'p20-99', 'A4', 'p4 p100-109'], 'A fixed 4-10'],
+  [["A1 A1'", "p1 p10-19 c1'"], 'A new 0-0'],
+  [["A1 A1'", "p1 p10-19 c1'", "p1' p10-19'"], 'A fixed 2-10'],
   // The second test is no longer run.
-  [["A1 A1'", 'p1 p1 p1'], 'A fixed 1-2'],
+  [["A1 A1'", 'p1 p10-19'], 'A fixed 1-10'],
 ])('after the nights %j: %s', (nights, expected) => {
   expect(kinds(linesOf(nights))).toBe(expected);
 });
@@ -64,11 +84,11 @@ test.each([
 test.each([
   [['A1', 'p2'], /^1 violation not seen, but not yet fixed/],
   [['A1', 'p2', 'p3 p1'], /^1 violation not seen/],
-  [['A1', 'p2 p1 p1 p1'], /^1 violation fixed/],
+  [['A1', 'p1 p10-19'], /^1 violation fixed/],
   [['A1', 'p2', 'A3'], /^No new violation, 1 unfixed/],
   [['A1', 'c2', 'A3'], /^No new violation, 1 unfixed/],
-  [['A1', 'p1 p1 p1', 'A2'], /^1 returned violation/],
-  [['A1', 'p1 p1 p1', "A2 B2'"], /^1 new violation, 1 returned violation$/],
+  [['A1', 'p1 p10-19', 'A2'], /^1 returned violation/],
+  [['A1', 'p1 p10-19', "A2 B2'"], /^1 new violation, 1 returned violation$/],
   [['A1', 'A2 B3'], /^1 new violation/],
 ])('after the nights %j the headline is %s', (nights, headline) => {
   expect(headlineOf(campaignOf(linesOf(nights))).text).toMatch(headline);
@@ -85,31 +105,50 @@ test('the run that was shrunk is shown, not one that a killed night has left', (
 });
 
 test('a violation that its repetitions did not show needs more passes, and a seeded bug is no state', () => {
-  const [first, ...others] = linesOf(['A1', 'p1 p1 p1']) as [TrendLine, ...TrendLine[]];
+  const [first, ...others] = linesOf(['A1', 'p1 p10-19']) as [TrendLine, ...TrendLine[]];
   expect(kinds([{ ...first, replays: { violations: 0, of: 3 } }, ...others])).toBe('A new 0-0');
   expect(kinds([{ ...first, bug: 'stale-read' }])).toBe('');
 });
 
-test('whatever share of the seeds shows a bug, it is fixed only after it is gone, and then within a bounded time', () => {
-  const night = fc.record({ isBroken: fc.boolean(), isLucky: fc.boolean() });
-  fc.assert(
-    fc.property(fc.array(night, { maxLength: 20 }), (drawn) => {
-      const healthy = Array.from({ length: drawn.length * 2 + 1 }, () => ({
-        isBroken: false,
-        isLucky: false,
-      }));
-      const nights: string[] = [];
-      const state = () => campaignOf(linesOf(nights)).states[0];
-      for (const [seed, { isBroken, isLucky }] of [...drawn, ...healthy].entries()) {
-        const [open] = state()?.open ?? [];
-        const repeated = open === undefined ? '' : isBroken ? ` A${open.seed}` : ` p${open.seed}`.repeat(3);
-        nights.push(isBroken && isLucky ? `A${seed}` : `p${seed}${repeated}`);
-        if (isBroken && open !== undefined) expect(state()?.kind).toBe('again');
-      }
-      expect(state()?.kind ?? 'fixed').toBe('fixed');
-    }),
-    { numRuns: 30 },
-  );
+const absenceIn = (lines: readonly TrendLine[]) => campaignOf(lines).tests[0]?.absence;
+
+test('earlier nights with the same code count towards what it took to find a violation', () => {
+  const lines = linesOf(['p1-3', 'p4-6', 'A7', 'p7 p8']);
+  expect(absenceIn(lines)).toMatchObject({ toFind: 1, fresh: 1, needed: 10 });
+  const unchanged = lines.map((line) => ({ ...line, commit: 'aaaaaaa' }));
+  expect(absenceIn(unchanged)).toMatchObject({ toFind: 7, fresh: 1, needed: 35 });
+});
+
+test('each test of a search and of a swarm counts, unless its seed has run before', () => {
+  const [found, repeated, swarm] = linesOf(['A150', 'p150 p5000']) as [TrendLine, TrendLine, TrendLine];
+  const searched = { ...searchedSeeds(100, 400).searched, violations: 2, signatures: { A: 2 } } as Searched;
+  const lines = [
+    { ...found, searched },
+    { ...repeated, ...searchedSeeds(100, 700) },
+    { ...swarm, simulatedTests: 98 },
+  ];
+  expect(absenceIn(lines)).toMatchObject({ toFind: 200, fresh: 398, needed: 1000 });
+});
+
+test('a bug that an edit has only moved to other seeds is rarely called fixed, however rare it is', () => {
+  const random = seeded(1);
+  const wronglyFixed = (oneIn: number): number =>
+    Array.from({ length: 200 }).filter(() => {
+      const nextFailure = (): number => {
+        let tests = 1;
+        while (random.below(oneIn) !== 0) tests++;
+        return tests;
+      };
+      const [found, repeated] = linesOf(['A0', 'p0']) as [TrendLine, TrendLine];
+      const toFind = nextFailure();
+      const searched = { ...searchedSeeds(0, toFind).searched, signatures: { A: 1 } } as Searched;
+      // The second night ends just before the next seed that fails.
+      const second = { ...repeated, ...searchedSeeds(toFind - 1, nextFailure()) };
+      return campaignOf([{ ...found, searched }, second]).states[0]?.kind === 'fixed';
+    }).length / 200;
+  expect(wronglyFixed(10)).toBeLessThan(0.03);
+  // In theory one in six, if a single test has shown it.
+  expect(wronglyFixed(1000)).toBeLessThan(0.25);
 });
 
 test.each([
@@ -119,7 +158,7 @@ test.each([
   [['p1', 'A2 p3', 'p4 A2'], '0000000..1111111'],
   // The violation was not fixed in between, and then it was.
   [['p1', 'A2', 'p3 p2', 'A4'], '0000000..1111111'],
-  [['p1', 'A2', 'p2 p2 p2', 'A4'], '2222222..3333333'],
+  [['p1', 'A2', 'p2 p10-19', 'A4'], '2222222..3333333'],
   // B may have come with any of the commits.
   [['p1', 'A2', 'AB3'], '0000000..2222222'],
   [['A1', 'A2'], undefined],

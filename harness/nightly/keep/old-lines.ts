@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { EARLIER_NIGHTS } from '../../report/trend/absence.ts';
 import { signatureStates } from '../../report/trend/signature-states.ts';
 import { isNight, moveFromTrend, type TrendLine } from '../../report/trend/trend.ts';
 
@@ -21,7 +22,8 @@ export function moveOldLines(results: string): void {
 
 /**
  * The runs that neither the last night nor a later one needs. Needed are the last {@link NIGHTS} nights, the last `least` runs,
- * runs with a folder, the nights of a test from a violation to its fix, and those before and after each change of its verdict.
+ * runs with a folder, the last {@link EARLIER_NIGHTS} nights of each test, its nights from
+ * a violation to its fix, and those before and after each change of its verdict.
  */
 export function oldRuns(
   lines: readonly TrendLine[],
@@ -39,10 +41,14 @@ export function oldRuns(
       (runs) =>
         runs.every(({ night, verdict }) => isNight(night) && verdict === 'pass') || runs.some(isViolation),
     );
-    return [
-      ofDays.filter((runs) => runs.some((run) => run.verdict === 'pass' || isViolation(run))),
-      whole,
-    ].flatMap(aroundChanges);
+    return [ofDays.filter((runs) => runs.some((run) => run.verdict === 'pass' || isViolation(run))), whole]
+      .flatMap(aroundChanges)
+      .concat(
+        ofDays
+          .filter(([run]) => isNight(run?.night ?? ''))
+          .slice(-EARLIER_NIGHTS)
+          .flat(),
+      );
   });
   const needed = new Set([...changes, ...signatureStates(lines, nights).flatMap(({ runs }) => runs)]);
   const isNeeded = (line: TrendLine): boolean =>

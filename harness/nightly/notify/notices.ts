@@ -1,5 +1,6 @@
 import type { Config } from '../../config.ts';
 import { formatName, plural } from '../../report/format.ts';
+import { describeAbsence } from '../../report/trend/absence.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
 import { isAccepted } from '../campaign/known-violations.ts';
 import { campaignOf, ranLast, type Campaign, type Night } from '../campaign/campaign.ts';
@@ -92,7 +93,7 @@ export function unsentOf(
 }
 
 function noticeOf(
-  { signature, kind, line, last }: SignatureState,
+  { signature, kind, line, last, fixed }: SignatureState,
   campaign: Campaign,
   addresses: Addresses,
 ): Notice {
@@ -103,20 +104,20 @@ function noticeOf(
     `${nightLabel(night)}${commit ? `, commit ${commit}` : ''}`;
   const range =
     kind === 'fixed' ? rangeOf({ passed: last, failed: line }) : regression && rangeOf(regression);
-  const facts: readonly Fact[] =
-    kind === 'fixed'
-      ? [
-          ['fixed', `${when(line)}: the seed that showed it no longer does`],
-          ['last seen', when(last)],
-          ...(range === undefined ? [] : [['commits', `git log ${range}`] as const]),
-        ]
-      : [
-          ['violation', line.sentence],
-          [
-            'seen',
-            `${when(line)}${replays ? `, and in ${replays.violations} of ${replays.of} repetitions` : ''}`,
-          ],
-        ];
+  const facts: readonly Fact[] = fixed
+    ? [
+        ['fixed', when(line)],
+        ['evidence', describeAbsence(fixed)],
+        ['last seen', when(last)],
+        ...(range === undefined ? [] : [['commits', `git log ${range}`] as const]),
+      ]
+    : [
+        ['violation', line.sentence],
+        [
+          'seen',
+          `${when(line)}${replays ? `, and in ${replays.violations} of ${replays.of} repetitions` : ''}`,
+        ],
+      ];
   const isShort = shrunk !== undefined && shrunk.reproduce.length <= LONGEST_COMMAND;
   return {
     kind,

@@ -15,6 +15,7 @@ import { withNotifications } from './notify.ts';
 import { redacted } from './services.ts';
 import { slack } from './slack.ts';
 import { githubServer, slackServer, type Issue } from './testing/servers.ts';
+import { searchedSeeds } from '../testing/nights.ts';
 import { runNight } from '../run-night.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
@@ -28,11 +29,11 @@ const addresses = {
 const nightOf = (n: number): string =>
   `${new Date(Date.UTC(2026, 9, 1 + n)).toISOString().slice(0, 10)}T02-00-00`;
 
-/** A night for each letter: `v` shows the violation, `p` passes, also with the seed that showed it, `c` could not run. */
+/** A night for each letter: `v` shows the violation, `p` passes with the seed that showed it and many new ones, `c` could not run. */
 function linesOf(letters: string, more: Partial<TrendLine> = {}): TrendLine[] {
   return [...letters].flatMap((letter, n) => {
     const line = { ...base, run: `run-${n}`, night: nightOf(n), commit: `c0ffee${1000 + n}`, seed: 1 };
-    if (letter === 'p') return [0, 1, 2].map((i) => ({ ...line, run: `run-${n}-${i}` }));
+    if (letter === 'p') return { ...line, ...searchedSeeds(1000 * (n + 1), 1000) };
     if (letter === 'c') return { ...line, verdict: 'could-not-run', sentence: 'etcd is not installed' };
     return { ...line, verdict: 'violation', sentence: 'Client 1 read 3.', signatures: [STALE], ...more };
   });
@@ -73,12 +74,15 @@ test('sixty nights: one issue for the signature, and a message for each change',
   for (const part of [
     'Owner: @ada, @left, @acme/storage',
     'Client 1 read 3.',
-    'commit c0ffee1009, run run-9-2',
+    'commit c0ffee1009, run run-9',
     '(https://github.example/acme/kv/compare/c0ffee1009...c0ffee1010)',
     '<https://reports.example/run-10/index.html>',
     `${base.test} --seed 1`,
   ])
     expect(hub.issues[0]?.body).toContain(part);
+  const evidence = 'It took 1 test to find, and has not appeared in 1,000 tests with new seeds';
+  for (const text of [hub.issues[0]?.comments[2], JSON.stringify(chat.messages[1])])
+    expect(text).toContain(evidence);
   const headlines = [
     '1 new violation',
     '1 fixed violation',

@@ -19,6 +19,8 @@ interface Investigation extends Pick<TestRequest, 'results' | 'interrupts'> {
   readonly regression: Regression | undefined;
   /** The time limit for shrinking. 0: do not shrink. */
   readonly shrinkMs: number;
+  /** How much of the night's budget would be left after so many more runs of the test. A step that does not fit is omitted. */
+  readonly spareMs: (runs: number) => number;
 }
 
 /** Fields for the run's line in the trend. */
@@ -31,7 +33,7 @@ const MOST_COMMITS = 10;
  * same one before these commits, and shrink it. Yields each result when it is known, and omits what cannot be determined.
  */
 export async function* investigate(request: Investigation): AsyncGenerator<Found> {
-  const { results, line, regression, interrupts, shrinkMs } = request;
+  const { results, line, regression, interrupts, shrinkMs, spareMs } = request;
   const { plan } = await readVerdict(join(results, line.run));
   const range = regression && rangeOf(regression);
   const log = range && git(projectOf(plan.system), 'log', '--format=%h %s (%an)', range, '--');
@@ -42,10 +44,14 @@ export async function* investigate(request: Investigation): AsyncGenerator<Found
   }
   if (plan.runtime !== 'sim') return;
   await using scratch = await registerRun({ run: 'labrys-nightly', folders: [] });
-  const difference =
-    regression && (await compare(request, regression.passed, scratch.folder).catch(() => undefined));
-  if (difference !== undefined) yield { difference };
-  if (shrinkMs > 0 && !interrupts.stop.aborted) yield await shrink(request, scratch.folder);
+  if (regression && spareMs(1) > 0) {
+    const difference = await compare(request, regression.passed, scratch.folder).catch(() => undefined);
+    if (difference !== undefined) yield { difference };
+  }
+  // After its time limit, shrinking finishes the run that is under way, and records the smallest one.
+  const limitMs = Math.min(shrinkMs, spareMs(2));
+  if (limitMs > 0 && !interrupts.stop.aborted)
+    yield await shrink({ ...request, shrinkMs: limitMs }, scratch.folder);
 }
 
 /** Compare a run with one of the same plan on the code that passed. */

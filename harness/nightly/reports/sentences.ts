@@ -3,6 +3,7 @@ import type { Tone } from '../../report/headline.ts';
 import { NO_PROOF } from '../../report/verdict-sentence.ts';
 import type { KnownStatus } from '../campaign/known-violations.ts';
 import type { Campaign, Night, Test } from '../campaign/campaign.ts';
+import { describeAbsence } from '../../report/trend/absence.ts';
 import { sinceWhen } from '../../report/trend/since.ts';
 import { covers } from '../../report/trend/signature.ts';
 import { nightLabel, type Searched } from '../../report/trend/trend.ts';
@@ -22,11 +23,11 @@ export function describeSearch({ tests, seconds, violations, undecided, failed }
 }
 
 /** What happened in a test's last night, in one or two sentences. */
-export function sentenceOf({ change, nights }: Test, { known }: Campaign): string {
+export function sentenceOf({ change, nights, absence }: Test, { known }: Campaign): string {
   const { worst, night, runs, searched } = nights.at(-1) as Night;
   if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
-  if (change?.kind === 'not seen')
-    return 'An earlier violation did not appear. It counts as fixed when its seed has passed more often.';
+  if (change?.kind === 'not seen' && absence)
+    return `An earlier violation did not appear. ${describeAbsence(absence)}`;
   const sentence = worst.sentence.replace(NO_PROOF, '').trim();
   const entries = known.flatMap(({ entry }) =>
     worst.signatures?.some((signature) => covers(entry, signature)) ? [entry] : [],
@@ -36,7 +37,7 @@ export function sentenceOf({ change, nights }: Test, { known }: Campaign): strin
   const violations = runs.filter(({ verdict }) => verdict === 'violation').length;
   const since = sinceWhen(nights.map((each) => each.worst));
   return [
-    sentence,
+    absence ? `An earlier violation is fixed. ${describeAbsence(absence)}` : sentence,
     ...(since === undefined || change === undefined ? [] : [since]),
     ...(worst.replays === undefined
       ? []
@@ -57,18 +58,24 @@ const reasonOf = ({ reason, issue, until }: KnownViolation): string =>
 export function noteOf({
   entry: { signature, until },
   state,
+  absence,
 }: KnownStatus): { readonly label: string; readonly tone: Tone; readonly text: string } | undefined {
+  const evidence = absence ? ` ${describeAbsence(absence)}` : '';
   switch (state) {
     case 'fixed':
       return {
         label: 'remove entry',
         tone: 'bad',
-        text: `${signature} is fixed: the seed that had shown it passes each time. Remove it from \`known\` in the configuration.`,
+        text: `${signature} is fixed.${evidence} Remove it from \`known\` in the configuration.`,
       };
     case 'expired':
       return { label: 'expired', tone: 'bad', text: `${signature} was known until ${until}.` };
     case 'absent':
-      return { label: 'not seen', tone: 'warn', text: `${signature}, which is known, did not appear.` };
+      return {
+        label: 'not seen',
+        tone: 'warn',
+        text: `${signature}, which is known, did not appear.${evidence}`,
+      };
     default:
       return undefined;
   }

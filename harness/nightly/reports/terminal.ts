@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { formatCount, plural } from '../../report/format.ts';
 import { isFresh, ranLast, type Night, type Test } from '../campaign/campaign.ts';
+import { describeAbsence } from '../../report/trend/absence.ts';
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/trend/regression.ts';
 import { describeSearch, noteOf, shortName } from './sentences.ts';
 import { EXPECTED, headlineOf } from '../overview/summary.ts';
@@ -20,6 +21,7 @@ export function nightInTerminal({ campaign, results }: NightResult): string {
     text,
     ...(detail === undefined ? [] : [`  ${detail}`]),
     ...tonight.flatMap(coverage),
+    ...tonight.flatMap(absentViolation),
     ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
     ...(text.endsWith(EXPECTED)
       ? []
@@ -49,6 +51,12 @@ export function nightAsJson({ campaign, exitCode, night }: NightResult): object 
       signatures,
       replays,
       searched,
+      absence: test.absence && {
+        isFixed: test.change?.kind === 'fixed',
+        toFind: test.absence.toFind,
+        fresh: test.absence.fresh,
+        needed: test.absence.needed,
+      },
       asExpected: isExpected(test),
     };
   });
@@ -85,6 +93,12 @@ function coverage({ test, nights }: Test): string[] {
     ...(kinds.length > 0 ? [`    faults: ${kinds.join(', ')}`] : []),
   ];
 }
+
+/** Whether an earlier violation of a test is fixed or only not seen, with the numbers that this follows from. */
+const absentViolation = ({ test, change, absence }: Test): string[] =>
+  change && absence
+    ? [`  ${change.kind.padEnd(11)}${shortName(test)}`, `    ${describeAbsence(absence)}`]
+    : [];
 
 /** How to repeat a new violation, its origin, and its signature for the configuration's `known`. */
 export function reproduction({ nights }: Test, results: string): string[] {

@@ -5,9 +5,9 @@ import { escapeControls } from 'knossos-js/results';
 import { readPlan } from '../../record/plan-file.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import { systemName } from '../../report/format.ts';
+import { plural, systemName } from '../../report/format.ts';
 import { describeSearch, shortName } from '../reports/sentences.ts';
-import { PASSES } from '../../report/trend/signature-states.ts';
+import { EarlierViolations } from './earlier-violations.ts';
 import { isKnown } from '../campaign/known-violations.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
@@ -15,7 +15,7 @@ import { signaturesOf } from '../../report/trend/signature.ts';
 import { trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
-import { recordedOf } from '../../plan/divide-swarm.ts';
+import { divideSwarm, recordedOf } from '../../plan/divide-swarm.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { investigate } from '../origin/investigate.ts';
 import { removeRun, type KeptRuns } from '../keep/kept-runs.ts';
@@ -23,13 +23,15 @@ import { NightReports } from '../reports/night-reports.ts';
 import type { NightTest } from './read-tests.ts';
 import { removeIfFull } from '../../record/full-disk.ts';
 import { checkInterruptedRuns, runGuarded, type Ended, type TestRequest } from './run-guarded.ts';
-import { Search, type Searchers } from './search-seeds.ts';
+import { Search, type Searchers, type SeedTest } from './search-seeds.ts';
 import { sideBySide } from './side-by-side.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { runInTerminal } from '../reports/terminal.ts';
 
-/** How often a violation is repeated with the same seed. */
+/** How often a seed that has shown a violation is repeated, if its runs differ from each other. */
 const REPLAYS = 3;
+/** Without a budget, this is how long a test gets new seeds to confirm that a violation is fixed. Later nights continue. */
+const CONFIRMATION_MS = 5 * 60_000;
 /** The processors that a test with real nodes needs. */
 const PROCESSORS = 4;
 /** The memory that a simulated test needs, with its check. */
@@ -56,15 +58,25 @@ interface NightRequest {
 interface Job {
   readonly test: NightTest;
   readonly seed: number;
-  /** It is run to find out whether an earlier violation is fixed. */
+  /** These replace the options of a swarm, in order to record only one of its tests. */
+  readonly options?: SeedTest['options'];
+  /** Its seed has shown a violation in an earlier night. */
   readonly isRepetition?: boolean;
   /** It ends a search, and only the second Ctrl-C interrupts it. */
   readonly isLast?: boolean;
 }
 
+/** What a test does when it is its turn. */
+interface Turn {
+  readonly test: NightTest;
+  readonly run: () => Promise<unknown>;
+}
+
 /**
  * Runs the tests of a night. With a time budget, they are repeated with new seeds for as long as another run fits. Simulated tests
  * then run in processes that are kept, and only the seeds that are worth a folder are repeated as runs of their own.
+ *
+ * Only the first run of each test, and the recording of what a search has found, take place whether they fit into the budget or not.
  */
 export class NightRun {
   readonly #reports: NightReports;
@@ -76,47 +88,48 @@ export class NightRun {
   readonly #runs = new Set<string>();
   /** Each test with each signature whose origin has been looked for. */
   readonly #investigated = new Set<string>();
-  /** How many seeds each test has had. */
+  /** The last new seed of each test. */
   readonly #seeds = new Map<NightTest, number>();
+  #earlier = new EarlierViolations([]);
   /** The last line of each test, and the last one with a pass. */
   readonly #last = new Map<string, TrendLine>();
   readonly #lastPass = new Map<string, TrendLine>();
   readonly #searches = new Map<NightTest, { search: Search; printedMs: number }>();
-  /** No more seeds are tried after this time. */
-  #endMs: number;
+  /** How many simulated tests can run at once. */
+  readonly #room = Math.max(1, Math.min(availableParallelism(), Math.floor(freemem() / TEST_BYTES)));
+  /** Whether `--stop-on-violation` has ended the search. */
+  #isStopped = false;
 
   constructor(request: NightRequest) {
     this.#request = request;
-    this.#endMs = request.budgetMs;
     this.#reports = new NightReports(request.record, request.print);
   }
 
   async run(tests: readonly NightTest[]): Promise<void> {
     this.#tests = tests;
     await this.#reports.write();
-    const turns = this.#turns();
-    const room = Math.max(1, Math.min(availableParallelism(), Math.floor(freemem() / TEST_BYTES)));
-    const sizeOf = (test: NightTest): number =>
-      ({ sim: 1, vm: 1, ssh: Infinity, kubernetes: Infinity, local: PROCESSORS, docker: PROCESSORS })[
-        test.options.runtime ?? 'local'
-      ];
-    await sideBySide(
+    const { record, budgetMs } = this.#request;
+    const { states } = await record.campaign();
+    this.#earlier = new EarlierViolations(states.filter(({ last }) => last.night !== record.plan.night));
+    const forEach = (some: readonly NightTest[], run: (test: NightTest) => Promise<unknown>): Promise<void> =>
+      this.#take(some.values().map((test) => ({ test, run: () => run(test) })));
+    if (budgetMs > 0) {
+      await this.#take(this.#turnsInBudget());
+      await forEach([...this.#searches.keys()], (test) => this.#recordSearch(test));
+    } else {
+      await forEach(tests, (test) => this.#runNewSeed(test));
+      await forEach(tests, (test) => this.#confirmFixes(test));
+    }
+  }
+
+  /** Take turns side by side. The iterator yields `undefined` while there is nothing to do. */
+  #take(turns: Iterator<Turn | undefined, undefined>): Promise<void> {
+    return sideBySide(
       () => turns.next().value,
-      sizeOf,
-      room,
-      async (test) => {
-        if (this.#isSearched(test)) await this.#search(test);
-        else await this.#runJob({ test, seed: this.#nextSeed(test) });
-      },
+      ({ test }) => sizeOf(test),
+      this.#room,
+      async ({ run }) => void (await run()),
     );
-    const searched = [...this.#searches.keys()];
-    await sideBySide(
-      () => searched.shift(),
-      sizeOf,
-      room,
-      (test) => this.#recordSearch(test),
-    );
-    await this.#repeatAbsent();
   }
 
   /** Write the last reports, with what killed nights have found until now. */
@@ -132,100 +145,170 @@ export class NightRun {
     return this.#reports.write({ hasEnded: true });
   }
 
-  /** All tests once, and then in turn those that fit into the budget. `undefined` while none does. */
-  *#turns(): Generator<NightTest | undefined, never> {
-    const { interrupted, seconds } = this.#request;
-    // The duration of a new test is known when its first run has ended.
-    const expectedMs = (test: NightTest): number =>
-      this.#isSearched(test) ? 0 : 1000 * (seconds.get(test.test) ?? Infinity);
-    const fits = (test: NightTest): boolean =>
-      test.problem === undefined && this.#elapsedMs + expectedMs(test) < this.#endMs;
-    for (let isFirst = true; ; isFirst = false) {
+  /** All tests once, then the seeds of earlier violations, and then in turn the tests that fit into the budget. */
+  *#turnsInBudget(): Generator<Turn | undefined, never> {
+    const turnOf = (test: NightTest): Turn => ({
+      test,
+      run: () => (isSimulated(test) ? this.#search(test) : this.#runNewSeed(test)),
+    });
+    yield* this.#tests.map(turnOf);
+    yield* this.#tests.map((test) => ({ test, run: () => this.#repeatEarlierSeeds(test) }));
+    for (;;) {
       let isIdle = true;
       for (const test of this.#tests) {
-        if (interrupted.stop.aborted || !(isFirst || fits(test))) continue;
+        if (!this.#hasTimeForSeed(test)) continue;
         isIdle = false;
-        yield test;
+        yield turnOf(test);
       }
       if (isIdle) yield undefined;
     }
   }
 
-  /** The seeds of a test are consecutive, so that a swarm draws every kind of test in turn. */
-  #nextSeed(test: NightTest): number {
-    const earlier = this.#seeds.get(test) ?? 0;
-    this.#seeds.set(test, earlier + 1);
+  get #elapsedMs(): number {
+    return performance.now() - this.#began;
+  }
+
+  /** What is left of the budget, apart from the time that it will take to record the searches. Infinite without a budget. */
+  get #remainingMs(): number {
+    const { budgetMs } = this.#request;
+    if (budgetMs === 0) return Infinity;
+    const recordings = [...this.#searches.values()].map(({ search }) => search.longestMs);
+    const sideBySideMs = recordings.reduce((sum, ms) => sum + ms, 0) / this.#room;
+    return budgetMs - this.#elapsedMs - Math.max(sideBySideMs, ...recordings);
+  }
+
+  /** How long the last run of a test took. `undefined` if it has never run. */
+  #runMs({ test }: NightTest): number | undefined {
+    const seconds = this.#request.seconds.get(test);
+    return seconds === undefined ? undefined : 1000 * seconds;
+  }
+
+  #hasTimeForSeed(test: NightTest): boolean {
+    if (test.problem !== undefined || this.#isStopped || this.#request.interrupted.stop.aborted) return false;
+    // The duration of a new test is known when its first run has ended.
+    return this.#remainingMs > (isSimulated(test) ? 0 : (this.#runMs(test) ?? Infinity));
+  }
+
+  /**
+   * The seeds of a test are consecutive, so that a swarm draws every kind of test in turn. Those that have run since an unfixed
+   * violation was found say nothing new about it. They are skipped, except in the one run that every night has.
+   */
+  #nextSeed(test: NightTest, { isSearched = false } = {}): number {
+    const last = this.#seeds.get(test);
     const first = test.options.seed ?? seeded(this.#request.seed).fork(`${test.test} 0`).below(1_000_000);
-    return (first + earlier) % 2 ** 32;
+    const next = last === undefined ? first : last + 1;
+    const seed =
+      (last === undefined && !isSearched ? next : this.#earlier.firstUnused(test.test, next)) % 2 ** 32;
+    this.#seeds.set(test, seed);
+    return seed;
   }
 
-  #isSearched({ options, problem }: NightTest): boolean {
-    return options.runtime === 'sim' && problem === undefined && this.#request.budgetMs > 0;
+  async #runNewSeed(test: NightTest): Promise<TrendLine | undefined> {
+    if (this.#request.interrupted.stop.aborted) return undefined;
+    return this.#runJob({ test, seed: this.#nextSeed(test) });
   }
 
-  /** Try seeds of a simulated test for one turn. Those that show something new are repeated by `labrys test`. */
+  /** Try seeds of a simulated test for one turn. */
   async #search(test: NightTest): Promise<void> {
-    const { searchers, interrupted, print } = this.#request;
-    const state = this.#searches.get(test) ?? { search: new Search(), printedMs: 0 };
-    this.#searches.set(test, state);
+    const { interrupted, print } = this.#request;
     const until = this.#elapsedMs + TURN_MS;
-    do {
-      const seed = this.#nextSeed(test);
-      const tried = await searchers.try(test, seed);
-      if (interrupted.stop.aborted) return;
-      if (!state.search.add(seed, tried)) continue;
-      const line = await this.#runJob({ test, seed });
-      if (
-        line?.verdict !== recordedOf(tried).verdict &&
-        line?.verdict !== 'violation' &&
-        !interrupted.stop.aborted
-      )
-        await this.#withoutRun({ test, seed }, dependsOnEarlierTests(seed));
-    } while (this.#elapsedMs < Math.min(until, this.#endMs));
-    if (this.#elapsedMs < state.printedMs + PROGRESS_MS || this.#elapsedMs > this.#endMs) return;
+    if (interrupted.stop.aborted) return;
+    const state = this.#searchOf(test);
+    // It is not yet known how much time to keep for the recording, so the first swarm gets half of what is left. That of a
+    // seeded bug is never cut short, because the night fails if it misses the bug.
+    const firstLimitMs = test.options.bug === undefined ? this.#remainingMs / 2 : undefined;
+    await this.#trySeed(test, this.#seeds.has(test) ? this.#remainingMs : firstLimitMs);
+    while (this.#elapsedMs < until && this.#hasTimeForSeed(test))
+      await this.#trySeed(test, this.#remainingMs);
+    if (this.#elapsedMs < state.printedMs + PROGRESS_MS || !this.#hasTimeForSeed(test)) return;
     state.printedMs = this.#elapsedMs;
     print(escapeControls(`  ${shortName(test.test)}: ${describeSearch(state.search.searched)}`));
     // So the reports have the test, even if the night is killed.
     if (!this.#last.has(test.test)) await this.#recordSearch(test);
   }
 
-  /** Record the last seed without a violation, and add the figures of the search to the test's last line. */
-  async #recordSearch(test: NightTest): Promise<void> {
-    const { record, interrupted } = this.#request;
-    const { search } = this.#searches.get(test) as { search: Search };
-    const seed = search.lastSeed;
-    // After the first Ctrl-C, this short run still takes place: without it, nothing would show what has passed.
-    if (seed !== undefined && !interrupted.abandon.aborted) await this.#runJob({ test, seed, isLast: true });
-    const line = this.#last.get(test.test);
-    if (line !== undefined) record.add({ ...line, searched: search.searched });
+  #searchOf(test: NightTest): { readonly search: Search; printedMs: number } {
+    const state = this.#searches.get(test) ?? { search: new Search(), printedMs: 0 };
+    this.#searches.set(test, state);
+    return state;
   }
 
-  /** Repeat the seeds that have shown violations which did not appear tonight, to find out whether they are fixed. */
-  async #repeatAbsent(): Promise<void> {
-    const { states } = await this.#request.record.campaign();
-    const absent = states.filter(({ last }) => last.night !== this.#request.record.plan.night);
-    const last = absent.flatMap(({ open }) => open);
-    /** Whether a violation that this seed has shown is still absent. */
-    const isOpen = (line: TrendLine): boolean =>
-      absent.some(
-        ({ signature, open }) =>
-          open.some(({ test, seed }) => test === line.test && seed === line.seed) &&
-          !line.signatures?.includes(signature),
-      );
-    for (const { test: name, seed } of new Map(
-      last.map((line) => [`${line.test} ${line.seed}`, line]),
-    ).values()) {
-      const test = this.#tests.find((one) => one.test === name);
-      for (let n = 0; n < PASSES && test !== undefined && !this.#request.interrupted.stop.aborted; n++) {
-        const line = await this.#runJob({ test, seed, isRepetition: true });
-        if (line === undefined || line.verdict === 'could-not-run') break;
-        if (line.verdict !== 'pass' && !isOpen(line)) break;
+  /** Simulate the next seed in memory. If it shows something new, `labrys test` repeats the test that does. */
+  async #trySeed(test: NightTest, limitMs: number | undefined): Promise<void> {
+    const { searchers, interrupted } = this.#request;
+    const seed = this.#nextSeed(test, { isSearched: true });
+    const tried = await searchers.try(test, seed, limitMs);
+    if (interrupted.stop.aborted || !this.#searchOf(test).search.add(seed, tried)) return;
+    const { verdict, options } = recordedOf(tried);
+    const line = await this.#runJob({ test, seed, options });
+    if (line?.verdict !== verdict && line?.verdict !== 'violation' && !interrupted.stop.aborted)
+      await this.#withoutRun({ test, seed }, dependsOnEarlierTests(seed));
+  }
+
+  /** Record the test that stands for those without a violation, and the figures of the search. */
+  async #recordSearch(test: NightTest): Promise<void> {
+    const { representative } = this.#searchOf(test).search;
+    // After the first Ctrl-C, this short run still takes place: without it, nothing would show what has passed.
+    if (representative !== undefined && !this.#request.interrupted.abandon.aborted)
+      await this.#runJob({ test, ...representative, isLast: true });
+    this.#recordFigures(test);
+  }
+
+  /** Add the figures of a test's search to its last line. */
+  #recordFigures(test: NightTest): void {
+    const [line, search] = [this.#last.get(test.test), this.#searches.get(test)?.search];
+    if (line && search) this.#request.record.add({ ...line, searched: search.searched });
+  }
+
+  /** Repeat the seeds that have shown violations which did not appear tonight. */
+  async #repeatEarlierSeeds(test: NightTest): Promise<void> {
+    for (const { last } of this.#earlier.absentFrom(test.test)) {
+      const { seed, derivedSeed } = last;
+      // Of a swarm, only the test that showed it is repeated.
+      const options = divideSwarm({ ...test.options, seed }).find((one) => one.seed === derivedSeed);
+      const isAbsent = (): boolean =>
+        this.#earlier.absentFrom(test.test).some((one) => one.last.seed === seed);
+      while (isAbsent() && this.#earlier.runsOf(test.test, seed) < (isExact(test) ? 1 : REPLAYS)) {
+        const expectedMs = this.#runMs(test) ?? 0;
+        if (this.#request.interrupted.stop.aborted || this.#remainingMs < expectedMs) return;
+        const line = await this.#runJob({ test, seed, options, isRepetition: true });
+        if (line === undefined || line.verdict === 'could-not-run') return;
       }
     }
   }
 
-  get #elapsedMs(): number {
-    return performance.now() - this.#began;
+  /** In a night without a budget, run what is needed to call the violations fixed that a test has not shown tonight. */
+  async #confirmFixes(test: NightTest): Promise<void> {
+    const { record, interrupted, print } = this.#request;
+    const canRun = (): boolean =>
+      !interrupted.stop.aborted &&
+      (this.#last.get(test.test)?.verdict ?? 'could-not-run') !== 'could-not-run';
+    if (canRun()) await this.#repeatEarlierSeeds(test);
+    if (this.#earlier.absentFrom(test.test).length === 0) return;
+    const { states } = await record.campaign();
+    const lacking = states.flatMap(({ signature, open }) =>
+      open.flatMap(({ last, needed, fresh }) =>
+        last.test === test.test ? { signature, tests: needed - fresh } : [],
+      ),
+    );
+    const neededTests = (): number =>
+      Math.max(0, ...lacking.map(({ signature, tests }) => (this.#earlier.isAbsent(signature) ? tests : 0)));
+    if (neededTests() > 0 && canRun())
+      print(
+        escapeControls(
+          `  ${shortName(test.test)}: running ${plural(neededTests(), 'more test')} to see whether an earlier violation is fixed`,
+        ),
+      );
+    const until = this.#elapsedMs + CONFIRMATION_MS;
+    // Undecided tests are no evidence. If most are, more of them do not help.
+    for (let [seeds, decided] = [0, 0]; decided < neededTests() && seeds < 2 * neededTests(); seeds++) {
+      if (!canRun() || this.#elapsedMs > until) break;
+      if (isSimulated(test)) {
+        await this.#trySeed(test, until - this.#elapsedMs);
+        ({ decided } = this.#searchOf(test).search);
+      } else if ((await this.#runNewSeed(test))?.verdict !== 'undecided') decided++;
+    }
+    this.#recordFigures(test);
   }
 
   /** Run a test and record its result. Whatever fails costs only this test. */
@@ -241,15 +324,19 @@ export class NightRun {
     }
     if (line === undefined) return undefined;
     if (line.verdict === 'violation' && this.#request.stopOnViolation && !isKnown(line, record.plan))
-      this.#endMs = 0;
+      this.#isStopped = true;
+    this.#earlier.add(line);
     if (line.verdict === 'pass' && !job.isRepetition) this.#keepOnly(line);
     // The violation is in all reports before it is repeated.
     await this.#reports.write();
     const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
     if (line.verdict === 'violation' && !isExpected && !interrupted.stop.aborted) {
-      const replays = job.isRepetition ? undefined : await this.#replay(line, job).catch(() => undefined);
+      const replays =
+        job.isRepetition || isExact(job.test)
+          ? undefined
+          : await this.#replay(line, job).catch(() => undefined);
       if (replays) record.add((line = { ...line, replays }));
-      await this.#investigate(line).catch((error: Error) =>
+      await this.#investigate(line, job.test).catch((error: Error) =>
         print(escapeControls(`The origin of the violation could not be looked for: ${error.message}`)),
       );
       await this.#reports.write();
@@ -306,11 +393,11 @@ export class NightRun {
     return line;
   }
 
-  #requestOf({ test, seed, isLast }: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
+  #requestOf({ test, seed, options, isLast }: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
     const { stop, abandon } = this.#request.interrupted;
     return {
       system: test.system,
-      options: { ...test.options, seed },
+      options: options ?? { ...test.options, seed },
       interrupts: { stop: isLast ? abandon : stop, abandon },
     };
   }
@@ -354,7 +441,7 @@ export class NightRun {
     const results = join(registration.folder, 'results');
     mkdirSync(results);
     let [violations, of] = [0, 0];
-    while (of < REPLAYS) {
+    while (of < REPLAYS && this.#remainingMs > (this.#runMs(job.test) ?? 0)) {
       const ended = await runGuarded({ ...this.#requestOf(job), results });
       if (ended.verdict === undefined || this.#request.interrupted.stop.aborted) break;
       const { plan, result } = await readVerdict(join(results, ended.run));
@@ -367,7 +454,7 @@ export class NightRun {
   }
 
   /** Look for the origin of a violation, once a night for each test and signature, and add it to the run's report. */
-  async #investigate(line: TrendLine): Promise<void> {
+  async #investigate(line: TrendLine, test: NightTest): Promise<void> {
     const { record, interrupted: interrupts, shrinkMs } = this.#request;
     const keys = (line.signatures ?? []).map((signature) => `${line.test} ${signature}`);
     if (interrupts.stop.aborted || keys.every((key) => this.#investigated.has(key))) return;
@@ -375,13 +462,26 @@ export class NightRun {
     const { results } = record;
     const regression = regressionOf(record.read(), line);
     let isChanged = false;
-    for await (const found of investigate({ results, line, regression, shrinkMs, interrupts })) {
+    const spareMs = (runs: number): number => this.#remainingMs - runs * (this.#runMs(test) ?? 0);
+    for await (const found of investigate({ results, line, regression, shrinkMs, spareMs, interrupts })) {
       record.add({ ...line, ...found });
       isChanged = true;
     }
     if (isChanged) await renderRun(join(results, line.run));
   }
 }
+
+const isSimulated = ({ options, problem }: NightTest): boolean =>
+  options.runtime === 'sim' && problem === undefined;
+
+/** Whether the same seed gives the same run, so that repeating it shows nothing new. */
+const isExact = ({ options }: NightTest): boolean => options.runtime === 'sim' || options.runtime === 'vm';
+
+/** How many processors a test takes. */
+const sizeOf = ({ options }: NightTest): number =>
+  ({ sim: 1, vm: 1, ssh: Infinity, kubernetes: Infinity, local: PROCESSORS, docker: PROCESSORS })[
+    options.runtime ?? 'local'
+  ];
 
 const dependsOnEarlierTests = (seed: number): string =>
   `Seed ${seed} failed after other seeds in the same process, but not in the same way alone. Nodes must keep no state in the variables of a module.`;

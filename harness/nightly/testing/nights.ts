@@ -2,6 +2,23 @@ import { seeded } from '../../random.ts';
 import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
 import * as samples from '../../report/testing/runs.ts';
 
+/** The fields of a simulated run whose night has searched `count` seeds from `first` on, none of which showed a violation. */
+export const searchedSeeds = (first: number, count: number): Partial<TrendLine> => ({
+  simulatedTests: 1,
+  searched: {
+    tests: count,
+    violations: 0,
+    undecided: 0,
+    failed: 0,
+    seconds: count,
+    elections: 0,
+    faults: {},
+    states: 0,
+    seeds: [{ first, count }],
+    signatures: {},
+  },
+});
+
 const systems = ['raft', 'etcd', 'redis', 'zookeeper', 'gossip'];
 const workloads = ['register', 'set', 'list-append', 'lock'];
 
@@ -20,7 +37,6 @@ export function madeNights(nights: number, tests: number): TrendLine[] {
       new Date(Date.UTC(2026, 11, 20 - ago, 2, 0, seconds)).toISOString().slice(0, 19).replaceAll(':', '-');
     const [system = '', workload = ''] = [systems[number % 5], workloads[number % 4]];
     const isViolation = [true, ago % 20 >= 8 && ago % 20 < 13, ago === 0][number] === true;
-    // With the same seed, three passes confirm a fix.
     const seed = number === 1 ? 1 : random.below(1_000_000);
     const test = `npx labrys test ${system} -w ${workload} --nemesis partition,kill --clients ${5 + number}${number === 0 ? ' --bug stale-read' : ''}`;
     return {
@@ -31,6 +47,8 @@ export function madeNights(nights: number, tests: number): TrendLine[] {
       system,
       workload,
       seed,
+      // Three such nights confirm a fix.
+      ...(number === 1 && !isViolation && searchedSeeds(100 * i, 20)),
       ...(number === 0 && { bug: 'stale-read' }),
       signatures: isViolation ? [`${system}/${workload}/linearizable/stale read`] : [],
       ...(number === 3 &&

@@ -32,7 +32,7 @@ import { signaturesOf } from './signature.ts';
 export const Replays = record({ violations: number, of: number });
 export type Replays = TypeOf<typeof Replays>;
 
-/** What `labrys nightly --budget` has simulated for one test. Only a few of these tests are runs with a line of their own. */
+/** What a night has simulated for one test, with `--budget` or to confirm a fix. Only a few of these tests are runs with a line of their own. */
 export const Searched = record({
   tests: number,
   violations: number,
@@ -46,6 +46,10 @@ export const Searched = record({
   faults: v.record(string, number),
   /** The number of different combinations of roles that the nodes had, such as two leaders and a candidate. */
   states: number,
+  /** The seeds that were tried, as ranges. Absent in old lines. */
+  seeds: v.optional(list(record({ first: number, count: number }))),
+  /** How many tests showed each signature. Absent in old lines. */
+  signatures: v.optional(v.record(string, number)),
 });
 export type Searched = TypeOf<typeof Searched>;
 
@@ -71,6 +75,8 @@ export const TrendLine = record({
   /** The seeded bug. If there is one, a violation is the expected result. */
   bug: v.optional(string),
   seed: number,
+  /** If the run is one test of a simulated swarm: its own seed, which the swarm derived from `seed`. */
+  derivedSeed: v.optional(number),
   verdict: RunVerdict,
   sentence: string,
   /** What was violated, see {@link signaturesOf}. Absent in old lines. */
@@ -87,7 +93,9 @@ export const TrendLine = record({
   difference: v.optional(string),
   /** The smallest run that the night has found to show the violation. Its files are in `shrunk` in the run's folder. */
   shrunk: v.optional(record({ size: string, sentence: string, reproduce: command })),
-  /** In one line of each simulated test of a night with a budget. */
+  /** Only in the simulation: the number of tests with a verdict that this run stands for. A swarm has several. */
+  simulatedTests: v.optional(number),
+  /** In one line of each simulated test whose seeds the night has searched. */
   searched: v.optional(Searched),
   /** How long `labrys test` took, from its start to its end. */
   tookSeconds: v.optional(number),
@@ -127,10 +135,12 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     faults: faultNamesOf(plan).toSorted(),
     bug: plan.bug,
     seed: plan.night?.seed ?? plan.seed,
+    ...((plan.night?.seed ?? plan.seed) !== plan.seed && { derivedSeed: plan.seed }),
     verdict: result.verdict,
     sentence: result.sentence,
     signatures: signaturesOf(plan, result),
     ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
+    ...(plan.runtime === 'sim' && { simulatedTests: plan.night?.tests ?? 1 }),
     operations: metrics.operations,
     operationsPerSecond: metrics.operationsPerSecond,
     unknownRatio: metrics.operations === 0 ? 0 : metrics.unknown / metrics.operations,
