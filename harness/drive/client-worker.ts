@@ -24,7 +24,7 @@ export interface ClientOptions {
  * failure. It uses another node while its own has left the cluster, and if its session moves.
  */
 export class ClientWorker {
-  readonly home: Node;
+  home: Node;
   /** The node to which its client is, or is being, connected. */
   node: Node;
   /** The node for its next client. */
@@ -107,6 +107,13 @@ export class ClientWorker {
   /** Close the client without waiting for it. */
   discardClient(): void {
     void this.detachClient()();
+  }
+
+  /** Close all its clients without waiting for them, also those that were put aside. */
+  discardAllClients(): void {
+    this.discardClient();
+    for (const [node, other] of this.#otherClients) void this.#dispose(other, node);
+    this.#otherClients.clear();
   }
 
   /** Give up the client without closing it. Returns the function that closes it, which never rejects. */

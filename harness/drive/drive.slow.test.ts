@@ -40,6 +40,9 @@ const basePlan: Plan = {
   versions: {},
 };
 
+/** The final phase may replace all processes and sessions, and move them to other nodes. */
+const withoutFinalPhase = { phases: basePlan.phases.slice(0, 1) };
+
 const scheduled = (number: number, fault: string, atMs: number, durationMs: number): ScheduledFault => ({
   number,
   fault,
@@ -177,7 +180,7 @@ test('each operation has its own deadline, exact to the millisecond', async () =
 });
 
 test('a process is retired after an info event, and its successor uses the same node', async () => {
-  const { text } = await driven({}, { misbehaviour: { lossyPercent: 20 } });
+  const { text } = await driven(withoutFinalPhase, { misbehaviour: { lossyPercent: 20 } });
   const retired = new Set<number>();
   const nodes = new Map<number, string | undefined>();
   for (const { type, process, node } of eventsIn(text)) {
@@ -1299,7 +1302,7 @@ describe('sessions', () => {
       },
     };
     const { history, summary } = await driven(
-      { faults: severalFaults },
+      { ...withoutFinalPhase, faults: severalFaults },
       {
         workload: { ...anyRegisters, sessions: () => 'move', ignoreLateAnswers: ['read', 'write'] },
         misbehaviour: { lossyPercent: 2 },

@@ -92,6 +92,8 @@ export class Load {
   readonly #leftOut = new Set<string>();
   /** Workers with a connected client and no operation. */
   readonly #idle: ClientWorker[] = [];
+  /** Workers whose clients are replaced as soon as they are idle. */
+  readonly #outdated = new Set<ClientWorker>();
   /** What faults currently request of the clients. */
   readonly clients = new ClientRequests(
     (resumed) => {
@@ -166,6 +168,11 @@ export class Load {
     return this.#clientNodes.usedOthersSince;
   }
 
+  /** The operations that were skipped because the client lacks them. */
+  get leftOut(): ReadonlySet<string> {
+    return this.#leftOut;
+  }
+
   get underWay(): number {
     return this.#pending.size;
   }
@@ -201,6 +208,15 @@ export class Load {
     this.#phase = undefined;
     const failure = this.#failure as Error | undefined; // Set by callbacks, which the compiler does not see.
     if (failure) throw failure;
+  }
+
+  /** Between two phases, give each worker a new process, session and client, at the node that is chosen for its index. */
+  replaceClients(nodeOf: (worker: number) => Node): void {
+    for (const [i, worker] of this.#workers.entries()) {
+      worker.home = nodeOf(i);
+      this.#outdated.add(worker);
+    }
+    this.#assignNodes();
   }
 
   async close(): Promise<LoopDelay> {
@@ -289,6 +305,12 @@ export class Load {
 
   /** The worker has a connected client and no operation. */
   #onIdle(worker: ClientWorker): void {
+    if (this.#outdated.delete(worker)) {
+      worker.discardAllClients();
+      this.#retireProcess(worker);
+      this.#sessions?.beginAnother(worker);
+      return this.#connect(worker);
+    }
     if (worker.node !== worker.targetNode) {
       if (this.#sessions?.survivesConnection(worker)) worker.putClientAside();
       else {

@@ -50,6 +50,9 @@ export class NodeMonitor {
   /** The last answer of each node. Absent if its last request failed. */
   readonly #answers = new Map<Node, readonly Leader[]>();
   #leaders = new Map<string, Leader>();
+  /** Whether each node led when it first told its role. */
+  readonly #ledAtFirst = new Map<string, boolean>();
+  readonly #haveLed = new Set<string>();
   #loggedSilence = false;
   #isRunOver = false;
 
@@ -57,11 +60,30 @@ export class NodeMonitor {
     this.#request = request;
   }
 
+  /** Whether the system has several leaders by design, such as one for each shard. */
+  get beganWithSeveralLeaders(): boolean {
+    return [...this.#ledAtFirst.values()].filter(Boolean).length > 1;
+  }
+
+  get hasLeaderChanged(): boolean {
+    return this.#haveLed.size > 1;
+  }
+
+  /** Whether this node leads, and no other one has. */
+  isFirstLeader(node: string): boolean {
+    return !this.hasLeaderChanged && this.#leaders.has(node);
+  }
+
+  #noteFirstRole(node: string, leads: boolean): void {
+    if (!this.#ledAtFirst.has(node)) this.#ledAtFirst.set(node, leads);
+  }
+
   /** Observe the nodes until the signal is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     const { cluster, system, time } = this.#request;
     const unwatch = (system.leaders && cluster.watchRoles)?.((node, role, term) => {
       if (signal.aborted) return;
+      this.#noteFirstRole(node, role === 'leader');
       if (role === 'leader') this.#leaders.set(node, { node, term });
       else this.#leaders.delete(node);
       this.#onRoleTaken(node, role, term);
@@ -85,6 +107,7 @@ export class NodeMonitor {
   async leaders(
     signal: AbortSignal,
     among: readonly Node[] = this.#request.cluster.nodes,
+    limitMs = timeoutMs,
   ): Promise<readonly Leader[]> {
     const { system, settings, time } = this.#request;
     const { leaders } = system;
@@ -95,7 +118,7 @@ export class NodeMonitor {
       return among.flatMap(({ name }, i) => (states[i] === 'running' && this.#leaders.get(name)) || []);
     }
     const requests = among.map((node) =>
-      withTimeout(time, timeoutMs, signal, (limit) => leaders([node], { settings, time, signal: limit })),
+      withTimeout(time, limitMs, signal, (limit) => leaders([node], { settings, time, signal: limit })),
     );
     const answers = await Promise.allSettled(requests);
     if (answers.every(({ status }) => status === 'rejected')) await Promise.all(requests);
@@ -132,6 +155,10 @@ export class NodeMonitor {
           (found) => {
             this.#loggedSilence = false;
             this.#answers.set(node, found);
+            this.#noteFirstRole(
+              node.name,
+              found.some((leader) => leader.node === node.name),
+            );
             this.#dueAt.set(node, askedAt + Math.min(10 * (time.now() - askedAt), maxIntervalMs * 1e6));
           },
           (error: unknown) => {
@@ -162,6 +189,7 @@ export class NodeMonitor {
   }
 
   #onRoleTaken(node: string, role: string, term: number | undefined): void {
+    if (role === 'leader') this.#haveLed.add(node);
     const what = role === 'leader' ? 'leads' : role === 'other' ? 'no longer leads' : `is ${role}`;
     this.#markRole(node, term === undefined ? what : `${what} in term ${term}`, role, term);
   }

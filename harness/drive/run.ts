@@ -10,6 +10,7 @@ import type { Node } from '../runtime.ts';
 import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
 import { ClientPrograms } from './client-programs.ts';
+import { FinalPhase } from './final-phase.ts';
 import { Load } from './load.ts';
 import { sessionRulesOf } from './sessions.ts';
 import { restoreMembers } from './members.ts';
@@ -72,6 +73,7 @@ export class Run {
   readonly #programs: ClientPrograms | undefined;
   readonly #upgrade: RollingUpgrade | undefined;
   readonly #recovery: RecoveryCheck;
+  readonly #final: FinalPhase;
   readonly #readiness: Readiness;
   /** For each node that is not ready after a fault, the reason. */
   readonly #waitingFor = new Map<string, string>();
@@ -153,11 +155,12 @@ export class Run {
       features: { ...featuresOf(request, cluster.nodes), upgrade: this.#upgrade },
     });
     this.#programs = binding.isProgram && new ClientPrograms(request);
+    const served = cluster.nodes.filter((node) => request.system.serves?.(node) ?? true);
     this.#load = new Load(
       {
         ...request,
         binding,
-        nodes: cluster.nodes.filter((node) => request.system.serves?.(node) ?? true),
+        nodes: served,
         programs: this.#programs,
         openTimeoutMs: this.#programs?.startMs ?? Math.min(plan.deadlineMs, maxOpenTimeoutMs),
         clients: plan.clients,
@@ -174,6 +177,7 @@ export class Run {
       },
       () => this.#reportProgress(),
     );
+    this.#final = new FinalPhase({ ...request, load: this.#load, monitor: this.#monitor, nodes: served });
     this.#recovery = new RecoveryCheck({
       ...request,
       nemesis: this.#nemesis,
@@ -224,6 +228,8 @@ export class Run {
   async #phases(): Promise<Error | undefined> {
     const { plan, workload, recorder, signal, log } = this.#request;
     let main: { readonly phase: Phase; readonly source: OperationGenerator<Operations> } | undefined;
+    /** The workload's own generator of the main phase. */
+    let mainSource: OperationGenerator<Operations> | undefined;
     try {
       if (this.#programs) await this.#programs.untilStarted(signal);
       if (this.#upgrade) await this.#upgrade.begin();
@@ -231,19 +237,25 @@ export class Run {
         if (this.#cannotRun) return undefined;
         // The main generator goes on during the recovery, and the final one must know all that it has done.
         if (phase.name === 'final' && !signal.aborted) await this.#recover(main);
+        if (phase.name === 'final' && !signal.aborted) await this.#final.untilOneLeader();
         if (signal.aborted) return undefined;
         const random = this.#random.fork(`source ${phase.name}`);
         const { options } = plan.workload;
         const source =
           phase.name === 'main'
             ? workload.main(options, random)
-            : workload.final?.(options, random, main?.source);
+            : workload.final?.(options, random, mainSource);
         if (source === undefined) continue;
         this.#stage = phase.name;
         recorder.mark('phase', phase.name);
-        const generator = generatorOf(source);
-        main ??= { phase, source: generator };
-        const end = phase.name === 'main' ? AbortSignal.any([signal, this.#allCrashed.signal]) : signal;
+        if (phase.name === 'final') {
+          await this.#final.run(phase, generatorOf(source));
+          continue;
+        }
+        mainSource = generatorOf(source);
+        const generator = this.#final.followMain(mainSource);
+        main = { phase, source: generator };
+        const end = AbortSignal.any([signal, this.#allCrashed.signal]);
         const runLoad = (): Promise<void> => this.#load.run(phase, generator, end);
         await (phase.faultsAllowed ? this.#withFaults(phase, runLoad) : runLoad());
       }

@@ -12,13 +12,6 @@ export interface Coverage {
   readonly error?: string;
   /** The operation of which no call succeeded, and the most were made. */
   readonly neverOk?: { readonly name: string; readonly calls: number; readonly error?: string };
-  /** The keys that were used repeatedly after all faults had been healed. `unanswered`: those without a successful operation. */
-  readonly inTheEnd: {
-    readonly keys: number;
-    readonly unanswered: readonly string[];
-    /** The commonest error on `unanswered` keys. */
-    readonly error?: string;
-  };
   /** The operations while no fault was active or had recently ended, and no node had crashed. */
   readonly undisturbed: {
     readonly operations: number;
@@ -33,13 +26,11 @@ const AFTERMATH_S = 10;
 
 /**
  * @param crashes the times of unexpected crashes, in ns. Nobody restarts the node until the faults end.
- * @param finalPhase when the final phase began, in ns. `Infinity` if there was none.
  */
 export function coverageOf(
   history: History,
   faults: readonly RecordedFault[],
   crashes: readonly number[],
-  finalPhase: number,
 ): Coverage {
   const { length, outcome, key, keys } = history;
   const least = leastTested(history, injectedFaults(faults));
@@ -66,7 +57,6 @@ export function coverageOf(
     keys: { invoked: keys.length, ok: isOk.reduce((sum, ok) => sum + ok, 0) },
     ...errors.commonest(),
     ...neverSuccessful(history),
-    inTheEnd: answersInTheEnd(history, finalPhase),
     undisturbed: { operations, unknown, ...undisturbedErrors.commonest() },
   };
 }
@@ -80,34 +70,6 @@ function neverSuccessful(history: History): Pick<Coverage, 'neverOk'> {
   const errors = new ErrorCounts(history);
   for (let id = 0; id < length; id++) if (f[id] === most) errors.add(id);
   return { neverOk: { name: names[most] as string, calls: calls[most] as number, ...errors.commonest() } };
-}
-
-/** Workloads repeat an operation of the final phase this often until it succeeds. `register` stops sooner if many keys fail. */
-const FINAL_TRIES = 5;
-
-function answersInTheEnd(history: History, since: number): Coverage['inTheEnd'] {
-  const tries = new Map<number, number>();
-  const answered = new Set<number>();
-  const late: number[] = [];
-  for (let id = history.length - 1; id >= 0 && (history.callTime[id] as number) >= since; id--) {
-    const key = history.key[id] as number;
-    tries.set(key, (tries.get(key) ?? 0) + 1);
-    if (history.outcome[id] === OK) answered.add(key);
-    else late.push(id);
-  }
-  const perKey = history.nodes.length >= 3 ? Math.min(FINAL_TRIES, history.nodes.length) : FINAL_TRIES;
-  // If nothing succeeded, the tries of all keys count together.
-  const enough = answered.size === 0 && late.length >= FINAL_TRIES ? 1 : perKey;
-  const silent = new Set(
-    [...tries].filter(([key, n]) => n >= enough && !answered.has(key)).map(([key]) => key),
-  );
-  const errors = new ErrorCounts(history);
-  for (const id of late) if (silent.has(history.key[id] as number)) errors.add(id);
-  return {
-    keys: answered.size + silent.size,
-    unanswered: [...silent].map((key) => String(history.keys[key] ?? '')),
-    ...errors.commonest(),
-  };
 }
 
 function leastTested(
@@ -183,7 +145,7 @@ function mergeIntervals(
 }
 
 /** Counts errors. Those that differ only in digits are counted together. */
-class ErrorCounts {
+export class ErrorCounts {
   readonly #history: History;
   readonly #counts = new Map<number, number>();
 

@@ -51,7 +51,7 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
           ),
         ]
       : []),
-    ...finalFindings(coverage, requires.mayForget).map(basic),
+    ...(requires.mayForget ? [] : finalFindings(survey).map(basic)),
     ...(plan.faults.length > 0 ? faultFindings(plan, survey) : []),
     ...survey.sometimes.map(({ what, seen, reason, hint }) => ({
       what,
@@ -143,19 +143,23 @@ export function unseenLosses(checks: readonly Verdict[]): Finding[] {
 }
 
 /** Lost data is only seen if something answers after the faults. */
-function finalFindings({ inTheEnd: { keys, unanswered, error } }: Coverage, mayForget = false): Finding[] {
+function finalFindings({ endState, phases }: Survey): Finding[] {
+  if (endState === undefined) return [];
+  const { keys, unanswered, written, error } = endState;
   const [first, ...others] = unanswered;
-  if (first === undefined || mayForget) return [];
+  // Clients that cannot connect invoke nothing.
+  const isSilent = phases.includes('final') && keys === 0 && written > 0;
+  if (first === undefined && !isSilent) return [];
   const where =
-    keys === 1
+    keys === 1 || !first
       ? ''
-      : ` on ${plural(unanswered.length, 'key')}${others.length > 0 ? `, such as ${first}` : ` (${first})`}`;
+      : ` on ${plural(unanswered.length, 'key')}${others.length > 0 ? `, such as ${first},` : ` (${first})`}`;
   const reason = `no operation${where} succeeded after all faults were healed`;
   return [
     {
       what: 'keys that answered in the end',
       required: 'all',
-      seen: `${count(keys - unanswered.length)} of ${count(keys)}`,
+      seen: `${count(keys - unanswered.length)} of ${count(keys || written)}`,
       enough: false,
       shortfall: `${reason}, so lost data would not be seen.${commonestError(error)}`,
       reason,

@@ -388,6 +388,8 @@ test('a key that no operation could use in the end leaves the verdict undecided'
     reason: 'no operation on 1 key (new2) succeeded after all faults were healed',
     sentence: expect.stringContaining('so lost data would not be seen. The commonest error was “no stream”.'),
   });
+  const unconnected = [phase('main', 0), ...load(), phase('final', end), phase('end', 2 * end)];
+  expect((await judged(unconnected)).reason).toBe('no operation succeeded after all faults were healed');
   const cache = { requires: { ...plan.requires, mayForget: true } };
   expect((await judged(final('fail'), cache)).verdict).toBe('pass');
   // As `register` does on three nodes.
@@ -397,7 +399,7 @@ test('a key that no operation could use in the end leaves the verdict undecided'
     await judged([phase('main', 0), ...load(), phase('final', end), ...silence, phase('end', 2 * end)]),
   ).toMatchObject({
     verdict: 'undecided',
-    reason: 'no operation on 2 keys, such as new2 succeeded after all faults were healed',
+    reason: 'no operation on 2 keys, such as new1, succeeded after all faults were healed',
   });
   const atEachNode = tries('new2', 'fail')
     .slice(0, 6)

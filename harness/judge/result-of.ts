@@ -64,6 +64,7 @@ export function resultOf(judged: JudgedRun): Result {
       survey,
       cutShort,
       swarm: plan.swarm,
+      requestedRate: requestedRateOf(plan, survey),
       extents: violated?.verdict.extents ?? [],
       violation: shown,
     }),
@@ -87,6 +88,11 @@ export function resultOf(judged: JudgedRun): Result {
     recheck: folder === undefined ? '' : `npx labrys check ${shellPath(folder)}`,
     files: folder === undefined ? {} : filesOf(folder),
   };
+}
+
+/** A plan that selects some of its operations, as a shrunk one does, asks for no rate. */
+function requestedRateOf({ phases: [main] }: Plan, { phases }: Survey): number | undefined {
+  return main?.operations === undefined && phases.includes('main') ? main?.perSecond : undefined;
 }
 
 const exceededLimits = (evidence: readonly Finding[]): Survey['violations'] =>

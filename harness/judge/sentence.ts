@@ -26,6 +26,8 @@ export interface SummaryInput {
   readonly extents: readonly Extent[];
   /** The swarm that this run stands for. */
   readonly swarm?: SwarmTotals | undefined;
+  /** The operations per second that the plan asked for, if the run should have reached them. */
+  readonly requestedRate?: number | undefined;
   /** False for a history file, which does not tell whether faults were injected. Default: true. */
   readonly areFaultsKnown?: boolean;
   /** The anomaly to describe, with its operations. */
@@ -50,7 +52,7 @@ export function summarize(input: SummaryInput): Summary {
     case 'pass':
       if (input.swarm) return { sentence: `${swarmSentences(input.swarm)}${crashSentences(input)}` };
       return {
-        sentence: `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
+        sentence: `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${endStateSentence(input)}${rateSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
       };
   }
 }
@@ -117,6 +119,26 @@ function sessionSentence({ survey: { metrics } }: SummaryInput): string {
 
 const untestedSentence = ({ survey: { storesNothing } }: SummaryInput): string =>
   storesNothing === undefined ? '' : ` ${storesNothing}, so replication and durability were not tested.`;
+
+/** The final phase of a user's workload may leave keys out. */
+function endStateSentence({ survey: { endState, storesNothing, phases } }: SummaryInput): string {
+  if (!endState?.leftOut || storesNothing !== undefined || phases.length === 0) return '';
+  const what =
+    endState.keys === 0
+      ? 'The workload reads nothing in the end'
+      : `The workload’s final phase does not read ${count(endState.leftOut)} of the ${plural(endState.written, 'key')} that it wrote`;
+  return ` ${what}, so lost data may not have been seen.`;
+}
+
+/** A pass mentions a load of less than this share of the requested rate. */
+const LOW_RATE = 0.5;
+
+function rateSentence({ survey: { metrics }, requestedRate = 0 }: SummaryInput): string {
+  const { operationsPerSecond: reached } = metrics;
+  // The rate that was reached is rounded to a whole number.
+  if (reached + 0.5 >= LOW_RATE * requestedRate) return '';
+  return ` The load reached ${reached === 0 ? 'less than 1' : `only ${count(reached)}`} of the requested ${count(requestedRate)} operations per second.`;
+}
 
 /** A pass says less than it seems to if most faults were not injected. */
 function skippedSentence({ survey: { faults } }: SummaryInput): string {

@@ -11,6 +11,7 @@ import { unavailableIn, type Unavailable } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
+import { endStateOf, type EndState } from './end-state.ts';
 import { recordedFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { recordedVersions } from '../record/recorded-versions.ts';
 import { moment } from './operation-phrases.ts';
@@ -22,6 +23,8 @@ export interface Survey {
   readonly keys: number;
   readonly coverage: Coverage;
   readonly health: Health;
+  /** Absent for a file of unknown origin. */
+  readonly endState?: EndState;
   /** Only if the plan requires an availability. */
   readonly unavailable?: Unavailable;
   /** The largest number of concurrent operations. */
@@ -121,6 +124,7 @@ export function survey<Options>(
       loadSeconds: phases?.[0]?.seconds,
     }),
     ...(requires.availability !== undefined && { unavailable: unavailableIn(history, deadlineMs) }),
+    endState: endStateOf(history, workload.reads, phaseMark(marks, 'final')?.time ?? Infinity),
     concurrency: concurrencyOf(history),
     storesNothing: workload.storesNothing,
     sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) => ({
@@ -163,7 +167,6 @@ export function surveyFile(history: History, marks: readonly Mark[]): Omit<Surve
       history,
       faults,
       marksNamed(marks, 'crash').map(({ time }) => time),
-      phaseMark(marks, 'final')?.time ?? Infinity,
     ),
     faults,
     sometimes: [],
@@ -328,7 +331,6 @@ export const emptySurvey: Survey = {
   keys: 0,
   coverage: {
     keys: { invoked: 0, ok: 0 },
-    inTheEnd: { keys: 0, unanswered: [] },
     undisturbed: { operations: 0, unknown: 0 },
   },
   health: {},

@@ -1,0 +1,127 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Key, Operations } from 'knossos-js';
+import { keyedSteps, usedKeys, writtenKeys } from '../record/used-keys.ts';
+import type { Invocation, Observation, OperationGenerator, Turn } from '../workload.ts';
+
+type Read = Invocation<Operations>;
+
+/** What the final phase has learned about a key. */
+interface FinalKey {
+  /** An operation that reads it, if the workload has one. */
+  read?: Read;
+  tries: number;
+  isAnswered: boolean;
+  /** The nodes that have answered a read of it themselves. */
+  readonly answeredAt: Set<string>;
+}
+
+/**
+ * Follows the operations of a run, and tells which keys the final phase has not read yet, and with which operations to read them.
+ *
+ * A read is an operation that the workload lists in `reads`, or a transaction without a write. A read that has failed is repeated as it
+ * was. A key that the final phase has left out is read like the other keys that the same kind of operation has written.
+ */
+export class UnreadKeys {
+  readonly #reads: ReadonlySet<string>;
+  readonly #answersItself: (node: string) => boolean;
+  /** For each key, the name of the last operation of the main phase that may have changed it. */
+  readonly #writtenBy = new Map<Key | undefined, string>();
+  readonly #final = new Map<Key | undefined, FinalKey>();
+  /** For each name of a write, the final read of such keys. It is `null` if that read has an input that depends on the key. */
+  readonly #patterns = new Map<string, Read | null>();
+  /** Grows whenever a key is answered for the first time, or by another node. */
+  answers = 0;
+
+  /** @param answersItself whether the answers that the clients of a node get come from that node. */
+  constructor(reads: readonly string[], answersItself: (node: string) => boolean) {
+    this.#reads = new Set(reads);
+    this.#answersItself = answersItself;
+  }
+
+  /** Note an operation of the main phase. */
+  invoked({ f: name, key, value }: Observation<Operations>): void {
+    const f = String(name);
+    if (!this.#reads.has(f)) for (const written of writtenKeys(key, value)) this.#writtenBy.set(written, f);
+  }
+
+  /** The same generator for the final phase, whose operations are noted. */
+  follow(source: OperationGenerator<Operations>): OperationGenerator<Operations> {
+    const pending = new Map<number, { readonly invocation: Read; readonly node: string }>();
+    return {
+      next: (turn: Turn) => {
+        const next = source.next(turn);
+        if (typeof next !== 'string') pending.set(turn.process, { invocation: next, node: turn.node });
+        return next;
+      },
+      observe: (event) => {
+        source.observe?.(event);
+        const call = pending.get(event.process);
+        if (call === undefined || event.type === 'invoke') return;
+        pending.delete(event.process);
+        this.#ended(call.invocation, call.node, event.type === 'ok');
+      },
+    };
+  }
+
+  /**
+   * The reads that are still needed, those that were tried least often first.
+   *
+   * @param node if given, a key counts as read only if this node has answered.
+   */
+  reads(node?: string): readonly Read[] {
+    this.#addLeftOutKeys();
+    // Beside reads of keys, an operation without a key is something else, such as the next events of a watch.
+    const hasKeys = this.#final.entries().some(([key, { read }]) => key !== undefined && read);
+    const unread = [...this.#final].flatMap(([key, one]) => {
+      const isRead = node === undefined ? one.isAnswered : one.answeredAt.has(node);
+      return isRead || (key === undefined && hasKeys && one.isAnswered) ? [] : one;
+    });
+    return unread.toSorted((a, b) => a.tries - b.tries).flatMap(({ read }) => read ?? []);
+  }
+
+  #ended(invocation: Read, node: string, isOk: boolean): void {
+    const { f, key, value } = invocation;
+    const isRead = this.#reads.has(f) || writtenKeys(key, value).length === 0;
+    for (const used of usedKeys(key, value)) {
+      const state = this.#stateOf(used);
+      if (!isRead) continue;
+      const read = readOf(used, { f, key, value });
+      state.read ??= read;
+      this.#notePattern(used, read);
+      const before = state.answeredAt.size + Number(state.isAnswered);
+      state.tries++;
+      state.isAnswered ||= isOk;
+      if (isOk && this.#answersItself(node)) state.answeredAt.add(node);
+      this.answers += state.answeredAt.size + Number(state.isAnswered) - before;
+    }
+  }
+
+  #stateOf(key: Key | undefined): FinalKey {
+    const state = this.#final.get(key) ?? { tries: 0, isAnswered: false, answeredAt: new Set() };
+    this.#final.set(key, state);
+    return state;
+  }
+
+  #notePattern(key: Key | undefined, read: Read): void {
+    const write = this.#writtenBy.get(key);
+    if (write === undefined || key === undefined) return;
+    const pattern = this.#patterns.get(write);
+    if (pattern === undefined) this.#patterns.set(write, read);
+    else if (pattern?.f === read.f && !isDeepStrictEqual(readOf(key, pattern), read))
+      this.#patterns.set(write, null);
+  }
+
+  #addLeftOutKeys(): void {
+    for (const [key, write] of this.#writtenBy) {
+      const pattern = this.#patterns.get(write);
+      if (pattern && key !== undefined && !this.#final.has(key))
+        this.#stateOf(key).read = readOf(key, pattern);
+    }
+  }
+}
+
+/** A read like the given one, for this key alone. Then a key that fails does not take others with it. */
+function readOf(key: Key | undefined, { f, key: own, value }: Read): Read {
+  const [step] = keyedSteps(own, value) ?? [];
+  return step === undefined ? { f, key, value } : { f, value: [[step[0], key, step[2]]] };
+}
