@@ -1,5 +1,6 @@
 import { check, type Checker, type Key } from 'knossos-js';
 import { expect, test } from 'vitest';
+import { seeded } from '../harness/random.ts';
 import predicates, { type PredicateOps, type PredicateStep } from './predicates.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import type { Reference } from './testing/simulate.ts';
@@ -33,6 +34,28 @@ workloadConformance(predicates, {
     'a deleted row comes back': () => tables('lost deletes'),
   },
 });
+
+test.for(['lacks rows', 'keeps deleted rows'] as const)(
+  'the final phase alone shows an index that %s, also at read committed',
+  async (flaw) => {
+    const history: PredicateStep[][] = [
+      [['insert', 'r1', 2]],
+      [['insert', 'r2', 4]],
+      [['w', 'r1', 7]],
+      [['delete', 'r2']],
+    ];
+    const rows = new Map<string, number>();
+    for (const step of history.flat()) executeStep(step, rows);
+    const index = flaw === 'lacks rows' ? [] : [...rows, ['r2', 4] as const];
+    const [last] = predicates.final!(predicates.defaults, seeded(1)) as Iterable<{ value: PredicateStep[] }>;
+    const events = [...history, last?.value ?? []].flatMap((steps) => [
+      { process: 0, type: 'invoke', f: 'txn', value: steps },
+      { process: 0, type: 'ok', f: 'txn', value: steps.map((step) => executeStep(step, rows, index)) },
+    ]);
+    const [checker] = predicates.checkers(predicates.defaults, ['read-committed']);
+    expect((await check(events, checker as Checker)).anomalies).toMatchObject([{ kind: 'missing row' }]);
+  },
+);
 
 test('if a client answers an update as if it were a select, the result names the step and the option that leaves it out', async () => {
   const events = [

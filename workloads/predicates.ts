@@ -37,6 +37,8 @@ export interface PredicateOptions {
 const DIVISOR = 2;
 /** The number of tables that the final phase reads at most. */
 const FINAL_TABLES = 100;
+/** The number of rows of such a table that it also reads by name, at most. */
+const FINAL_ROWS = 20;
 
 const STEPS_HINT = 'If the client has only the steps insert and rp, add --with updates=0.';
 
@@ -51,11 +53,11 @@ const workload: Workload<PredicateOps, PredicateOptions> = {
     updates: numberFrom({ below: 1 }),
   },
   main: (options, random) => new RowTransactions(options, random),
-  final: (_, __, main) =>
+  final: (options, _, main) =>
     spread(main instanceof RowTransactions ? main.tables : FINAL_TABLES, FINAL_TABLES).map((table) => ({
       f: 'txn',
       key: keyName(table),
-      value: SELECT_ALL,
+      value: finalSteps(table, options),
     })),
   models: { refutes: LEVEL_MODELS, usual: ['serializable'] },
   checkers: ({ updates }, models) =>
@@ -92,6 +94,23 @@ function withStepsHint(checker: Checker): Checker {
 
 const select = (remainder: number): PredicateStep => ['rp', ['mod', DIVISOR, remainder], null];
 const SELECT_ALL = Array.from({ length: DIVISOR }, (_, remainder) => select(remainder));
+
+/** The row that the transaction with this number inserts, if it inserts one. Transactions are counted from 1. */
+const rowName = (transaction: number): string => `r${transaction}`;
+
+/**
+ * The last transaction on a table selects all rows and reads them by name, twice. Every level allows a select to miss a row that is
+ * just being changed, but none allows the two ways of finding a row to disagree both times.
+ */
+function finalSteps(table: number, { perKey, updates }: PredicateOptions): readonly PredicateStep[] {
+  if (updates === 0) return SELECT_ALL;
+  const reads = spread(perKey, FINAL_ROWS).map((i): PredicateStep => [
+    'r',
+    rowName(table * perKey + i + 1),
+    null,
+  ]);
+  return [...SELECT_ALL, ...reads, ...SELECT_ALL, ...reads];
+}
 
 /**
  * Values are unique, and a row is updated or deleted at most once. That transaction also inserts a row with the old remainder,
@@ -152,7 +171,7 @@ class RowTransactions implements OperationGenerator<PredicateOps> {
   }
 
   #insert(remainder: number): PredicateStep {
-    return ['insert', `r${this.#transactions}`, this.#value(remainder)];
+    return ['insert', rowName(this.#transactions), this.#value(remainder)];
   }
 
   #value(remainder: number): number {

@@ -148,6 +148,83 @@ test('a row that appears between two selects is allowed by repeatable read, but 
   expect(anomalies[0]?.kind).toBe('phantom');
 });
 
+/** Transactions with their results, one after the other. `fails` marks one that failed. */
+function inTurn(...all: readonly (readonly (RowStep | 'fails')[])[]): History {
+  const events = all.flatMap((marked, process) => {
+    const steps = marked.filter((each) => each !== 'fails');
+    const input = steps.map((each) => (each[0] === 'r' || each[0] === 'rp' ? each.with(2, null) : each));
+    const type = marked.includes('fails') ? 'fail' : 'ok';
+    return [
+      { process, f: 'txn', time: 2 * process, type: 'invoke', value: input },
+      { process, f: 'txn', time: 2 * process + 1, type, value: steps },
+    ];
+  });
+  return tabulate(events).history;
+}
+
+const evenRows = (found: Table): RowStep => ['rp', ['mod', 2, 0], found];
+const INSERT: RowStep = ['insert', 'a', 2];
+const [FOUND, NOT_FOUND]: RowStep[] = [
+  ['r', 'a', 2],
+  ['r', 'a', null],
+];
+
+test.for([
+  ['misses its own insert', 'internal', inTurn([INSERT, evenRows({})])],
+  ['misses its own update', 'internal', inTurn([['insert', 'a', 1]], [['w', 'a', 2], evenRows({})])],
+  ['misses a row that it has read', 'missing row', inTurn([INSERT], [FOUND, evenRows({})])],
+  ['loses a row between two selects', 'missing row', inTurn([INSERT], [evenRows({ a: 2 }), evenRows({})])],
+  [
+    'misses a row that is deleted only later',
+    'missing row',
+    inTurn([INSERT], [FOUND, evenRows({})], [['delete', 'a']]),
+  ],
+  [
+    'selects a deleted row before and after it has missed it',
+    'missing row',
+    inTurn([INSERT], [['delete', 'a']], [evenRows({ a: 2 }), NOT_FOUND, evenRows({ a: 2 })]),
+  ],
+] as const)('a transaction that %s violates every level', ([, kind, history]) => {
+  for (const level of LEVELS)
+    expect(verdictOn(predicates({ level }), history).anomalies, level).toMatchObject([{ kind }]);
+});
+
+test('read committed lets a row come and go during a transaction, as on a replica that catches up', () => {
+  const reader = [NOT_FOUND, evenRows({ a: 2 }), FOUND, evenRows({}), NOT_FOUND];
+  const history = inTurn([INSERT], [['delete', 'a']], reader);
+  expect(verdictOn(predicates({ level: 'read committed' }), history).valid).toBe(true);
+});
+
+test('only read uncommitted lets a delete that is rolled back hide a row', () => {
+  const history = inTurn([INSERT], [['delete', 'a'], 'fails'], [FOUND, evenRows({}), FOUND]);
+  const verdict = verdictOn(predicates({ level: 'read uncommitted' }), history) as TransactionVerdict;
+  expect([verdict.valid, verdict.levels['read committed']]).toEqual([true, 'unknown']);
+  expect(verdictOn(predicates({ level: 'read committed' }), history).valid).toBe(false);
+});
+
+test('a store in which each step sees the latest commits, or those of a replica, is never accused at read committed', () => {
+  const lags = fc.infiniteStream(fc.nat(3));
+  fc.assert(
+    fc.property(transactions(['insert', 'w', 'delete']), lags, (drawn, lag) => {
+      const tables: Table[] = [{}];
+      const all = drawn.map(({ input }) => {
+        const steps = input as RowStep[];
+        // Only transactions without writes run on the replica.
+        const isReadOnly = steps.every(([f]) => f === 'r' || f === 'rp');
+        let behind = isReadOnly ? tables.length - 1 : 0;
+        const results = steps.map((_, i) => {
+          behind = Math.min(behind, lag.next().value as number);
+          return execute(tables.at(-1 - behind) as Table, steps).results[i];
+        });
+        tables.push(execute(tables.at(-1) as Table, steps).table);
+        return results;
+      });
+      expect(verdictOn(predicates({ level: 'read committed' }), inTurn(...all)).anomalies).toEqual([]);
+    }),
+    { numRuns: runs(300) },
+  );
+});
+
 test('reads histories in the notation of Elle', () => {
   const { history } = readHistory(`
     {:process 0 :type :invoke :f :init :value {:x 1}}

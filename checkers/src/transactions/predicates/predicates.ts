@@ -26,6 +26,7 @@ import {
   type Rows,
   type RowTransaction,
 } from './steps.ts';
+import { anomaliesWithinTransactions } from './within-transaction.ts';
 import { strongestLevel } from '../supported-steps.ts';
 import { decode } from '../../history/values.ts';
 
@@ -40,8 +41,9 @@ import { decode } from '../../history/values.ts';
  *
  * A select also tells something about each row that it did not return: that row did not match (Adya 1999, section 4.4; Elle's
  * `closed-predicate`). Both kinds of facts become reads of registers, which {@link checkRwRegister} judges. Repeatable read, and the
- * levels below parallel snapshot isolation, allow phantoms, so only the returned rows count for them. The default level is
- * serializable. The number of reads is that of the selects times that of the rows in their table.
+ * levels below parallel snapshot isolation, allow phantoms, so only the returned rows count for them, and what
+ * {@link anomaliesWithinTransactions} finds. The default level is serializable.
+ * The number of reads is that of the selects times that of the rows in their table.
  *
  * If rows are updated or deleted, a select may miss a row because it is not there yet, or no longer. The likely reasons are tried
  * first (see {@link likelySources}). If they do not explain the history, each table is judged by itself, by a search for the others.
@@ -75,19 +77,39 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
     }
     all.push({ operation, steps: steps ?? [] });
   }
-  const wrong = all.flatMap(wrongRows);
-  if (wrong.length > 0)
-    return verdictFrom('', {
-      anomalies: examplesOf(wrong),
-      disproves: LEVELS,
-      extents: extentOfExamples(wrong, all.length, 'transactions'),
+  const byTable = groupBy(all, ({ operation }) => operation.key);
+  const violation = (anomalies: readonly Anomaly[], disproves: readonly Level[]): Verdict =>
+    verdictFrom('', {
+      anomalies: examplesOf(anomalies),
+      disproves,
+      extents: extentOfExamples(anomalies, all.length, 'transactions'),
     });
-  const tables = new Map(
-    Array.from(
-      groupBy(all, ({ operation }) => operation.key),
-      ([key, users]) => [key, tableOf(users)],
-    ),
-  );
+  const wrong = all.flatMap(wrongRows);
+  if (wrong.length > 0) return violation(wrong, LEVELS);
+  const within = (readsUncommitted: boolean): Anomaly[] =>
+    [...byTable.values()].flatMap((users) => anomaliesWithinTransactions(users, readsUncommitted));
+  const ofCommitted = within(false);
+  if (ofCommitted.length > 0) {
+    const ofAny = within(true);
+    if (ofAny.length > 0) return violation(ofAny, LEVELS);
+    const refuted = LEVELS.filter((each) => each !== 'read uncommitted');
+    if (level !== 'read uncommitted') return violation(ofCommitted, refuted);
+    const verdict = checkTables(all, byTable, level, context);
+    return verdict.valid === true ? passAt(level, { ...UNKNOWN_LEVELS, [level]: 'proven' }) : verdict;
+  }
+  return checkTables(all, byTable, level, context);
+}
+
+const UNKNOWN_LEVELS = Object.fromEntries(LEVELS.map((each) => [each, 'unknown'])) as Consistency;
+
+/** Judges the transactions as those of registers, see {@link asRegisters}. */
+function checkTables(
+  all: readonly RowTransaction[],
+  byTable: ReadonlyMap<unknown, readonly RowTransaction[]>,
+  level: Level,
+  context: CheckContext,
+): Verdict {
+  const tables = new Map(Array.from(byTable, ([key, users]) => [key, tableOf(users)]));
   const reads = [...tables.values()].reduce((sum, { values, selects }) => sum + values.size * selects, 0);
   const limit = tooLarge(READ_BYTES * reads, context);
   if (limit !== undefined) {
@@ -115,7 +137,7 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
   if (proof) return withFacts(proof, facts);
   const verdicts: TransactionVerdict[] = [];
   let violated = 0;
-  for (const users of groupBy(all, ({ operation }) => operation.key).values()) {
+  for (const users of byTable.values()) {
     verdicts.push(guessed(users) ?? together(users));
     if (verdicts.at(-1)?.valid === false && ++violated === VIOLATED_TABLES_MAX) break;
   }

@@ -1,0 +1,138 @@
+/**
+ * # What a single transaction may find of a row
+ *
+ * The levels that allow phantoms let a select miss a row that another transaction inserts or changes meanwhile. They do not excuse
+ * these two mistakes, which a transaction shows by itself:
+ *
+ * ```
+ *   insert a 2, select even values → {}               the select misses a write of its own transaction
+ *   read a → 2, select even values → {}               the select misses a row that no other transaction removes or changes
+ *   select → {a: 2}, read a → nothing, select → {a: 2}    a value that was written once cannot leave and come back
+ * ```
+ *
+ * The last two are how an index shows that it lacks a row, or keeps a deleted one.
+ */
+import type { Anomaly } from '../../checker.ts';
+import type { Operation } from '../../history.ts';
+import { print } from '../../linearizable/models/print.ts';
+import { anomaly } from '../../verdict-from.ts';
+import { describeStep, matches, type RowStep, type RowTransaction } from './steps.ts';
+
+/** A write of a row. `value` is `null` for a delete. */
+interface RowWrite {
+  readonly operation: Operation;
+  readonly value: unknown;
+}
+
+/** The value that a transaction last found in a row, and the step after that which missed it, if any. */
+interface Sighting {
+  readonly value: unknown;
+  readonly by: RowStep;
+  missedBy?: RowStep;
+}
+
+/**
+ * At most one anomaly for each successful transaction of a table. With `readsUncommitted`, transactions may see the writes of failed
+ * ones, so the rows that such transactions wrote are not judged. Takes time in the number of selects times the rows that their
+ * transactions have used.
+ */
+export function anomaliesWithinTransactions(
+  table: readonly RowTransaction[],
+  readsUncommitted: boolean,
+): Anomaly[] {
+  const writes = new Map<string, RowWrite[]>();
+  for (const { operation, steps } of table)
+    for (const [f, row, value = null] of steps) {
+      if (f === 'r' || f === 'rp' || (operation.outcome === 'fail' && !readsUncommitted)) continue;
+      if (!writes.get(String(row))?.push({ operation, value }))
+        writes.set(String(row), [{ operation, value }]);
+    }
+  for (const [row, all] of readsUncommitted ? writes : [])
+    if (all.some(({ operation }) => operation.outcome !== 'ok')) writes.delete(row);
+  return table.flatMap((transaction) =>
+    transaction.operation.outcome === 'ok'
+      ? (missedOwnWrite(transaction) ?? missingRow(transaction, writes) ?? [])
+      : [],
+  );
+}
+
+/** Whether a step would have returned a row with this value, and returned no row of that name. */
+function misses([f, subject, result = null]: RowStep, row: string, value: unknown): boolean {
+  if (f === 'rp') return matches(subject, value) && !Object.hasOwn(result ?? {}, row);
+  return f === 'r' && String(subject) === row && result === null && value !== null;
+}
+
+/** The rows that a step returned, with their values. */
+function rowsFoundBy([f, subject, result = null]: RowStep): (readonly [row: string, value: unknown])[] {
+  if (result === null) return [];
+  return f === 'rp' ? Object.entries(result ?? {}) : f === 'r' ? [[String(subject), result]] : [];
+}
+
+/** Only selects are judged here. A read by name that misses its transaction's write is found with the registers. */
+function missedOwnWrite({ operation, steps }: RowTransaction): Anomaly | undefined {
+  const own = new Map<string, RowStep>();
+  for (const step of steps) {
+    if (step[0] !== 'r' && step[0] !== 'rp') own.set(String(step[1]), step);
+    for (const [row, write] of step[0] === 'rp' ? own : [])
+      if (misses(step, row, write[2] ?? null))
+        return anomaly(
+          'internal',
+          [operation],
+          `T${operation.id}: ${describeStep(write)}, ${describeStep(step)}. The select did not return ${row}, although its own transaction had given that row the value ${print(write[2])}.`,
+        );
+  }
+  return undefined;
+}
+
+function missingRow(
+  { operation, steps }: RowTransaction,
+  writes: ReadonlyMap<string, readonly RowWrite[]>,
+): Anomaly | undefined {
+  const sightings = new Map<string, Sighting>();
+  const written = new Set<string>();
+  const report = (row: string, source: RowWrite, shown: readonly RowStep[], reason: string): Anomaly => ({
+    ...anomaly(
+      'missing row',
+      [operation, source.operation],
+      `T${operation.id}: ${shown.map(describeStep).join(', ')}. The ${shown[1][0] === 'rp' ? 'select' : 'read'} did not return ${row}, although the transaction had just found that row with the value ${print(source.value)}, which T${source.operation.id} wrote, and ${reason}.`,
+    ),
+    impossible: operation.id,
+  });
+  /** The write of a value, if there is only one. */
+  const sourceOf = (row: string, value: unknown): RowWrite | undefined => {
+    const sources = writes.get(row)?.filter((write) => print(write.value) === print(value));
+    return sources?.length === 1 ? sources[0] : undefined;
+  };
+  for (const step of steps) {
+    if (step[0] !== 'r' && step[0] !== 'rp') {
+      written.add(String(step[1]));
+      sightings.delete(String(step[1]));
+      continue;
+    }
+    for (const [row, sighting] of sightings) {
+      const source = misses(step, row, sighting.value) ? sourceOf(row, sighting.value) : undefined;
+      if (!source) continue;
+      sighting.missedBy ??= step;
+      const mayHide = (write: RowWrite): boolean =>
+        write.operation !== operation &&
+        !matches(step[0] === 'rp' ? step[1] : true, write.value) &&
+        // A transaction that began after this one had ended cannot have changed what it found.
+        !(write.operation.call > operation.return && write.operation.callTime > operation.callTime);
+      if (!writes.get(row)?.some(mayHide))
+        return report(row, source, [sighting.by, step], 'no transaction had deleted or changed it');
+    }
+    for (const [row, value] of rowsFoundBy(step)) {
+      const before = sightings.get(row);
+      const source = before?.missedBy && print(before.value) === print(value) && sourceOf(row, value);
+      if (source)
+        return report(
+          row,
+          source,
+          [before.by, before.missedBy as RowStep, step],
+          'found it again afterwards',
+        );
+      if (!written.has(row)) sightings.set(row, { value, by: step });
+    }
+  }
+  return undefined;
+}
