@@ -40,6 +40,8 @@ export interface CheckFileOptions {
   readonly type?: string | undefined;
   /** The checker that `type` names, if it is not one of this package. */
   readonly checker?: Checker | undefined;
+  /** Checkers of other packages, by name. One of them is chosen if no model is named and only it understands all operations. */
+  readonly others?: ReadonlyMap<string, () => Checker> | undefined;
   readonly read?: ReadOptions;
   /** With the model `staleness`: a read must return one of the last `k` versions. */
   readonly k?: number | undefined;
@@ -54,7 +56,7 @@ export interface CheckFileOptions {
   /** Memory limit of a search. Default: a quarter of the available memory, but at least 2000. */
   readonly megabytes?: number | undefined;
 
-  /** Called before the check if only part of the file could be read. */
+  /** Called before the check if only part of the file could be read, or if fields of its operations were ignored. */
   readonly onWarning?: (message: string) => void;
   /** Called with the result as soon as the verdict is known. The consistency map is added afterwards. */
   readonly onVerdict?: (result: FileResult) => void;
@@ -96,15 +98,17 @@ const VERDICTS = { true: 'pass', false: 'violation', unknown: 'undecided' } as c
  * folder that Jepsen wrote for a test. Throws an error that `explainError`
  * explains if the file cannot be read or an option does not apply to it.
  */
-export async function checkFile(path: string, options: CheckFileOptions = {}): Promise<FileResult> {
-  const { read = {}, onWarning = () => {} } = options;
+export async function checkFile(path: string, given: CheckFileOptions = {}): Promise<FileResult> {
+  const { read = {}, onWarning = () => {} } = given;
   const found = findJepsenHistory(path) ?? path;
   const contents = await readContents(found);
   const file = found === '-' ? 'stdin' : found;
   const recorded = readHistory(contents, { ...read, file });
   const { marks, format, torn, countedIn, clients } = recorded;
+  const options = { ...given, ...otherChecker(recorded.history, given) };
   const { began, context } = limits(options);
   if (torn) onWarning(tornAt(file, torn));
+  for (const warning of recorded.warnings) onWarning(warning);
   if (read.initial !== undefined && !FORMATS[format].takesInitial)
     throw new UsageError(`--initial: in a file of the format ${format}, registers begin with null`);
   const place = { ...read, format, file };
@@ -178,6 +182,24 @@ export async function checkFile(path: string, options: CheckFileOptions = {}): P
   const report = reportOf(combineAll(verdicts));
   const map = await mapOf(history, verdict, remaining(forMap));
   return { ...result, report: map?.some(({ proof }) => proof !== 'unknown') ? { ...report, map } : report };
+}
+
+/** The one of the `others` that a history suggests, if the checker that this package would choose lacks some of its operations. */
+function otherChecker(
+  history: History,
+  { models = [], type, others = new Map() }: CheckFileOptions,
+): Pick<CheckFileOptions, 'type' | 'checker'> | undefined {
+  if (type !== undefined || models.length > 0) return undefined;
+  const understands = (description: CheckerDescription, operations: History): boolean =>
+    description.operations !== undefined && unsupportedOperations(operations, description).length === 0;
+  const suitable = [...others].flatMap(([name, make]) => {
+    const checker = make();
+    return understands(descriptionOf(checker), history) ? { type: name, checker } : [];
+  });
+  if (suitable.length !== 1) return undefined;
+  const registers = asRegisters(history) ?? history;
+  const own = suggestChecker(registers);
+  return own !== undefined && understands(descriptionNamed(own), registers) ? undefined : suitable[0];
 }
 
 /** The consistency map, if the verdict is about registers. */

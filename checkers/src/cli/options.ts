@@ -91,6 +91,7 @@ export function parseOptions(
   const format = oneOf('--format', values.format, byName(FORMAT_NAMES));
   return {
     ...parseModel(values.model, others),
+    ...(others.size > 0 && { others }),
     read: {
       format,
       failedCas,

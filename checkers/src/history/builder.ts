@@ -33,6 +33,8 @@ export class TableBuilder<Ops extends Operations = Operations> {
   readonly keys: Dictionary<Key> = new Dictionary();
   readonly nodes: Dictionary<string> = new Dictionary();
   readonly errors: Dictionary<string> = new Dictionary();
+  /** Whether the end of an operation has named another key than its call. */
+  hasConflictingKeys = false;
   #length = 0;
   #columns = emptyColumns();
   /** The row of each process's last operation while it is pending, otherwise −1. After an `info`, it is `-2 - row`. */
@@ -41,6 +43,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
   #expected = 1024;
   /** The number of rows that have a session. */
   #withSession = 0;
+  #redirectedReads: Record<number, { readonly call: number; readonly callTime: number }> | undefined;
 
   /**
    * Prepares for about this number of rows, so that they need not be moved. Rows that are not added take no memory. Throws
@@ -106,7 +109,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
   /**
    * Adds the end of an operation. `outcome` is {@link OK}, `FAIL` or {@link INFO}. An `ok` or `fail` may
    * follow an `info` of the same operation: its answer came late. `node` is the one that answered, if it was not the one
-   * that was asked. Returns why the event is invalid here, or `undefined`.
+   * that was asked. `key` counts if the call has none. Returns why the event is invalid here, or `undefined`.
    */
   endOf(
     index: number,
@@ -117,6 +120,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     output: number,
     error: number,
     node = -1,
+    key?: Key,
   ): string | undefined {
     const pending = this.#pending.get(process) ?? -1;
     const row = pending < 0 && outcome !== INFO ? -2 - pending : pending;
@@ -133,7 +137,12 @@ export class TableBuilder<Ops extends Operations = Operations> {
     if (outcome === OK)
       to.output[row] = output === NOTHING && this.names.entries[f] === 'read' ? NULL : output;
     to.error[row] = error;
+    const asked = to.node[row];
+    if (node >= 0 && asked >= 0 && node !== asked && outcome === OK && this.names.entries[f] === 'read')
+      (this.#redirectedReads ??= {})[asked] = { call: to.call[row], callTime: to.callTime[row] };
     if (node >= 0) to.node[row] = node;
+    if (key !== undefined && to.key[row] < 0) to.key[row] = this.keys.indexOf(key);
+    else if (key !== undefined && key !== this.keys.entries[to.key[row]]) this.hasConflictingKeys = true;
     to.returnTime[row] = time;
     return undefined;
   }
@@ -160,6 +169,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
       keys: this.keys.entries,
       nodes: this.nodes.entries,
       errors: this.errors.entries,
+      ...(this.#redirectedReads && { redirectedReads: this.#redirectedReads }),
       values: lists ? Object.assign(this.encoder.values, { lists }) : this.encoder.values,
       ...columns,
     });

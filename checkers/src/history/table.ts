@@ -73,7 +73,7 @@ export function mapColumns(columns: Columns, replace: (column: Column) => Column
 
 /** A history of the given rows, in this order. Its ids start at 0; `origin` maps them to the original ones. */
 export function select<Ops extends Operations>(history: History<Ops>, rows: ArrayLike<number>): History<Ops> {
-  const { names, keys, nodes, errors, values } = history;
+  const { names, keys, nodes, errors, values, redirectedReads } = history;
   const columns = mapColumns(history, (column) => gather(column, rows));
   return historyWith({
     length: rows.length,
@@ -82,6 +82,7 @@ export function select<Ops extends Operations>(history: History<Ops>, rows: Arra
     nodes,
     errors,
     values,
+    ...(redirectedReads && { redirectedReads }),
     ...columns,
     origin: new Int32Array(rows),
   });

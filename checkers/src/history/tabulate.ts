@@ -103,5 +103,6 @@ export function add<Ops extends Operations>(
     code,
     error === undefined ? -1 : builder.errors.indexOf(error),
     node,
+    key,
   );
 }

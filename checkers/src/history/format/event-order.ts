@@ -22,7 +22,7 @@ export interface Ordered<T> {
  * The events of a file in the order in which they happened. Logs that were merged, or grouped by client, are in another one,
  * which accuses correct systems and hides violations.
  *
- * Indexes decide if each event has its own. Otherwise the lines do, unless times contradict them ({@link LineOrder}). Then
+ * Indexes decide if each event has its own, but not if each client numbers its own events. Otherwise the lines do, unless times contradict them ({@link LineOrder}). Then
  * the times decide if they differ, and the file is a sequence of logs, or one whose newest line is the first. Throws the
  * error that `malformed` creates for anything else, such as two runs in one file. Times also decide if each call was
  * written together with its return ({@link LateCalls}). O(n log n), and linear if events are in order.
@@ -37,6 +37,7 @@ export function inOrder<T>(
     Array.from(moments.keys())
       .toSorted((a, b) => value(moments[a]) - value(moments[b]))
       .map((i) => events[i]);
+  let areLogsOfClients = false;
   if (moments.every(({ index }) => isIndex(index))) {
     const isLater = ({ index }: Moment, i: number): boolean =>
       i === 0 || (index as number) >= (moments[i - 1]?.index as number);
@@ -49,18 +50,25 @@ export function inOrder<T>(
     const repeated = moments.findIndex(
       ({ index, isCall }) => isCall && calls.size === calls.add(index).size && !isSorted,
     );
-    if (repeated >= 0)
+    if (repeated >= 0 && !isNumberedByClients(moments))
       throw malformed(
         events[repeated],
         'each call to have an index of its own; if the file holds several runs, check each alone',
         `${String(moments[repeated]?.index)} again`,
+      );
+    areLogsOfClients = repeated >= 0 && isGroupedByClient(moments);
+    if (areLogsOfClients && moments.some(({ time }) => Number.isNaN(time)))
+      throw malformed(
+        events[repeated],
+        'times, because each client has its own log and numbers its own events; nothing else tells in which order those of different clients happened',
+        `the index ${String(moments[repeated]?.index)} again`,
       );
   }
   const lines = new LineOrder();
   const contradicting = moments.findIndex((moment) => !lines.add(moment));
   if ((contradicting >= 0 || lines.isDoubtful) && isSequenceOfLogs(moments))
     return { events: sorted(({ time }) => time), by: 'time' };
-  const byTimes = byTimesOfOperations(events, momentOf);
+  const byTimes = byTimesOfOperations(events, momentOf, areLogsOfClients);
   if (byTimes) return byTimes;
   if (contradicting < 0) return { events, by: 'line' };
   throw malformed(
@@ -70,18 +78,36 @@ export function inOrder<T>(
   );
 }
 
+/** Whether the calls of each client have increasing numbers. In a file of several runs, those of a client begin again. */
+function isNumberedByClients(moments: readonly Moment[]): boolean {
+  const last = new Map<unknown, number>();
+  return moments.every(({ index, process, isCall }) => {
+    const isLater = !isCall || (index as number) > (last.get(process) ?? -1);
+    if (isCall) last.set(process, index as number);
+    return isLater;
+  });
+}
+
+/** Whether all events of each client stand together. */
+function isGroupedByClient(moments: readonly Moment[]): boolean {
+  const processes = moments.filter(isOfClient).map(({ process }) => process);
+  const groups = processes.filter((process, i) => i === 0 || process !== processes[i - 1]);
+  return new Set(groups).size === groups.length;
+}
+
 /**
- * The events in the order of their times, if calls were written together with their returns. Operations of different clients
- * that share a time overlap, because the clock may be coarse. `undefined` for other files, and if the times of a client go back.
+ * The events in the order of their times, if calls were written together with their returns, or the file is known to be one log for each
+ * client. Operations of different clients that share a time overlap, because the clock may be coarse. `undefined` for other files, and if the times of a client go back.
  */
 function byTimesOfOperations<T>(
   events: readonly T[],
   momentOf: (event: T) => Moment,
+  areLogsOfClients = false,
 ): Ordered<T> | undefined {
   const moments = events.map(momentOf);
   const late = new LateCalls();
   for (const moment of moments) if (isOfClient(moment)) late.add(moment);
-  if (!late.wereWrittenWithReturns) return undefined;
+  if (!areLogsOfClients && !late.wereWrittenWithReturns) return undefined;
   const latest = new Map<unknown, Place>();
   const places: Place[] = [];
   for (const moment of moments) {

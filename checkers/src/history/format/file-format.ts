@@ -1,5 +1,6 @@
 import type { Operations } from '../../history.ts';
 import type { Tabulated } from '../tabulate.ts';
+import type { IgnoredFields } from './ignored-fields.ts';
 import type { Position } from './malformed.ts';
 import type { Torn } from './lines.ts';
 import type { Semantics } from './semantics.ts';
@@ -14,6 +15,8 @@ export interface FileFormat {
   readonly matches: (beginning: string, source: Source) => boolean;
   /** Whether the format leaves the initial value of registers open, so that `initial` applies. */
   readonly takesInitial: boolean;
+  /** The fields of an operation that it reads, for the warning about other ones. */
+  readonly fields?: readonly string[];
   readonly read: (source: Source, options: FormatOptions) => ReadHistory;
 }
 
@@ -27,6 +30,8 @@ export interface FormatOptions extends Partial<Semantics> {
   readonly keyed?: boolean;
   /** The initial value of registers. It is read as `null`, like nil. Default: nil. */
   readonly initial?: unknown;
+  /** Receives what the file says about operations and the history does not keep. */
+  readonly ignored?: IgnoredFields;
   /** Called with the index of each event and its position in the file. If an index occurs again, the last call is right. */
   readonly onEvent?: (index: number, position: Position) => void;
 }

@@ -101,6 +101,7 @@ class EventTable extends FileTable {
   readonly clock = new RunClock();
   readonly #translator: Translator;
   readonly #options: FormatOptions;
+  #hasSessions = false;
 
   constructor(events: EventFile, options: FormatOptions) {
     super();
@@ -112,13 +113,28 @@ class EventTable extends FileTable {
   add(recorded: RecordedEvent, index: number, time: number): void {
     const event = this.#translator.translate(recorded, index, time);
     if (event.type === 'mark') return void this.marks.push(event);
-    this.#options.onEvent?.(index, recorded);
+    const { onEvent, ignored } = this.#options;
+    onEvent?.(index, recorded);
+    if (recorded.otherFields?.length) ignored?.add(recorded.otherFields, recorded.line);
+    this.#hasSessions ||= event.session !== undefined;
     const problem = add(this.builder, event);
     if (problem !== undefined)
       throw new MalformedHistory(
         { file: this.#options.file, line: recorded.line, column: recorded.column },
         `an event that can come next (${this.clients.withNames(problem)})`,
       );
+  }
+
+  override finish(torn: Torn | undefined, countedIn?: ReadHistory['countedIn']): ReadHistory {
+    const read = super.finish(torn, countedIn);
+    const { ignored } = this.#options;
+    if (this.#hasSessions && read.history.session === read.history.process)
+      ignored?.note(
+        'ignored the field "session", because a call lacks it or two operations of one session overlap. Each process counts as a session',
+      );
+    if (this.builder.hasConflictingKeys)
+      ignored?.note('a completion names another key than its call. The key of the call counts');
+    return read;
   }
 }
 

@@ -71,12 +71,23 @@ export class JepsenTranslator implements Translator {
       [outcome, value] = ['ok', false];
     else {
       value = undefined;
-      if (error !== undefined && error !== null)
-        reason = typeof error === 'string' ? error : printJson(error);
+      reason = textOf(error);
     }
     const session = this.#clients.sessionOf(event.session);
+    const node = textOf(event.node);
     // Always the same fields, because V8 creates such objects ten times faster.
-    return { index, time, process, session, type: outcome, f, key, value, error: reason } as HistoryEvent;
+    return {
+      index,
+      time,
+      process,
+      session,
+      node,
+      type: outcome,
+      f,
+      key,
+      value,
+      error: reason,
+    } as HistoryEvent;
   }
 
   /**
@@ -123,7 +134,7 @@ export class JepsenTranslator implements Translator {
 
   #splitKey(event: RecordedEvent): { key: Key | undefined; value: unknown } {
     const { key, value } = event;
-    if (isKey(key)) return { key: keyOf(key), value };
+    if (key !== undefined && key !== null) return { key: keyOf(key), value };
     // The key of a completion is that of its call.
     if (!this.#options.keyed || (event.type !== 'invoke' && (value ?? null) === null))
       return { key: undefined, value };
@@ -184,6 +195,12 @@ const WITHOUT_INPUT = new Set<unknown>([
 
 /** What a register with another initial value than nil holds after a write of nil. */
 const DELETED = 'nil (deleted)';
+
+/** The name of a node or the text of an error, which another program may write in any form. */
+export function textOf(value: unknown): string | undefined {
+  if (value === undefined || value === null) return undefined;
+  return typeof value === 'string' ? value : printJson(value);
+}
 
 /** Whether a value is a number or a name, which most keys are. */
 export function isKey(value: unknown): value is string | number | bigint {

@@ -17,10 +17,15 @@ import { blocksOf, type Source } from './source.ts';
 
 const AS_JEPSEN: Semantics = { failedCas: 'did not happen' };
 
+/** The fields that all kinds of operations may have, and those of single kinds. */
+const COMMON_FIELDS = ['index', 'time', 'process', 'type', 'f', 'key', 'value', 'error', 'session', 'node'];
+const FIELDS = [...COMMON_FIELDS, 'refused', 'seek-to-beginning?'];
+
 /** The maps of Jepsen and Knossos, one after another or in a vector. Any file may be such. */
 export const edn: FileFormat = {
   matches: () => true,
   takesInitial: true,
+  fields: COMMON_FIELDS,
   read: (source, options) => readJepsen(source, 'edn', AS_JEPSEN, options),
 };
 
@@ -30,6 +35,7 @@ export const jepsenJson: FileFormat = {
     /^\s*\[\s*(\{\s*"|\]?\s*$)/.test(beginning) ||
     (/^\s*\{\s*"[^"]*"\s*:/.test(beginning) && /^\s*\{[^}]*\n/.test(beginning)),
   takesInitial: true,
+  fields: COMMON_FIELDS,
   read: (source, options) => readJepsen(source, 'json', AS_JEPSEN, options),
 };
 
@@ -58,6 +64,7 @@ export const jepsenLog: FileFormat = {
 export const porcupineKv: FileFormat = {
   matches: (beginning) => /:f :(get|put|append)\b/.test(beginning) && /:key /.test(beginning),
   takesInitial: false,
+  fields: COMMON_FIELDS,
   read: (source, options) => readJepsen(source, 'edn', AS_JEPSEN, options),
 };
 
@@ -104,20 +111,6 @@ function readJepsen(
   return read(!guess);
 }
 
-const FIELDS = [
-  'index',
-  'time',
-  'process',
-  'type',
-  'f',
-  'key',
-  'value',
-  'error',
-  'refused',
-  'seek-to-beginning?',
-  'session',
-];
-
 function eachMap(
   source: Source,
   file: string,
@@ -139,14 +132,21 @@ function eachMap(
       ? { process: value[0], type: value[1], f: value[2], value: value[3] }
       : value;
     const values = FIELDS.map((field) => map[field]);
-    return visit(eventOf(values, position), lines);
+    const others = Object.keys(map).filter((field) => !FIELDS.includes(field));
+    return visit(eventOf(values, position, others), lines);
   };
   const parser = notation === 'json' ? new JsonParser(file) : new EdnParser(file, isEvent);
-  return eachValue(lines, parser, parsed, () => visit(eventOf(lines.values, lines), lines));
+  return eachValue(lines, parser, parsed, () =>
+    visit(eventOf(lines.values, lines, lines.otherFields), lines),
+  );
 }
 
 /** The event with these values of {@link FIELDS}. */
-function eventOf(values: readonly unknown[], { line, column }: Position): RecordedEvent {
+function eventOf(
+  values: readonly unknown[],
+  { line, column }: Position,
+  otherFields: readonly string[],
+): RecordedEvent {
   return {
     line,
     column,
@@ -158,9 +158,11 @@ function eventOf(values: readonly unknown[], { line, column }: Position): Record
     key: values[5],
     value: values[6],
     error: values[7],
-    refused: values[8],
-    fromBeginning: values[9],
-    session: values[10],
+    session: values[8],
+    node: values[9],
+    refused: values[10],
+    fromBeginning: values[11],
+    otherFields,
   };
 }
 

@@ -5,17 +5,31 @@ import { isNemesis, type Clients } from './clients.ts';
 import type { FileFormat, ReadHistory } from './file-format.ts';
 import { fromEvents } from './from-events.ts';
 import type { RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
-import { markOf } from './jepsen-translator.ts';
+import { markOf, textOf } from './jepsen-translator.ts';
 import { LineScanner } from './line-scanner.ts';
 import type { Torn } from './lines.ts';
 import type { MalformedHistory } from './malformed.ts';
 import { isTime } from './run-clock.ts';
 import type { Source } from './source.ts';
 
+const FIELDS: readonly string[] = [
+  'index',
+  'time',
+  'process',
+  'type',
+  'f',
+  'key',
+  'value',
+  'node',
+  'error',
+  'session',
+];
+
 /** The format of this package. A refused compare-and-set is recorded as `ok` with `false`, so a failed one did not take effect. */
 export const jsonl: FileFormat = {
   matches: (beginning) => /^\s*\{\s*"[^"]*"\s*:/.test(beginning),
   takesInitial: false,
+  fields: FIELDS,
   read: (source, options) =>
     fromEvents(
       {
@@ -45,19 +59,6 @@ export function readJsonl<Ops extends Operations = Operations>(
 export function printEvent(event: HistoryEvent | Mark): string {
   return printJson(event);
 }
-
-const FIELDS: readonly string[] = [
-  'index',
-  'time',
-  'process',
-  'type',
-  'f',
-  'key',
-  'value',
-  'node',
-  'error',
-  'session',
-];
 
 const EVENT = 'an event, {"index":…,"type":…}';
 
@@ -111,6 +112,7 @@ function eventOf(lines: LineScanner, isNumbered: boolean): RecordedEvent {
     node: values[7],
     error: values[8],
     session: values[9],
+    otherFields: lines.otherFields,
   };
 }
 
@@ -134,12 +136,6 @@ function translator(clients: Clients): Translator {
       } as HistoryEvent;
     },
   };
-}
-
-/** No verdict depends on nodes and errors, so they may be anything that another program writes. */
-function textOf(value: unknown): string | undefined {
-  if (value === undefined || value === null) return undefined;
-  return typeof value === 'string' ? value : printJson(value);
 }
 
 function markIn(lines: LineScanner): object {

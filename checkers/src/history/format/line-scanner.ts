@@ -5,6 +5,8 @@ import { parseJsonAt, type Torn } from './lines.ts';
 import { MalformedHistory } from './malformed.ts';
 import { blocksOf, lengthOf, type Source } from './source.ts';
 
+const NO_FIELDS: readonly string[] = [];
+
 /**
  * Goes through the lines of a file, and parses those that hold one flat record, in JSON or in EDN:
  *
@@ -25,6 +27,8 @@ export class LineScanner {
   column = 1;
   /** After a successful scan, the value of each field that was asked for; `undefined` if the line lacks it. */
   readonly values: unknown[];
+  /** After a successful scan or parse, the names of the line's other fields. */
+  otherFields: readonly string[] = NO_FIELDS;
   readonly source: Source;
 
   readonly #file: string;
@@ -116,6 +120,7 @@ export class LineScanner {
     if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
       throw this.error(record, text);
     this.#fields.forEach((field, i) => (this.values[i] = parsed[field]));
+    this.otherFields = Object.keys(parsed).filter((field) => !this.#fields.includes(field));
     return parsed;
   }
 
@@ -148,6 +153,7 @@ export class LineScanner {
     const values = this.values;
     const isJson = this.#isJson;
     for (let i = 0; i < values.length; i++) values[i] = undefined;
+    this.otherFields = NO_FIELDS;
     let at = afterSpaces(bytes, this.#start);
     // Jepsen may print the name of its record: `#jepsen.history.Op{…}`.
     if (!isJson && bytes[at] === HASH && isLowerCase(bytes[at + 1])) while (IN_KEYWORD[bytes[++at]] === 1);
@@ -164,7 +170,10 @@ export class LineScanner {
         const value = isDigit(bytes[at]) ? this.#number(at) : this.#value(at, field);
         if (value === undefined || values[field] !== undefined) return false;
         values[field] = value;
-      } else if (!this.#skip(at, 1)) return false;
+      } else {
+        this.otherFields = [...this.otherFields, words.texts[word]];
+        if (!this.#skip(at, 1)) return false;
+      }
       if (this.#closes(CLOSE_MAP)) break;
       at = this.#afterSeparator();
       if (at < 0) return false;

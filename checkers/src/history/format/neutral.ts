@@ -1,7 +1,7 @@
 import { printJson } from '../../exact-json.ts';
 import type { Outcome } from '../../history.ts';
 import { OUTCOMES } from '../table.ts';
-import type { FileFormat } from './file-format.ts';
+import type { FileFormat, FormatOptions } from './file-format.ts';
 import { fromOperations, type VisitOperation } from './from-operations.ts';
 import { isKey } from './jepsen-translator.ts';
 import { LineScanner } from './line-scanner.ts';
@@ -19,7 +19,7 @@ export const neutral: FileFormat = {
   takesInitial: false,
   read: (source, options) =>
     fromOperations(
-      { each: (visit) => eachOperation(source, options.file, visit), hasTimes: false, overlap: 'impossible' },
+      { each: (visit) => eachOperation(source, options, visit), hasTimes: false, overlap: 'impossible' },
       options,
     ),
 };
@@ -40,7 +40,11 @@ type Fields = readonly [
   number | bigint | null,
 ];
 
-function eachOperation(source: Source, file: string, visit: VisitOperation): Torn | undefined {
+function eachOperation(
+  source: Source,
+  { file, ignored }: FormatOptions,
+  visit: VisitOperation,
+): Torn | undefined {
   const lines = new LineScanner(source, file, 'json', FIELDS);
   return lines.eachLine(() => {
     if (!lines.scan() && !lines.parse('one operation, {"p":…,"f":…}')) return;
@@ -50,6 +54,7 @@ function eachOperation(source: Source, file: string, visit: VisitOperation): Tor
       const column = Math.max(0, lines.text().indexOf(`"${field}"`)) + 1;
       throw lines.error(`"${field}" to be ${what}`, printJson(lines.values[FIELDS.indexOf(field)]), column);
     }
+    ignored?.add(lines.otherFields, lines.line);
     const [p, f, k, a, o, t, i, e] = lines.values as unknown as Fields;
     const operation = {
       line: lines.line,

@@ -1,7 +1,7 @@
 import { printJson } from '../../exact-json.ts';
 import { eachValue } from './each-value.ts';
 import { etcdSteps, isEtcdOperation, isEtcdRequest, type PorcupineOperation, type Step } from './etcd.ts';
-import type { FileFormat } from './file-format.ts';
+import type { FileFormat, FormatOptions } from './file-format.ts';
 import { fromOperations, type VisitOperation } from './from-operations.ts';
 import { JsonParser } from './json-parser.ts';
 import { LineScanner } from './line-scanner.ts';
@@ -32,7 +32,7 @@ export const porcupineJson: FileFormat = {
   takesInitial: false,
   read: (source, options) =>
     fromOperations(
-      { each: (visit) => eachStep(source, options.file, visit), hasTimes: true, overlap: 'another client' },
+      { each: (visit) => eachStep(source, options, visit), hasTimes: true, overlap: 'another client' },
       options,
     ),
 };
@@ -47,7 +47,17 @@ interface Placed {
 
 const FIELDS = ['ClientId', 'ClientID', 'Input', 'Call', 'Output', 'Return', 'Kind', 'Value', 'Id'];
 
-function eachStep(source: Source, file: string, visit: VisitOperation): Torn | undefined {
+/** The fields that are read, in lower case. Porcupine uses `Metadata` only for its pictures. */
+const OPERATION_FIELDS = [...FIELDS, 'Metadata'].map((field) => field.toLowerCase());
+const INPUT_FIELDS = ['op', 'type', 'kind', 'f', 'method', 'key', 'value'];
+const OUTPUT_FIELDS = ['unknown', 'err', 'error', 'exists', 'found', 'value', 'ok'];
+
+function otherFieldsOf(fields: unknown, known: readonly string[]): string[] {
+  if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) return [];
+  return Object.keys(fields).filter((field) => !known.includes(field.toLowerCase()));
+}
+
+function eachStep(source: Source, { file, ignored }: FormatOptions, visit: VisitOperation): Torn | undefined {
   const lines = new LineScanner(source, file, 'json', FIELDS);
   const addStep = ({ ClientId, Call, Return }: PorcupineOperation, step: Step, line: number): void => {
     if (Return < Call)
@@ -61,6 +71,8 @@ function eachStep(source: Source, file: string, visit: VisitOperation): Torn | u
   const add = ({ value, line }: Placed): void => {
     const operation = operationOf(value, { file, line });
     addStep(operation, stepOf(operation, { file, line }), line);
+    ignored?.add(otherFieldsOf(operation.Input, INPUT_FIELDS), line);
+    ignored?.add(otherFieldsOf(operation.Output, OUTPUT_FIELDS), line);
   };
   /** Events, and etcd's requests, can only be understood together. The first value tells whether the file has such. */
   const kept: Placed[] = [];
@@ -71,7 +83,15 @@ function eachStep(source: Source, file: string, visit: VisitOperation): Torn | u
     else add({ value, line });
     return true;
   };
-  const torn = eachValue(lines, new JsonParser(file), found, () => {
+  const parsed = (value: unknown, position: { readonly line: number }): boolean => {
+    ignored?.add(otherFieldsOf(value, OPERATION_FIELDS), position.line);
+    return found(value, position);
+  };
+  const torn = eachValue(lines, new JsonParser(file), parsed, () => {
+    ignored?.add(
+      lines.otherFields.filter((field) => field !== 'Metadata'),
+      lines.line,
+    );
     const [ClientId, ClientID, Input, Call, Output, Return, Kind, Value, Id] = lines.values;
     return found({ ClientId, ClientID, Input, Call, Output, Return, Kind, Value, Id }, lines);
   });

@@ -2,6 +2,7 @@ import type { Operations } from '../../history.ts';
 import { dbcop } from './dbcop.ts';
 import { decodeText } from './decode-text.ts';
 import type { FileFormat, FormatOptions, ReadHistory } from './file-format.ts';
+import { IgnoredFields } from './ignored-fields.ts';
 import { edn, jepsenJson, jepsenLog, jepsenText, porcupineKv } from './jepsen.ts';
 import { jsonl } from './jsonl.ts';
 import type { Position } from './malformed.ts';
@@ -43,21 +44,23 @@ export const FORMATS: Readonly<Record<Format, FileFormat>> = {
 
 export const FORMAT_NAMES = Object.keys(FORMATS) as readonly Format[];
 
-export interface ReadOptions extends Partial<Omit<FormatOptions, 'onEvent'>> {
+export interface ReadOptions extends Partial<Omit<FormatOptions, 'onEvent' | 'ignored'>> {
   /** Default: detected from the beginning of the file. */
   readonly format?: Format;
 }
 
 /**
- * Reads a history in any of the formats that the README lists. Throws a `MalformedHistory` that names the position. Linear,
- * unless events must be sorted.
+ * Reads a history in any of the formats that the README lists. Throws a `MalformedHistory` that names the position.
+ * `warnings` name the fields of operations that were ignored, although they might change a verdict. Linear, unless events must be sorted.
  */
 export function readHistory<Ops extends Operations = Operations>(
   source: Source,
   { format: given, file = 'history', ...options }: ReadOptions = {},
-): ReadHistory<Ops> & { readonly format: Format } {
+): ReadHistory<Ops> & { readonly format: Format; readonly warnings: readonly string[] } {
   const format = given ?? detectFormat(source);
-  return { ...(FORMATS[format].read(source, { ...options, file }) as unknown as ReadHistory<Ops>), format };
+  const ignored = new IgnoredFields();
+  const read = FORMATS[format].read(source, { ...options, file, ignored }) as unknown as ReadHistory<Ops>;
+  return { ...read, format, warnings: ignored.warnings(file, FORMATS[format].fields) };
 }
 
 /** Detects the format from the content of a file. The name of the file does not matter. */

@@ -17,6 +17,8 @@ export interface RecordedEvent extends Position {
   readonly refused?: unknown;
   /** Whether a consumer that is assigned logs begins with their first entries. */
   readonly fromBeginning?: unknown;
+  /** The names of its fields that the format does not define. */
+  readonly otherFields?: readonly string[];
   /** When a logger wrote it, in ms. */
   readonly logged?: number;
 }

@@ -27,7 +27,9 @@ export const transactionLines: FileFormat = {
     return fromTransactions(
       (visit) =>
         lines.eachLine(() => {
-          if (lines.scan() || lines.parse(TRANSACTION)) visit(transactionOf(lines, initial));
+          if (!lines.scan() && !lines.parse(TRANSACTION)) return;
+          options.ignored?.add(lines.otherFields, lines.line);
+          visit(transactionOf(lines, initial));
         }),
       options,
     );
