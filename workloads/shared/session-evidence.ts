@@ -11,7 +11,7 @@ export function needMovingSessions(models: readonly ModelName[]): boolean {
 /** For {@link Workload.sometimes}: sessions have moved. */
 export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evidence<Ops> {
   return nodes > 1
-    ? { 'a session moved to another node': (history) => isOneNode(history) || hasMoved(history) }
+    ? { 'a session moved to another node': (history) => hasFixedNodes(history) || hasMoved(history) }
     : {};
 }
 
@@ -24,9 +24,18 @@ export function sessionsMet<Ops extends Operations>({ nodes, clients }: RunSize)
     : { 'a session read what another had written': met };
 }
 
-/** All clients were sent to the same node, such as a leader. The system has acted as a single node, so there was nowhere to move. */
-function isOneNode({ node }: Pick<History, 'node'>): boolean {
-  return node.every((one) => one === node[0]);
+/** One node answered all clients, such as a leader. The system has acted as a single node. */
+function isOneNode({ node, outcome }: Pick<History, 'node' | 'outcome'>): boolean {
+  return new Set(node.filter((_, id) => outcome[id] === OK)).size <= 1;
+}
+
+/** All operations of one name were answered by one node, such as writes by the primary and reads by its replica. There was nowhere to move. */
+function hasFixedNodes({ f, node, outcome }: Pick<History, 'f' | 'node' | 'outcome'>): boolean {
+  const nodes = new Map<unknown, number>();
+  return node.every((at, id) => {
+    if (outcome[id] === OK && !nodes.has(f[id])) nodes.set(f[id], at);
+    return outcome[id] !== OK || nodes.get(f[id]) === at;
+  });
 }
 
 /** Only operations of one name are compared, since a client may send its writes to another node than its reads. */

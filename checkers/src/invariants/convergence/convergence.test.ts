@@ -5,6 +5,7 @@ import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { objectHistory } from '../../testing/object-history.ts';
 import type { Verdict } from '../../checker.ts';
 import type { History } from '../../history.ts';
+import { tabulate } from '../../history/tabulate.ts';
 import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { convergence } from './convergence.ts';
 
@@ -287,4 +288,39 @@ test('converged replicas pass; a replica that lacks an element is found', () => 
 
 test('a negative time to converge is rejected', () => {
   expect(() => convergence({ withinMs: -1 })).toThrow('a non-negative number of milliseconds, not -1');
+});
+
+describe('nodes that do not answer reads themselves', () => {
+  /** Operations one after the other: the node that is asked, the operation, and the node that answers it, or its failure. */
+  const verdictOn = (
+    ...all: readonly (readonly [asked: string, f: string, by: string])[]
+  ): Verdict['valid'] => {
+    const events = all.flatMap(([asked, f, by], process) => [
+      { process, f, type: 'invoke', node: asked, value: f === 'write' ? 1 : undefined },
+      by === 'fail' ? { process, f, type: by } : { process, f, type: 'ok', node: by, value: 1 },
+    ]);
+    return (convergence().check(tabulate(events).history, unlimited()) as Verdict).valid;
+  };
+
+  test('need not, if they pass them on to the primary', () => {
+    expect(verdictOn(['n2', 'write', 'n1'], ['n1', 'read', 'n1'], ['n2', 'read', 'n1'])).toBe(true);
+  });
+
+  test('need not, if they are the primary and pass them on to a replica', () => {
+    expect(verdictOn(['n1', 'write', 'n1'], ['n1', 'read', 'n2'], ['n2', 'read', 'n2'])).toBe(true);
+  });
+
+  test('need not, if they have always refused them', () => {
+    expect(verdictOn(['n1', 'write', 'n1'], ['n1', 'read', 'n1'], ['n2', 'read', 'fail'])).toBe(true);
+  });
+
+  test('leave the result open, if they answered them earlier and fail in the end', () => {
+    const earlier = ['n1', 'n2'].map((node) => [node, 'read', node] as const);
+    const last = [['n1', 'read', 'n1'] as const, ['n2', 'read', 'fail'] as const];
+    expect(verdictOn(['n1', 'write', 'n1'], ...earlier, ['n1', 'write', 'n1'], ...last)).toBe('unknown');
+  });
+
+  test('leave the result open, if no node answers', () => {
+    expect(verdictOn(['n1', 'write', 'n1'], ['n1', 'read', 'fail'], ['n2', 'read', 'fail'])).toBe('unknown');
+  });
 });

@@ -10,7 +10,7 @@ import { canonical } from '../../history/values.ts';
 import { duration, keyPhrase } from '../../phrases.ts';
 import { judgeFinalReads, countElements, deliveryTimes } from './acknowledged.ts';
 import { Comparison, elementsOf, updateValue } from './contents.ts';
-import { replicaOf, replicasOf, withReadsFrom, type Replicas } from './replicas.ts';
+import { readableNodes, replicaOf, replicasOf, withReadsFrom, type Replicas } from './replicas.ts';
 import { verdictFrom, anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { isMissing, UPDATE } from '../../forms.ts';
@@ -70,8 +70,7 @@ const EFFECTS_ON_KEYS = {
 };
 
 function check(history: History, withinMs: number, context: CheckContext): Verdict {
-  const nodes = new Set<string>();
-  for (let row = 0; row < history.length; row++) nodes.add(replicaOf(history, row));
+  const { all: nodes, required } = readableNodes(history, context.healedAt ?? -Infinity);
   const counts = { nodes: nodes.size, keys: 0, 'keys diverged': 0, 'reads after the last update': 0 };
   const time = { least: 0, most: 0 };
   const totals = { acknowledged: 0, missing: 0, found: 0, reads: 0, differing: 0 };
@@ -97,7 +96,9 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     const { replicas, pairs, finalReads } = judgeKey(history, all, comparison, withinMs, context);
     counts.keys++;
     counts['reads after the last update'] += replicas.reads.length;
-    for (const node of nodes) if (!replicas.finalReads.has(node)) unread.push(`${node}${name}`);
+    const lacking = [...required].filter((node) => !replicas.finalReads.has(node));
+    if (lacking.length === 0 && replicas.finalReads.size === 0) lacking.push('any node');
+    for (const node of lacking) unread.push(`${node}${name}`);
     if (pairs.length > 0) {
       counts['keys diverged']++;
       totals.differing += pairs.length;

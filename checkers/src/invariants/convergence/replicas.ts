@@ -80,3 +80,46 @@ export function withReadsFrom(history: History, replicas: Replicas, time: number
   const finalReads = new Map([...replicas.finalReads].filter(([, row]) => !(history.callTime[row] < time)));
   return finalReads.size === replicas.finalReads.size ? replicas : { ...replicas, finalReads };
 }
+
+/** The nodes that clients have used, and those of them that must answer the final reads. */
+export interface Readable {
+  readonly all: ReadonlySet<string>;
+  readonly required: ReadonlySet<string>;
+}
+
+/**
+ * In some stores only the primary answers reads, or only the replicas do. So a node need not answer the final reads if it passes them on
+ * to another one, or if it refuses them as a standby does: it has never answered a read, or a single node answered them at the beginning
+ * and a single one does in the end. Any other node may hide a state that differs. `healedAt` is in ns. Linear.
+ */
+export function readableNodes(history: History, healedAt: number): Readable {
+  const [all, required, asked] = [0, 0, 0].map(() => new Set<string>());
+  const [answeredFirst, answeredEver, answeredInEnd, refusedInEnd] = [0, 0, 0, 0].map(
+    () => new Set<string>(),
+  );
+  let lastUpdate = -1;
+  for (let row = 0; row < history.length; row++) {
+    const [node, outcome] = [replicaOf(history, row), history.outcome[row]];
+    const name = history.names[history.f[row]];
+    all.add(node);
+    // If some operations name their nodes, the client of another one is no further node.
+    if (history.node[row] >= 0 || history.nodes.length === 0) required.add(node);
+    if (Object.hasOwn(UPDATES, name) && outcome !== FAIL) lastUpdate = history.call[row];
+    if (name !== 'read') continue;
+    const isInEnd = !(history.callTime[row] < healedAt);
+    if (outcome === OK && !asked.has(node)) answeredFirst.add(node);
+    if (outcome === OK) answeredEver.add(node);
+    if (outcome === OK && isInEnd) answeredInEnd.add(node);
+    if (outcome === FAIL && isInEnd) refusedInEnd.add(node);
+    asked.add(node);
+  }
+  const hasOneReader = answeredFirst.size === 1 && answeredInEnd.size === 1;
+  for (const node of refusedInEnd)
+    if (!answeredEver.has(node) || (hasOneReader && !answeredInEnd.has(node))) required.delete(node);
+  for (const [number, { call, callTime }] of Object.entries(history.redirectedReads ?? {})) {
+    const node = history.nodes[Number(number)];
+    all.add(node);
+    if (call > lastUpdate && !(callTime < healedAt)) required.delete(node);
+  }
+  return { all, required };
+}
