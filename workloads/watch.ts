@@ -67,23 +67,30 @@ export default watch;
 
 /** Of the updates of every other key. The rest is never deleted, so that an absent one is always wrong. */
 const DELETES = 0.3;
+/** The number of updates before the first watcher ends. */
+const FIRST_END = 20;
 
 /**
  * The keys in use are a window that moves on, more and more slowly. So the last change of some key falls into each fault, and no later
  * write repairs a copy that missed it. After n updates, there are about √n / 2 keys.
+ *
+ * Every other process ends its watcher from time to time, so that new ones begin during faults, and list keys that no longer change.
+ * That happens more and more seldom, because a system may send each new watcher its whole log.
  */
 class Changes implements OperationGenerator<WatchOps> {
   /** All keys so far. */
   readonly keys = new Set<string>();
   readonly #options: WatchOptions;
   #updates = 0;
+  /** The number of updates after which the next watcher ends. */
+  #nextEnd = FIRST_END;
 
   constructor(options: WatchOptions) {
     this.#options = options;
   }
 
-  next({ random, readOnly = false }: Turn): Invocation<WatchOps> {
-    if (readOnly || random.fraction() < this.#options.watch) return { f: 'watch' };
+  next({ process, random, readOnly = false }: Turn): Invocation<WatchOps> {
+    if (readOnly || random.fraction() < this.#options.watch) return this.#watch(process);
     const value = ++this.#updates;
     const number = Math.floor(Math.sqrt(value) / 2) + random.below(this.#options.keys);
     const key = keyName(number);
@@ -96,6 +103,12 @@ class Changes implements OperationGenerator<WatchOps> {
   replay(recorded: Invocation<WatchOps>): Invocation<WatchOps> {
     if (recorded.key !== undefined) this.keys.add(`${recorded.key}`);
     return recorded;
+  }
+
+  #watch(process: number): Invocation<WatchOps> {
+    if (process % 2 === 0 || this.#updates < this.#nextEnd) return { f: 'watch' };
+    this.#nextEnd = 1.1 * this.#updates + FIRST_END;
+    return { f: 'watch', afterwards: 'end' };
   }
 }
 
@@ -113,7 +126,10 @@ interface Progress {
   readonly last: { calls: number; empty: number };
 }
 
-/** Each process watches for `withinMs`, reads all keys, and watches until there are no more events. */
+/**
+ * Each process watches for `withinMs`, reads all keys, and watches until there are no more events. Every third one first begins a new
+ * watcher, which learns all keys from its first answer, since none changes any more.
+ */
 class CatchUp implements OperationGenerator<WatchOps> {
   readonly #withinMs: number;
   readonly #reads: ReturnType<typeof finalReads>;
@@ -128,6 +144,7 @@ class CatchUp implements OperationGenerator<WatchOps> {
   next(turn: Turn): Invocation<WatchOps> | 'wait' | 'done' {
     const { process, time } = turn;
     this.#began ??= time;
+    const isRenewed = !this.#progress.has(process) && this.#progress.size % 3 === 1;
     const own = this.#progress.get(process) ?? {
       askedAt: time,
       isBehind: true,
@@ -141,7 +158,7 @@ class CatchUp implements OperationGenerator<WatchOps> {
     if (!own.isBehind && time - own.askedAt < PAUSE) return 'wait';
     own.askedAt = time;
     if (isOver) own.last.calls++;
-    return { f: 'watch' };
+    return isRenewed && !isOver ? { f: 'watch', afterwards: 'end' } : { f: 'watch' };
   }
 
   observe(event: Observation<WatchOps>): void {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { check, tabulate, type History, type HistoryEvent, type Verdict } from 'knossos-js';
 import { describe, expect, test } from 'vitest';
-import { runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import { runs, unlimited } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
 import { isExplained } from './testing/brute-force.ts';
 import type { WatchEvent } from './watchers.ts';
@@ -180,6 +180,43 @@ test.each([
     ['wrong copy', 'wrong copy', 'wrong copy'],
   ],
   [
+    'the event of an overlapping write never arrives, although the copy is right',
+    `n1                  |─ x: write 1 ───────────|
+     n1                    |─ x: write 2 ─|
+     n2 |─ watch → [] ─|                            |─ watch → [["x",1]] ─| |─ x: read → 1 ─| |─ watch → [] ─|`,
+    ['skipped event', undefined, undefined],
+  ],
+  [
+    'a write is skipped before a deletion',
+    `n1                  |─ x: write 1 ─| |─ x: write 2 ─| |─ x: delete ─|
+     n2 |─ watch → [] ─|                                                   |─ watch → [["x",1],["x",null]] ─|`,
+    ['skipped event', undefined, undefined],
+  ],
+  [
+    'a key comes and goes without any event',
+    `n1                  |─ y: write 1 ─| |─ x: write 2 ─| |─ x: delete ─|
+     n2 |─ watch → [] ─|                  |─ watch → [["y",1]] ─|          |─ x: read → ∅ ─| |─ watch → [] ─|`,
+    ['skipped event', undefined, undefined],
+  ],
+  [
+    'the last deletion is skipped, and its key is not read',
+    `n1                  |─ y: write 1 ─| |─ x: write 2 ─| |─ x: delete ─|
+     n2 |─ watch → [] ─|                  |─ watch → [["y",1],["x",2]] ─|  |─ y: read → 1 ─| |─ watch → [] ─|`,
+    ['skipped event', undefined, undefined],
+  ],
+  [
+    'the first answer of a late watcher lacks a key that no longer changes',
+    `n1 |─ x: write 1 ─| |─ y: write 2 ─|                         |─ y: write 3 ─|
+     n2                                   |─ watch → [["y",2]] ─|                  |─ watch → [["y",3]] ─|`,
+    ['skipped event', undefined, undefined],
+  ],
+  [
+    'a write of unknown outcome never has an event',
+    `n1                  |─ x: write 1 ─| |─ x: write 2 ─?
+     n2 |─ watch → [] ─|                  |─ watch → [["x",1]] ─| |─ x: read → 1 ─| |─ watch → [] ─|`,
+    [undefined, undefined, undefined],
+  ],
+  [
     'a write of unknown outcome takes effect after the last read',
     `n1 |─ x: write 1 ─?
      n2 |─ watch → [] ─|     |─ x: read → ∅ ─| |─ watch → [["x",1]] ─| |─ watch → [] ─|`,
@@ -211,6 +248,17 @@ test.each([
     valid: 'unknown',
     reason: expect.stringContaining(reason),
   });
+});
+
+test('while a run goes on, only the rules about the end wait for it', async () => {
+  const lagging = historyFromPicture(
+    'A |─ watch → [] ─| |─ x: write 1 ─| |─ x: read → 1 ─| |─ watch → [] ─|',
+  );
+  const repeating = historyFromPicture('A |─ watch → [] ─| |─ x: write 1 ─| |─ watch → [["x",1],["x",1]] ─|');
+  const soFar = async (history: History): Promise<Verdict> =>
+    watches().check(history, { ...unlimited(), healedAt: Infinity });
+  expect(watches().isSafety).toBe(true);
+  expect([(await soFar(lagging)).valid, (await soFar(repeating)).valid]).toEqual(['unknown', false]);
 });
 
 test('events have the allowed time to arrive', async () => {

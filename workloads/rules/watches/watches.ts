@@ -33,6 +33,7 @@ export interface WatchesOptions {
  * | none is skipped | yes | no | no |
  * | in the end, a watcher's copy equals its reads | yes | yes | yes |
  *
+ * A watcher that reads keys after the last update, and then asks for events until there are none, has caught up and must have them all.
  * The deletion of an absent key may have any number of events. Only a watcher's first anomaly is reported, because others follow
  * from it. The rules follow the watch guarantees of etcd's robustness tests, but need no revisions. Almost linear in the number of received
  * events, plus the number of keys for each watcher.
@@ -50,6 +51,8 @@ export function watches<Ops extends Operations = Operations>({
       watch: { output: { matches: isEventList, description: 'a list of events [key, number or null]' } },
     },
     excusable: 'all',
+    // The rules about the end apply only from `withinMs` after the faults were healed.
+    isSafety: true,
     bytesPerOperation: 1000,
     check: (history, context) => check(history, events, withinMs, context),
   });
@@ -96,7 +99,8 @@ function check(history: History, promised: PromisedEvents, withinMs: number, con
     const found =
       inOwnEvents(watcher, updates, promised) ??
       agreement?.add(watcher) ??
-      wrongCopy(watcher, reads, updates);
+      wrongCopy(watcher, reads, updates) ??
+      (promised === 'all' && reads.length > 0 ? skipped(watcher, updates, true) : undefined);
     if (found) anomalies.push(found);
   }
   return verdictFrom('watches', {
@@ -120,7 +124,11 @@ function inOwnEvents(watcher: Watcher, updates: Updates, promised: PromisedEvent
     eventWithoutCause(watcher, updates) ??
     repeatedEvent(watcher, promised) ??
     reorderedEvent(watcher, promised) ??
-    (promised === 'all' ? (skippedWrite(watcher, updates) ?? skippedDelete(watcher, updates)) : undefined) ??
+    (promised === 'all' ? skipped(watcher, updates, false) : undefined) ??
     deletionWithoutCause(watcher, updates, promised)
   );
+}
+
+function skipped(watcher: Watcher, updates: Updates, hasCaughtUp: boolean): Anomaly | undefined {
+  return skippedWrite(watcher, updates, hasCaughtUp) ?? skippedDelete(watcher, updates, hasCaughtUp);
 }
