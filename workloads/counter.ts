@@ -1,10 +1,11 @@
-import { convergence, counterBounds } from 'knossos-js';
+import { checkersOf, convergence, counterBounds, SESSION_MODELS } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Workload } from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { finalReads } from './shared/final-reads.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { readAfterAdd } from './shared/read-after-add.ts';
+import { needMovingSessions, sessionsMoved } from './shared/session-evidence.ts';
 
 export type CounterOps = {
   add: { in: number; out: void };
@@ -46,8 +47,16 @@ const counter: Workload<CounterOps, CounterOptions> = {
         )
       : readAll(counters),
   finalWaitMs: ({ mayBeStale, within }) => (mayBeStale ? within : 0),
-  checkers: ({ mayBeStale, within }) => [mayBeStale ? convergence({ withinMs: within }) : counterBounds()],
-  sometimes: () => ({ 'a counter was read after an addition': readAfterAdd }),
+  models: { refutes: SESSION_MODELS, usual: [] },
+  sessions: (_, models) => (needMovingSessions(models) ? 'move' : undefined),
+  checkers: ({ mayBeStale, within }, models) => [
+    ...checkersOf(models),
+    ...(mayBeStale ? [convergence({ withinMs: within })] : models.length === 0 ? [counterBounds()] : []),
+  ],
+  sometimes: (_, size, models) => ({
+    ...(needMovingSessions(models) && sessionsMoved(size)),
+    'a counter was read after an addition': readAfterAdd,
+  }),
 };
 
 export default counter;

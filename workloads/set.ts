@@ -1,10 +1,12 @@
-import { setFull, type History } from 'knossos-js';
+import { checkersOf, SESSION_MODELS, setFull, type History } from 'knossos-js';
 import { OK } from 'knossos-js/authoring';
 import type { Random } from '../harness/random.ts';
 import type { OperationGenerator, Workload } from '../harness/workload.ts';
 import { finalReads } from './shared/final-reads.ts';
+import { writesWereKept, type Values } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { readAfterAdd } from './shared/read-after-add.ts';
+import { needMovingSessions, sessionsMoved } from './shared/session-evidence.ts';
 
 export type SetOps = {
   add: { in: number; out: void };
@@ -26,6 +28,8 @@ export interface SetOptions {
 
 /** A larger set is not read whenever the driver prefers a read, because its reads would fill the history. */
 const SMALL_SET = 200;
+/** The least share of reads of small sets if the run has sessions. Only a read soon after an operation of its session tests a guarantee. */
+const READS_OF_SESSIONS = 0.5;
 
 const set: Workload<SetOps, SetOptions> = {
   name: 'set',
@@ -46,8 +50,15 @@ const set: Workload<SetOps, SetOptions> = {
       within,
     ),
   finalWaitMs: ({ within }) => within,
-  checkers: ({ mayBeStale }) => [setFull({ mayBeStale })],
-  sometimes: () => ({
+  models: { refutes: SESSION_MODELS, usual: [] },
+  sessions: (_, models) => (needMovingSessions(models) ? 'move' : undefined),
+  checkers: ({ mayBeStale }, models) => [
+    ...checkersOf(models),
+    ...(mayBeStale || models.length === 0 ? [setFull({ mayBeStale })] : []),
+  ],
+  sometimes: (_, size, models) => ({
+    ...(needMovingSessions(models) && sessionsMoved(size)),
+    ...(models.length > 0 && writesWereKept(size, VALUES)),
     'an element was added': (history) => hasSucceeded(history, 'add'),
     'a set was read after an addition': readAfterAdd,
   }),
@@ -55,13 +66,20 @@ const set: Workload<SetOps, SetOptions> = {
 
 export default set;
 
+const VALUES: Values<SetOps> = {
+  written: ({ f, input }) => (f === 'add' ? [input] : []),
+  seen: ({ f, output }) => (f === 'read' ? (output ?? []) : []),
+};
+
 function adds({ sets, read, focus }: SetOptions, random: Random): OperationGenerator<SetOps> {
   let element = 1;
   return {
-    next({ written, readOnly, time }) {
+    next({ written, readOnly, time, session }) {
       if (written !== undefined && read > 0) return { f: 'read', key: written };
       const key = setName(focus > 0 ? Math.floor(time / 1e6 / focus) % sets : random.below(sets));
-      return random.fraction() < read || (readOnly && read > 0 && element < SMALL_SET * sets)
+      const isSmall = read > 0 && element < SMALL_SET * sets;
+      const share = session !== undefined && isSmall ? Math.max(read, READS_OF_SESSIONS) : read;
+      return random.fraction() < share || (readOnly && isSmall)
         ? { f: 'read', key }
         : { f: 'add', key, value: element++ };
     },

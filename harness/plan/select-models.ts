@@ -74,9 +74,11 @@ export const isPromised = (model: ModelName, promises: readonly ModelName[]): bo
 
 /**
  * The models that a workload checks without `--model`: the promises that it can refute, or else its own. A system that promises a
- * level of transactions makes its other promises about single operations, so transactions are held only to the level.
+ * level of transactions makes its other promises about single operations, so transactions are held only to the level. A workload
+ * without a model of its own checks its own rules instead, whatever the system promises.
  */
 export function usualModels({ models }: AnyWorkload, promises: readonly ModelName[]): readonly ModelName[] {
+  if (models?.usual.length === 0) return [];
   const refutable = promises.filter((model) => models?.refutes.includes(model));
   const levels = refutable.filter((model) => LEVEL_MODELS.includes(model));
   return [levels, refutable].find(({ length }) => length > 0) ?? models?.usual ?? [];

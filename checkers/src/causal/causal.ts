@@ -1,11 +1,12 @@
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../checker.ts';
 import { atLeast, extent, extentOfExamples } from '../extent.ts';
-import { extentsOfSessions } from '../sessions/sessions.ts';
+import { SESSION_GUARANTEES, type SessionGuarantee } from '../sessions/guarantees.ts';
+import { checkSessionModel } from '../sessions/session-model.ts';
+import { checkImplied, extentsOfSessions } from '../sessions/sessions.ts';
 import { READ, WRITE, type Transactions } from '../transactions/columns.ts';
 import { extentsOfTransactions } from '../transactions/extents.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
 import { withInterleavings } from '../sources/interleavings.ts';
-import { unlessLinearizable } from '../sources/linearizable.ts';
 import { SO, WR, WW } from '../transactions/graph/graph.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
 import { judgeSources } from '../sources/judge-sources.ts';
@@ -49,6 +50,14 @@ export const CAUSAL_NAMES: Readonly<Record<CausalLevel, string>> = {
   CM: 'causal memory',
 };
 
+const IMPLIED_GUARANTEES: Readonly<Record<CausalLevel, readonly SessionGuarantee[]>> = {
+  'read committed': [],
+  'read atomic': [],
+  CC: SESSION_GUARANTEES.filter((each) => each !== 'monotonic reads'),
+  CCv: SESSION_GUARANTEES,
+  CM: SESSION_GUARANTEES,
+};
+
 export interface CausalOptions {
   readonly level?: CausalLevel;
   /**
@@ -59,12 +68,13 @@ export interface CausalOptions {
 }
 
 /**
- * Checks registers and lists, single or in transactions, against a causal level. Needs no times. Deletes, repeated values and
+ * Checks registers and lists, single or in transactions, and sets and counters against a causal level. Needs no times. Deletes, repeated values and
  * refused compare-and-sets add a search for the write that each read returned.
  */
 export function causal(options: CausalOptions = {}): Checker {
   const { level = 'CCv' } = options;
   const name = CAUSAL_NAMES[level];
+  const implied = IMPLIED_GUARANTEES[level];
   return defineChecker({
     name,
     id: 'causal',
@@ -72,11 +82,15 @@ export function causal(options: CausalOptions = {}): Checker {
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) =>
-      unlessLinearizable(history, context, { name }, (txns) =>
-        withInterleavings(txns, context, { name, isConvergent: level === 'CCv' }, (limits) =>
-          checkCausal(txns, options, limits),
-        ),
-      ),
+      checkSessionModel(history, context, {
+        name,
+        implies: () => implied,
+        check: (txns) =>
+          withInterleavings(txns, context, { name, isConvergent: level === 'CCv' }, (limits) =>
+            checkCausal(txns, options, limits),
+          ),
+        checkGuarantees: (txns) => checkImplied(txns, name, implied, context),
+      }),
   });
 }
 

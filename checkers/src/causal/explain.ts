@@ -1,4 +1,5 @@
 import type { Anomaly } from '../checker.ts';
+import { REQUIREMENTS, type SessionGuarantee } from '../sessions/guarantees.ts';
 import { transactionOf, type Transactions } from '../transactions/columns.ts';
 import type { CausalBase } from './base.ts';
 import { linksOf, readerOf, readFrom, type Contradiction, type MissedWrite } from './chain/contradiction.ts';
@@ -12,26 +13,29 @@ const CAUSAL_RULE =
   'Causal consistency requires that a session sees every write that led to what it has read or written, or a newer one.';
 
 /** What each model requires, for readers who do not know it. */
-const RULES = {
+const RULES: Readonly<Record<ChainModel, string>> = {
   CC: 'Causal consistency requires that the reads of one transaction agree on the order of the writes.',
   CCv: 'Causal consistency with convergence requires that all sessions agree on the order of the writes.',
   CM: 'Causal memory requires that a session keeps to one order of the writes.',
   PRAM: 'PRAM requires that a session keeps to one order of the writes, which has those of each session in their order.',
-  'read your writes': '“Read your writes” requires that a session sees its own writes, or newer ones.',
-  'monotonic reads': '“Monotonic reads” requires that a session never reads an older value than before.',
-  'monotonic writes':
-    '“Monotonic writes” requires that a session which sees a write also sees the earlier writes of that writer, or newer ones.',
-  'writes follow reads':
-    '“Writes follow reads” requires that a session which sees a write also sees what that writer had read before, or something newer.',
+  ...REQUIREMENTS,
   'session guarantees':
     'Together, the session guarantees require that a session sees the writes that led to what it has read or written.',
   'read atomic': 'Read atomic requires that a transaction sees all writes of another one, or none.',
   'read committed':
     'Once a transaction has seen a write of another one, its later reads must see all writes of that one, or newer ones.',
-} as const;
+};
 
 /** The models whose violations are explained by a chain. */
-export type ChainModel = keyof typeof RULES;
+export type ChainModel =
+  | SessionGuarantee
+  | 'session guarantees'
+  | 'PRAM'
+  | 'CC'
+  | 'CCv'
+  | 'CM'
+  | 'read atomic'
+  | 'read committed';
 
 /** A read that skipped a write of which its session knew. */
 export interface SkippedWrite {

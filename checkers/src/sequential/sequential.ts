@@ -2,7 +2,8 @@ import { asRegisters } from '../transactions/registers/initial-writes.ts';
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { extentsOfSessions } from '../sessions/sessions.ts';
 import type { Transactions } from '../transactions/columns.ts';
-import { unlessLinearizable } from '../sources/linearizable.ts';
+import { SESSION_GUARANTEES } from '../sessions/guarantees.ts';
+import { checkSessionModel } from '../sessions/session-model.ts';
 import { checkListAppend } from '../transactions/lists/list-append.ts';
 import { checkRwRegister } from '../transactions/registers/rw-register.ts';
 import { hasLists } from '../transactions/verdict.ts';
@@ -33,7 +34,11 @@ export function sequential(): Checker {
     hasInitialValue: true,
     isSafety: true,
     check: (history, context) =>
-      unlessLinearizable(history, context, { name: 'sequential' }, (txns) => checkSequential(txns, context)),
+      checkSessionModel(history, context, {
+        name: 'sequential',
+        implies: () => SESSION_GUARANTEES,
+        check: (txns) => checkSequential(txns, context),
+      }),
   });
 }
 

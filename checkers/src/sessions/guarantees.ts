@@ -14,7 +14,7 @@
  * A write follows those that it depends on, and a node that has it has them too. A node keeps its writes, so a read must also know
  * what the writes depend on that its session has read at the same node, unless that was seen to roll back in between. A node orders a write after what the session wrote or read
  * there. The guarantees hold if each read has an order in which it returned the last write that it must know. With monotonic
- * reads, all reads of a session must have the same order.
+ * reads, all reads of a session must have the same order. session-model.ts adds what follows from real time.
  */
 export const SESSION_GUARANTEES = [
   'read your writes',
@@ -29,3 +29,26 @@ export type SessionGuarantee = (typeof SESSION_GUARANTEES)[number];
 export function hasDependencies(guarantees: readonly SessionGuarantee[]): boolean {
   return guarantees.includes('monotonic writes') || guarantees.includes('writes follow reads');
 }
+
+/** The name of the verdict on guarantees that hold one by one, but not together. */
+export const TOGETHER = 'session guarantees';
+/** The name of the verdict on reads that violate every guarantee, such as those of a value that was never written. */
+export const WRITTEN = 'reads of what was written';
+
+/** What each guarantee requires, for readers who do not know it. */
+export const REQUIREMENTS: Readonly<Record<SessionGuarantee, string>> = {
+  'read your writes': '“Read your writes” requires that a session sees its own writes, or newer ones.',
+  'monotonic reads': '“Monotonic reads” requires that a session never reads an older value than before.',
+  'monotonic writes':
+    '“Monotonic writes” requires that a session which sees a write also sees the earlier writes of that writer, or newer ones.',
+  'writes follow reads':
+    '“Writes follow reads” requires that a session which sees a write also sees what that writer had read before, or something newer.',
+};
+
+/** How a read violates each guarantee. */
+export const EFFECTS: Readonly<Record<SessionGuarantee, string>> = {
+  'read your writes': 'missed a write of the same session',
+  'monotonic reads': 'returned older values than the session had already read',
+  'monotonic writes': 'showed the writes of a session in the wrong order',
+  'writes follow reads': 'missed a write that an earlier read depended on',
+};

@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../checker.ts';
-import type { HistoryEvent } from '../history.ts';
+import { checkersOf, SESSION_MODELS } from '../consistency-models.ts';
+import type { History, HistoryEvent } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
 import { transactionsIn } from '../testing/transactions-in.ts';
@@ -10,7 +11,7 @@ import { checkSessions, GUARANTEES, sessions, type Guarantee } from './sessions.
 import { bayouHistory } from './testing/bayou.ts';
 
 /** Operations such as `A w x 1 n2`, one after the other: the session, read or write (`w?` gets no answer), the key, the value or `-`, and the node. */
-function verdictOn(text: string, guarantees: readonly Guarantee[] = SESSION_GUARANTEES): Verdict {
+function historyOf(text: string, hasTimes = true): History {
   const events = text.split(', ').flatMap((operation, i): HistoryEvent[] => {
     const [session, action, key, shown, node] = operation.split(' ');
     const value = shown === '-' ? null : Number(shown);
@@ -18,7 +19,7 @@ function verdictOn(text: string, guarantees: readonly Guarantee[] = SESSION_GUAR
       process: session.charCodeAt(0) - 65,
       f: action === 'r' ? 'read' : 'write',
       key,
-      time: i,
+      time: hasTimes ? i : NaN,
     };
     return [
       { ...common, index: 2 * i, type: 'invoke', node, value: action === 'r' ? undefined : value },
@@ -30,7 +31,15 @@ function verdictOn(text: string, guarantees: readonly Guarantee[] = SESSION_GUAR
       },
     ];
   });
-  return sessions({ guarantees }).check(tabulate(events).history, unlimited()) as Verdict;
+  return tabulate(events).history;
+}
+
+function verdictOn(
+  text: string,
+  guarantees: readonly Guarantee[] = SESSION_GUARANTEES,
+  hasTimes = true,
+): Verdict {
+  return sessions({ guarantees }).check(historyOf(text, hasTimes), unlimited()) as Verdict;
 }
 
 const brokenIn = ({ parts = [] }: Verdict): string[] =>
@@ -59,9 +68,26 @@ test.for<readonly [string, ...string[]]>([
   ['A w x 1 n1, C r x 1 n1, D r x - n1, A w y 2 n1, B r y 2 n1, B r x - n1', 'monotonic writes', 'PRAM'],
   ['A w x 1, A w y 2, B r y 2, B r x -', 'monotonic writes', 'PRAM'],
   ['A w x 1, B r x 1, B w y 2, C r y 2, C r x -', 'writes follow reads'],
-  ['A r x 1, A w y 2, B r y 2, B w x 1', 'writes follow reads'],
   ['A w x 1 n1, A w y 2 n1, B r y 2 n1, B r x - n2', 'PRAM', 'session guarantees'],
   ['A w x 1 n1, A w x 2 n2, A r x 1 n1', 'PRAM', 'session guarantees'],
+  // A node orders a write after what it has acknowledged or returned, whichever session that was for.
+  ['A w x 1 n1, B r x 1 n2, B w x 2 n1, B r x 1 n2', 'read your writes', 'PRAM'],
+  ['A w x 1 n1, B w x 2 n1, B r x 1 n2', 'read your writes', 'PRAM'],
+  ['A w x 1 n1, B w x - n1, B r x 1 n2', 'read your writes', 'PRAM'],
+  ['A w x - n1, B w x 2 n1, B r x - n2', 'read your writes', 'PRAM'],
+  ['A w x 1 n1, C r x 1 n2, B w x 2 n2, B r x 1 n3', 'read your writes', 'PRAM'],
+  ['A w x 1 n1, B w x 2 n1, C r x 2 n2, C r x 1 n3', 'monotonic reads', 'PRAM'],
+  ['A w x 1 n1, C r x 1 n2, B w x 2 n2, D r x 2 n2, D r x 1 n3', 'monotonic reads', 'PRAM'],
+  // Writes at different nodes are concurrent, and one without an answer may take effect late.
+  ['A w x 1 n1, B w x 2 n2, B r x 2 n2, B r x 1 n2'],
+  ['A w? x 1 n1, B w x 2 n1, B r x 1 n1'],
+  // By the clock of n2, the write of 2 is older than that of 1.
+  ['A w x 1 n1, C r x 1 n2, B w x 2 n2, D r x 2 n3, D r x 1 n3'],
+  // A delete excuses a miss only if it has begun.
+  ['A w x 1, A r x -, B w x -', 'read your writes', 'PRAM'],
+  ['A w x 1, B r x 1, B r x -, C w x -', 'monotonic reads', 'PRAM'],
+  ['A w x 1, A w y 2, B r y 2, B r x -, C w x -', 'monotonic writes', 'PRAM'],
+  ['A w x 1, B w x -, A r x -'],
   // The write that began later may lose, and sessions may disagree.
   ['A w x 1, B w x 2, C r x 2, C r x 1'],
   ['A w x 1, B w x 2, A r x 2, B r x 1'],
@@ -69,6 +95,37 @@ test.for<readonly [string, ...string[]]>([
   ['A w z 1, A w x 1, A w y 1, B w x 2, B r z -, B r y 1, B r x 2', 'PRAM'],
 ])('%s', ([history, ...broken]) => {
   expect(brokenIn(verdictOn(history, GUARANTEES))).toEqual(broken);
+});
+
+const verdictsOfAllModels = (history: History): Verdict[] =>
+  SESSION_MODELS.map((model) => checkersOf([model])[0].check(history, unlimited()) as Verdict);
+
+test('a read of what is written only later violates every model, unless the history has no times', () => {
+  const text = 'A r x 1, B w x 1';
+  for (const { anomalies } of verdictsOfAllModels(historyOf(text)))
+    expect(anomalies).toMatchObject([{ kind: 'future read', operations: [0, 1], impossible: 0 }]);
+  for (const { valid } of verdictsOfAllModels(historyOf(text, false))) expect(valid).toBe(true);
+});
+
+test('without times, a cycle of reads violates only writes follow reads', () => {
+  const verdict = verdictOn('A r x 1, A w y 2, B r y 2, B w x 1', GUARANTEES, false);
+  expect(brokenIn(verdict)).toEqual(['writes follow reads']);
+});
+
+test('a read of a value that a node has replaced also violates the models that imply its guarantee', () => {
+  const verdicts = verdictsOfAllModels(historyOf('A w x 1 n1, B w x 2 n1, C r x 2 n2, C r x 1 n3'));
+  expect(SESSION_MODELS.filter((_, i) => verdicts[i].valid === false)).toEqual([
+    'sequential',
+    'causal',
+    'causal-memory',
+    'pram',
+    'monotonic-reads',
+  ]);
+});
+
+test('every read of a value that a node has replaced is counted', () => {
+  const text = 'A w x 1 n1, B w x 2 n1, B r x 1 n2, B w y 3 n1, B r y - n2, B r x 1 n3, B r x 2 n1';
+  expect(verdictOn(text, ['read your writes']).extents).toMatchObject([{ affected: 3, total: 4 }]);
 });
 
 test('a violation of several guarantees together names them', () => {
@@ -90,9 +147,8 @@ test('a session that reads its own future through an unanswered compare-and-set 
     { index: 4, time: 4, process: 0, type: 'invoke', f: 'write', key: 'x', value: 1 },
     { index: 5, time: 5, process: 0, type: 'ok', f: 'write', key: 'x' },
   ];
-  expect(brokenIn(sessions().check(tabulate(events).history, unlimited()) as Verdict)).toEqual(
-    SESSION_GUARANTEES,
-  );
+  const { history } = tabulate(events.map((event) => ({ ...event, time: NaN })));
+  expect(brokenIn(sessions().check(history, unlimited()) as Verdict)).toEqual(SESSION_GUARANTEES);
 });
 
 test('a thin-air read violates every guarantee', () => {

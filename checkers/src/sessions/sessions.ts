@@ -11,14 +11,14 @@ import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { Findings, findingsAsAnomalies } from '../transactions/findings.ts';
 import { withInterleavings } from '../sources/interleavings.ts';
-import { unlessLinearizable } from '../sources/linearizable.ts';
 import { internalAnomalies } from '../transactions/internal.ts';
 import { registerReads } from '../transactions/registers/register-reads.ts';
 import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 import { hasLists, NO_READS } from '../transactions/verdict.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { verdictFrom } from '../verdict-from.ts';
-import { SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
+import { EFFECTS, SESSION_GUARANTEES, TOGETHER, WRITTEN, type SessionGuarantee } from './guarantees.ts';
+import { checkSessionModel } from './session-model.ts';
 import { withRollbacks } from './rollbacks.ts';
 import { Suspects } from './suspects.ts';
 import { findViolation } from './violation.ts';
@@ -34,8 +34,8 @@ export interface SessionOptions {
 }
 
 /**
- * Checks the session guarantees (Terry et al., 1994; see docs/consistency.md) of registers and lists, single or in transactions. The
- * verdict has a part for each guarantee. If they hold one by one but not together, it has one more, `session guarantees`.
+ * Checks the session guarantees (Terry et al., 1994; see docs/consistency.md) of registers and lists, single or in transactions, and
+ * of sets and counters. The verdict has a part for each guarantee. If they hold one by one but not together, it has one more, `session guarantees`.
  *
  * Takes as long as causal convergence if that holds, and a little longer if each session has an order of its own. Any other session
  * takes time linear in the part of the history that it spans. Deletes, repeated values and refused compare-and-sets add a search.
@@ -48,16 +48,37 @@ export function sessions(options: SessionOptions = {}): Checker {
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,
-    check: (history, context) =>
-      unlessLinearizable(history, context, names, (txns) =>
-        withInterleavings(txns, context, names, (limits) => checkSessions(txns, options, limits)),
-      ),
+    check(history, context) {
+      const check = (txns: Transactions): Verdict =>
+        withInterleavings(txns, context, names, (limits) => checkSessions(txns, options, limits));
+      const implies = (name: string): readonly SessionGuarantee[] =>
+        impliedBy(GUARANTEES.includes(name as Guarantee) ? [name as Guarantee] : names.parts);
+      // Sets that are also removed from need not keep PRAM, see sets.ts.
+      const checkGuarantees = (txns: Transactions): Verdict =>
+        names.parts.includes('PRAM')
+          ? checkImplied(txns, names.name, impliedBy(names.parts), context)
+          : check(txns);
+      return checkSessionModel(history, context, { ...names, implies, check, checkGuarantees });
+    },
   });
 }
 
-const TOGETHER = 'session guarantees';
-/** The name of the verdict on reads that violate every guarantee, such as those of a value that was never written. */
-const WRITTEN = 'reads of what was written';
+function impliedBy(guarantees: readonly Guarantee[]): SessionGuarantee[] {
+  const isImplied = (each: SessionGuarantee): boolean =>
+    guarantees.includes(each) || (guarantees.includes('PRAM') && each !== 'writes follow reads');
+  return SESSION_GUARANTEES.filter(isImplied);
+}
+
+/** The verdict on a stronger model that follows from checking only the guarantees which it implies. */
+export function checkImplied(
+  txns: Transactions,
+  name: string,
+  guarantees: readonly SessionGuarantee[],
+  context: CheckContext,
+): Verdict {
+  const { anomalies, reason, extents } = checkSessions(txns, { guarantees }, context);
+  return verdictFrom(name, { anomalies, reason, extents });
+}
 
 const nameOf = ({ guarantees = [TOGETHER] }: { readonly guarantees?: readonly string[] }): string =>
   guarantees.join(', ');
@@ -156,14 +177,6 @@ function checkUnique(
     (reached) => verdictFrom(name, { reason: whyUnknown(reached) }),
   );
 }
-
-/** How a read violates each guarantee. */
-const EFFECTS: Readonly<Record<SessionGuarantee, string>> = {
-  'read your writes': 'missed a write of the same session',
-  'monotonic reads': 'returned older values than the session had already read',
-  'monotonic writes': 'showed the writes of a session in the wrong order',
-  'writes follow reads': 'missed a write that an earlier read depended on',
-};
 
 /** The anomaly names the fewest guarantees that its operations violate together. */
 function checkTogether(suspects: Suspects, guarantees: readonly SessionGuarantee[], budget: Budget): Verdict {

@@ -14,6 +14,8 @@ import {
   guaranteesByForce,
   holds,
   pramByForce,
+  readsOnlyThePast,
+  respectsNodes,
   sequentialByForce,
   type Definition,
 } from './testing/definitions.ts';
@@ -67,8 +69,23 @@ function hasFewSources(operations: readonly SmallOperation[]): boolean {
   return counts.reduce((product, count) => product * count, 1) <= 300;
 }
 
-const verdictOf = (checker: Checker, operations: readonly SmallOperation[]): Verdict =>
-  checker.check(historyOfSmall(operations), unlimited()) as Verdict;
+const verdictOf = (checker: Checker, operations: readonly SmallOperation[], hasTimes = true): Verdict =>
+  checker.check(historyOfSmall(operations, hasTimes), unlimited()) as Verdict;
+
+/** The session guarantees that a checker's models imply. */
+const impliedBy = ({ name }: Checker): SessionGuarantee[] =>
+  SESSION_GUARANTEES.filter((guarantee) =>
+    name.split(', ').some((model) => withWeaker(model as RegisterPromise).has(guarantee)),
+  );
+
+/** Whether only one operation can be the source of each read. Otherwise the order at nodes is applied only where it is certain. */
+function hasCertainSources(operations: readonly SmallOperation[]): boolean {
+  const writes = operations.flatMap((one) => one.writes.map(({ key, value }) => `${key} ${value}`));
+  return (
+    new Set(writes).size === writes.length &&
+    operations.every(({ call, writes: own }) => call.f !== 'cas' && own.every(({ value }) => value !== null))
+  );
+}
 
 const observes = (operations: readonly SmallOperation[]): boolean =>
   operations.some(({ outcome, reads }) => outcome === 'ok' && reads.length > 0);
@@ -83,12 +100,20 @@ function agreedVerdicts(
 ): ReadonlySet<boolean> {
   const answers = new Set<boolean>();
   fc.assert(
-    fc.property(histories.filter(observes), models, (operations, [checker, ...definitions]) => {
-      const isValid = definitions.every((definition) => holds(definition, operations));
+    fc.property(histories.filter(observes), models, fc.boolean(), (operations, model, hasTimes) => {
+      const [checker, ...definitions] = model;
+      const allHold = (further: Definition): boolean =>
+        definitions.every((definition) =>
+          holds(
+            (events) => (!hasTimes || readsOnlyThePast(events)) && further(events) && definition(events),
+            operations,
+          ),
+        );
+      const { valid } = verdictOf(checker, operations, hasTimes);
+      const mayMissNodes = valid === true && !hasCertainSources(operations);
+      const isValid = allHold(mayMissNodes ? () => true : respectsNodes(impliedBy(checker)));
       answers.add(isValid);
-      expect(verdictOf(checker, operations).valid, `${checker.name}\n${printSmall(operations)}`).toBe(
-        isValid,
-      );
+      expect(valid, `${checker.name}\n${printSmall(operations)}`).toBe(isValid);
     }),
     { numRuns: Math.max(runs(cases), 300) },
   );

@@ -1,5 +1,6 @@
 import type { CheckContext, Verdict } from '../checker.ts';
 import { extentOfExamples } from '../extent.ts';
+import { futureReads } from '../sessions/future-reads.ts';
 import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import { isRefusal, isRequirement, type Transactions } from '../transactions/columns.ts';
@@ -85,6 +86,8 @@ function judgeLists(
     () => {
       const budget = new Budget(context);
       const verdict = judgeRepeatedElements(lists, budget, (unique) => {
+        const early = futureReads(unique).examples;
+        if (early.length > 0) return verdictFrom(model.name, { anomalies: early });
         const txns = listsAsRegisters(unique, budget);
         const found = judgeSources(txns, model, context);
         const anomalies = found.anomalies.map(({ key, ...anomaly }) => ({

@@ -3,7 +3,6 @@ import type { History, UntypedOperations } from '../history.ts';
 import { linearizable } from '../linearizable/linearizable.ts';
 import { casRegister } from '../linearizable/models/register.ts';
 import { isRefusal, type Transactions } from '../transactions/columns.ts';
-import { transactionsOf } from '../transactions/from-history.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { verdictFrom } from '../verdict-from.ts';
 
@@ -14,16 +13,16 @@ export interface Names {
 }
 
 /**
- * Calls `check` unless the history is linearizable, which implies every model of sessions. With few values that is much easier to
+ * Calls `check` with the history's transactions unless the history is linearizable, which implies every model of sessions. With few values that is much easier to
  * prove, key by key, than the source of each read is to find. It is tried only then, for a quarter of the time.
  */
 export function unlessLinearizable(
   history: History<UntypedOperations>,
+  txns: Transactions,
   context: CheckContext,
   names: Names,
   check: (txns: Transactions) => Verdict,
 ): Verdict {
-  const txns = transactionsOf(history);
   if (!txns.timed || !hasFewValues(txns)) return check(txns);
   const deadline = context.now() + (context.deadline - context.now()) / 4;
   const { valid } = linearizable(casRegister, { proof: false }).check(history, {

@@ -2,6 +2,7 @@ import { FAIL, OK } from '../history/outcome-codes.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import { grouped, type Groups } from '../tools/groups.ts';
 import {
+  hasClock,
   INITIAL,
   isRefusal,
   isRequirement,
@@ -43,11 +44,13 @@ export class OpenReads {
   /** The writes that did not fail, in order of invocation. */
   readonly #byValue: Groups;
   readonly #byKey: Groups;
+  readonly #hasClock: boolean;
 
   constructor(recorded: Transactions) {
     const txns = (this.txns = withTimes(asRegisters(recorded)));
     const { start, kind, key, outcome } = txns;
     const all = new Uint8Array(txns.length).fill(1);
+    this.#hasClock = recorded.timed && hasClock(recorded);
     this.order = estimatedOrder(txns, all);
     this.previous = previousInSession(txns, all);
     this.transactionOf = new Int32Array(kind.length);
@@ -79,11 +82,12 @@ export class OpenReads {
 
   /**
    * The possible sources of a read, at least one. Writes that began before it ended come first, from the latest back to the initial
-   * value. The others follow, because these models ignore real time.
+   * value. The others follow only if the history has no clock, or if the read never ended.
    */
   *sourcesOf(read: number): Generator<number> {
     const { txns } = this;
-    const { writes, from, later, to } = this.#range(read);
+    const { writes, from, later, to: last } = this.#range(read);
+    const to = this.#hasClock && txns.return[this.transactionOf[read]] !== OPEN ? later : last;
     let count = 0;
     if (isRequirement(txns, read)) yield NO_EFFECT;
     for (let i = 0; i <= to - from; i++) {

@@ -73,6 +73,8 @@ export interface Transactions {
 export interface ListPart {
   readonly list: Key;
   readonly elements: readonly string[];
+  /** Whether it is an element of a set instead, which may also be removed. */
+  readonly isSet?: boolean;
 }
 
 /** A register read that returned one value. */
@@ -98,6 +100,14 @@ export const isRequirement = ({ kind, size }: Transactions, m: number): boolean 
 /** Whether a step is a read of unknown result that did not find a certain value. */
 export const isRefusal = ({ kind, size }: Transactions, m: number): boolean =>
   kind[m] === UNREAD && size[m] === 2;
+
+/**
+ * Whether the calls of a history have times. Only then is the order of its events taken for that of real time, in the models that do
+ * not need it otherwise. A file without times may list the operations of one client after those of another.
+ */
+export function hasClock({ callTime = [] }: { readonly callTime?: ArrayLike<number> }): boolean {
+  return Number.isFinite(callTime[0]) && callTime[callTime.length - 1] > callTime[0];
+}
 
 /** The number of the node that answered a transaction, or −1 if that was not recorded. */
 export const nodeOf = ({ node, operation }: Transactions, t: number): number => node?.[operation[t]] ?? -1;

@@ -1,9 +1,11 @@
 /** The steps of transactions on registers and lists that checkers understand. */
-import type { CheckerDescription, MalformedOperation } from '../checker-description.ts';
-import { isMissing, UPDATE } from '../forms.ts';
-import type { History, Operation } from '../history.ts';
+import type { CheckerDescription, MalformedOperation, Signatures } from '../checker-description.ts';
+import { isMissing, LIST, orNone, PUT, UPDATE } from '../forms.ts';
+import type { History, Key, Operation } from '../history.ts';
+import { FAIL } from '../history/outcome-codes.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import { canonical } from '../history/values.ts';
+import { SUMMAND } from '../linearizable/models/counter.ts';
 import { CAS_REGISTER } from '../linearizable/models/register.ts';
 import { mismatches, stepsIn, type Mismatch, type Step } from '../supported-operations.ts';
 import type { Level } from './levels.ts';
@@ -25,7 +27,16 @@ export const OF_TRANSACTIONS: Omit<CheckerDescription, 'id'> = {
   },
 };
 
-/** The same for the models of sessions, which also know the operations of key-value stores. */
+/** The operations that only sets and counters have. Both also have `read`. */
+const COLLECTION_OPERATIONS: Signatures = {
+  add: PUT,
+  remove: PUT,
+  contains: { output: { matches: (value) => typeof value === 'boolean', description: 'true or false' } },
+  increment: { ...UPDATE, input: orNone(SUMMAND) },
+  decrement: { ...UPDATE, input: orNone(SUMMAND) },
+};
+
+/** The same for the models of sessions, which also know the operations of key-value stores, sets and counters. */
 export const OF_SESSIONS: Omit<CheckerDescription, 'id'> = {
   ...OF_TRANSACTIONS,
   operations: {
@@ -33,8 +44,47 @@ export const OF_SESSIONS: Omit<CheckerDescription, 'id'> = {
     get: {},
     put: UPDATE,
     delete: { ...UPDATE, input: { matches: isMissing, description: 'a delete without a value' } },
+    ...COLLECTION_OPERATIONS,
   },
+  findMalformed: (history) =>
+    hasCollections(history)
+      ? malformedCollections(history)
+      : (OF_TRANSACTIONS.findMalformed?.(history) ?? []),
 };
+
+/** Whether an operation on a set or a counter may have taken effect. */
+export function hasCollections({ names, f, outcome }: History): boolean {
+  const isOfCollection = names.map((name) => Object.hasOwn(COLLECTION_OPERATIONS, name));
+  return isOfCollection.includes(true) && f.some((name, id) => isOfCollection[name] && outcome[id] !== FAIL);
+}
+
+/** The keys that are incremented or decremented, or of which a read returned a number. In a history of collections, the others are sets. */
+export function keysOfCounters(history: History): ReadonlySet<Key | undefined> {
+  const keys = new Set<Key | undefined>();
+  for (const { f, key, output } of history)
+    if (f === 'increment' || f === 'decrement' || (f === 'read' && typeof output === 'number')) keys.add(key);
+  return keys;
+}
+
+function malformedCollections(history: History): Iterable<MalformedOperation> {
+  const counters = keysOfCounters(history);
+  return mismatches(history, ({ f, key, input, output }): Mismatch | undefined => {
+    if (f !== 'read' && !Object.hasOwn(COLLECTION_OPERATIONS, f))
+      return {
+        at: 'call',
+        expected: 'only operations on sets and counters beside add or increment',
+        found: f,
+      };
+    const form = counters.has(key) ? SUMMAND : LIST;
+    if (f === 'read')
+      return isMissing(output) || form.matches(output)
+        ? undefined
+        : { at: 'return', expected: `a read to return ${form.description}`, found: output };
+    if (form === SUMMAND && (f === 'remove' || f === 'contains' || (f === 'add' && !form.matches(input))))
+      return { at: 'call', expected: 'a counter to be read, or changed by a number', found: [f, input] };
+    return undefined;
+  });
+}
 
 const AS_REGISTER: ReadonlyMap<string, string> = new Map([
   ['get', 'read'],

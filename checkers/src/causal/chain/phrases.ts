@@ -33,12 +33,21 @@ type Form = 'wrote' | 'written' | 'writing';
 
 /** What a write did, or the write that a read returned, in the form that `write` has here. */
 export function verbOf(txns: Transactions, m: number, form: Form): string {
-  const stem = listPartOf(txns, m) ? 'append' : isNothing(txns, m) ? 'delet' : undefined;
+  const part = listPartOf(txns, m);
+  const [ofValue, ofNothing] = part?.isSet
+    ? ['add', 'remov']
+    : part
+      ? ['append', 'append']
+      : [undefined, 'delet'];
+  const stem = isNothing(txns, m) ? ofNothing : ofValue;
   return stem === undefined ? form : `${stem}${form === 'writing' ? 'ing' : 'ed'}`;
 }
 
-/** `wrote 1 to x`, `appended 1 to x`, `deleted x`. */
+/** `wrote 1 to x`, `appended 1 to x`, `deleted x`, `removed 1 from x`. */
 export function writePhrase(txns: Transactions, m: number, form: Form = 'wrote'): string {
+  const part = listPartOf(txns, m);
+  if (part?.isSet && isNothing(txns, m))
+    return `${verbOf(txns, m, form)} ${shortened(part.elements[0])} from ${keyOf(txns, m)}`;
   return `${verbOf(txns, m, form)} ${isNothing(txns, m) ? '' : `${valueOf(txns, m)} to `}${keyOf(txns, m)}`;
 }
 

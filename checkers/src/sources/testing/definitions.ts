@@ -203,3 +203,38 @@ export const guaranteesByForce =
       );
     });
   };
+
+/** No successful read returned a later write. */
+export const readsOnlyThePast: Definition = (events) =>
+  events.every(
+    ({ index, outcome, sources }) =>
+      outcome !== 'ok' || sources.flat().every((source) => source.index < index),
+  );
+
+/** No read of a register returned what a node had replaced by a write that the session must know, as sessions/replaced-reads.ts defines it. */
+export const respectsNodes =
+  (guarantees: readonly SessionGuarantee[]): Definition =>
+  (events) =>
+    events.every((reader) =>
+      reader.reads.every(({ key, elements }, i) => {
+        const [source] = reader.sources[i];
+        if (elements || !source) return true;
+        const readsOf = (write: Event): Event[] =>
+          events.filter(
+            (read) =>
+              read.outcome === 'ok' &&
+              read.reads.some((one, j) => one.key === key && read.sources[j][0] === write),
+          );
+        return !events.some((write) => {
+          if (!write.writes.some((one) => one.key === key)) return false;
+          const isBefore = (other: Event): boolean =>
+            other.outcome === 'ok' && other.node === write.node && other.index < write.index;
+          const wasShown = readsOf(source).some(isBefore);
+          const isOwn = guarantees.includes('read your writes') && inSession(write, reader);
+          const wasRead =
+            guarantees.includes('monotonic reads') && readsOf(write).some((read) => inSession(read, reader));
+          const hasWon = readsOf(write).some(({ node }) => node === write.node);
+          return isBefore(source) ? isOwn || wasRead : wasShown && (isOwn || (wasRead && hasWon));
+        });
+      }),
+    );

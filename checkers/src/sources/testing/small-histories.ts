@@ -111,12 +111,12 @@ function record(
   if (outcome !== 'ok' && call.f !== 'cas') reads.length = 0;
 }
 
-export function historyOfSmall(operations: readonly SmallOperation[]): History {
+export function historyOfSmall(operations: readonly SmallOperation[], hasTimes = true): History {
   const events = operations.flatMap(({ session, node, outcome, call, output }, process) => [
     { ...call, process, session, node: `n${node}`, type: 'invoke' as const },
     { ...call, process, type: outcome, value: outcome === 'ok' ? output : undefined },
   ]);
-  return tabulate(events.map((event, index) => ({ ...event, index, time: index }))).history;
+  return tabulate(events.map((event, index) => ({ ...event, index, time: hasTimes ? index : NaN }))).history;
 }
 
 /** One line for each operation, for the message of a failed test. */

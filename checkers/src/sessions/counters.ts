@@ -1,0 +1,292 @@
+/**
+ * # Counters under the session guarantees
+ *
+ * A read of a counter returns the sum of the additions that its node has. It does not say which these are, but it often shows some of
+ * them. If the additions so far are 1, 2 and 10, a sum of 11 cannot be reached without the 10. The guarantees then name further additions
+ * that the node must have, and these bound the sum:
+ *
+ * ```
+ *   the known increases and all decreases so far  ≤  the sum  ≤  all increases so far and the known decreases
+ * ```
+ *
+ * A violation is certain. A pass does not prove that some choice of additions explains all reads, which is at least as hard as subset sum.
+ */
+import type { Anomaly } from '../checker.ts';
+import { decimalSum } from '../decimal-sum.ts';
+import type { Key, Operation } from '../history.ts';
+import { amountOf } from '../linearizable/models/counter.ts';
+import { joinNames } from '../phrases.ts';
+import { firstWhere } from '../tools/binary-search.ts';
+import type { Budget } from '../tools/budget.ts';
+import { groupBy } from '../tools/groups.ts';
+import type { WrongReads } from './future-reads.ts';
+import { hasDependencies, REQUIREMENTS, type SessionGuarantee } from './guarantees.ts';
+
+/** An addition that may have taken effect, or a successful read. */
+interface Access {
+  readonly operation: Operation;
+  /** The number of its counter. */
+  readonly counter: number;
+  /** The previous successful access of its session, and the previous successful addition. */
+  readonly previous: Access | undefined;
+  readonly previousAddition: Access | undefined;
+  /** 0 for a read. */
+  readonly amount: number;
+  /** Present for a read. */
+  sum?: Sum;
+}
+
+/** What the result of a read shows by itself. */
+interface Sum {
+  readonly value: number;
+  /** The totals of the increases and of the decreases, which is negative, that it may include. */
+  readonly increases: number;
+  readonly decreases: number;
+  /** Additions without which the value cannot be reached. */
+  readonly included: readonly Access[];
+  /** Additions that it includes, unless it includes a later one of the same session. */
+  readonly includedInOrder: readonly Access[];
+  readonly isPossible: boolean;
+}
+
+/** Of the additions that a read may include, only this number of the latest ones are examined one by one. */
+const EXAMINED = 128;
+/** The number of additions that an anomaly shows. */
+const SHOWN = 6;
+
+const isBelow = (a: number, b: number): boolean => a < b && decimalSum(a) < decimalSum(b);
+
+/** The operations on counters, prepared for the checks of several guarantees. */
+export class Counters {
+  readonly reads: number;
+  /** The number of reads that show an addition of another session. Only they can refute that writes depend on others. */
+  readonly revealing: number;
+  readonly #sessions: readonly (readonly Access[])[];
+  readonly #counters: number;
+
+  /** `operations` are in the order of their calls. Without `hasClock`, a read may include additions that began after it. */
+  constructor(operations: readonly Operation[], hasClock: boolean) {
+    const keys = new Map<Key | undefined, number>();
+    const last = new Map<number, Pick<Access, 'previous' | 'previousAddition'>>();
+    const all: Access[] = [];
+    for (const operation of operations) {
+      const { f, key, input, outcome, session } = operation;
+      if (outcome === 'fail' || (f === 'read' && outcome !== 'ok')) continue;
+      if (!keys.has(key)) keys.set(key, keys.size);
+      const { previous, previousAddition } = last.get(session) ?? {};
+      const counter = keys.get(key) as number;
+      const access = { operation, counter, previous, previousAddition, amount: amountOf(f, input) };
+      all.push(access);
+      if (outcome === 'ok')
+        last.set(session, { previous: access, previousAddition: f === 'read' ? previousAddition : access });
+    }
+    for (const accesses of groupBy(all, ({ counter }) => counter).values()) addSums(accesses, hasClock);
+    const reads = all.filter(({ sum }) => sum);
+    this.reads = reads.length;
+    this.revealing = reads.filter(({ sum, operation }) =>
+      [...(sum?.included ?? []), ...(sum?.includedInOrder ?? [])].some(
+        (addition) => addition.operation.session !== operation.session,
+      ),
+    ).length;
+    this.#sessions = [...groupBy(all, ({ operation }) => operation.session).values()];
+    this.#counters = keys.size;
+  }
+
+  /** The reads whose result no choice of the additions gives, whatever the guarantees are. */
+  impossibleReads(): WrongReads {
+    const reads = this.#sessions.flat().filter(({ sum }) => sum?.isPossible === false);
+    const examples = reads.slice(0, 1).map(({ operation, sum }): Anomaly => {
+      const { value, increases, decreases } = sum as Sum;
+      const range = `from ${decimalSum(decreases)} to ${decimalSum(increases)}`;
+      return {
+        kind: 'impossible sum',
+        ...(operation.key !== undefined && { key: operation.key }),
+        operations: [operation.id],
+        impossible: operation.id,
+        explanation: `${readPhrase(operation, value)}, but no choice of the additions that had begun by then gives that sum${isBelow(increases, value) || isBelow(value, decreases) ? `: they allow only the values ${range}` : ''}.`,
+      };
+    });
+    return { count: reads.length, examples };
+  }
+
+  /** The reads that violate these guarantees together. Each session takes time linear in the additions that it must know. */
+  violations(guarantees: readonly SessionGuarantee[], budget: Budget): WrongReads {
+    const isByNode = hasDependencies(guarantees) && !guarantees.includes('monotonic reads');
+    const examples: Anomaly[] = [];
+    let count = 0;
+    for (const accesses of this.#sessions) {
+      const placeOf = ({ operation }: Access): unknown => (isByNode ? operation.node : undefined);
+      for (const place of new Set(accesses.filter(({ sum }) => sum).map(placeOf))) {
+        const view = new View(guarantees, this.#counters, budget);
+        for (const access of accesses) {
+          if (!access.sum) view.add(access);
+          const explain = access.sum && placeOf(access) === place ? view.read(access, access.sum) : undefined;
+          if (explain && ++count === 1) examples.push(explain());
+        }
+      }
+    }
+    return { count, examples };
+  }
+}
+
+/** Gives each read of one counter its {@link Sum}. */
+function addSums(accesses: readonly Access[], hasClock: boolean): void {
+  const additions = accesses.filter(({ amount }) => amount !== 0);
+  const [increases, decreases] = [[0], [0]];
+  for (const [i, { amount }] of additions.entries()) {
+    increases.push(increases[i] + Math.max(amount, 0));
+    decreases.push(decreases[i] + Math.min(amount, 0));
+  }
+  for (const read of accesses) {
+    const { f, output, return: end } = read.operation;
+    if (f !== 'read') continue;
+    const begun = firstWhere(0, additions.length, (i) => hasClock && additions[i].operation.call > end);
+    const latest = additions.slice(Math.max(0, begun - EXAMINED), begun);
+    read.sum = sumOf((output ?? 0) as number, increases[begun], decreases[begun], latest);
+  }
+}
+
+function sumOf(value: number, increases: number, decreases: number, latest: readonly Access[]): Sum {
+  // How far the value is below the highest possible one and above the lowest, given the additions that are decided.
+  let [below, above] = [increases - value, value - decreases];
+  const includedInOrder: Access[] = [];
+  const later = new Map<number, number>();
+  for (const addition of latest.toReversed()) {
+    const { session, outcome } = addition.operation;
+    const sum = later.get(session) ?? 0;
+    if (addition.amount < 0 || outcome !== 'ok' || sum === Infinity) continue;
+    const isNeeded = isBelow(below, sum + addition.amount);
+    later.set(session, isNeeded ? Infinity : sum + addition.amount);
+    if (isNeeded) includedInOrder.push(addition);
+  }
+  const included: Access[] = [];
+  for (const addition of latest.toSorted((a, b) => Math.abs(b.amount) - Math.abs(a.amount))) {
+    const size = Math.abs(addition.amount);
+    // An increase that is included, and a decrease that is left out, both raise the value above the lowest.
+    const isHigh = isBelow(below, size);
+    if (isHigh) above -= size;
+    else if (isBelow(above, size)) below -= size;
+    else break;
+    if (isHigh === addition.amount > 0) included.push(addition);
+  }
+  const isPossible = !isBelow(below, 0) && !isBelow(above, 0);
+  return { value, increases, decreases, included, includedInOrder, isPossible };
+}
+
+/** The additions that the reads of one session must include, from one read to the next. */
+class View {
+  readonly #guarantees: readonly SessionGuarantee[];
+  readonly #budget: Budget;
+  readonly #known = new Set<Access>();
+  /** The additions whose dependencies are known, and the accesses up to which all reads of their sessions have been followed. */
+  readonly #expanded = new Set<Access>();
+  readonly #followed = new Set<Access>();
+  /** For each counter, the totals of the known increases and decreases. */
+  readonly #increases: Float64Array;
+  readonly #decreases: Float64Array;
+  /** For each counter, the session's last read, with the totals of its own additions since then. */
+  readonly #lastReads = new Map<number, { readonly read: Access; own: number; readonly known: Totals }>();
+
+  constructor(guarantees: readonly SessionGuarantee[], counters: number, budget: Budget) {
+    this.#guarantees = guarantees;
+    this.#budget = budget;
+    this.#increases = new Float64Array(counters);
+    this.#decreases = new Float64Array(counters);
+  }
+
+  /** The session has made an addition. */
+  add(addition: Access): void {
+    if (!this.#guarantees.includes('read your writes') || addition.operation.outcome !== 'ok') return;
+    this.#know(addition);
+    this.#expand([addition]);
+    const last = this.#lastReads.get(addition.counter);
+    if (last && last.read.operation.return < addition.operation.call) last.own += addition.amount;
+  }
+
+  /** The session has read a counter. If the result is out of bounds, returns a function that explains it. */
+  read(read: Access, sum: Sum): (() => Anomaly) | undefined {
+    const { counter } = read;
+    const remembers = this.#guarantees.includes('monotonic reads');
+    const shown = this.#shownBy(sum);
+    this.#expand([...shown]);
+    if (remembers) for (const addition of shown) this.#know(addition);
+    const further = [...new Set(shown)].filter((addition) => !this.#known.has(addition));
+    const known = further.reduce(withAddition, [this.#increases[counter], this.#decreases[counter]]);
+    let [least, most] = [known[0] + sum.decreases, known[1] + sum.increases];
+    const last = this.#lastReads.get(counter);
+    if (last) {
+      // The session's last sum can change only by additions that it was not known to include.
+      const from = (last.read.sum as Sum).value + last.own;
+      least = Math.max(least, from + sum.decreases - last.known[1]);
+      most = Math.min(most, from + sum.increases - last.known[0]);
+    }
+    if (remembers) this.#lastReads.set(counter, { read, own: 0, known });
+    const isLow = isBelow(sum.value, least);
+    if (!isLow && !isBelow(most, sum.value)) return undefined;
+    const bound = isLow ? `at least ${decimalSum(least)}` : `at most ${decimalSum(most)}`;
+    return () => this.#anomaly(read, bound, [...this.#known, ...further], last?.read);
+  }
+
+  #shownBy({ included, includedInOrder }: Sum): readonly Access[] {
+    return this.#guarantees.includes('monotonic writes') ? [...included, ...includedInOrder] : included;
+  }
+
+  #know(addition: Access): void {
+    if (this.#known.has(addition)) return;
+    this.#known.add(addition);
+    (addition.amount > 0 ? this.#increases : this.#decreases)[addition.counter] += addition.amount;
+  }
+
+  /** Makes all additions known that these depend on. */
+  #expand(pending: Access[]): void {
+    const followsWrites = this.#guarantees.includes('monotonic writes');
+    const followsReads = this.#guarantees.includes('writes follow reads');
+    const reach = (addition: Access): void => {
+      this.#know(addition);
+      pending.push(addition);
+    };
+    for (let addition = pending.pop(); addition; addition = pending.pop()) {
+      this.#budget.step(1);
+      if (this.#expanded.has(addition)) continue;
+      this.#expanded.add(addition);
+      if (followsWrites && addition.previousAddition) reach(addition.previousAddition);
+      let before = followsReads ? addition.previous : undefined;
+      for (; before && !this.#followed.has(before); before = before.previous) {
+        this.#followed.add(before);
+        if (before.sum) this.#shownBy(before.sum).forEach(reach);
+      }
+    }
+  }
+
+  #anomaly(read: Access, bound: string, known: readonly Access[], last: Access | undefined): Anomaly {
+    const { operation, sum, counter } = read;
+    const additions = known.filter((each) => each.counter === counter).slice(-SHOWN);
+    const ids = [...additions, ...(last ? [last] : []), read].map((each) => each.operation.id);
+    const [first, ...others] = this.#guarantees;
+    const earlier = last ? `it had already read ${(last.sum as Sum).value} there, and ` : '';
+    const summary = `${readPhrase(operation, (sum as Sum).value)}, although ${earlier}the additions that it had to see sum to ${bound}.`;
+    const rule =
+      others.length === 0
+        ? REQUIREMENTS[first]
+        : `The store cannot have kept all of ${joinNames(this.#guarantees.map((each) => `“${each}”`))}.`;
+    return {
+      kind: 'missed addition',
+      ...(operation.key !== undefined && { key: operation.key }),
+      operations: ids.toSorted((a, b) => a - b),
+      impossible: operation.id,
+      summary,
+      explanation: `${summary} ${rule}`,
+    };
+  }
+}
+
+/** The totals of some increases and decreases. */
+type Totals = readonly [increases: number, decreases: number];
+
+function withAddition([increases, decreases]: Totals, { amount }: Access): Totals {
+  return amount > 0 ? [increases + amount, decreases] : [increases, decreases + amount];
+}
+
+function readPhrase({ session, key }: Operation, value: number): string {
+  return `Session ${session} read ${value} from ${key ?? 'the counter'}`;
+}

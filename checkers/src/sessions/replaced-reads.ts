@@ -1,0 +1,202 @@
+/**
+ * # Values that a node has replaced
+ *
+ * A node orders a new write of a key after the values of that key which it has already acknowledged or returned, whichever sessions
+ * these belonged to. A session that must know the new write can therefore not return one of those values, at any node:
+ *
+ * ```
+ *   session A at n1   |─ write 1 ─|
+ *   session B at n1                 |─ write 2 ─|
+ *   session B at n2                               |─ read → 1 ─|      violates read your writes
+ * ```
+ *
+ * `convergence` assumes the same order. Writes at different nodes remain concurrent, even if one ended before the other began.
+ */
+import { readPhrase, writePhrase } from '../causal/chain/phrases.ts';
+import type { Anomaly } from '../checker.ts';
+import { OK } from '../history/outcome-codes.ts';
+import { OpenReads } from '../sources/open-reads.ts';
+import { grouped, membersOf } from '../tools/groups.ts';
+import { INITIAL, nodeOf, READ, WRITE, type Transactions } from '../transactions/columns.ts';
+import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
+import type { WrongReads } from './future-reads.ts';
+import { REQUIREMENTS } from './guarantees.ts';
+
+/** The guarantees that require a session to know a write of the key that it reads. */
+export type KnowingGuarantee = 'read your writes' | 'monotonic reads';
+
+/** A write that a session must know, and the step through which it knows it: the write itself, or a read of it. */
+interface Known {
+  readonly write: number;
+  readonly through: number;
+}
+
+/** Why a source of a read is too old: a known write has replaced it. `shownBy` is the read in which the node had returned it. */
+interface Replacement {
+  readonly source: number;
+  readonly by: Known;
+  readonly shownBy?: number | undefined;
+}
+
+/**
+ * For each of the two guarantees, the reads of registers all of whose possible sources were replaced by a write that the session must
+ * know. Nothing is found unless the history names its nodes. Takes time in the number of steps times the number of nodes, and for each
+ * read that is found, in the number of its sources.
+ */
+export function replacedReads(
+  txns: Transactions,
+  nodes: readonly string[],
+): Readonly<Record<KnowingGuarantee, WrongReads>> {
+  const none = (): { count: number; examples: Anomaly[] } => ({ count: 0, examples: [] });
+  const found = { 'read your writes': none(), 'monotonic reads': none() };
+  if (!txns.timed || nodes.length === 0) return found;
+  const open = new OpenReads(txns);
+  const byKey = grouped(open.txns.keys.length, (add) => {
+    const { start, kind, key, outcome } = open.txns;
+    for (let t = 0; t < txns.length; t++)
+      for (let m = start[t]; m < start[t + 1] && outcome[t] === OK; m++)
+        if (kind[m] === READ || kind[m] === WRITE) add(key[m], m);
+  });
+  for (let k = 0; k < open.txns.keys.length; k++)
+    new Register(open, membersOf(byKey, k), nodes.length).judge((guarantee, read, replacements) => {
+      if (++found[guarantee].count === 1)
+        found[guarantee].examples.push(replacedRead(open, nodes, guarantee, read, replacements));
+    });
+  return found;
+}
+
+/** The successful reads and writes of one key. All numbers of reads and writes are those of steps. */
+class Register {
+  readonly #open: OpenReads;
+  readonly #nodes: number;
+  /** Without the reads of what their own transaction has read or written before. */
+  readonly #steps: readonly number[];
+  /** For each write and node, the read with which that node first returned it. */
+  readonly #shown = new Map<number, number>();
+
+  constructor(open: OpenReads, steps: Int32Array, nodes: number) {
+    const { txns, transactionOf, certain } = open;
+    this.#open = open;
+    this.#nodes = nodes;
+    this.#steps = Array.from(steps).filter(
+      (m, i) => txns.kind[m] === WRITE || i === 0 || transactionOf[steps[i - 1]] !== transactionOf[m],
+    );
+    for (const m of this.#steps) {
+      if (certain[m] < 0 || this.#nodeOf(m) < 0) continue;
+      const first = this.#shownBy(certain[m], this.#nodeOf(m));
+      if (first === undefined || this.#returnOf(m) < this.#returnOf(first))
+        this.#shown.set(certain[m] * nodes + this.#nodeOf(m), m);
+    }
+  }
+
+  judge(report: (guarantee: KnowingGuarantee, read: number, why: readonly Replacement[]) => void): void {
+    const { txns, transactionOf, certain } = this.#open;
+    const sessions = new Map<number, Record<KnowingGuarantee, Known[]>>();
+    for (const m of this.#steps) {
+      const t = transactionOf[m];
+      let known = sessions.get(txns.process[t]);
+      if (!known) sessions.set(txns.process[t], (known = { 'read your writes': [], 'monotonic reads': [] }));
+      for (const guarantee of txns.kind[m] === READ ? KNOWING : []) {
+        const replacements = this.#replacements(m, known[guarantee]);
+        if (replacements) report(guarantee, m, replacements);
+      }
+      if (!precedesLaterOnes(txns, t)) continue;
+      if (txns.kind[m] === WRITE) this.#remember(known['read your writes'], { write: m, through: m });
+      else if (certain[m] >= 0) this.#remember(known['monotonic reads'], { write: certain[m], through: m });
+    }
+  }
+
+  /** Of the writes at one node, only the one that began last is kept. It has replaced the most. */
+  #remember(all: Known[], known: Known): void {
+    const node = this.#nodeOf(known.write);
+    if (node < 0) return;
+    const i = all.findIndex(({ write }) => this.#nodeOf(write) === node);
+    if (i < 0) all.push(known);
+    else if (this.#callOf(all[i].write) <= this.#callOf(known.write)) all[i] = known;
+  }
+
+  /** Why each possible source of a read is too old. `undefined` if one is not. */
+  #replacements(read: number, all: readonly Known[]): Replacement[] | undefined {
+    const call = this.#callOf(read);
+    // Transactions of one session may overlap in a file, and then real time decides.
+    const earlier = all.filter(({ through }) => this.#returnOf(through) < call);
+    if (earlier.length === 0) return undefined;
+    const replacements: Replacement[] = [];
+    for (const source of this.#open.sourcesOf(read)) {
+      if (source < INITIAL) return undefined;
+      const replacement = earlier.reduce<Replacement | undefined>(
+        (first, known) => first ?? this.#replacement(source, known),
+        undefined,
+      );
+      if (!replacement) return undefined;
+      replacements.push(replacement);
+    }
+    return replacements;
+  }
+
+  #replacement(source: number, by: Known): Replacement | undefined {
+    const [node, call] = [this.#nodeOf(by.write), this.#callOf(by.write)];
+    if (source === INITIAL || (this.#nodeOf(source) === node && this.#returnOf(source) < call))
+      return { source, by };
+    const shownBy = this.#shownBy(source, node);
+    if (shownBy === undefined || this.#returnOf(shownBy) > call) return undefined;
+    // If the last writer wins by clocks that disagree, a write may lose at its own node. That wrongs only its own session.
+    const counts = by.through === by.write || this.#shownBy(by.write, node) !== undefined;
+    return counts ? { source, by, shownBy } : undefined;
+  }
+
+  #shownBy(write: number, node: number): number | undefined {
+    return this.#shown.get(write * this.#nodes + node);
+  }
+
+  #nodeOf(m: number): number {
+    return nodeOf(this.#open.txns, this.#open.transactionOf[m]);
+  }
+
+  #callOf(m: number): number {
+    return this.#open.txns.call[this.#open.transactionOf[m]];
+  }
+
+  #returnOf(m: number): number {
+    return this.#open.txns.return[this.#open.transactionOf[m]];
+  }
+}
+
+const KNOWING: readonly KnowingGuarantee[] = ['read your writes', 'monotonic reads'];
+
+/** A value that was written often has many sources, of which the latest few are shown. */
+const MOST_SOURCES = 4;
+
+function replacedRead(
+  { txns, transactionOf }: OpenReads,
+  nodes: readonly string[],
+  guarantee: KnowingGuarantee,
+  read: number,
+  replacements: readonly Replacement[],
+): Anomaly {
+  const idOf = (m: number): number => txns.operation[transactionOf[m]];
+  const sessionOf = (m: number): number => txns.processes[txns.process[transactionOf[m]]];
+  const { source, by, shownBy } = replacements.find((each) => each.source >= 0) ?? replacements[0];
+  const node = nodes[nodeOf(txns, transactionOf[by.write])];
+  const knowledge =
+    by.through === by.write
+      ? `it had ${writePhrase(txns, by.write, 'written')}`
+      : `it had already ${readPhrase(txns, by.through)}`;
+  const order =
+    source === INITIAL
+      ? ''
+      : `, and ${node} accepted that update after it had ${shownBy === undefined ? 'acknowledged' : 'returned the result of'} the one in which session ${sessionOf(source)} ${writePhrase(txns, source)}`;
+  const summary = `Session ${sessionOf(read)} ${readPhrase(txns, read, 'the older value ')}, although ${knowledge}${order}.`;
+  const steps = replacements
+    .slice(0, MOST_SOURCES)
+    .flatMap((each) => [each.source, each.shownBy ?? INITIAL, each.by.write, each.by.through]);
+  const key = txns.keys[txns.key[read]];
+  return {
+    kind: guarantee,
+    key: txns.listParts?.get(key)?.list ?? key,
+    operations: [...new Set([...steps.filter((m) => m >= 0), read].map(idOf))].toSorted((a, b) => a - b),
+    impossible: idOf(read),
+    summary,
+    explanation: `${summary} ${REQUIREMENTS[guarantee]}`,
+  };
+}

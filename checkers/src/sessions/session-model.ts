@@ -1,0 +1,172 @@
+/** What the checkers of sequential consistency, causal consistency and the session guarantees have in common. */
+import { combine, type CheckContext, type Verdict } from '../checker.ts';
+import { atLeast, extent } from '../extent.ts';
+import type { History, UntypedOperations } from '../history.ts';
+import { unlessLinearizable, type Names } from '../sources/linearizable.ts';
+import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
+import { hasClock, READ, type Transactions } from '../transactions/columns.ts';
+import { transactionsOf } from '../transactions/from-history.ts';
+import { hasCollections, keysOfCounters } from '../transactions/supported-steps.ts';
+import { NO_READS } from '../transactions/verdict.ts';
+import { verdictFrom } from '../verdict-from.ts';
+import { Counters } from './counters.ts';
+import { futureReads, type WrongReads } from './future-reads.ts';
+import { EFFECTS, hasDependencies, TOGETHER, WRITTEN, type SessionGuarantee } from './guarantees.ts';
+import { replacedReads } from './replaced-reads.ts';
+import { setsAsRegisters, UNNAMED_SET } from './sets.ts';
+
+export interface SessionModel extends Names {
+  /** The session guarantees that the model implies, or each of its parts if it has several. */
+  readonly implies: (name: string) => readonly SessionGuarantee[];
+  /** Decides the model as its paper defines it, for registers and lists. */
+  readonly check: (txns: Transactions) => Verdict;
+  /**
+   * Decides only the session guarantees that the model implies, for the elements of sets that are also removed. Absent if the model
+   * has one order of all operations, so that `check` applies to these elements too.
+   */
+  readonly checkGuarantees?: (txns: Transactions) => Verdict;
+}
+
+/**
+ * Checks registers, lists, sets or counters against a model that is defined without real time. Two facts about real systems are added to
+ * the definition: no read returns what is written only later ({@link futureReads}), and a node orders its own writes of a key
+ * ({@link replacedReads}). They apply to all these models alike, so that each still implies the weaker ones.
+ */
+export function checkSessionModel(
+  history: History<UntypedOperations>,
+  context: CheckContext,
+  model: SessionModel,
+): Verdict {
+  if (!hasCollections(history))
+    return withRealTime(history, transactionsOf(history), model, (txns) =>
+      unlessLinearizable(history, txns, context, model, model.check),
+    );
+  const budget = new Budget(context);
+  return withinBudget(
+    () => checkCollections(history, model, budget),
+    (reached) => verdictFrom(model.name, { reason: whyUnknown(reached) }),
+  );
+}
+
+function withRealTime(
+  { nodes }: History,
+  txns: Transactions,
+  model: SessionModel,
+  check: (txns: Transactions) => Verdict,
+): Verdict {
+  const early = futureReads(txns);
+  if (early.count > 0) return unwritten(model, early, txns.length);
+  const verdict = check(txns);
+  const replaced: Partial<Record<SessionGuarantee, WrongReads>> = replacedReads(txns, nodes);
+  return withViolations(verdict, (name) =>
+    model.implies(name).flatMap((guarantee) => {
+      const found = replaced[guarantee];
+      return found?.count ? violation(name, [guarantee], found, readsIn(txns)) : [];
+    }),
+  );
+}
+
+function readsIn({ kind }: Transactions): number {
+  return kind.reduce((count, each) => count + Number(each === READ), 0);
+}
+
+/** The verdict on reads that violate every model, because nothing that had been written explains them. */
+function unwritten({ name, parts }: SessionModel, { count, examples }: WrongReads, total: number): Verdict {
+  const extents = extent(count, total, 'operations', 'returned values that had not been written');
+  const verdict = verdictFrom(WRITTEN, { anomalies: examples, extents });
+  return parts ? combine(name, [verdict]) : { ...verdict, checker: name, disproves: [name] };
+}
+
+function violation(
+  name: string,
+  guarantees: readonly SessionGuarantee[],
+  { count, examples }: WrongReads,
+  reads: number,
+): Verdict {
+  const [first, ...others] = guarantees;
+  const extents =
+    others.length === 0
+      ? extent(count, reads, 'reads', EFFECTS[first], examples[0].kind)
+      : extent(count, reads, 'reads', 'missed an earlier write');
+  return verdictFrom(name, {
+    anomalies: examples,
+    disproves: [...new Set([...(others.length === 0 ? [first] : []), name])],
+    extents: atLeast(extents),
+  });
+}
+
+/** Adds further violations to a verdict, or to each of its parts. A violation that it has already keeps its explanation. */
+function withViolations(verdict: Verdict, violationsOf: (name: string) => readonly Verdict[]): Verdict {
+  const merge = (known: Verdict): Verdict => {
+    const [found] = known.checker === WRITTEN ? [] : violationsOf(known.checker);
+    if (!found) return known;
+    if (known.valid !== false) return { ...found, facts: known.facts };
+    const affected = ({ extents = [] }: Verdict): number => extents.at(0)?.affected ?? 0;
+    return affected(found) > affected(known) ? { ...known, extents: found.extents } : known;
+  };
+  if (!verdict.parts) return merge(verdict);
+  const parts = verdict.parts.map((part) => (part.checker === TOGETHER ? part : merge(part)));
+  const isExplained = parts.some(({ checker, valid }) => valid === false && checker !== TOGETHER);
+  const needed = parts.filter(({ checker }) => checker !== TOGETHER || !isExplained);
+  return parts.every((part, i) => part === verdict.parts?.[i])
+    ? verdict
+    : { ...combine(verdict.checker, needed), facts: verdict.facts };
+}
+
+/** Sets and counters are judged apart from each other. */
+function checkCollections(history: History, model: SessionModel, budget: Budget): Verdict {
+  const { check, checkGuarantees } = model;
+  const all = [...history];
+  const counters = keysOfCounters(history);
+  const options = { hasTotalOrder: !checkGuarantees, hasClock: hasClock(history) };
+  const ofSets = all.filter(({ key }) => !counters.has(key));
+  const { together, separately } = setsAsRegisters(history, ofSets, options, budget);
+  const ofCounters = all.filter(({ key }) => counters.has(key));
+  const verdicts = [
+    ...(readsIn(together) > 0 ? [withRealTime(history, together, model, check)] : []),
+    ...(checkGuarantees && readsIn(separately) > 0
+      ? [withRealTime(history, separately, model, checkGuarantees)]
+      : []),
+    ...(counters.size > 0 ? [checkCounters(new Counters(ofCounters, options.hasClock), model, budget)] : []),
+  ];
+  const worst = [false, 'unknown', true].flatMap((valid) => verdicts.filter((each) => each.valid === valid));
+  const verdict = withKeysOfSets(worst.at(0) ?? verdictFrom(model.name, { reason: NO_READS }), together);
+  return { ...verdict, facts: { operations: history.length, sessions: new Set(history.session).size } };
+}
+
+/** The same verdict, in whose anomalies the register of an element is replaced by its set. */
+function withKeysOfSets(verdict: Verdict, txns: Transactions): Verdict {
+  const anomalies = verdict.anomalies.map(({ key, ...anomaly }) => {
+    const set = key === undefined ? undefined : (txns.listParts?.get(key)?.list ?? key);
+    return { ...anomaly, ...(set !== undefined && set !== UNNAMED_SET && { key: set }) };
+  });
+  const parts = verdict.parts?.map((part) => withKeysOfSets(part, txns));
+  return { ...verdict, anomalies, ...(parts && { parts }) };
+}
+
+const NO_REVEALING_READS =
+  'no sum that was read shows which additions of other sessions it includes, so no violation could be observed; test a set instead';
+
+function checkCounters(counters: Counters, model: SessionModel, budget: Budget): Verdict {
+  const impossible = counters.impossibleReads();
+  if (impossible.count > 0) return unwritten(model, impossible, counters.reads);
+  const judge = (name: string): Verdict => {
+    const guarantees = model.implies(name);
+    // The guarantees are tried one by one first, so that the anomaly names as few as possible.
+    const choices = [...guarantees.map((each) => [each]), ...(guarantees.length > 1 ? [guarantees] : [])];
+    const isValid = counters.violations(guarantees, budget).count === 0;
+    for (const some of isValid ? [] : choices) {
+      const found = counters.violations(some, budget);
+      if (found.count > 0) return violation(name, some, found, counters.reads);
+    }
+    const isObservable =
+      counters.revealing > 0 || model.implies(model.name).some((each) => !hasDependencies([each]));
+    return verdictFrom(name, {
+      reason: counters.reads === 0 ? NO_READS : isObservable ? undefined : NO_REVEALING_READS,
+    });
+  };
+  if (!model.parts) return judge(model.name);
+  const parts = model.parts.map(judge);
+  const joint = parts.length > 1 && parts.every(({ valid }) => valid !== false) ? judge(TOGETHER) : undefined;
+  return combine(model.name, joint?.valid === false ? [...parts, joint] : parts);
+}
