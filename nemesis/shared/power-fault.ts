@@ -1,5 +1,7 @@
 import type { Evidence, Fault, Injection } from '../../harness/fault.ts';
+import type { Random } from '../../harness/random.ts';
 import type { Node, UnsyncedData } from '../../harness/runtime.ts';
+import type { Time } from '../../harness/time.ts';
 import { diskOf } from './disk-fault.ts';
 import { confirmed, evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
@@ -31,10 +33,12 @@ export function powerFault({
       const names = nodes.map((node) => node.name);
       const { keep, writesBack } = drawSurvivors(loss, nodes, context.random.fork('keep'));
       const written = new Map<Node, UnsyncedData>();
-      const gone = { pages: 0, names: 0 };
+      const gone = { pages: 0, names: 0, syncs: 0 };
       let isTorn = false;
+      const pace = drawPace(context.random.fork('syncs'));
       const refused = await forEachNode(nodes, async (node) => {
-        await node.kill();
+        const interrupted = await killDuringSync(node, pace, context.time);
+        gone.syncs += interrupted;
         if (writesBack && (await diskOf(node).writeBack?.())) isTorn = true;
         // On a full disk the probe's file cannot be written, and the effect remains unconfirmed.
         await diskOf(node)
@@ -63,6 +67,38 @@ export function powerFault({
   };
 }
 
+/** For the last `leadMs` milliseconds before the power fails, each sync takes up to `maxMs` milliseconds. */
+interface SyncPace {
+  readonly leadMs: number;
+  readonly maxMs: number;
+}
+
+/**
+ * Syncs of a few milliseconds let the node make progress, so the failure may hit any sync of a sequence. Syncs that outlast the lead time
+ * almost always catch the next one, however rarely the node syncs, and give it time to send an acknowledgement too early.
+ */
+const drawPace = (random: Random): SyncPace => ({
+  leadMs: 50 + random.below(250),
+  maxMs: random.pick([40, 2000]),
+});
+
+/** Kill a node, if possible in the middle of a sync. Resolves with the number of syncs that the kill has interrupted. */
+async function killDuringSync(node: Node, { leadMs, maxMs }: SyncPace, time: Time): Promise<number> {
+  const restore = await diskOf(node).slowSyncs?.(maxMs);
+  if (restore === undefined) {
+    await node.kill();
+    return 0;
+  }
+  try {
+    await time.sleep(leadMs);
+    await node.kill();
+  } catch (error) {
+    await restore();
+    throw error;
+  }
+  return await restore();
+}
+
 /** `, with 50 % of the unsynced pages written`. */
 function said({ pages, names }: UnsyncedData): string {
   if (names < 1)
@@ -80,7 +116,7 @@ async function evidenceOfLoss(
   nodes: readonly Node[],
   written: ReadonlyMap<Node, UnsyncedData>,
   keep: UnsyncedData,
-  gone: UnsyncedData,
+  gone: UnsyncedData & { readonly syncs: number },
 ): Promise<Evidence> {
   const looks = nodes.map(async (node) => {
     const put = written.get(node);
@@ -95,7 +131,11 @@ async function evidenceOfLoss(
   });
   const saw = await Promise.all(looks);
   const wrong = saw.filter(({ fits }) => !fits);
-  const all = `${gone.pages} pages lost in total${keep.names < 1 ? `, ${gone.names} name changes reverted` : ''}`;
+  const all = [
+    `${gone.pages} pages lost in total`,
+    ...(keep.names < 1 ? [`${gone.names} name changes reverted`] : []),
+    ...(gone.syncs > 0 ? [`${gone.syncs} ${gone.syncs === 1 ? 'sync' : 'syncs'} interrupted`] : []),
+  ].join(', ');
   return wrong.length > 0
     ? indeterminate(`unsynced data: ${wrong.map(({ text }) => text).join('; ')}`)
     : confirmed(`unsynced data: ${saw.map(({ text }) => text).join('; ')}; ${all}`);

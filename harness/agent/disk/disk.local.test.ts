@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import {
   existsSync,
@@ -16,6 +17,7 @@ import {
 } from 'node:fs';
 import { writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeDisk } from '../../runtime.ts';
 import { diskDataIn, mountDisk } from '../../provision/disk.ts';
@@ -122,6 +124,53 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     expect(undoneNames).toBeGreaterThan(0);
     expect(await disk.countUnsynced()).toEqual({ pages: kept, names: 0 });
     expect(Math.min(lost, kept)).toBeGreaterThan(0);
+  });
+
+  /** Perl programs that write `new` to the file in `$ARGV[0]`, print a line, and then make the write durable. */
+  const syncingPrograms = {
+    fsync: `open(my $f, '+<', $ARGV[0]); syswrite($f, 'new'); print "ready\\n"; $f->sync or exit 1`,
+    O_DSYNC: `sysopen(my $f, $ARGV[0], O_WRONLY | O_DSYNC); print "ready\\n"; syswrite($f, 'new') or exit 1`,
+  };
+  const startSyncing = (program: string, path: string) =>
+    spawn('perl', ['-MFcntl=O_WRONLY,O_DSYNC', '-MIO::Handle', '-e', `$| = 1; ${program}`, path]);
+
+  describe.each(Object.entries(syncingPrograms))('a slow sync by %s', (_, program) => {
+    const path = join(diskDataIn(folders), 'slowly-synced');
+
+    test('has no effect if its caller is killed before it returns', async () => {
+      // The kill may come before the sync has begun, or rarely after its end. Neither counts as an interruption.
+      await expect
+        .poll(async () => {
+          writeFileSync(path, 'old', { flush: true });
+          const restore = await disk.slowSyncs?.(60_000);
+          const child = startSyncing(program, path);
+          const ended = once(child, 'exit');
+          await once(child.stdout, 'data');
+          await sleep(50);
+          child.kill('SIGKILL');
+          await ended;
+          return await restore?.();
+        })
+        .toBe(1);
+      await disk.crash({ pages: 0, names: 1 });
+      expect(readFileSync(path, 'utf8')).toBe('old');
+    });
+
+    test('is durable once it has returned, even if its caller was stopped in the meantime', async () => {
+      writeFileSync(path, 'old', { flush: true });
+      const restore = await disk.slowSyncs?.(60_000);
+      const child = startSyncing(program, path);
+      const ended = once(child, 'exit');
+      await once(child.stdout, 'data');
+      for (const signal of ['SIGSTOP', 'SIGCONT'] as const) {
+        await sleep(50);
+        child.kill(signal);
+      }
+      expect(await restore?.()).toBe(0);
+      expect(await ended).toEqual([0, null]);
+      await disk.crash({ pages: 0, names: 1 });
+      expect(readFileSync(path, 'utf8')).toBe('new');
+    });
   });
 
   test('injected errors and delays affect only their operation, until they are removed', async () => {

@@ -13,6 +13,11 @@ export async function openNodeDisk(labfs: Agent, prober: Agent): Promise<NodeDis
       return { lost: lost ?? 0, kept: kept ?? 0, undoneNames: undoneNames ?? 0 };
     },
 
+    async slowSyncs(maxMs) {
+      await labfs.request('slow-syncs', maxMs);
+      return async () => Number((await labfs.request('slow-syncs', 0))[0]);
+    },
+
     markDurable: async () => void (await labfs.request('mark-durable')),
 
     async setFault(operation, { error = '-', share = error === '-' ? 0 : 1, delayMs = 0 }) {

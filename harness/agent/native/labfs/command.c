@@ -11,15 +11,9 @@ static char *word(char **rest) {
     return found;
 }
 
-static bool is_share(const char *word, double *share) {
-    char *end;
-    *share = strtod(word, &end);
-    return end != word && !*end && *share >= 0 && *share <= 1;
-}
-
 static void crash(const char *id, const char *pages, const char *names) {
     double keep_pages, keep_names;
-    if (!is_share(pages, &keep_pages) || !is_share(names, &keep_names)) {
+    if (!parse_number(pages, 1, &keep_pages) || !parse_number(names, 1, &keep_names)) {
         printf("%s error cannot keep %.32s of pages and %.32s of names\n", id, pages, names);
         return;
     }
@@ -40,6 +34,12 @@ static void mark_durable(const char *id) {
     else printf("%s ok\n", id);
 }
 
+static void slow_syncs(const char *id, const char *limit) {
+    double ms;
+    if (parse_number(limit, 60000, &ms)) printf("%s ok %ld\n", id, syncs_slow_down(ms));
+    else printf("%s error a sync cannot take %.32s ms\n", id, limit);
+}
+
 void command_run(char *line) {
     char *id = word(&line), *command = word(&line);
     char *words[4];
@@ -48,6 +48,7 @@ void command_run(char *line) {
     if (!id) return;
     if (command && !strcmp(command, "crash") && count == 2) crash(id, words[0], words[1]);
     else if (command && !strcmp(command, "mark-durable") && count == 0) mark_durable(id);
+    else if (command && !strcmp(command, "slow-syncs") && count == 1) slow_syncs(id, words[0]);
     else if (command && !strcmp(command, "set-fault") && count == 4) {
         bool valid = fault_set(words[0], words[1], words[2], words[3]);
         printf(valid ? "%s ok\n" : "%s error no such fault\n", id);

@@ -60,7 +60,7 @@ void blocks_freed(long blocks) {
 
 long blocks_left(void) { return is_full() ? free_blocks : -1; }
 
-static bool parse_number(const char *text, double max, double *result) {
+bool parse_number(const char *text, double max, double *result) {
     char *end;
     *result = strtod(text, &end);
     return end != text && !*end && *result >= 0 && *result <= max;

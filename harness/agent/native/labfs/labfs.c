@@ -36,6 +36,9 @@ static struct file *file_of(struct fuse_file_info *info) { return handle_of(info
 /* Files outside of the node's folder belong to the harness. */
 static bool is_of_node(const char *path) { return strchr(path + 1, '/') != NULL; }
 
+/* Waits for as long as a sync takes, and reports whether its caller was killed in the meantime. */
+static bool is_interrupted(bool of_node) { return of_node && sync_is_interrupted(fuse_get_context()->pid); }
+
 static int fs_getattr(const char *path, struct stat *about, struct fuse_file_info *info) {
     int result = info ? fstat(file_descriptor(file_of(info)), about) : fstatat(below, relative(path), about, AT_SYMLINK_NOFOLLOW);
     if (result < 0) return -errno;
@@ -214,7 +217,7 @@ static int fs_write(const char *path, const char *from, size_t size, off_t offse
     long blocks = file_missing_blocks(file_of(info), offset, offset + size);
     unlock();
     error = blocks_allocate(blocks, of_node);
-    if (!error && synced) error = fault_apply(SYNC, of_node);
+    if (!error && synced) error = is_interrupted(of_node) ? -EINTR : fault_apply(SYNC, of_node);
     if (error) return error;
     lock();
     ssize_t result = file_write(file_of(info), from, size, offset);
@@ -240,7 +243,9 @@ static int fs_truncate(const char *path, off_t size, struct fuse_file_info *info
 /* Writes to the folder below without a real fsync: only simulated power failures matter. */
 static int fs_fsync(const char *path, int data_only, struct fuse_file_info *info) {
     (void)path, (void)data_only;
-    int error = fault_apply(SYNC, file_is_of_node(file_of(info)));
+    bool of_node = file_is_of_node(file_of(info));
+    if (is_interrupted(of_node)) return -EINTR;
+    int error = fault_apply(SYNC, of_node);
     lock();
     if (!error) error = sync_handle(handle_of(info));
     /* Linux marks the pages as clean, whether or not they have reached the disk. */
@@ -254,7 +259,8 @@ static int fs_fsyncdir(const char *path, int data_only, struct fuse_file_info *i
     (void)path, (void)data_only;
     struct stat about;
     if (fstat(dirfd((DIR *)(uintptr_t)info->fh), &about) < 0) return -errno;
-    int error = fault_apply(SYNC, about.st_ino != root);
+    bool of_node = about.st_ino != root;
+    int error = is_interrupted(of_node) ? -EINTR : fault_apply(SYNC, of_node);
     if (error) return error;
     lock();
     names_synced(about.st_ino);

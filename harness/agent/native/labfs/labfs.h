@@ -87,7 +87,18 @@ void blocks_freed(long blocks);
 long blocks_left(void);
 /* The number of the node's own operations that the current fault has delayed or made fail, or -1 without such an operation. */
 long fault_hits(const char *operation);
+/* Parses a number from 0 to `max`. Returns false if the text is not such a number. */
+bool parse_number(const char *text, double max, double *result);
 bool fault_set(const char *operation, const char *error, const char *share, const char *delay);
+
+/* --- syncs.c: syncs that take time, and that a kill interrupts. */
+
+/* Waits for as long as a sync takes. Returns true if the calling thread is killed first; the sync must then have no effect. Call
+ * without the lock. */
+bool sync_is_interrupted(pid_t caller);
+/* From now on, each of the node's syncs takes a random time of up to `ms` milliseconds. Returns the number of syncs that were
+ * interrupted since the previous call. */
+long syncs_slow_down(double ms);
 
 /* --- command.c: requests on stdin. */
 

@@ -1,0 +1,55 @@
+/*
+ * Syncs that take time, so that power can fail in the middle of one.
+ *
+ * The kernel does not let a process die while it waits for a response from this file system. If every sync that had begun also
+ * completed, a kill would therefore never interrupt one, and a program that acknowledges a write just before it syncs would never
+ * lose anything. Instead, a sync watches its caller while it waits, and has no effect if the caller is killed in the meantime.
+ *
+ * This cannot harm a correct program: a sync has no effect only if its caller will never run again to learn the result.
+ */
+#include "labfs.h"
+
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+/* How often a waiting sync looks at its caller, in milliseconds. */
+#define POLL_MS 2
+
+static volatile double max_ms;
+static atomic_long interrupted;
+
+static double now_ms(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * 1e3 + now.tv_nsec / 1e6;
+}
+
+/* Reports whether SIGKILL is pending for a thread. The kernel sets it for every thread of a process that is being terminated. */
+static bool is_killed(pid_t thread) {
+    char line[256];
+    snprintf(line, sizeof line, "/proc/%d/status", (int)thread);
+    FILE *status = fopen(line, "re");
+    if (!status) return false;
+    unsigned long long pending = 0;
+    while (fgets(line, sizeof line, status) && sscanf(line, "SigPnd: %llx", &pending) != 1) {}
+    fclose(status);
+    return pending >> (SIGKILL - 1) & 1;
+}
+
+bool sync_is_interrupted(pid_t caller) {
+    if (max_ms == 0) return false;
+    for (double end = now_ms() + drand48() * max_ms, left; !is_killed(caller);) {
+        if (max_ms == 0 || (left = end - now_ms()) <= 0) return false;
+        nanosleep(&(struct timespec){.tv_nsec = (left < POLL_MS ? left : POLL_MS) * 1e6}, NULL);
+    }
+    interrupted++;
+    return true;
+}
+
+long syncs_slow_down(double ms) {
+    max_ms = ms;
+    return atomic_exchange(&interrupted, 0);
+}
