@@ -18,6 +18,8 @@ export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions
     name,
     about,
     readySeconds: 60,
+    // A primary is ready only when it has a replica.
+    minNodes: () => 2,
     // Sentinel begins a failover after 2 s, and then tells the other Sentinels.
     electionSeconds: 10,
     ports: { redis: 6379, sentinel: 26379 },
