@@ -1,7 +1,8 @@
 import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
-import { numberFrom, wholeNumber } from './shared/options.ts';
+import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
+import { DEFAULT_WITHIN_MS } from './rules/settling.ts';
 import { SettledQueries, type Progress } from './shared/settled-queries.ts';
 import { atomicCommit } from './rules/atomic-commit/atomic-commit.ts';
 
@@ -36,6 +37,8 @@ export interface AtomicCommitOptions {
    * Number of transactions requested after all faults are healed, to check that commits are still possible.
    */
   readonly afterwards: number;
+  /** The time after all faults are healed within which every node must know each decision, in ms. */
+  readonly within: number;
 }
 
 /**
@@ -51,18 +54,20 @@ const MAX_VOTER = 5;
 const atomicCommitment: Workload<AtomicCommitOps, AtomicCommitOptions> = {
   name: 'atomic-commit',
   about: 'distributed transactions, some with a no vote; each must commit on all nodes or abort on all',
-  defaults: { transact: 0.3, refused: 0.25, afterwards: 10 },
+  defaults: { transact: 0.3, refused: 0.25, afterwards: 10, within: DEFAULT_WITHIN_MS },
   variations: { transact: [0.3, 0.6], refused: [0.05, 0.25] },
   reads: ['outcome', 'settled'],
   allowedValues: {
     transact: numberFrom({ above: 0 }),
     refused: numberFrom(),
     afterwards: wholeNumber(),
+    within: milliseconds(),
   },
   main: (options, random) => new Transactions(options, random),
-  final: ({ afterwards }, _, main) =>
-    new FinalQueries(afterwards, main instanceof Transactions ? main.requested : undefined),
-  checkers: () => [atomicCommit()],
+  finalWaitMs: ({ within }) => within,
+  final: (options, _, main) =>
+    new FinalQueries(options, main instanceof Transactions ? main.requested : undefined),
+  checkers: ({ within }) => [atomicCommit({ withinMs: within })],
   sometimes: ({ refused }, { nodes, clients }) => ({
     'a transaction was committed': (history) => hasDecision(history, 'commit'),
     ...(refused > 0 && {
@@ -123,8 +128,8 @@ class FinalQueries implements OperationGenerator<AtomicCommitOps> {
   readonly #queries: SettledQueries;
   #afterwards: number;
 
-  constructor(afterwards: number, transactions?: number) {
-    this.#queries = new SettledQueries(transactions);
+  constructor({ afterwards, within }: AtomicCommitOptions, transactions?: number) {
+    this.#queries = new SettledQueries(within, transactions);
     this.#afterwards = afterwards;
   }
 

@@ -1,4 +1,5 @@
-import type { Key } from 'knossos-js';
+import { check, readJsonl, type Checker, type Key } from 'knossos-js';
+import { expect, test } from 'vitest';
 import orders, { type OrdersOps, type OrderStatus } from './orders.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import type { Reference } from './testing/simulate.ts';
@@ -36,4 +37,31 @@ workloadConformance(orders, {
     'a hold is not released': () => shop(confirmedOnly((quantity) => ['confirmed', 0, quantity, quantity])),
     'an order stays pending': () => shop(confirmedOnly((quantity) => ['pending', quantity, 0, 0])),
   },
+});
+
+test.each([
+  [8000, false],
+  [40_000, true],
+])('with within=%i, an order may be pending 10 s after the faults: %s', async (within, valid) => {
+  const events = [
+    [0, 'order', [1, 1, 2], undefined],
+    [1, 'settled', undefined, ['pending', 0, 0, 0]],
+    [10, 'settled', undefined, ['pending', 0, 0, 0]],
+  ] as const;
+  const lines = events.flatMap(([seconds, f, input, output]) =>
+    (['invoke', 'ok'] as const).map((type) =>
+      JSON.stringify({
+        process: 0,
+        type,
+        f,
+        key: 'x0',
+        time: seconds * 1e9,
+        value: type === 'ok' ? output : input,
+      }),
+    ),
+  );
+  const [checker] = orders.checkers({ ...orders.defaults, within }, []);
+  expect(
+    await check(readJsonl<OrdersOps>(lines.join('\n')).history, checker as Checker<OrdersOps>),
+  ).toMatchObject({ valid });
 });

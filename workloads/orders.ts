@@ -1,7 +1,8 @@
 import type { History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
-import { numberFrom } from './shared/options.ts';
+import { milliseconds, numberFrom } from './shared/options.ts';
+import { DEFAULT_WITHIN_MS } from './rules/settling.ts';
 import { SettledQueries, type Progress } from './shared/settled-queries.ts';
 import { orders } from './rules/orders.ts';
 
@@ -30,6 +31,8 @@ export interface OrdersOptions {
   readonly order: number;
   /** The share of orders that cannot be paid, or are out of stock, half each. */
   readonly refused: number;
+  /** The time after all faults are healed within which every order must be finished, in ms. Allow for the slowest retry. */
+  readonly within: number;
 }
 
 /** Queries are about one of this many recent orders, except for this share, which is about any. */
@@ -40,16 +43,18 @@ const [MAX_CUSTOMER, MAX_ITEM, MAX_QUANTITY] = [50, 10, 5];
 const workload: Workload<OrdersOps, OrdersOptions> = {
   name: 'orders',
   about: 'places orders that several services carry out; orders, payments and stock must agree in the end',
-  defaults: { order: 0.5, refused: 0.3 },
+  defaults: { order: 0.5, refused: 0.3, within: DEFAULT_WITHIN_MS },
   variations: { order: [0.3, 0.5, 0.8], refused: [0.1, 0.3, 0.6] },
   reads: ['status', 'settled'],
   allowedValues: {
     order: numberFrom({ above: 0 }),
     refused: numberFrom({ below: 1 }),
+    within: milliseconds(),
   },
   main: (options, random) => new Orders(options, random),
-  final: (_, __, main) => new FinalQueries(main instanceof Orders ? main.placed : undefined),
-  checkers: () => [orders()],
+  finalWaitMs: ({ within }) => within,
+  final: ({ within }, _, main) => new FinalQueries(within, main instanceof Orders ? main.placed : undefined),
+  checkers: ({ within }) => [orders({ withinMs: within })],
   sometimes: ({ refused }) => ({
     'an order was confirmed': (history) => hasState(history, 'confirmed'),
     ...(refused > 0 && {
@@ -94,8 +99,8 @@ class Orders implements OperationGenerator<OrdersOps> {
 class FinalQueries implements OperationGenerator<OrdersOps> {
   readonly #queries: SettledQueries;
 
-  constructor(placed?: number) {
-    this.#queries = new SettledQueries(placed);
+  constructor(withinMs: number, placed?: number) {
+    this.#queries = new SettledQueries(withinMs, placed);
   }
 
   next({ process, time }: Turn): Invocation<OrdersOps> | 'wait' | 'done' {

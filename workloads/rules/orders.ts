@@ -12,11 +12,7 @@ import {
   examplesOf,
   verdictFrom,
 } from 'knossos-js/authoring';
-
-/** How long after healing the services may take to finish an order. Longer than their retry intervals. */
-const SETTLE_MS = 8_000;
-/** Orders count as unfinished only if no other order was finished for this long: a busy service may need more time. */
-const QUIET_MS = 4_000;
+import { DEFAULT_WITHIN_MS, type SettlingOptions } from './settling.ts';
 
 /**
  * Orders, payments and stock, which separate services record, agree in the end.
@@ -29,20 +25,22 @@ const QUIET_MS = 4_000;
  * ```
  *   always              no order is paid or shipped twice, or refunded twice
  *                       a confirmed or cancelled order stays so, and an accepted one is never lost
- *   8 s after healing   every order is confirmed, paid and shipped, or cancelled at no cost
+ *   after `withinMs`    every order is confirmed, paid and shipped, or cancelled at no cost
  *                       nothing is on hold
  * ```
  *
  * The services may disagree meanwhile: this is eventual consistency with atomicity, as sagas (Garcia-Molina &
  * Salem 1987) and outboxes promise. If services are still finishing other orders then, the verdict is `unknown`. One pass, in time and memory linear in the history.
  */
-export function orders<Ops extends Operations = Operations>(): Checker<Ops> {
+export function orders<Ops extends Operations = Operations>({
+  withinMs = DEFAULT_WITHIN_MS,
+}: SettlingOptions = {}): Checker<Ops> {
   return defineChecker({
     name: 'orders',
     operations: ['order', 'status', 'settled'],
     bytesPerOperation: 250,
     isSafety: true,
-    check,
+    check: (history) => check(history, withinMs),
   });
 }
 
@@ -67,7 +65,7 @@ interface Order {
 
 const RULES = [amounts, noSecondCharge, finality, durability];
 
-function check(history: History): Verdict {
+function check(history: History, withinMs: number): Verdict {
   const anomalies: Anomaly[] = [];
   const counts = { orders: 0, confirmed: 0, cancelled: 0 };
   const unfinished: Unfinished[] = [];
@@ -82,17 +80,18 @@ function check(history: History): Verdict {
       const found = rule(order);
       if (found) anomalies.push(found);
     }
-    const { left, finishedTime } = followUp(order);
+    const { left, finishedTime } = followUp(order, withinMs);
     if (left) unfinished.push(left);
     progressTime = Math.max(progressTime, finishedTime);
   }
 
-  const isQuiet = ({ time }: Unfinished): boolean => time - progressTime >= QUIET_MS * 1e6;
+  // A busy service may need more time, so an order counts as unfinished only if no other one was finished for half of the limit.
+  const isQuiet = ({ time }: Unfinished): boolean => time - progressTime >= (withinMs / 2) * 1e6;
   anomalies.push(...unfinished.filter(isQuiet).map((each) => each.anomaly));
   const busy = unfinished.filter((each) => !isQuiet(each)).length;
   const reason =
     busy > 0
-      ? `${count(busy, 'order')} had not been finished ${SETTLE_MS / 1000} s after all faults were healed, but the services were still finishing others; repeat the test with a lower rate`
+      ? `${count(busy, 'order')} had not been finished ${withinMs / 1000} s after all faults were healed, but the services were still finishing others; repeat the test with a lower rate, or allow more time with --with within=MS`
       : undefined;
   return verdictFrom('orders', {
     anomalies: examplesOf(anomalies),
@@ -197,7 +196,10 @@ interface Unfinished {
  * In the end, the order service, the payments and the stock agree. Returns what is left of the order long after
  * healing, and the last time at which it was finished after it had been found unfinished.
  */
-function followUp({ key, request, reports }: Order): { left?: Unfinished; finishedTime: number } {
+function followUp(
+  { key, request, reports }: Order,
+  withinMs: number,
+): { left?: Unfinished; finishedTime: number } {
   let first: Report | undefined;
   let last: Report | undefined;
   let finishedTime = -Infinity;
@@ -213,7 +215,7 @@ function followUp({ key, request, reports }: Order): { left?: Unfinished; finish
   }
   const time = last?.operation.returnTime ?? 0;
   const elapsed = time - (first?.operation.callTime ?? Infinity);
-  if (!first || !last || elapsed < SETTLE_MS * 1e6) return { finishedTime };
+  if (!first || !last || elapsed < withinMs * 1e6) return { finishedTime };
   const explanation = `${describe(last, key)}, ${duration(elapsed)} after all faults were healed.`;
   const operations = [...(request ? [request] : []), first.operation, last.operation];
   return { left: { anomaly: anomaly(disagreement(last), operations, explanation), time }, finishedTime };

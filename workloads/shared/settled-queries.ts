@@ -1,10 +1,7 @@
-/**
- * How long an item is queried until its state is final. The checkers report a violation after 8 s.
- */
-const TIMEOUT_NS = 9e9;
-/** Interval of queries while a state is open, and delay of the last query if the item is unknown. */
+/** An item is queried for this much longer than `within`, so that the checker sees a query that is certainly late. */
+const MARGIN_NS = 1e9;
+/** The interval of queries while the state of an item is open. */
 const RETRY_NS = 500e6;
-const LAST_RETRY_NS = 8.5e9;
 /** After this many unknown items in a row, there are no more. */
 const MAX_UNKNOWN_IN_A_ROW = 200;
 
@@ -43,8 +40,15 @@ export class SettledQueries {
 
   readonly #items: number | undefined;
 
-  /** @param items how many there are, if that is known. */
-  constructor(items?: number) {
+  /** How long an item is queried, in ns. */
+  readonly #timeout: number;
+
+  /**
+   * @param withinMs how long the checker allows an item to remain open.
+   * @param items how many there are, if that is known.
+   */
+  constructor(withinMs: number, items?: number) {
+    this.#timeout = withinMs * 1e6 + MARGIN_NS;
     this.#items = items;
   }
 
@@ -62,7 +66,7 @@ export class SettledQueries {
     if (places.some((each) => this.#hasNext(each))) return 'wait';
     const end = places
       .flatMap((each) => this.#waiting(each, time))
-      .reduce((last, { first }) => Math.max(last, first + TIMEOUT_NS), time);
+      .reduce((last, { first }) => Math.max(last, first + this.#timeout), time);
     if (time >= end) return 'done';
     this.#waits.set(
       place,
@@ -88,7 +92,9 @@ export class SettledQueries {
     const first = open.get(number)?.first ?? time;
     open.set(number, {
       first,
-      retryAt: state === 'unknown' ? Math.max(first + LAST_RETRY_NS, time + RETRY_NS) : time + RETRY_NS,
+      // An item of which there is no record is queried only once more, at the end.
+      retryAt:
+        state === 'unknown' ? Math.max(first + this.#timeout - RETRY_NS, time + RETRY_NS) : time + RETRY_NS,
     });
   }
 
@@ -99,7 +105,7 @@ export class SettledQueries {
   /** The next item to query again at this place. */
   #nextRetry({ open }: PlaceProgress, time: number): number | undefined {
     for (const [number, { first, retryAt }] of open)
-      if (number <= this.#latest && retryAt <= time && time < first + TIMEOUT_NS) {
+      if (number <= this.#latest && retryAt <= time && time < first + this.#timeout) {
         open.set(number, { first, retryAt: Infinity });
         return number;
       }
@@ -108,7 +114,7 @@ export class SettledQueries {
 
   #waiting({ open }: PlaceProgress, time: number): readonly Query[] {
     return [...open].flatMap(([number, query]) =>
-      number <= this.#latest && time < query.first + TIMEOUT_NS ? query : [],
+      number <= this.#latest && time < query.first + this.#timeout ? query : [],
     );
   }
 }

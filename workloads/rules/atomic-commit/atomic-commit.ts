@@ -12,11 +12,12 @@ import { agreement, effects, stability, termination, validity } from './rules.ts
 import { decisionFrom } from './decision.ts';
 import { inDoubtPeriods, type InDoubtPeriod } from './in-doubt.ts';
 import { transactionRecords, type TransactionRecord } from './transaction-records.ts';
+import { DEFAULT_WITHIN_MS, type SettlingOptions } from '../settling.ts';
 import { verdictOn } from '../verdict-on.ts';
 
 const RULES: readonly (readonly [
   promise: string,
-  rule: (transaction: TransactionRecord) => Anomaly | undefined,
+  rule: (transaction: TransactionRecord, withinMs: number) => Anomaly | undefined,
 ])[] = [
   ['agreement (AC1)', agreement],
   ['stability (AC2)', stability],
@@ -48,18 +49,20 @@ const RULES: readonly (readonly [
  * history can prove. If all transactions without a no vote aborted even after healing, the verdict is
  * `unknown`.
  */
-export function atomicCommit<Ops extends Operations = Operations>(): Checker<Ops> {
+export function atomicCommit<Ops extends Operations = Operations>({
+  withinMs = DEFAULT_WITHIN_MS,
+}: SettlingOptions = {}): Checker<Ops> {
   return defineChecker({
     name: 'atomic commitment',
     id: 'atomic-commit',
     operations: ['transact', 'outcome', 'settled'],
     bytesPerOperation: 250,
     isSafety: true,
-    check,
+    check: (history) => check(history, withinMs),
   });
 }
 
-function check(history: History): Verdict {
+function check(history: History, withinMs: number): Verdict {
   const found = RULES.map((): Anomaly[] => []);
   const tally = new Tally();
   /** The transactions that can only abort: a node votes no, or no request took effect. */
@@ -67,7 +70,7 @@ function check(history: History): Verdict {
 
   for (const transaction of transactionRecords(history)) {
     for (const [i, [, rule]] of RULES.entries()) {
-      const anomaly = rule(transaction);
+      const anomaly = rule(transaction, withinMs);
       if (anomaly) found[i]?.push(anomaly);
     }
     tally.add(transaction);

@@ -1,12 +1,6 @@
 import type { Anomaly } from 'knossos-js';
 import type { TransactionRecord, StateReport } from './transaction-records.ts';
 
-/**
- * How long a node may stay in doubt after all faults are healed. Longer than the retry interval of every
- * protocol here.
- */
-const DECISION_TIMEOUT_MS = 8_000;
-
 /** AC1: all nodes that decide reach the same decision. */
 export function agreement(transaction: TransactionRecord): Anomaly | undefined {
   const commit = earliest(transaction, 'commit');
@@ -122,8 +116,8 @@ export function effects(transaction: TransactionRecord): Anomaly | undefined {
       );
 }
 
-/** AC5: after all failures are repaired, every participant eventually decides. */
-export function termination(transaction: TransactionRecord): Anomaly | undefined {
+/** AC5: after all failures are repaired, every participant decides within `withinMs` milliseconds. */
+export function termination(transaction: TransactionRecord, withinMs: number): Anomaly | undefined {
   const commit = earliest(transaction, 'commit');
   const open = new Map<string, StateReport>();
   for (const report of transaction.reports) {
@@ -132,7 +126,7 @@ export function termination(transaction: TransactionRecord): Anomaly | undefined
     const begin = open.get(report.node);
     if (!undecided) open.delete(report.node);
     else if (!begin) open.set(report.node, report);
-    else if (report.returnTime - begin.callTime >= DECISION_TIMEOUT_MS * 1e6) {
+    else if (report.returnTime - begin.callTime >= withinMs * 1e6) {
       const since = `${at(report)}, ${elapsed(begin, report)} after all faults were healed`;
       const found =
         commit && report.state === 'unknown'
