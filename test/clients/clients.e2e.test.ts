@@ -43,6 +43,19 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, '--client'), () => {
     expect(result.metrics.ok).toBeGreaterThan(0);
   });
 
+  const noRedis = lacking('redis-server', 'python3');
+  test.skipIf(noRedis)(
+    unless(noRedis, 'the example for queues finds a dequeue that is not atomic'),
+    async () => {
+      const shared = 'test/clients/one-redis.ts -w queue --clients 4 --rate 1000 --time 3s --client'.split(
+        ' ',
+      );
+      const { code, stdout } = await run(...shared, 'examples/clients/queue.py');
+      expect({ code, stdout }).toMatchObject({ code: 0 });
+      expect(await run(...shared, 'examples/clients/queue.py --peek')).toMatchObject({ code: 1 });
+    },
+  );
+
   const noGo = lacking('go');
   test.skipIf(noGo)(
     unless(noGo, 'the example in Go is causally consistent only with its tokens'),

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import type { Body } from '../maelstrom/message.ts';
+import { PLAIN_WORKLOADS, type PlainWorkload } from './plain-operations.ts';
 
 const integer = v.union([v.pipe(v.number(), v.integer()), v.bigint()]);
 const integers = v.array(integer);
@@ -22,6 +23,11 @@ const LOG: Readonly<Record<string, Field>> = {
   list_committed_offsets_ok: ['offsets', v.record(v.string(), v.nullable(integer)), 'integers by key'],
 };
 
+const fieldsOf = ({ results }: PlainWorkload): Readonly<Record<string, Field>> =>
+  Object.fromEntries(
+    Object.entries(results).flatMap(([f, form]) => (form === null ? [] : [[`${f}_ok`, ['value', ...form]]])),
+  );
+
 /** By workload, and by the type of the reply. */
 const FIELDS: Readonly<Record<string, Readonly<Record<string, Field>>>> = {
   register: REGISTER,
@@ -38,6 +44,7 @@ const FIELDS: Readonly<Record<string, Readonly<Record<string, Field>>>> = {
     txn_ok: ['txn', steps(integers), 'the steps, with a list of integers or null in each read'],
   },
   'rw-register': { txn_ok: ['txn', steps(integer), 'the steps, with an integer or null in each read'] },
+  ...Object.fromEntries(PLAIN_WORKLOADS.map((one) => [one.workload.name, fieldsOf(one)])),
 };
 
 /**
@@ -51,12 +58,13 @@ export function problemOf(workload: string, request: Body, reply: Body): string 
   const field = FIELDS[workload]?.[reply.type];
   if (field === undefined) return undefined;
   const [name, schema, words] = field;
-  const isValid = v.is(schema, reply[name]) && (name !== 'txn' || hasSameSteps(request, reply));
+  const isValid =
+    v.is(schema, reply[name]) && (request.type !== 'txn' || hasSameSteps(request[name], reply[name]));
   return isValid ? undefined : `its ${name} should be ${words}`;
 }
 
-function hasSameSteps(...messages: readonly Body[]): boolean {
-  const [asked, answered] = messages.map(({ txn }) =>
+function hasSameSteps(...transactions: readonly unknown[]): boolean {
+  const [asked, answered] = transactions.map((txn) =>
     (txn as readonly unknown[][]).map(([f, key]) => `${String(f)} ${String(key)}`).join(),
   );
   return asked === answered;

@@ -12,6 +12,7 @@ import { DefiniteError } from '../maelstrom/client.ts';
 import { clientsOver, registerClient } from '../maelstrom/clients.ts';
 import { WORKLOADS } from '../maelstrom/workloads.ts';
 import { ProgramClient, type Program } from './client.ts';
+import { PLAIN_WORKLOADS, plainClient } from './plain-operations.ts';
 
 const NOT_SUPPORTED = 10;
 /** The operations that a workload can do without. */
@@ -45,8 +46,11 @@ function clientsOf(program: Program): readonly ClientBinding[] {
     const { read, write } = registerClient(client);
     return { read, write, delete: async ({ signal }) => void (await client.rpc({ type: 'delete' }, signal)) };
   });
+  const plain = PLAIN_WORKLOADS.map((one) =>
+    clientsOn(processOf)(one.workload, (client) => plainClient(one, client)),
+  );
   const unsupported = new Set<string>();
-  return [...clientsOver(processOf), forSessions].map((binding) => ({
+  return [...clientsOver(processOf), forSessions, ...plain].map((binding) => ({
     ...binding,
     isProgram: true,
     async open(connection) {

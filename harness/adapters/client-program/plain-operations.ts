@@ -1,0 +1,113 @@
+/**
+ * The workloads for which Maelstrom defines no messages. A client program receives each of their operations in the same form,
+ * `{type, key, value}`, and returns the result in the field `value` of its reply.
+ */
+import type { Operations } from 'knossos-js';
+import * as v from 'valibot';
+import atomicCommit from '../../../workloads/atomic-commit.ts';
+import bank from '../../../workloads/bank.ts';
+import consensus from '../../../workloads/consensus.ts';
+import hashSlots from '../../../workloads/hash-slots.ts';
+import lease from '../../../workloads/lease.ts';
+import lock from '../../../workloads/lock.ts';
+import map from '../../../workloads/map.ts';
+import membership from '../../../workloads/membership.ts';
+import orders from '../../../workloads/orders.ts';
+import predicates from '../../../workloads/predicates.ts';
+import queue from '../../../workloads/queue.ts';
+import redelivery from '../../../workloads/redelivery.ts';
+import watch from '../../../workloads/watch.ts';
+import type { Call, Client } from '../../client.ts';
+import type { AnyWorkload, Workload } from '../../workload.ts';
+import type { NodeClient } from '../maelstrom/client.ts';
+
+/** The schema of an operation's result, and the same in words. `null` stands for an operation without a result. */
+type ResultForm = readonly [schema: v.GenericSchema, words: string] | null;
+
+export interface PlainWorkload {
+  readonly workload: AnyWorkload;
+  readonly results: Readonly<Record<string, ResultForm>>;
+}
+
+/** The compiler checks that every operation of the workload is listed. */
+const plain = <Ops extends Operations, Options>(
+  workload: Workload<Ops, Options>,
+  results: Readonly<Record<NoInfer<keyof Ops>, ResultForm>>,
+): PlainWorkload => ({ workload: workload as unknown as AnyWorkload, results });
+
+const integer = v.pipe(v.number(), v.integer());
+const integerOrNull = v.nullable(integer);
+const strings = v.array(v.string());
+
+const BOOLEAN: ResultForm = [v.boolean(), 'true or false'];
+const INTEGER: ResultForm = [integer, 'an integer'];
+const INTEGER_OR_NULL: ResultForm = [integerOrNull, 'an integer or null'];
+const STRINGS: ResultForm = [strings, 'a list of strings'];
+const TRANSACTION_STATE: ResultForm = [
+  v.strictTuple([v.picklist(['unknown', 'prepared', 'commit', 'abort']), integerOrNull]),
+  '[state, value], where the state is unknown, prepared, commit or abort',
+];
+const ORDER_STATUS: ResultForm = [
+  v.strictTuple([v.picklist(['unknown', 'pending', 'confirmed', 'cancelled']), integer, integer, integer]),
+  '[state, paid, shipped, held], where the state is unknown, pending, confirmed or cancelled',
+];
+const PREDICATE_STEP = v.union([
+  v.strictTuple([v.picklist(['insert', 'w', 'r']), v.string(), integerOrNull]),
+  v.strictTuple([v.literal('delete'), v.string()]),
+  v.strictTuple([v.literal('rp'), v.array(v.unknown()), v.record(v.string(), integer)]),
+]);
+
+export const PLAIN_WORKLOADS: readonly PlainWorkload[] = [
+  plain(atomicCommit, {
+    transact: [v.picklist(['commit', 'abort']), '"commit" or "abort"'],
+    outcome: TRANSACTION_STATE,
+    settled: TRANSACTION_STATE,
+  }),
+  plain(bank, { transfer: BOOLEAN, read: [v.array(integer), 'a list of integers'] }),
+  plain(consensus, { propose: INTEGER, learned: INTEGER_OR_NULL }),
+  plain(hashSlots, {
+    read: INTEGER_OR_NULL,
+    write: null,
+    resize: [v.strictTuple([integer, integer, integer, integer]), '[before, after, moved, total]'],
+    owned: [v.strictTuple([integer, strings, strings]), '[epoch, members, keys]'],
+  }),
+  plain(lease, {
+    grant: [v.number(), 'a duration in ms'],
+    renew: [v.union([v.number(), v.literal(false)]), 'a duration in ms, or false'],
+    list: STRINGS,
+    settled: STRINGS,
+  }),
+  plain(lock, {
+    acquire: [
+      v.union([v.literal(false), v.strictTuple([integerOrNull, v.nullable(v.number())])]),
+      'false, or [token, lease in ms], each of which may be null',
+    ],
+    use: BOOLEAN,
+    release: BOOLEAN,
+  }),
+  plain(map, { read: INTEGER_OR_NULL, write: null, delete: null }),
+  plain(membership, { members: STRINGS, settled: STRINGS, silence: null }),
+  plain(orders, { order: null, status: ORDER_STATUS, settled: ORDER_STATUS }),
+  plain(predicates, { txn: [v.array(PREDICATE_STEP), 'the steps, with what each read has found'] }),
+  plain(queue, { enqueue: null, dequeue: INTEGER_OR_NULL }),
+  plain(redelivery, { enqueue: null, receive: INTEGER_OR_NULL, ack: null, nack: null }),
+  plain(watch, {
+    write: null,
+    delete: null,
+    read: INTEGER_OR_NULL,
+    watch: [v.array(v.strictTuple([v.string(), integerOrNull])), 'a list of events, each [key, value]'],
+  }),
+];
+
+/** The methods that pass a workload's operations to a program. Keys are sent as they are, because some results contain them. */
+export function plainClient({ results }: PlainWorkload, { rpc }: NodeClient): Client<Operations> {
+  const methods = Object.entries(results).map(([type, form]) => {
+    const invoke = async ({ key, value, signal }: Call): Promise<unknown> => {
+      const request = { type, ...(key !== undefined && { key }), ...(value !== undefined && { value }) };
+      const reply = await rpc(request, signal);
+      return form === null ? undefined : reply['value'];
+    };
+    return [type, invoke];
+  });
+  return Object.fromEntries(methods) as Client<Operations>;
+}
