@@ -25,6 +25,7 @@ const flaky: Fault = {
   needs: ['cut'],
   swarmWeight: RARE,
   variants,
+  namedVariants: ['link'],
   async inject(context, variant): Promise<Injection> {
     const pace = context.random.fork('pace');
     const [downMs, upMs] = [150 + pace.below(500), 50 + pace.below(500)];

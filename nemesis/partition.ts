@@ -25,6 +25,7 @@ const partition: Fault = {
   confirmedBy: 'messages are sent over the cut links and over others',
   needs: ['cut'],
   variants,
+  namedVariants: ['link'],
   async inject(context, variant): Promise<Injection> {
     const shape = await chooseShape(context, variant);
     if ('none' in shape) return nothing(shape.none);

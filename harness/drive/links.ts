@@ -79,6 +79,7 @@ function combineShaping(one: ShapedLink, other: ShapedLink): ShapedLink {
     reorder: either(one.reorder, other.reorder),
     overtakeMs: sum(one.overtakeMs, other.overtakeMs),
     reset: either(one.reset, other.reset),
+    lostReplies: either(one.lostReplies, other.lostReplies),
     hold: one.hold === true || other.hold === true,
   };
   const { from, to } = one;

@@ -16,6 +16,7 @@ import type { HealJournal } from '../record/heal-journal.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { CLIENTS, type Cluster, type Node, type Reaction } from '../runtime.ts';
 import { exitDescription } from '../support/last-output.ts';
+import type { System } from '../system.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
@@ -69,6 +70,7 @@ export interface NemesisRequest {
   readonly plan: Plan;
   readonly faults: readonly Fault[];
   readonly cluster: Cluster;
+  readonly system: Pick<System, 'serves'>;
   readonly time: Time;
   readonly recorder: Recorder;
   readonly journal: HealJournal;
@@ -543,12 +545,13 @@ export class Nemesis {
   }
 
   #contextFor(scheduled: DueFault, signal: AbortSignal): FaultContext {
-    const { cluster, time, monitor, eventsOf, restart, features, scenario } = this.#request;
+    const { cluster, system, time, monitor, eventsOf, restart, features, scenario } = this.#request;
     const { random, quorum, targets = cluster.nodes } = scheduled;
     const spared = cluster.nodes.filter((node) => !targets.includes(node)).map(({ name }) => name);
     return {
       nodes: cluster.nodes,
       network: cluster.network,
+      serves: (node) => system.serves?.(node) ?? true,
       cut: this.#cut,
       shape: this.#shape,
       random,

@@ -56,6 +56,7 @@ const descriptions: Readonly<Record<Capability, string>> = {
   pause: 'pause nodes',
   cut: 'cut links',
   shape: 'shape links',
+  connections: 'act on single TCP connections',
   clock: 'change clocks',
   limit: 'limit the resources of processes',
   group: 'use control groups',

@@ -1,7 +1,8 @@
 /** Loads the faults that `--nemesis` names, and refuses those that the test cannot use. */
 import { EnvironmentError, UsageError } from '../errors.ts';
-import type { Fault } from '../fault.ts';
-import type { Runtime } from '../runtime.ts';
+import { linkIn, type Fault } from '../fault.ts';
+import { CLIENTS, type Runtime } from '../runtime.ts';
+import { didYouMean } from '../support/did-you-mean.ts';
 import { command, docs } from '../support/hints.ts';
 import { rolesOf, type System } from '../system.ts';
 import type { NamedFault } from './parse.ts';
@@ -52,6 +53,30 @@ export async function requireMachineSupports(faults: Iterable<Fault>, runtime: R
   }
 }
 
+/** Throws a {@link UsageError} unless both ends of each link, as in `reset:api..db`, are roles, nodes or the clients. */
+export function requireLinkEnds(
+  chosen: readonly ChosenFault[],
+  system: System,
+  nodes: readonly string[],
+): void {
+  const known = [...new Set([...rolesOf(system), ...nodes, CLIENTS])];
+  for (const { fault, variant = '' } of chosen) {
+    const link = linkIn(variant);
+    const unknown = link && [link.from, link.to].find((end) => !known.includes(end));
+    if (unknown !== undefined)
+      throw new UsageError(
+        `${fault.name}:${variant}: ${system.name} has no node or role ${JSON.stringify(unknown)}`,
+        {
+          hint: `${didYouMean(unknown, known)}${availableNames(known)}`,
+        },
+      );
+    if (link?.to === CLIENTS)
+      throw new UsageError(`${fault.name}:${variant}: nobody calls the clients`, {
+        hint: `Name the caller first: ${fault.name}:${CLIENTS}..${link.from}`,
+      });
+  }
+}
+
 /** The variants of a fault among which the seed chooses. */
 export const variantsOf = (fault: Fault, system: System): readonly string[] =>
   fault.variantsOf?.(system) ?? fault.variants;
@@ -83,10 +108,16 @@ function requireFeatures({ name, needsFeatures = [] }: Fault, system: System): v
     );
 }
 
-/** A variant must be one of the fault's, or `@` and a role of the system. */
+/** A variant must be one of the fault's, `@` and a role of the system, or a link such as `api..db`. */
 function requireVariant(fault: Fault, variant: string, system: System): void {
   const { name, namedVariants = [] } = fault;
   const variants = [...variantsOf(fault, system), ...namedVariants];
+  if (linkIn(variant)) {
+    if (variants.includes('link')) return;
+    throw new UsageError(`${name} cannot target a link, as in ${name}:${variant}`, {
+      hint: `Use a fault of the network, as in partition:${variant}. ${availableNames(variants)}`,
+    });
+  }
   if (!variant.startsWith('@')) {
     if (!variants.includes(variant))
       throw new UsageError(`${name} has no variant ${JSON.stringify(variant)}`, {

@@ -25,7 +25,7 @@ export function printDuration(ms: number): string {
 
 /**
  * A fault in `--nemesis`: `partition`, with a variant `partition:halves`, with a role as its target
- * `kill:@follower`, or from a file `./my-fault.ts:one`.
+ * `kill:@follower`, with a link as its target `reset:api..db`, or from a file `./my-fault.ts:one`.
  */
 export interface NamedFault {
   /** A name from `labrys list`, or the path of a user's own file. */
@@ -40,7 +40,7 @@ export interface NamedFault {
 export function parseNemesis(text: string): readonly NamedFault[] {
   if (text.trim() === 'none') return [];
   return text.split(',').map((part) => {
-    const [, name, variant] = /^([a-z0-9-]+|\S+\.[cm]?[jt]s)(?::(@?[a-z0-9-]+))?$/.exec(part.trim()) ?? [];
+    const [, name, variant] = /^([a-z0-9-]+|\S+\.[cm]?[jt]s)(?::(@?\w[\w.-]*))?$/.exec(part.trim()) ?? [];
     if (name === undefined)
       throw new UsageError(`--nemesis ${text}: ${JSON.stringify(part)} is not a fault`, {
         hint: `Examples: partition,kill:leader or ./my-fault.ts or none. \`${command('list', 'faults')}\` shows all faults.`,

@@ -10,7 +10,7 @@ import { reproduceCommand } from './command-line.ts';
 import { commitsOf } from './commit.ts';
 import { createPlan } from './create-plan.ts';
 import type { PossibleFault } from './fault-schedule.ts';
-import { variantsOf, type ChosenFault } from './named-faults.ts';
+import { requireLinkEnds, variantsOf, type ChosenFault } from './named-faults.ts';
 import { printDuration } from './parse.ts';
 import type { PlanRequest } from './request.ts';
 import type { ResolvedTest } from './resolve-test.ts';
@@ -32,13 +32,13 @@ export interface Selection extends ResolvedTest {
   readonly nodes: number;
 }
 
-/** Describe a test as plain data, and create its plan from that. Throws a {@link UsageError} if the test is too short for its faults. */
+/** Describe a test as plain data, and create its plan from that. Throws a {@link UsageError} if the test is too short for its faults, or lacks a link that they name. */
 export function planTest(test: Selection): Plan {
   const { specifier, system, options, settings, runtime, load, faults, traits, nodes } = test;
   const { time = TIME_MS.test } = options;
   const possible = faults.chosen.map((chosen) => describeFault(chosen, system));
   if (faults.oneByOne) checkTime(possible, time);
-  return createPlan({
+  const plan = createPlan({
     ...options,
     now: new Date(),
     system: describeSystem(test),
@@ -58,6 +58,8 @@ export function planTest(test: Selection): Plan {
     reproduce: reproduceCommand({ system: specifier, options: repeatingOptions(test) }),
     versions: { labrys: versionOf(), ...commitsOf(specifier), node: process.version, kernel: release() },
   });
+  requireLinkEnds(faults.chosen, system, plan.nodes);
+  return plan;
 }
 
 /** The options that repeat a test, with the workload and the faults that were chosen for it. */

@@ -82,3 +82,12 @@ test.each([
   const { plan } = await prepare(system, { runtime: 'sim', nemesis: 'swarm', seed: 1, options });
   expect([plan.outages === true, plan.reproduce.includes('--outages')]).toEqual([outages, outages]);
 });
+
+test.each([
+  ['reset:n1..n9', 'raft has no node or role "n9"'],
+  ['reset:n1..clients', 'nobody calls the clients'],
+  ['kill:n1..n2', 'kill cannot target a link'],
+  ['lost-reply', 'lost-reply is not supported by the runtime sim'],
+])('--nemesis %s is refused', async (nemesis, message) => {
+  await expect(prepare('raft', { runtime: 'sim', time: 5000, nemesis })).rejects.toThrow(message);
+});

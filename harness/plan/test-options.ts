@@ -151,7 +151,7 @@ export const OPTIONS = {
   nemesis: row(
     '--nemesis <faults>',
     text,
-    'faults to inject: partition,kill:leader; swarm: a random selection; all: each one by itself, then mixed; none (default: none)',
+    'faults to inject: partition,kill:leader; aimed at a service or a link: kill:@db,lost-reply:api..db; swarm: a random selection; all: each one by itself, then mixed; none (default: none)',
   ),
   nemesisInterval: row(
     '--nemesis-interval <duration>',

@@ -18,6 +18,7 @@ const mechanisms: Runtime['mechanisms'] = {
   pause: 'SIGSTOP to all its processes',
   cut: 'nftables in its network namespace',
   shape: 'the shaper (NFQUEUE)',
+  connections: 'the kernel’s table of sockets',
   clock: 'the vDSO of each of its processes',
   limit: 'prlimit of each of its processes',
   group: 'its control group',

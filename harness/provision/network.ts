@@ -115,6 +115,28 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
     return client === 'reset' ? client : (server as 'held' | 'silent');
   }
 
+  async connections(): Promise<readonly Link[]> {
+    const tables = await Promise.all(
+      this.#nodes.map(({ name, machine }) => machine.agent.request('peers', name)),
+    );
+    // The kernel remembers a closed connection only at the end that has closed it first, so both ends are asked.
+    const knows = (at: number, direction: 'in' | 'out', { addresses }: NodeEnd): boolean =>
+      addresses.some((address) => tables[at]?.includes(`${direction}=${address}`));
+    return this.#nodes.flatMap((from, i) =>
+      this.#nodes.flatMap((to, j) =>
+        i !== j && (knows(i, 'out', to) || knows(j, 'in', from)) ? [{ from: from.name, to: to.name }] : [],
+      ),
+    );
+  }
+
+  async countLostReplies(links: readonly Link[]): Promise<number> {
+    const senders = new Set(links.map((link) => this.#ends(link).from));
+    let total = 0;
+    for (const { name, machine } of senders)
+      total += (await this.#shapers.get(machine)?.countLostReplies(name)) ?? 0;
+    return total;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#shapers.values()].map((shaper) => shaper[Symbol.asyncDispose]()));
   }

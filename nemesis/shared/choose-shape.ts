@@ -1,4 +1,6 @@
 import { type FaultContext, roleIn } from '../../harness/fault.ts';
+import { CLIENTS } from '../../harness/runtime.ts';
+import { chooseLinks, endsOf, nodesOn, repliesTo, targetsLinks } from './link-targets.ts';
 import { randomShape, type Shape, type ShapeName } from './shapes.ts';
 import { already, inRole, leaves } from './targets.ts';
 
@@ -10,6 +12,8 @@ export async function chooseShape(
   context: FaultContext,
   variant: string,
 ): Promise<Shape | { readonly none: string }> {
+  // `clients` is also a shape, which isolates only some of the nodes.
+  if (variant !== CLIENTS && targetsLinks(variant)) return await cutLinks(context, variant);
   const names = context.nodes.map(({ name }) => name);
   // Dead and paused nodes do not answer, and isolating them has no effect.
   const healthy = context.nodes.filter(({ name }) => !context.impaired.has(name));
@@ -29,4 +33,15 @@ export async function chooseShape(
     if (context.quorum !== 'never' || leaves(context, { cuts: shape.cut })) return shape;
   }
   return { none: `a majority must stay connected, which ${variant} does not allow, ${already(context)}` };
+}
+
+/** Cut both directions between a caller and its dependency. Both keep all their other links. */
+async function cutLinks(context: FaultContext, variant: string): Promise<Shape | { readonly none: string }> {
+  const targets = await chooseLinks(context, variant);
+  if ('none' in targets) return targets;
+  const { calls } = targets;
+  const cut = [...calls, ...repliesTo(calls)];
+  if (context.quorum === 'never' && !leaves(context, { cuts: cut }))
+    return { none: `a majority must stay connected, which ${variant} does not allow, ${already(context)}` };
+  return { cut, hit: nodesOn(calls), what: `between ${endsOf(calls, 'from')} and ${endsOf(calls, 'to')}` };
 }

@@ -1,7 +1,8 @@
 import type { Evidence, Fault, FaultContext, Injection } from '../../harness/fault.ts';
-import type { Link, Network, Shaping } from '../../harness/runtime.ts';
+import { CLIENTS, type Link, type Network, type Shaping } from '../../harness/runtime.ts';
 import { confirmed, indeterminate, probed } from './evidence.ts';
 import { nothing, once } from './heal.ts';
+import { chooseLinks, endsOf, nodesOn, repliesTo, targetsLinks } from './link-targets.ts';
 import { allLinks } from './shapes.ts';
 import { randomTargets, targetVariants } from './targets.ts';
 import { RARE } from './swarm-weights.ts';
@@ -54,15 +55,12 @@ export function linkFault({
     needs: ['shape'],
     swarmWeight,
     variants: targetVariants,
+    namedVariants: ['link', CLIENTS],
     async inject(context, variant): Promise<Injection> {
       const { shaping, says, look } = draw(context.random.fork('how'));
-      const ways = context.random.pick(['sends', 'hears', 'sends and hears'] as const);
-      // Degraded links still work, so they cost no majority.
-      const targets = await randomTargets({ ...context, quorum: 'always' }, variant);
+      const targets = await (targetsLinks(variant) ? repliesOnLinks : linksOfNodes)(context, variant);
       if ('none' in targets) return nothing(targets.none);
-      const names = targets.nodes.map((node) => node.name);
-      const links = linksOf(names, ways, context);
-      if (links.length === 0) return nothing('a single node has no links to others');
+      const { links, names, traffic } = targets;
       const network = context.network as Required<Network>; // the capability `shape` includes them
       const probeAll = async (at: readonly Link[]) =>
         await Promise.all(at.map(async (link) => ({ link, ...(await look(network, link)) })));
@@ -81,7 +79,7 @@ export function linkFault({
       if (before !== undefined && fit.length === 0) return nothing(`already degraded: ${said(before)}`);
       const restore = await context.shape(links.map((link) => ({ ...link, ...shaping })));
       return {
-        what: says(`${direction[ways]} ${names.join(' ')}`),
+        what: says(traffic),
         nodes: names,
         disables: {},
         evidence: await probed(async () => evidenceOf(await probeWithRetries(fit), 'degraded')),
@@ -100,15 +98,38 @@ const direction = {
   'sends and hears': 'traffic from and to',
 } as const;
 
-function linksOf(
-  names: readonly string[],
-  ways: keyof typeof direction,
-  { nodes }: FaultContext,
-): readonly Link[] {
+/** The links to degrade, the nodes that count as affected, and a description such as `traffic from n2`. */
+type Affected =
+  | { readonly links: readonly Link[]; readonly names: readonly string[]; readonly traffic: string }
+  | { readonly none: string };
+
+async function linksOfNodes(context: FaultContext, variant: string): Promise<Affected> {
+  const ways = context.random.pick(['sends', 'hears', 'sends and hears'] as const);
+  // Degraded links still work, so they cost no majority.
+  const targets = await randomTargets({ ...context, quorum: 'always' }, variant);
+  if ('none' in targets) return targets;
+  const names = targets.nodes.map((node) => node.name);
   const [sends, hears] = [ways !== 'hears', ways !== 'sends'];
-  return allLinks(nodes.map(({ name }) => name)).filter(
+  const links = allLinks(context.nodes.map(({ name }) => name)).filter(
     ({ from, to }) => (sends && names.includes(from)) || (hears && names.includes(to)),
   );
+  if (links.length === 0) return { none: 'a single node has no links to others' };
+  return { links, names, traffic: `${direction[ways]} ${names.join(' ')}` };
+}
+
+/**
+ * On a named link, only the traffic back to the caller is degraded. That includes the acknowledgements of its requests, so the caller
+ * is affected in every call, and nothing needs to be changed on the machine of the clients.
+ */
+async function repliesOnLinks(context: FaultContext, variant: string): Promise<Affected> {
+  const targets = await chooseLinks(context, variant);
+  if ('none' in targets) return targets;
+  const links = repliesTo(targets.calls);
+  return {
+    links,
+    names: nodesOn(links),
+    traffic: `traffic from ${endsOf(links, 'from')} to ${endsOf(links, 'to')}`,
+  };
 }
 
 function evidenceOf(

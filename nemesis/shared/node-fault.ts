@@ -21,6 +21,7 @@ export function nodeFault({ apply, leaves, heal, ...declared }: NodeFaultSpec): 
     confirmedBy: `the operating system reports that the processes are ${says[leaves]}`,
     leaves,
     variants: targetVariants,
+    namedVariants: ['service'],
     async inject(context, variant): Promise<Injection> {
       const targets = await randomTargets(context, variant);
       if ('none' in targets) return nothing(targets.none);

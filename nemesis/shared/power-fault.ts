@@ -26,6 +26,7 @@ export function powerFault({
     needs: ['disk', 'kill'],
     leaves: 'dead',
     variants: targetVariants,
+    namedVariants: ['service'],
     async inject(context, variant): Promise<Injection> {
       const targets = await randomTargets(context, variant);
       if ('none' in targets) return nothing(targets.none);

@@ -51,7 +51,7 @@ export function randomShape(
 ): Shape | undefined {
   const n = nodes.length;
   const shuffled = random.shuffle(nodes);
-  if (n < 2) return undefined;
+  if (n < 2 && name !== 'clients') return undefined;
   switch (name) {
     case 'halves':
       return split(shuffled, Math.floor(n / 2));
@@ -67,7 +67,10 @@ export function randomShape(
     case 'one-way':
       return oneWay(shuffled, 1 + random.below(Math.floor(n / 2)), random.pick(['deaf', 'mute']));
     case 'clients':
-      return fromClients(shuffled.slice(0, 1 + random.below(n - 1)), random.pick(['both', 'deaf', 'mute']));
+      return fromClients(
+        shuffled.slice(0, 1 + random.below(Math.max(1, n - 1))),
+        random.pick(['both', 'deaf', 'mute']),
+      );
   }
 }
 

@@ -24,6 +24,7 @@ export async function randomTargets(context: FaultContext, variant: string): Pro
     context.quorum !== 'never' || leaves(context, { nodes: hit.map(({ name }) => name) });
   const allowed = order.filter((node) => isAllowed([node]));
   if (allowed.length === 0) return { none: `a majority must stay up, ${already(context)}` };
+  if (variant === 'service') return oneService(context, allowed, healthy);
   const role = roleIn(variant);
   if (role !== undefined) {
     const one = await inRole(context, role, allowed);
@@ -33,6 +34,16 @@ export async function randomTargets(context: FaultContext, variant: string): Pro
   for (const node of allowed)
     if (hit.length < wanted(variant, nodes.length) && isAllowed([...hit, node])) hit.push(node);
   return { nodes: nodes.filter((node) => hit.includes(node)) };
+}
+
+/** The variant `service`: any one node of an application, as long as its clients can still reach another. */
+function oneService(
+  { serves }: FaultContext,
+  candidates: readonly Node[],
+  healthy: readonly Node[],
+): Targets {
+  const node = candidates.find((one) => healthy.some((other) => other !== one && serves(other)));
+  return node ? { nodes: [node] } : { none: 'the only healthy node is the one to which the clients connect' };
 }
 
 /** Whether a majority remains if this becomes unavailable as well. */

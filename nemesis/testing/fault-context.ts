@@ -36,6 +36,7 @@ export function faultContexts(testbed: Testbed): {
     context: (seed, { quorum = 'always', impaired = [], unavailable = [{ nodes: [...impaired] }] } = {}) => ({
       nodes: cluster.nodes,
       network: cluster.network,
+      serves: () => true,
       time,
       random: seeded(seed),
       signal: new AbortController().signal,

@@ -2,15 +2,15 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realTime } from '../../harness/support/time-real.ts';
-import type { Recipe, Runtime } from '../../harness/runtime.ts';
+import type { Blueprint, Recipe, Runtime } from '../../harness/runtime.ts';
 import type { Testbed } from './testbed.ts';
 
 let testbeds = 0;
 
-/** Three idle nodes on a real runtime. Their logs are in a new folder in `parent` until they are disposed. */
+/** Three nodes on a real runtime, which are idle by default. Their logs are in a new folder in `parent` until they are disposed. */
 export async function testbedOn(
   runtime: Runtime,
-  recipe: Recipe = { command: ['sleep', '100000'] },
+  recipe: Recipe | Blueprint['recipe'] = { command: ['sleep', '100000'] },
   parent: string = tmpdir(),
 ): Promise<Testbed> {
   await using resources = new AsyncDisposableStack();
@@ -22,7 +22,10 @@ export async function testbedOn(
       nodes: ['n1', 'n2', 'n3'],
       failingDisks: runtime.capabilities.has('disk'),
       ports: { service: 7200 },
-      recipe: () => ({ ...recipe, files: { 'logs/first': 'x'.repeat(5000) } }),
+      recipe: (self, members) => ({
+        ...(typeof recipe === 'function' ? recipe(self, members) : recipe),
+        files: { 'logs/first': 'x'.repeat(5000) },
+      }),
       log: () => {},
     },
     new AbortController().signal,

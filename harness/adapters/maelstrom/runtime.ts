@@ -29,7 +29,10 @@ export function routedRuntime(settings: Settings, seed: number, placed?: Runtime
   const options = parseOptions(settings);
   return {
     name: placed?.name ?? 'local',
-    capabilities: placed?.capabilities.union(new Set(OF_ROUTER)) ?? portableCapabilities(),
+    // The router carries messages, so the nodes have no connections to each other.
+    capabilities:
+      placed?.capabilities.union(new Set(OF_ROUTER)).difference(new Set(['connections'])) ??
+      portableCapabilities(),
     whyUnavailable: async (need) => (OF_ROUTER.includes(need) ? undefined : placed?.whyUnavailable?.(need)),
     async provision(blueprint, signal): Promise<Cluster> {
       const router = new Router(blueprint, options, realTime(), seeded(seed).fork('router'));

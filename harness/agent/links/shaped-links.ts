@@ -35,6 +35,13 @@ export class ShapedLinks implements AsyncDisposable {
     });
   }
 
+  /** The number of replies of a node that have been lost because of {@link Shaping.lostReplies}. It never falls while the shaper runs. */
+  async countLostReplies(sender: string): Promise<number> {
+    if (!this.#entered.has(sender)) return 0;
+    const [count = 0] = (await this.#shaper?.agent.request('count-lost-replies', sender)) ?? [];
+    return Number(count);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#enqueue(() => this.#stop());
   }
@@ -100,6 +107,7 @@ const shaperOptions: { readonly [What in keyof Required<Shaping>]: string } = {
   reorder: 'reorder',
   overtakeMs: 'overtake',
   reset: 'reset',
+  lostReplies: 'lost-replies',
   bytesPerSecond: 'rate',
   hold: 'hold',
 };

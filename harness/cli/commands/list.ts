@@ -133,11 +133,21 @@ function describeWorkload({ name, about, defaults, models }: AnyWorkload): ListE
   };
 }
 
-const describeFault = ({ name, about, variants, namedVariants = [] }: Fault): ListEntry => ({
-  name,
-  about,
-  choices: Object.fromEntries([...variants, ...namedVariants].map((variant) => [`${name}:${variant}`, ''])),
-});
+function describeFault({ name, about, variants, namedVariants = [] }: Fault): ListEntry {
+  const all = [...variants, ...namedVariants];
+  const choices = [
+    ...all.map((variant) => [variant, ''] as const),
+    ...(all.includes('leader') ? [['@ROLE', 'a node with this role, or of this compose service']] : []),
+    ...(all.includes('link')
+      ? [['CALLER..DEPENDENCY', 'the link between two services, roles or nodes: api..db']]
+      : []),
+  ];
+  return {
+    name,
+    about,
+    choices: Object.fromEntries(choices.map(([variant, text]) => [`${name}:${variant}`, text])),
+  };
+}
 
 function describeSystem(system: System): ListEntry {
   const promises = promisesOf(system, systemOptions(system));

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { UsageError } from '../../errors.ts';
+import { linkIn } from '../../fault.ts';
 import { nodesOf, readModel, type Model, type Service } from '../../provision/docker/compose/model.ts';
 import { requireSeparable } from '../../provision/docker/compose/private-copy.ts';
 import type { Project } from '../../provision/docker/compose/project.ts';
@@ -11,6 +12,7 @@ import { commandPath } from '../../support/command-path.ts';
 import { command, docs } from '../../support/hints.ts';
 import { parseAddress } from '../../support/sockets.ts';
 import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption } from '../../system.ts';
+import { parseNemesis } from '../parse.ts';
 import { loadClient, namesOf } from '../plugins.ts';
 import { parseClient } from '../select-client.ts';
 import type { TestOptions } from '../test-options.ts';
@@ -75,7 +77,10 @@ export async function withCompose(
     throw new UsageError(`${file} does not say to which services the client connects`, {
       hint: `Name them, as in --option clients=${clients[0]}. These have a port: ${portsIn(model).join(', ')}.`,
     });
-  const targets = [...(given.nemesis ?? '').matchAll(/:@([^,\s]+)/g)].map(([, name = '']) => name);
+  const targets = parseNemesis(given.nemesis ?? 'none').flatMap(({ variant = '' }) => {
+    const link = linkIn(variant);
+    return link ? [link.from, link.to] : variant.startsWith('@') ? [variant.slice(1)] : [];
+  });
   const named = [...targets, ...Object.keys(given.upgrade ?? {})].filter((name) =>
     Object.hasOwn(model.services, name),
   );

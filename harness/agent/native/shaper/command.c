@@ -61,9 +61,10 @@ static bool run(const char *command, char *rest) {
 void command_run(char *line) {
     char *rest = line, *id = word(&rest), *command = word(&rest);
     if (!command) return;
-    if (!strcmp(command, "count-packets")) {
+    bool counts_packets = !strcmp(command, "count-packets");
+    if (counts_packets || !strcmp(command, "count-lost-replies")) {
         struct namespace *namespace = namespace_find(rest ? rest : "");
-        if (namespace) printf("%s ok %llu\n", id, (unsigned long long)namespace->packet_count);
+        if (namespace) printf("%s ok %llu\n", id, (unsigned long long)(counts_packets ? namespace->packet_count : namespace->lost_replies));
         else printf("%s error %s\n", id, failure);
     } else if (run(command, rest)) printf("%s ok\n", id);
     else printf("%s error %s\n", id, failure);

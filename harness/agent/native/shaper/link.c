@@ -46,9 +46,11 @@ static nanoseconds due_at(struct link *link, size_t length, nanoseconds arrived)
 /* Corrupts, resets and duplicates our copy of a packet. */
 static void damage(struct delivery *delivery, const struct shaping *how, const struct packet *packet) {
     if (chance(how->corrupt)) packet_corrupt(delivery->bytes, delivery->length, packet);
-    if (chance(how->reset)) {
+    bool loses_reply = packet->data > 0 && chance(how->lost_replies);
+    if (loses_reply || chance(how->reset)) {
         size_t shortened = packet_reset(delivery->bytes, delivery->length, packet);
         if (shortened) delivery->length = shortened;
+        if (shortened && loses_reply) delivery->namespace->lost_replies++;
     }
     if (!chance(how->duplicate)) return;
     struct delivery twin = *delivery;
@@ -62,7 +64,7 @@ void link_carry(struct namespace *namespace, struct link *link, const struct que
     if (how->hold && packet->data > 0) return schedule_add(take(namespace, link, it, INT64_MAX));
     nanoseconds due = chance(how->loss) ? -1 : due_at(link, it->length, arrived);
     if (due < 0) return queue_verdict(namespace, it->id, DROP);
-    if (due <= arrived && how->corrupt == 0 && how->duplicate == 0 && how->reset == 0)
+    if (due <= arrived && how->corrupt == 0 && how->duplicate == 0 && how->reset == 0 && how->lost_replies == 0)
         return queue_verdict(namespace, it->id, ACCEPT);
     struct delivery delivery = take(namespace, link, it, due);
     if (delivery.bytes) damage(&delivery, how, packet);

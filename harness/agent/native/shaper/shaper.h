@@ -32,6 +32,7 @@ struct shaping {
     nanoseconds delay, jitter;                       /* jitter: uniform in ± this value */
     nanoseconds overtake;                            /* additional delay of packets that are not reordered */
     double loss, duplicate, corrupt, reorder, reset; /* shares of packets, from 0 to 1 */
+    double lost_replies;                             /* share of the TCP segments with data that are turned into a reset */
     double rate;                                     /* bytes per second; 0 means unlimited */
     bool hold;                                       /* keep packets with payload until this changes */
 };
@@ -114,6 +115,7 @@ struct namespace {
     bool has_table4, has_table6;   /* whether our nf_tables table exists, for IPv4 and IPv6 */
     nanoseconds cleanup_at;        /* when to remove the rules of links without shaping; 0 for never */
     uint64_t packet_count;         /* packets received from the kernel's queue since the namespace was entered */
+    uint64_t lost_replies;         /* segments that `shaping.lost_replies` has turned into a reset since then */
     int mtu, mtu_device;           /* cached MTU, and the index of its device */
     struct link *links;
     struct namespace *next;

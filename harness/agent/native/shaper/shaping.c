@@ -27,6 +27,7 @@ static bool set(struct shaping *it, const char *name, double number) {
     if (!strcmp(name, "corrupt")) return share(number, &it->corrupt);
     if (!strcmp(name, "reorder")) return share(number, &it->reorder);
     if (!strcmp(name, "reset")) return share(number, &it->reset);
+    if (!strcmp(name, "lost-replies")) return share(number, &it->lost_replies);
     if (!strcmp(name, "rate")) return it->rate = number, number >= 0 && number <= 1e12;
     if (!strcmp(name, "hold")) return it->hold = number != 0, number == 0 || number == 1;
     return false;
@@ -52,5 +53,5 @@ bool shaping_parse(const char *text, struct shaping *out) {
 
 bool shaping_is_default(const struct shaping *it) {
     return !it->delay && !it->jitter && !it->overtake && it->loss == 0 && it->duplicate == 0 && it->corrupt == 0 && it->reorder == 0 &&
-           it->reset == 0 && it->rate == 0 && !it->hold;
+           it->reset == 0 && it->lost_replies == 0 && it->rate == 0 && !it->hold;
 }

@@ -33,6 +33,7 @@ const CAPABILITIES: readonly Capability[] = [
   'pause',
   'cut',
   'shape',
+  'connections',
   'clock',
   'limit',
   'exec',

@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import type { FaultContext } from '../../harness/fault.ts';
+import type { Link } from '../../harness/runtime.ts';
+import kill from '../kill.ts';
+import partition from '../partition.ts';
+import reset from '../reset.ts';
+import slow from '../slow.ts';
+import { faultConformance } from '../testing/conformance.ts';
+import { faultContexts } from '../testing/fault-context.ts';
+import { memoryTestbed } from '../testing/memory-testbed.ts';
+import { chooseLinks } from './link-targets.ts';
+
+for (const fault of [partition, slow, reset])
+  faultConformance(fault, async () => memoryTestbed(3), {
+    capabilities: new Set(['cut', 'shape']),
+    variants: ['link', 'n1..n2', 'clients..n3'],
+    brief: true,
+  });
+
+/** Two API servers, n1 and n2, in front of a database, n3. */
+function application(seed: number, impaired: readonly string[] = []): FaultContext {
+  const testbed = { ...memoryTestbed(3), roles: { n1: 'api', n2: 'api', n3: 'db' } };
+  const context = faultContexts(testbed).context(seed, { impaired });
+  const connections = async (): Promise<readonly Link[]> => [{ from: 'n2', to: 'n3' }];
+  return { ...context, serves: ({ name }) => name !== 'n3', network: { ...context.network, connections } };
+}
+
+async function linksOf(context: FaultContext, variant: string): Promise<readonly string[]> {
+  const targets = await chooseLinks(context, variant);
+  return 'none' in targets ? [] : targets.calls.map(({ from, to }) => `${from}..${to}`);
+}
+
+const SEEDS = Array.from({ length: 60 }, (_, seed) => seed);
+
+test.each([
+  ['api..db', [], ['n1..n3', 'n2..n3']],
+  ['api..db', ['n1'], ['n2..n3']],
+  ['api..db', ['n3'], []],
+  ['n1..api', [], ['n1..n2']],
+  ['clients', [], ['clients..n1', 'clients..n2']],
+])('the links of %s while %j are down', async (variant, impaired, links) => {
+  expect(await linksOf(application(1, impaired), variant)).toEqual(links);
+});
+
+test('the seed chooses only among the links that are in use', async () => {
+  const chosen = await Promise.all(SEEDS.map((seed) => linksOf(application(seed), 'link')));
+  expect(new Set(chosen.flat())).toEqual(new Set(['n2..n3', 'clients..n1', 'clients..n2']));
+});
+
+test('a partition of a link cuts both of its directions, and nothing else', async () => {
+  const testbed = memoryTestbed(3);
+  await partition.inject(faultContexts(testbed).context(1), 'n1..n3');
+  expect(testbed.cuts()).toEqual([
+    { from: 'n1', to: 'n3' },
+    { from: 'n3', to: 'n1' },
+  ]);
+});
+
+test.each([partition, reset])('$name:clients works with a single node', async (fault) => {
+  const { evidence } = await fault.inject(faultContexts(memoryTestbed(1)).context(1), 'clients');
+  expect(evidence.outcome).toBe('confirmed');
+});
+
+test.each([
+  [[], ['n1', 'n2', 'n3']],
+  [['n1'], ['n3']],
+])('while %j are down, kill:service leaves an entry point running', async (impaired, targets) => {
+  const injections = await Promise.all(
+    SEEDS.map((seed) => kill.inject(application(seed, impaired), 'service')),
+  );
+  expect(new Set(injections.flatMap(({ nodes }) => nodes))).toEqual(new Set(targets));
+});

@@ -1,0 +1,60 @@
+/**
+ * The variants that aim a fault at the link between a caller and the service on which it depends:
+ *
+ * - `api..db` names the two ends. Each is a role, which includes the services of a compose file, or a node, or `clients`.
+ * - `link` lets the seed choose one of the links that are in use.
+ * - `clients` is the links from the test's clients to every node that serves them.
+ */
+import { type FaultContext, linkIn } from '../../harness/fault.ts';
+import { CLIENTS, type Link } from '../../harness/runtime.ts';
+import { allLinks } from './shapes.ts';
+
+/** The chosen links, each from the caller to its dependency, or the reason why there are none. */
+export type LinkTargets = { readonly calls: readonly Link[] } | { readonly none: string };
+
+/** How often `link` chooses a link of the clients, if the nodes also call each other. */
+const CLIENTS_SHARE = 0.2;
+
+/** Whether a variant is one of those that {@link chooseLinks} understands. */
+export const targetsLinks = (variant: string): boolean =>
+  variant === 'link' || variant === CLIENTS || linkIn(variant) !== undefined;
+
+/** Choose the links that a variant names. Links of dead or paused nodes are left out, because a fault on them would have no effect. */
+export async function chooseLinks(context: FaultContext, variant: string): Promise<LinkTargets> {
+  const { nodes, impaired, random, serves } = context;
+  const isUsable = ({ from, to }: Link): boolean => from !== to && !impaired.has(from) && !impaired.has(to);
+  const ofClients = nodes.filter(serves).map(({ name }): Link => ({ from: CLIENTS, to: name }));
+  const named = linkIn(variant);
+  let calls = ofClients.filter(isUsable);
+  if (named) {
+    const [callers, callees] = [await endsNamed(context, named.from), await endsNamed(context, named.to)];
+    calls = callers.flatMap((from) => callees.map((to) => ({ from, to }))).filter(isUsable);
+  } else if (variant === 'link') {
+    const inUse = (await context.network.connections?.()) ?? allLinks(nodes.map(({ name }) => name));
+    const ofNodes = inUse.filter(isUsable);
+    const choices =
+      calls.length > 0 && (ofNodes.length === 0 || random.fraction() < CLIENTS_SHARE) ? calls : ofNodes;
+    calls = choices.length > 0 ? [random.pick(choices)] : [];
+  }
+  return calls.length > 0 ? { calls } : { none: `${variant} has no link with healthy nodes at both ends` };
+}
+
+/** A role comes before a node of the same name, because the first container of a service has the name of the service. */
+async function endsNamed({ nodes, inRole }: FaultContext, end: string): Promise<readonly string[]> {
+  if (end === CLIENTS) return [CLIENTS];
+  const holders = await inRole(end, nodes);
+  return (holders.length > 0 ? holders : nodes.filter(({ name }) => name === end)).map(({ name }) => name);
+}
+
+/** The links over which the replies to these calls travel. */
+export const repliesTo = (calls: readonly Link[]): readonly Link[] =>
+  calls.map(({ from, to }) => ({ from: to, to: from }));
+
+/** The distinct senders or receivers of these links, as in `api api-2`. */
+export const endsOf = (links: readonly Link[], end: keyof Link): string =>
+  [...new Set(links.map((link) => link[end]))].join(' ');
+
+/** The nodes at either end of these links. */
+export const nodesOn = (links: readonly Link[]): readonly string[] => [
+  ...new Set(links.flatMap(({ from, to }) => [from, to]).filter((end) => end !== CLIENTS)),
+];
