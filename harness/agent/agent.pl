@@ -22,7 +22,7 @@
 #                                 add permanent neighbour entries: NAME sends packets for ADDRESS to MAC. Bridges discard
 #                                 packets to 01:80:c2:00:00:01.
 #
-# node.pl, and each Perl file in clocks/, limits/ and links/, adds its own commands, listed at its top.
+# node.pl, assertions.pl, and each Perl file in clocks/, limits/ and links/, adds its own commands, listed at its top.
 use strict;
 use warnings;
 use Config;
@@ -50,7 +50,7 @@ my %commands = (
 my ($folder) = $0 =~ m{^(.*)/};
 $folder //= '.';
 # Read when a command is in none of the above, because most runs need few of them, and all take 15 ms.
-my @unread = ("$folder/node.pl", glob("$folder/{clocks,limits,links}/*.pl"));
+my @unread = ("$folder/node.pl", "$folder/assertions.pl", glob("$folder/{clocks,limits,links}/*.pl"));
 our @undo;              # what to do at the end, in this order
 my $agent_pid = $$;
 END { if ($$ == $agent_pid) { $_->() for @undo } }

@@ -1,9 +1,11 @@
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
+import { AssertionRecorder } from './assertions.ts';
 import { readySeconds, startShare, untilAllReady } from './ready.ts';
 import { withOwnKeys } from './own-keys.ts';
 import type { DriveRequest, DriveSummary } from './request.ts';
 import { Run } from './run.ts';
+import { startWorkload, type Started } from './start-workload.ts';
 import { systemVersion } from './system-version.ts';
 import { explain, withTimeout } from './timeout.ts';
 
@@ -23,16 +25,31 @@ import { explain, withTimeout } from './timeout.ts';
  * Later errors are returned as the summary's `failure`, because the history up to then can still be checked.
  * The loss of a machine is such an error, and ends the run at once.
  */
-export async function drive(request: DriveRequest): Promise<DriveSummary> {
-  const binding = bindingOf(request);
+export async function drive(given: DriveRequest): Promise<DriveSummary> {
+  const bound = bindingOf(given);
+  await using resources = new AsyncDisposableStack();
+  const assertions = new AssertionRecorder(given.recorder, given.time);
+  given.cluster.assertions?.watch(assertions.add);
+  // Also if the load never begins, since a failed assertion may be the reason that a node does not become ready.
+  resources.defer(async () => {
+    await given.cluster.assertions?.finish();
+    assertions.end();
+  });
+  let started: Started;
   try {
-    await prepareCluster(request);
-    await request.beforeLoad?.();
-    request.onReady?.(await systemVersion(request));
+    await prepareCluster(given);
+    await given.beforeLoad?.();
+    started = resources.use(await startWorkload(given, bound, assertions));
+    given.onReady?.(await systemVersion(given));
   } catch (error) {
-    if (request.signal.aborted) return emptySummary(request);
+    if (given.signal.aborted) return emptySummary(given);
     throw error;
   }
+  const request = { ...given, workload: started.workload };
+  const existedBefore = request.cluster.nodes.some(({ restartedBy }) => restartedBy !== undefined);
+  const binding = existedBefore ? withOwnKeys(started.binding, request.plan.run) : started.binding;
+  for (const { name, ...details } of started.properties) request.recorder.mark('property', name, { details });
+  assertions.begin();
   const { lost } = request.cluster;
   if (lost === undefined) return await new Run(request, binding).drive();
   const summary = await new Run(
@@ -43,10 +60,9 @@ export async function drive(request: DriveRequest): Promise<DriveSummary> {
   return isLost ? { ...summary, interrupted: false, failure: lost.reason as Error } : summary;
 }
 
-function bindingOf({ system, workload, cluster, plan }: DriveRequest): ClientBinding {
+function bindingOf({ system, workload }: DriveRequest): ClientBinding {
   const binding = system.clients.find((client) => client.workload === workload.name);
-  const existedBefore = cluster.nodes.some(({ restartedBy }) => restartedBy !== undefined);
-  if (binding) return existedBefore ? withOwnKeys(binding, plan.run) : binding;
+  if (binding) return binding;
   throw new UsageError(`${system.name} has no client for the workload ${workload.name}`, {
     hint: `It has clients for: ${system.clients.map((client) => client.workload).join(', ')}.`,
   });

@@ -98,7 +98,8 @@ export class FinalPhase {
     const { plan, load, nodes, time, signal } = this.#request;
     let deadline = time.now() + (phase.seconds ?? patienceSeconds) * 1e9;
     await load.run(phase, this.#keys.follow(source), signal);
-    if (plan.requires.mayForget) return;
+    // A workload of properties repeats its own checks, and the user's commands must not run twice.
+    if (plan.requires.mayForget || plan.requires.hasProperties) return;
     for (let round = 0; !signal.aborted; round++) {
       const leader = await this.#newLeader();
       const { answers } = this.#keys;

@@ -5,6 +5,7 @@ import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
 import { marksNamed, type Mark, type ReadHistory } from '../record/marks.ts';
+import { checkProperties } from './properties.ts';
 
 /** What a history is checked against. */
 export interface Subject {
@@ -63,6 +64,8 @@ export async function firstViolation(
   budget: Budget,
 ): Promise<string | undefined> {
   const { workload, options, models } = subject;
+  const violated = checkProperties(soFar.history, soFar.marks)?.checked?.shown;
+  if (violated) return violated.anomaly.explanation;
   for (const [checker, { name, isSafety }] of workload.checkers(options, models).entries()) {
     if (isSafety !== true) continue;
     const { verdict, shown } = await check(subject, checker, soFar, budget);

@@ -133,7 +133,7 @@ function shownOperations(ids: readonly number[], { since }: Anomaly, history: Hi
   );
 }
 
-function shownOperation(operation: Operation): ShownOperation {
+export function shownOperation(operation: Operation): ShownOperation {
   const { id, process, session, node, f, key, input, output, outcome, callTime, returnTime } = operation;
   return {
     id,
@@ -213,7 +213,7 @@ export function faultsOf(
   return { faults: drawn.map(intervalOf), ...(others.length > 0 && { otherFaults: others.map(intervalOf) }) };
 }
 
-function intervalOf({ name, what, nodes, from, to, steady, leaves }: RecordedFault): FaultInterval {
+export function intervalOf({ name, what, nodes, from, to, steady, leaves }: RecordedFault): FaultInterval {
   // Dead nodes are restarted when the heal begins.
   const restart = steady && leaves === 'dead' && { restart: steady[1] };
   return { name, what, nodes, from, to, ...restart };

@@ -12,7 +12,12 @@ import { commonestError, count, moment, plural } from './operation-phrases.ts';
  * Check whether the run was conclusive. A system that answers nothing violates nothing, and a fault that was
  * not injected reveals no bug, so a pass requires evidence that the run could have failed.
  */
-export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | undefined): Finding[] {
+export function findingsOf(
+  plan: Plan,
+  survey: Survey,
+  cutShort: CutShort | undefined,
+  ofProperties: readonly Finding[] = [],
+): Finding[] {
   const { requires } = plan;
   const { metrics, concurrency, coverage } = survey;
   // If the run never started, all evidence is missing, and only the reason is informative.
@@ -20,6 +25,7 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
   return [
     // First, because it explains why other evidence is missing.
     ...endFindings(plan, survey, cutShort).map(basic),
+    ...ofProperties,
     ...availabilityFindings(plan, survey, cutShort !== undefined),
     ...(requires.evidence === 'basic' ? successFindings(survey).map(basic) : []),
     ...limitFindings(plan, survey),
@@ -31,7 +37,7 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
       (seen, required) =>
         `${operations(seen)} succeeded, and a pass requires ${required}.${seen === 0 ? commonestError(coverage.error) : ` ${MORE_OPERATIONS}`}`,
     ),
-    ...(plan.clients > 1
+    ...(plan.clients > 1 && !requires.hasProperties
       ? [
           atLeast(
             'concurrent operations',
@@ -41,7 +47,7 @@ export function findingsOf(plan: Plan, survey: Survey, cutShort: CutShort | unde
           ),
         ]
       : []),
-    ...(coverage.keys.invoked > 1
+    ...(coverage.keys.invoked > 1 && !requires.hasProperties
       ? [
           atLeast(
             'keys with successful operations',

@@ -9,8 +9,10 @@ import type { Result } from '../record/result.ts';
 import type { AnyWorkload } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { countMessages } from './count-messages.ts';
+import { checkProperties } from './properties.ts';
 import type { HistorySource } from './read-history.ts';
 import { resultOf, type JudgedRun } from './result-of.ts';
+import { withStory } from './story.ts';
 import { emptySurvey, survey, type CutShort } from './survey.ts';
 import { inThread } from './threads.ts';
 import type { NamedSubject } from './worker.ts';
@@ -89,7 +91,11 @@ export async function judge(
   );
   const surveyed = surveyRun(test, subject, read, folder);
   const checkMs = Math.round(performance.now() - began);
-  const run = { folder, plan, ...surveyed, cutShort, checkMs };
+  const properties = checkProperties(read.history, marks, plan);
+  const isOwnWorkload = plan.workload.inSystem === true || /[/\\.]/.test(plan.workload.name);
+  if (isOwnWorkload)
+    for (const [i, checked] of checks.entries()) checks[i] = withStory(checked, read.history, marks);
+  const run = { folder, plan, ...surveyed, properties, cutShort, checkMs };
   let result = resultOf({ ...run, checks });
   onResult?.(result);
   options.onVerdict?.(result);

@@ -6,10 +6,12 @@ import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../support/source-location.ts';
+import { COMMANDS } from '../workload.ts';
 import { faultsOf } from './counterexample.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
 import type { Finding } from './finding.ts';
+import type { JudgedProperties } from './properties.ts';
 import { capitalised, summarize } from './sentence.ts';
 import type { CutShort, Survey } from './survey.ts';
 import type { Checked } from './checked.ts';
@@ -23,25 +25,27 @@ export interface JudgedRun {
   /** Why the history could not be read, if it could not. */
   readonly surveyProblems: readonly Finding[];
   readonly checks: readonly Checked[];
+  readonly properties?: JudgedProperties | undefined;
   /** Why the run did not complete, if the caller knows it. Default: as the history shows. */
   readonly cutShort: CutShort | undefined;
   readonly checkMs: number;
 }
 
 export function resultOf(judged: JudgedRun): Result {
-  const { folder, plan, survey, surveyProblems, checkMs } = judged;
+  const { folder, plan, survey, surveyProblems, properties, checkMs } = judged;
   const cutShort = judged.cutShort ?? cutShortOf(plan, survey);
   // A faulty client has recorded what the system did not answer, so the checks say nothing about the system.
   const found = cutShort?.faultyClient ? [] : judged.checks;
   const evidence = [
     ...surveyProblems,
-    ...findingsOf(plan, survey, cutShort),
+    ...findingsOf(plan, survey, cutShort, properties?.findings),
     ...unseenLosses(leaves(found.map((one) => one.verdict))),
   ];
   const checks = cutShort?.faultyClient
     ? []
     : [
         ...found,
+        ...(properties?.checked ? [properties.checked] : []),
         ...survey.checked.map((verdict): Checked => ({ verdict })),
         ...otherChecks([...survey.violations, ...exceededLimits(evidence)]),
       ];
@@ -65,18 +69,20 @@ export function resultOf(judged: JudgedRun): Result {
       cutShort,
       swarm: plan.swarm,
       requestedRate: requestedRateOf(plan, survey),
+      properties: properties?.results,
       extents: violated?.verdict.extents ?? [],
       violation: shown,
     }),
     ...(violated &&
       shown && {
         counterexample: {
-          checker: violatedPart(violated.verdict, shown.anomaly),
+          checker: shown.property ?? violatedPart(violated.verdict, shown.anomaly),
           ...shown,
           ...faultsOf(shown.operations, survey.faults),
         },
       }),
     checks: verdicts,
+    ...(properties?.results.length && { properties: properties.results }),
     ...mapOf(verdicts),
     evidence: evidence.map(({ what, required, seen, enough }) => ({ what, required, seen, enough })),
     ...(survey.errors.length > 0 && { errors: survey.errors }),
@@ -90,8 +96,9 @@ export function resultOf(judged: JudgedRun): Result {
   };
 }
 
-/** A plan that selects some of its operations, as a shrunk one does, asks for no rate. */
-function requestedRateOf({ phases: [main] }: Plan, { phases }: Survey): number | undefined {
+/** A plan that selects some of its operations, as a shrunk one does, asks for no rate. Commands take as long as they need. */
+function requestedRateOf({ phases: [main], workload }: Plan, { phases }: Survey): number | undefined {
+  if (workload.name === COMMANDS) return undefined;
   return main?.operations === undefined && phases.includes('main') ? main?.perSecond : undefined;
 }
 

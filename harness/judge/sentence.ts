@@ -1,7 +1,7 @@
 import type { Anomaly, Extent, Verdict } from 'knossos-js';
 import { describeExtent } from 'knossos-js/results';
 import type { SwarmTotals } from '../record/plan.ts';
-import type { ShownOperation, RunVerdict } from '../record/result.ts';
+import { PROPERTIES, type PropertyResult, type ShownOperation, type RunVerdict } from '../record/result.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import type { Finding } from './finding.ts';
 import type { CutShort, Survey } from './survey.ts';
@@ -28,6 +28,7 @@ export interface SummaryInput {
   readonly swarm?: SwarmTotals | undefined;
   /** The operations per second that the plan asked for, if the run should have reached them. */
   readonly requestedRate?: number | undefined;
+  readonly properties?: readonly PropertyResult[] | undefined;
   /** False for a history file, which does not tell whether faults were injected. Default: true. */
   readonly areFaultsKnown?: boolean;
   /** The anomaly to describe, with its operations. */
@@ -81,7 +82,30 @@ function swarmSentences({ tests, undecided: open, operations, ok, faults }: Swar
     .join(' ');
 }
 
-function passSentence({ checks, survey, areFaultsKnown = true }: SummaryInput): string {
+function passSentence(input: SummaryInput): string {
+  const { checks, survey, properties = [] } = input;
+  const others = checks.filter(({ checker }) => checker !== PROPERTIES);
+  const ofProperties = others.length < checks.length ? propertiesSentence(properties, survey) : '';
+  if (others.length > 0) return `${modelsSentence({ ...input, checks: others })} ${ofProperties}`.trimEnd();
+  const { operations, faults } = survey.metrics;
+  const underFaults = faults > 0 ? ` under ${plural(faults, 'confirmed fault')}` : ', with no fault injected';
+  return `${ofProperties} The run had ${plural(operations, 'operation')}${underFaults}. No consistency model was checked.`;
+}
+
+/** A user's check can be blind, so a pass says only what was evaluated and how often. */
+function propertiesSentence(
+  properties: readonly PropertyResult[],
+  { metrics }: SummaryInput['survey'],
+): string {
+  const held = properties.filter(({ kind, outcome }) => kind !== 'sometimes' && outcome === 'held');
+  const total = held.reduce((sum, { evaluations }) => sum + evaluations, 0);
+  const late = held.reduce((sum, { afterFaults = 0 }) => sum + afterFaults, 0);
+  const subject = held.length === 1 ? `“${held[0]?.name}”` : plural(held.length, 'property', 'properties');
+  const afterFaults = metrics.faults > 0 ? `, ${count(late)} of them after the faults had ended` : '';
+  return `${subject} held in ${plural(total, 'evaluation')}${afterFaults}.`;
+}
+
+function modelsSentence({ checks, survey, areFaultsKnown = true }: SummaryInput): string {
   const { operations, faults } = survey.metrics;
   const keys = survey.keys > 1 ? ` on ${plural(survey.keys, 'key')}` : '';
   const subject = `All ${plural(operations, 'operation')}${keys}`;
@@ -162,7 +186,8 @@ function crashSentences({ survey }: SummaryInput): string {
 function undecided({ checks, findings, survey, cutShort }: SummaryInput): Summary {
   // A run ends early when all nodes have crashed. That explains whatever else is missing.
   const crash = cutShort && findings.find(({ what, enough }) => what === 'unexpected crashes' && !enough);
-  const unknown = checks.find(({ valid }) => valid === 'unknown');
+  // The findings say why a property is undecided.
+  const unknown = checks.find(({ checker, valid }) => valid === 'unknown' && checker !== PROPERTIES);
   if (unknown !== undefined && !crash) {
     const reason = unknown.reason ?? 'it gave no reason';
     return { sentence: withFullStop(`The ${unknown.checker} check gave no result: ${reason}`), reason };

@@ -23,8 +23,8 @@ export interface Survey {
   readonly keys: number;
   readonly coverage: Coverage;
   readonly health: Health;
-  /** Absent for a file of unknown origin. */
-  readonly endState?: EndState;
+  /** Absent for a file of unknown origin, and for a workload of properties, whose checker says what was evaluated in the end. */
+  readonly endState?: EndState | undefined;
   /** Only if the plan requires an availability. */
   readonly unavailable?: Unavailable;
   /** The largest number of concurrent operations. */
@@ -124,7 +124,9 @@ export function survey<Options>(
       loadSeconds: phases?.[0]?.seconds,
     }),
     ...(requires.availability !== undefined && { unavailable: unavailableIn(history, deadlineMs) }),
-    endState: endStateOf(history, workload.reads, phaseMark(marks, 'final')?.time ?? Infinity),
+    endState: requires.hasProperties
+      ? undefined
+      : endStateOf(history, workload.reads, phaseMark(marks, 'final')?.time ?? Infinity),
     concurrency: concurrencyOf(history),
     storesNothing: workload.storesNothing,
     sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) => ({

@@ -38,12 +38,14 @@ export function planTest(test: Selection): Plan {
   const { time = TIME_MS.test } = options;
   const possible = faults.chosen.map((chosen) => describeFault(chosen, system));
   if (faults.oneByOne) checkTime(possible, time);
+  const pace = load.workload.pace?.(load.options, time);
   const plan = createPlan({
     ...options,
     now: new Date(),
-    system: describeSystem(test),
+    system: describeSystem(test, pace?.rate),
     options: settings.options,
-    workload: describeWorkload(load),
+    workload: describeWorkload(load, time),
+    deadline: options.deadline ?? pace?.deadlineMs,
     models: load.models.length > 0 ? load.models : undefined,
     promisesLinearizability: load.promisesLinearizability || undefined,
     runtime,
@@ -54,7 +56,10 @@ export function planTest(test: Selection): Plan {
     hasLeader: system.leaders !== undefined,
     quorum: quorumOf(test),
     outages: hasOutages(test),
-    requires: requirementsOf(system, traits),
+    requires: {
+      ...requirementsOf(system, traits),
+      ...(load.workload.hasProperties && forProperties(system)),
+    },
     reproduce: reproduceCommand({ system: specifier, options: repeatingOptions(test) }),
     versions: { labrys: versionOf(), ...commitsOf(specifier), node: process.version, kernel: release() },
   });
@@ -79,34 +84,39 @@ export function repeatingOptions(test: Selection): TestOptions {
 /** Outages are kills, during which the others must acknowledge a write. Without stored data, writes may be seconds apart. */
 function hasOutages({ options, system, settings, load: { workload } }: Selection): boolean | undefined {
   return (
-    options.outages && !workload.storesNothing && !intolerancesOf(system, settings.options).includes('kill')
+    options.outages &&
+    !workload.storesNothing &&
+    !workload.hasProperties &&
+    !intolerancesOf(system, settings.options).includes('kill')
   );
 }
 
-/** If a compose file has only one or two services, none of them could fail without the majority. */
-function quorumOf({ options: { quorum }, project, system }: Selection): TestOptions['quorum'] {
-  return project && (system.size ?? 0) < 3 && quorum !== 'never' ? 'always' : quorum;
+/** If a compose file has only one or two services, none of them could fail without the majority. The services of an application have no majority. */
+function quorumOf({ options: { quorum }, project, system, load }: Selection): TestOptions['quorum'] {
+  const hasNoMajority = (system.size ?? 0) < 3 || load.workload.hasProperties;
+  return project && hasNoMajority && quorum !== 'never' ? 'always' : quorum;
 }
 
-function describeSystem({ specifier, system, settings, traits }: Selection): PlanRequest['system'] {
+function describeSystem(
+  { specifier, system, settings, traits }: Selection,
+  rate?: number,
+): PlanRequest['system'] {
   const isSimulatedProgram = swarmTarget(traits) === 'programs';
   return {
     specifier,
     name: system.name,
     size: system.size,
     nodeNames: (count) => system.nodeNames?.(count, settings),
-    rate: system.rate ?? (isSimulatedProgram ? SIMULATED_PROGRAM_RATE : undefined),
+    rate: system.rate ?? rate ?? (isSimulatedProgram ? SIMULATED_PROGRAM_RATE : undefined),
     electionMs: traits.electsQuickly ? undefined : maxElectionMs(system),
   };
 }
 
-function describeWorkload({
-  workload,
-  specifier,
-  inSystem,
-  options,
-}: SelectedWorkload): PlanRequest['workload'] {
-  const finalWaitMs = workload.final && (workload.finalWaitMs?.(options) ?? 0);
+function describeWorkload(
+  { workload, specifier, inSystem, options }: SelectedWorkload,
+  loadMs: number,
+): PlanRequest['workload'] {
+  const finalWaitMs = workload.final && (workload.finalWaitMs?.(options, loadMs) ?? 0);
   return { name: workload.name, specifier, inSystem, options, finalWaitMs };
 }
 
@@ -138,6 +148,13 @@ function requirementsOf(
   };
   return { mayForget, limits: all, electionSeconds: electionSeconds ?? (electsQuickly ? 1 : undefined) };
 }
+
+/** The user's properties say what must hold. The checker of properties requires enough successful operations itself. */
+const forProperties = ({ limits }: System): Partial<Requirements> => ({
+  hasProperties: true,
+  okOperations: 1,
+  limits: { isolatedWrites: 'any', silence: 'any', slowdown: 'any', ...limits },
+});
 
 /** With `--nemesis all`, refuse a test that is too short for each fault. */
 function checkTime(faults: readonly PossibleFault[], ms: number): void {

@@ -1,13 +1,13 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Specification } from 'knossos-js';
 import { workloadIn } from '../support/bound-workload.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { IncludedClient, System } from '../system.ts';
-import type { AnyWorkload } from '../workload.ts';
+import { COMMANDS, type AnyWorkload } from '../workload.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
 import { composeFileSystem, isComposeFile } from './compose/compose-file.ts';
 import { loadError } from './load-error.ts';
@@ -55,7 +55,8 @@ export const loadWorkload = async (named: string, name = named): Promise<AnyWork
 /** Whether the file of a system brings the workload of this name itself. That replaces a built-in one. */
 export async function bringsWorkload(specifier: string, system: System, name: string): Promise<boolean> {
   const own = workloadIn(system, name);
-  if (own === undefined || !isPath(specifier) || systemFile(specifier) === undefined) return false;
+  if (own === undefined || name === COMMANDS || !isPath(specifier) || systemFile(specifier) === undefined)
+    return false;
   const builtIn = findFile('workload', name);
   return builtIn === undefined || own !== (await importDefault(builtIn));
 }
@@ -74,7 +75,10 @@ export const loadFault = async (named: string): Promise<Fault> =>
 export const loadSpecification = async (named: string): Promise<Specification> =>
   (await load('specification', fileOf('specification', named), named)) as Specification;
 /** The path of a workload's file. Worker threads import it themselves. */
-export const workloadFile = (named: string): string => fileOf('workload', named);
+export const workloadFile = (named: string): string =>
+  named === COMMANDS
+    ? fileURLToPath(new URL('../adapters/commands/workload.ts', import.meta.url))
+    : fileOf('workload', named);
 
 /** The names of the built-in workloads. */
 export const namesOfWorkloads = (): readonly string[] => [...filesByName('workload').keys()];

@@ -18,6 +18,26 @@ export function parseClient(word = ''): { readonly name: string; readonly port?:
   return name === undefined ? undefined : { name: ALIASES.get(name) ?? name, port };
 }
 
+/** The system with the programs that `--commands` names. Throws a {@link UsageError} if they cannot be used. */
+export async function selectCommands(
+  system: System,
+  { commands, client, runtime }: TestOptions,
+): Promise<System> {
+  if (commands === undefined) return system;
+  if (client !== undefined)
+    throw new UsageError('--commands and --client both say what generates the load', {
+      hint: 'Omit one of them.',
+    });
+  if (runtime === 'sim' || runtime === 'vm')
+    throw new UsageError(
+      `--commands: programs on this machine cannot connect to the nodes of --runtime ${runtime}`,
+      {
+        hint: 'Use --runtime local or docker.',
+      },
+    );
+  return (await import('../adapters/commands/system.ts')).withCommands(system, commands);
+}
+
 /** The system with the clients that `--client` names. Throws a {@link UsageError} if they cannot be used. */
 export async function selectClient(system: System, { client, runtime }: TestOptions): Promise<System> {
   if (client === undefined) {

@@ -1,6 +1,6 @@
 import type { ComposeTest } from './compose/with-compose.ts';
 import { loadSystem } from './plugins.ts';
-import { selectClient } from './select-client.ts';
+import { selectClient, selectCommands } from './select-client.ts';
 import type { TestOptions } from './test-options.ts';
 
 /** Load a system as a test uses it: with the services of its compose file, if it has one, and the clients that `--client` names. */
@@ -8,7 +8,7 @@ export async function selectSystem(
   specifier: string,
   given: TestOptions,
 ): Promise<Pick<ComposeTest, 'system'> & Partial<ComposeTest>> {
-  const system = await loadSystem(specifier);
+  const system = await selectCommands(await loadSystem(specifier), given);
   if (system.compose === undefined) return { system: await selectClient(system, given) };
   const test = await (await import('./compose/with-compose.ts')).withCompose(system, system.compose, given);
   return { ...test, system: await selectClient(test.system, { ...given, client: test.client }) };

@@ -63,7 +63,7 @@ export async function selectWorkload(test: ResolvedTest): Promise<SelectedWorklo
     models: options.model ?? usual,
     promisesLinearizability: isPromised('linearizable', [...promises, ...usual]),
   };
-  if (options.stopOnViolation) requireEarlyVerdict(selected);
+  if (options.stopOnViolation && !workload.hasProperties) requireEarlyVerdict(selected);
   return selected;
 }
 

@@ -143,6 +143,11 @@ export const OPTIONS = {
     text,
     'a program in any language that performs the operations, with its arguments: ./client.py; for a compose file also an included client and its port: redis:6379 (default: the system’s own clients)',
   ),
+  commands: row(
+    '--commands <dir>',
+    text,
+    'a folder of programs that are the load and the checks, such as parallel_driver_load and finally_check (default: for a compose file without --client, the test templates in its containers)',
+  ),
   model: row(
     '--model <names>',
     models,

@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Blueprint, Capability, Cluster, Member, Network, Recipe, Runtime } from '../runtime.ts';
+import { AssertionFiles } from './assertion-files.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
 import { PlacedNetwork } from './network.ts';
@@ -35,7 +36,10 @@ export type FindPlaces = (
   blueprint: Blueprint,
   resources: AsyncDisposableStack,
   signal: AbortSignal,
-) => Promise<{ readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] }>;
+  assertions: AssertionFiles,
+) => Promise<
+  { readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] } & Pick<Cluster, 'services'>
+>;
 
 /** A runtime whose nodes have places. Runtimes differ only in how they find them. */
 export const placedRuntime = (name: Runtime['name'], find: FindPlaces): Runtime => ({
@@ -49,13 +53,25 @@ export const placedRuntime = (name: Runtime['name'], find: FindPlaces): Runtime 
 async function startCluster(blueprint: Blueprint, signal: AbortSignal, find: FindPlaces): Promise<Cluster> {
   const resources = new AsyncDisposableStack();
   try {
-    const { places, setCuts = filteredLinks(places) } = await find(blueprint, resources, signal);
+    const assertions = resources.use(new AssertionFiles());
+    const {
+      places,
+      services,
+      setCuts = filteredLinks(places),
+    } = await find(blueprint, resources, signal, assertions);
     signal.throwIfAborted();
     const network = resources.use(new PlacedNetwork(places, setCuts));
-    const started = await startNodes(blueprint, places, resources, signal);
+    const started = await startNodes(blueprint, places, resources, signal, assertions);
     const machines = places.flatMap(({ machine, clients }) => [machine, clients.machine]);
     const lost = AbortSignal.any(machines.map(({ agent }) => agent.gone));
-    return { network, lost, ...started, [Symbol.asyncDispose]: () => resources.disposeAsync() };
+    return {
+      network,
+      lost,
+      services,
+      assertions,
+      ...started,
+      [Symbol.asyncDispose]: () => resources.disposeAsync(),
+    };
   } catch (cause) {
     // The first error is the one to report, not one of the clean-up.
     await resources.disposeAsync().catch((error: unknown) => {
@@ -70,6 +86,7 @@ async function startNodes(
   places: readonly Place[],
   resources: AsyncDisposableStack,
   signal: AbortSignal,
+  assertions: AssertionFiles,
 ): Promise<Pick<Cluster, 'nodes' | 'keepData'>> {
   const { run, log, failingDisks } = blueprint;
   const requests = await eachOf(places, async (place): Promise<NodeRequest> => {
@@ -79,7 +96,14 @@ async function startNodes(
       return [name, (await place.relay?.forward(address)) ?? address];
     });
     const folder = nodeFolder(blueprint.folder, place.name);
-    return { place, folder, ports, addresses: Object.fromEntries(addresses) as Record<string, string>, log };
+    return {
+      place,
+      folder,
+      ports,
+      addresses: Object.fromEntries(addresses) as Record<string, string>,
+      log,
+      assertions,
+    };
   });
   if (places.some(({ restarter }) => restarter)) {
     const nodes = requests.map((request) => new ExistingNode(request));

@@ -2,7 +2,7 @@ import { constants } from 'node:os';
 import { posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Agent } from '../agent/agent.ts';
+import { AgentRefusal, type Agent } from '../agent/agent.ts';
 import { ProcessClocks } from '../agent/clocks/process-clocks.ts';
 import { groupName } from '../agent/limits/local-groups.ts';
 import { managedGroup } from '../agent/limits/node-group.ts';
@@ -11,6 +11,7 @@ import { EnvironmentError, NodeError } from '../errors.ts';
 import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe, Release } from '../runtime.ts';
 import { excerptOf, SEARCHED_LINES } from '../support/last-output.ts';
 import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
+import { assertionVariables, type AssertionFiles } from './assertion-files.ts';
 import type { Log } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
 import { lastLinesIn } from './output.ts';
@@ -30,6 +31,7 @@ export interface NodeRequest {
   /** The addresses of its ports, for clients in this process. */
   readonly addresses: Readonly<Record<string, string>>;
   readonly log: Log;
+  readonly assertions: AssertionFiles;
 }
 
 /** What belongs to one of a system's ports. Throws a `RangeError` if there is no such port. */
@@ -165,6 +167,7 @@ export class ExistingNode extends AnyNode implements Node {
 
   async start(): Promise<void> {
     const action = this.restartedBy === undefined ? 'start' : `restarted by ${this.restartedBy}`;
+    await this.request.assertions.moveAside();
     await this.logged(action, async () => this.place.restarter?.restarted());
     this.clock.started();
   }
@@ -193,6 +196,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   );
   /** The recipe of the installed version. */
   #recipe = this.request.recipe;
+  #assertionFolders = 0;
 
   get image(): string | undefined {
     return this.place.image;
@@ -210,6 +214,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   async start(): Promise<void> {
     if ((await this.#ending()) === undefined) return;
     const { command } = this.#recipe;
+    await this.request.assertions.moveAside();
     await this.logged('start', () => this.#start(command), command);
     this.clock.started();
   }
@@ -279,11 +284,28 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
   async #use(given: Recipe, before: Recipe['files'] = {}): Promise<void> {
     this.#recipe = (await this.place.prepare?.(given)) ?? given;
     const { command, env = {}, files = {} } = this.#recipe;
-    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const variables = Object.entries({ ...env, ...(await this.#newAssertionFolder()) }).map(
+      ([name, value]) => `${name}=${value}`,
+    );
     const words = [this.member.data, ...variables, '', ...command];
     await this.#save(`${this.place.folders.hold}/node`, words.map((word) => `${word}\0`).join(''));
     const changed = Object.entries(files).filter(([path, content]) => before[path] !== content);
     await this.#saveFiles(Object.fromEntries(changed));
+  }
+
+  /** Returns the variables that name the folder. Each version gets its own, because it may run in another container. */
+  async #newAssertionFolder(): Promise<Readonly<Record<string, string>>> {
+    const { folders, container } = this.place;
+    const path = `${folders.hold}/assertions-${++this.#assertionFolders}`;
+    try {
+      await this.request.assertions.add(this.name, this.agent, container.pid, path);
+      return assertionVariables(path);
+    } catch (error) {
+      // Most programs have no assertions, and can be tested without the folder.
+      if (!(error instanceof AgentRefusal)) throw error;
+      this.request.log({ progress: `the assertions of ${this.name} cannot be read: ${error.message}` });
+      return {};
+    }
   }
 
   readonly #fetchArchive: FetchArchive = async (path) => {

@@ -2,7 +2,7 @@
  * The marks of `history.jsonl`: the events of a run that are not operations. This union gives the arguments of `Recorder.mark`, the
  * type that readers get, and the JSON Schema `mark.json`.
  *
- * The field `what` is a text for people, except in the marks `phase`, `checked` and `left out`, where it is a name. Every fact that
+ * The field `what` is a text for people, except in the marks `phase`, `checked`, `property` and `left out`, where it is a name. Every fact that
  * code needs is in `nodes` or `details`, so add a field there instead of searching the text.
  */
 import type * as knossos from 'knossos-js';
@@ -150,6 +150,28 @@ const anyMark = v.variant('name', [
       facts: v.optional(mapOf(v.union([string, figure]))),
     }),
   ),
+  // The user's own property whose name is `what` is declared, or an assertion of that name has been evaluated. The evaluations of an
+  // invariant or a command are the operations of that name, whose output is `true` or `{"violated": text}`.
+  mark('property', {
+    details: record({
+      kind: oneOf('always', 'eventually', 'sometimes'),
+      source: oneOf('invariant', 'command', 'assertion'),
+      /** The invariant must be evaluated for each key. */
+      forEachKey: v.optional(flag),
+      /** How long after the end of the faults the invariant is evaluated, in milliseconds. */
+      withinMs: v.optional(number),
+      /** Whether the condition of the assertion was true. Absent in a declaration. */
+      holds: v.optional(flag),
+      /** How many equal evaluations the mark stands for. The default is 1. */
+      count: v.optional(number),
+      /** When the first of them was seen, in nanoseconds. */
+      since: v.optional(number),
+      /** The details of a failed assertion, as JSON. */
+      seen: v.optional(string),
+      /** Where the assertion is in the source code. */
+      location: v.optional(string),
+    }),
+  }),
   // A client program has failed, or has missed a deadline during a fault.
   mark('client failure', optionalDetails(ofOutput)),
   mark('client late', {}),

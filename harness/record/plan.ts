@@ -101,6 +101,8 @@ export const Requirements = record({
   availability: v.optional(fromZero),
   /** Whether keys may be without an answer in the end, see {@link System.mayForget}. */
   mayForget: v.optional(flag),
+  /** Whether the workload checks only the user's own properties, see {@link Workload.hasProperties}. */
+  hasProperties: v.optional(flag),
   /** The limits that the system sets. */
   limits: v.optional(Limits),
   /** How long the system may take to replace a leader, in seconds. Default 5. */

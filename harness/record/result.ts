@@ -21,8 +21,7 @@ import { Anomaly, Key, MapLine, Verdict } from './verdict.ts';
 export const RunVerdict = oneOf('pass', 'violation', 'undecided', 'could-not-run');
 export type RunVerdict = TypeOf<typeof RunVerdict>;
 
-/** An operation to show. Times are in seconds since the run began. */
-export const ShownOperation = record({
+const ofOperation = {
   id: number,
   process: number,
   /** Absent if it is the process. */
@@ -39,7 +38,10 @@ export const ShownOperation = record({
   call: number,
   /** Absent if the result is unknown. */
   return: v.optional(number),
-});
+};
+
+/** An operation to show. Times are in seconds since the run began. */
+export const ShownOperation = record(ofOperation);
 export type ShownOperation = TypeOf<typeof ShownOperation>;
 
 /**
@@ -56,7 +58,61 @@ export const FaultInterval = record({
 });
 export type FaultInterval = TypeOf<typeof FaultInterval>;
 
+/** What led to a violation: the operations on its key, and the faults around them. Times are in seconds since the run began. */
+export const Story = record({
+  key: v.optional(Key),
+  /** When the violation was seen. */
+  at: number,
+  operations: list(
+    record({
+      ...ofOperation,
+      /** When it returned, or when its client gave up. */
+      end: number,
+      /** Why it failed, or why its outcome is unknown. */
+      error: v.optional(string),
+    }),
+  ),
+  omittedOperations: fromZero,
+  /** The faults that overlapped these operations. */
+  faults: list(FaultInterval),
+  /** The first faults between the operations and the violation, or without an operation the last ones before the violation. */
+  otherFaults: list(FaultInterval),
+  omittedFaults: fromZero,
+  /** The end of the output of the command that has failed. */
+  lastLines: v.optional(list(string)),
+});
+export type Story = TypeOf<typeof Story>;
+
+/** The name of the check whose parts are the user's own properties. */
+export const PROPERTIES = 'properties';
+
+/** An invariant, a command that checks something, or an assertion of the tested program. */
+export const PropertyResult = record({
+  /** In the user's words. */
+  name: string,
+  kind: oneOf('always', 'eventually', 'sometimes'),
+  source: oneOf('invariant', 'command', 'assertion'),
+  /** Where an assertion is in the source code. */
+  location: v.optional(string),
+  /** An assertion that was `not reached` does not prevent a pass. */
+  outcome: oneOf('held', 'violated', 'undecided', 'not reached'),
+  /** The evaluations that came to a result. For `sometimes`, those in which the condition was true. */
+  evaluations: fromZero,
+  /** How many of them were made after all faults had ended. */
+  afterFaults: v.optional(fromZero),
+  violations: fromZero,
+  /** The attempts that came to no result, for example because a service could not be reached. */
+  errors: fromZero,
+  /** The first violation. */
+  explanation: v.optional(string),
+});
+export type PropertyResult = TypeOf<typeof PropertyResult>;
+
 export const Counterexample = record({
+  /** The name of the violated property, if it is one of the user's own. Its operations prove nothing by themselves, so they are not drawn. */
+  property: v.optional(string),
+  /** Only for a user's own property or workload. */
+  story: v.optional(Story),
   checker: string,
   anomaly: Anomaly,
   operations: list(ShownOperation),
@@ -137,6 +193,8 @@ export const Result = record({
   /** The anomaly to show, with its complete operations, so that it can be drawn without the history. */
   counterexample: v.optional(Counterexample),
   checks: list(Verdict),
+  /** The user's own properties, the violated ones first. Absent if there are none. */
+  properties: v.optional(list(PropertyResult)),
   /**
    * The consistency map: which other models the history satisfies and which it violates, the strongest first.
    * For registers, all weaker models are checked after a violation. For transactions, the verdict includes

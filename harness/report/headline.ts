@@ -40,6 +40,9 @@ export function headline(plan: Plan, result: Result): Headline {
   const subject = `${nameOfSystem(plan)} · ${systemName(plan.workload.name)}`;
   switch (result.verdict) {
     case 'pass': {
+      // A user may give a property the name of a model.
+      if (plan.requires?.hasProperties)
+        return { glyph, subject, chip: 'All properties held', title: `${subject} passed all checks` };
       const model = strongest(result);
       if (model !== undefined)
         return {
@@ -54,6 +57,14 @@ export function headline(plan: Plan, result: Result): Headline {
       return { glyph, subject, chip: 'All checks passed', title };
     }
     case 'violation': {
+      const property = result.counterexample?.property;
+      if (property !== undefined)
+        return {
+          glyph,
+          subject,
+          chip: 'Violation',
+          title: `${subject}: “${formatName(property, 200)}” is violated`,
+        };
       const check = formatName(result.counterexample?.checker ?? failedCheck(result) ?? 'unknown check', 60);
       const [chip, verb] = isModel(check)
         ? [`Not ${adjectiveOf(check)}`, `is not ${adjectiveOf(check)}`]

@@ -8,6 +8,7 @@ import { render, trusted, type Content, type Html } from './markup/html.ts';
 import { chainSentences } from './counterexample/chain.ts';
 import { proofOf } from './counterexample/proof.ts';
 import { element } from './markup/svg.ts';
+import { storyLines } from './story.ts';
 import { textFigure } from './counterexample/text-figure.ts';
 import { nameOfSystem, startOf } from './format.ts';
 
@@ -137,7 +138,10 @@ export function caseName(command: string): string {
 
 function figure({ counterexample }: Result): Content {
   const proof = counterexample && proofOf(counterexample);
-  if (proof === undefined) return '';
-  const lines = textFigure(proof, 110).map((line) => line.map(({ text }) => text).join(''));
-  return [...lines, ...chainSentences(proof.counterexample)].map((line) => [trusted('\n'), line]);
+  const drawn = proof ? textFigure(proof, 110).map((line) => line.map(({ text }) => text).join('')) : [];
+  const story = storyLines({ counterexample }).map(({ at, text }) => `${at.toFixed(3)} s  ${text}`);
+  return [...drawn, ...(proof ? chainSentences(proof.counterexample) : []), ...story].map((line) => [
+    trusted('\n'),
+    line,
+  ]);
 }

@@ -13,6 +13,7 @@ import { faultList } from './sections/faults.ts';
 import { histograms } from './sections/histograms.ts';
 import { incidents } from './sections/incidents.ts';
 import { origin } from './sections/origin.ts';
+import { propertiesSection, storySection } from './sections/properties.ts';
 import { consistency } from './sections/consistency.ts';
 import { header } from './sections/header.ts';
 import { verdict } from './sections/verdict.ts';
@@ -36,6 +37,8 @@ export function reportPage(run: RunFiles): string {
   const sections = [
     ['verdict', 'Verdict'],
     ...(proof ? ([['why', 'Counterexample']] as const) : []),
+    ...(result.counterexample?.story ? ([['story', 'What happened']] as const) : []),
+    ...(result.properties ? ([['properties', 'Properties']] as const) : []),
     ['explore', 'History'],
     ...(result.map?.some((line) => line.proof !== 'proven')
       ? ([['models', 'Consistency models']] as const)
@@ -50,7 +53,8 @@ export function reportPage(run: RunFiles): string {
     script: script(),
   };
   const above = html`${verdict(run, proof)}
-  ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${origin(run)} ${versions(run)}`;
+  ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${storySection(run)}
+  ${propertiesSection(result)} ${origin(run)} ${versions(run)}`;
   const below = html`${faultList(faults, run)} ${consistency(result)}
     <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
     ${histograms(result.checks)} ${incidents(run.marks)} ${errors(history)} ${environment(run)}`;

@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
-import type { Result } from '../record/result.ts';
+import { PROPERTIES, type Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
 import { consistencyModels } from './consistency/models.ts';
 import { eachAlone, strongestSatisfied } from './consistency/satisfied.ts';
@@ -13,6 +13,7 @@ import { upgradeSummary } from './nodes/versions.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './counterexample/text-figure.ts';
 import { replayCommand } from './replay-command.ts';
+import { propertyCounts, propertyGlyph, storyLines, storyOmissions, storyTitle } from './story.ts';
 import { shrinkCommand } from './shrink-command.ts';
 import {
   truncate,
@@ -21,6 +22,7 @@ import {
   formatKey,
   formatName,
   formatResponse,
+  formatTime,
   plural,
   formatDuration,
 } from './format.ts';
@@ -73,6 +75,8 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
     figure(result, paint, width),
     chain(result, paint, width),
     longestOrder(result, paint, width),
+    story(result, paint, width),
+    properties(result, paint, width),
     checkLines(plan, result, paint, width),
   ];
   return blocks
@@ -210,11 +214,52 @@ function figure(result: Result, paint: Paint, width: number): string[] {
   });
 }
 
+/** The operations on the key of a violation, and their faults. The page adds the services' log lines. */
+function story(result: Result, paint: Paint, width: number): string[] {
+  const told = result.counterexample?.story;
+  if (told === undefined) return [];
+  const lines = storyLines(result).flatMap(({ at, kind, text }) =>
+    wrapped([{ text, kind: kind === 'violation' ? 'wrong' : 'plain' }], paint, width - 11).map(
+      (line, i) => `${(i === 0 ? `${formatTime(at)} s` : '').padStart(11)}${line}`,
+    ),
+  );
+  const output = told.lastLines?.length ? lastOutputLines('The command has failed', told.lastLines) : [];
+  const notes = [storyOmissions(told), ...output].filter((line) => line !== '');
+  return [`  ${paint('bold', `${storyTitle(told)}:`)}`, ...lines, ...notes.map((line) => `  ${line}`)];
+}
+
+/** The page lists all. */
+const MOST_PROPERTIES = 20;
+
+function properties(
+  { properties: all = [], metrics, sentence: said }: Result,
+  paint: Paint,
+  width: number,
+): string[] {
+  const styleOf = { held: 'green', violated: 'red', undecided: 'yellow', 'not reached': 'dim' } as const;
+  const lines = all.slice(0, MOST_PROPERTIES).flatMap((property) => {
+    const { name, outcome, explanation } = property;
+    const counts = propertyCounts(property, metrics.faults > 0);
+    const isNews = explanation !== undefined && !said.includes(explanation);
+    return [
+      `  ${paint(styleOf[outcome], propertyGlyph(property))} ${formatName(name, 200)}: ${counts}`,
+      ...(isNews
+        ? wrapped([{ text: formatName(explanation, 1000), kind: 'plain' }], paint, width - 2)
+        : []
+      ).map((line) => `  ${line}`),
+    ];
+  });
+  const more = all.length - MOST_PROPERTIES;
+  return more > 0
+    ? [...lines, `  The report has ${plural(more, 'more property', 'more properties')}.`]
+    : lines;
+}
+
 function checkLines(plan: Plan, result: Result, paint: Paint, width: number): string[] {
   const lines: string[] = [];
   let line = '';
   let length = 0;
-  for (const verdict of leaves(result.checks)) {
+  for (const verdict of leaves(result.checks.filter(({ checker }) => checker !== PROPERTIES))) {
     const style = verdict.valid === true ? 'green' : verdict.valid === false ? 'red' : 'yellow';
     const check = formatName(verdict.checker, 60);
     const violated = violationExtent(verdict);

@@ -69,8 +69,12 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
     activeFaults.find(({ nodes }) => impossible.node !== undefined && nodes.includes(impossible.node)) ??
     activeFaults[0];
   const node = impossible.node === undefined ? undefined : formatName(impossible.node);
-  const { faults, otherFaults = [] } = proof.counterexample;
-  const earlier = [...faults, ...otherFaults].filter((one) => one !== fault && one.from <= impossible.call);
+  const { faults, otherFaults = [], story } = proof.counterexample;
+  const known = [...faults, ...otherFaults];
+  const ofStory = [...(story?.faults ?? []), ...(story?.otherFaults ?? [])].filter(
+    ({ from }) => !known.some((one) => one.from === from),
+  );
+  const earlier = [...known, ...ofStory].filter((one) => one !== fault && one.from <= impossible.call);
   if (
     fault?.restart !== undefined &&
     fault.restart <= impossible.call &&

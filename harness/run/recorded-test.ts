@@ -17,7 +17,7 @@ const HINT = 'Repeating the run would execute it. Read it first; if you trust it
 export function recordedTest(folder: string, { reproduce }: Plan, isTrusted = false): Test {
   const test = parseTest(argumentsOf(reproduce).slice(3));
   if (isTrusted) return test;
-  const { workload = '', config, nemesis = 'none', client, upgrade = {} } = test.options;
+  const { workload = '', config, commands, nemesis = 'none', client, upgrade = {} } = test.options;
   const isIncluded = client === undefined || namesOf('client').includes(parseClient(client)?.name ?? '');
   // A path may contain spaces.
   const program = isIncluded ? [] : [...argumentsOf(client), client];
@@ -28,7 +28,7 @@ export function recordedTest(folder: string, { reproduce }: Plan, isTrusted = fa
   if (program[0] !== undefined && !isPath(program[0]))
     throw new UsageError(`${folder} names the command ${client}`, { hint: HINT });
   const faults = parseNemesis(nemesis).map(({ name }) => name);
-  const configs = config === undefined ? [] : [resolve(config)];
+  const configs = [config, commands].flatMap((path) => (path === undefined ? [] : resolve(path)));
   requireOwnFiles(folder, [test.system, workload, ...faults, ...configs, ...program], HINT);
   return test;
 }

@@ -36,6 +36,9 @@ export function systemNameOf(file: string): string {
   );
 }
 
+/** How long the services of a compose file may take to become ready. */
+export const READY_SECONDS = 120;
+
 /** The system of a compose file. `--client` gives it its clients. */
 export const composeFileSystem = (file: string): System =>
   defineComposeSystem({
@@ -43,7 +46,7 @@ export const composeFileSystem = (file: string): System =>
     about: 'the services of a compose file',
     compose: { file },
     ports: {},
-    readySeconds: 120,
+    readySeconds: READY_SECONDS,
     // Services have different parts to play, so a majority of them means nothing.
     limits: { isolatedWrites: 'any', silence: 'any' },
     clients: [],

@@ -29,17 +29,36 @@ export function serversOf(model: Model): readonly string[] {
 export function usualNodes(model: Model, clients: readonly string[]): readonly string[] {
   const needs = (name: string, other: string): boolean => {
     const [service, needed] = [model.services[name], model.services[other]] as [Service, Service];
-    const { environment = {}, command, entrypoint, depends_on = {} } = service;
-    const values = Object.entries(environment).flatMap(([key, value]) => (OF_ACCOUNT.test(key) ? [] : value));
-    const words = JSON.stringify([values, command, entrypoint]).split(/[^\w.-]+/);
-    const isNamed = [other, needed.container_name, needed['hostname']].some((host) =>
-      words.includes(host as string),
-    );
-    return other in depends_on || isNamed || imageOf(service) === imageOf(needed);
+    return uses(model, name, other) || imageOf(service) === imageOf(needed);
   };
   const [servers, nodes] = [serversOf(model), new Set(clients)];
   for (const name of nodes) for (const other of servers) if (needs(name, other)) nodes.add(other);
   return [...nodes];
+}
+
+/** Whether a service names another one, in `depends_on` or as a host in its settings. */
+function uses({ services }: Model, name: string, other: string): boolean {
+  const [service, used] = [services[name], services[other]] as [Service, Service];
+  const { environment = {}, command, entrypoint, depends_on = {} } = service;
+  const values = Object.entries(environment).flatMap(([key, value]) => (OF_ACCOUNT.test(key) ? [] : value));
+  const words = JSON.stringify([values, command, entrypoint]).split(/[^\w.-]+/);
+  const isNamed = [other, used.container_name, used['hostname']].some((host) =>
+    words.includes(host as string),
+  );
+  return other in depends_on || isNamed;
+}
+
+export const isUsed = (model: Model, name: string, by: readonly string[]): boolean =>
+  by.some((other) => other !== name && uses(model, other, name));
+
+/**
+ * The services at which the requests of an application's users arrive: those that have a port and that no other node uses. If there
+ * are none, all that have a port, or else all.
+ */
+export function entryPoints(model: Model, nodes: readonly string[]): readonly string[] {
+  const listening = nodes.filter((name) => listensAt(model.services[name] as Service).length > 0);
+  const unused = listening.filter((name) => !isUsed(model, name, nodes));
+  return [unused, listening].find(({ length }) => length > 0) ?? nodes;
 }
 
 const imageOf = ({ image, build }: Service): string => image ?? JSON.stringify(build);

@@ -13,11 +13,14 @@ import { command, docs } from '../../support/hints.ts';
 import { parseAddress } from '../../support/sockets.ts';
 import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption } from '../../system.ts';
 import { parseNemesis } from '../parse.ts';
+import { COMMANDS } from '../../workload.ts';
 import { loadClient, namesOf } from '../plugins.ts';
 import { parseClient } from '../select-client.ts';
 import type { TestOptions } from '../test-options.ts';
 import { settingsOf, withAccountCheck } from './account.ts';
+import { READY_SECONDS } from './compose-file.ts';
 import {
+  entryPoints,
   isJob,
   isOnlyPublished,
   listensAt,
@@ -28,6 +31,7 @@ import {
   usualClients,
   usualNodes,
 } from './select-services.ts';
+import { nodesUnderTest, servicesWithTemplates } from './templates.ts';
 import { newVersionOf } from './upgraded-services.ts';
 
 /** A connection through the agent is accepted at once, and reset within this time if the node refuses it. */
@@ -49,7 +53,7 @@ export interface ComposeTest {
  * if the file or an option is wrong.
  */
 export async function withCompose(
-  system: System,
+  defined: System,
   compose: ComposeFile,
   given: TestOptions,
 ): Promise<ComposeTest> {
@@ -67,13 +71,21 @@ export async function withCompose(
   const [givenNodes, givenClients] = [list('nodes') ?? compose.nodes, list('clients') ?? compose.clients];
   requireServices(model, file, [...(givenNodes ?? []), ...(givenClients ?? [])]);
   const included = await includedClient(given.client);
+  const { system, servers } = await withTemplates(defined, model, given);
   const [portName = '', port] = Object.entries((included ?? system).ports).at(0) ?? [];
-  const clients = givenClients ?? usualClients(model, givenNodes ?? serversOf(model), port);
+  // Actions, invariants and commands name the services that they talk to.
+  const isApplication = given.client === undefined && system.clients.some(({ start }) => start !== undefined);
+  const candidates = givenNodes ?? servers;
+  const clients =
+    givenClients ??
+    (isApplication && port === undefined
+      ? entryPoints(model, candidates)
+      : usualClients(model, candidates, port));
   if (given.client === undefined && system.clients.length === 0) throw await noClient(file, model);
   // Services that declare no port would be taken for the servers, and waited for.
   const isMistaken = !givenClients && isOnlyPublished(model, parseClient(given.client)?.port);
   if (clients.length === 0 || isMistaken) throw noServer(file, model, port);
-  if (givenClients === undefined && port === undefined && !shareProtocol(model, clients))
+  if (givenClients === undefined && port === undefined && !isApplication && !shareProtocol(model, clients))
     throw new UsageError(`${file} does not say to which services the client connects`, {
       hint: `Name them, as in --option clients=${clients[0]}. These have a port: ${portsIn(model).join(', ')}.`,
     });
@@ -86,7 +98,7 @@ export async function withCompose(
   );
   requireServices(model, file, named);
   // What an application needs may be named only in its code.
-  const usual = included ? usualNodes(model, clients) : serversOf(model);
+  const usual = included ? usualNodes(model, clients) : servers;
   // Clients look for a primary in this order.
   const services = [...new Set([...clients, ...(givenNodes ?? usual), ...named])];
   const nodes = services.flatMap((service) => nodesOf(model, service));
@@ -109,13 +121,17 @@ export async function withCompose(
       : {
           ...system,
           ports: numbered,
-          ready: (node, context) => listens(node, declared(serviceOf(node)), context),
+          async ready(node, context) {
+            await listens(node, declared(serviceOf(node)), context);
+            await system.ready(node, context);
+          },
         };
   const [first = ''] = clients;
   const account = included?.account?.(settingsOf(model, model.services[first] as Service));
   return {
     system: {
       ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service)))),
+      ...(isApplication && { readySeconds: own.readySeconds ?? READY_SECONDS }),
       size: nodes.length,
       nodeNames: () => nodes,
       roles: own.roles ?? { names: Object.keys(model.services), of: async (node) => serviceOf(node) },
@@ -150,6 +166,19 @@ export async function withCompose(
     account: account && Object.fromEntries(ACCOUNT.map((name) => [name, option(name) ?? account[name]])),
     client: included ? undefined : given.client,
   };
+}
+
+/** A system without clients runs the test templates in its containers, if it seems to have any. `servers` are its possible nodes. */
+async function withTemplates(system: System, model: Model, { client, commands, workload }: TestOptions) {
+  const isWanted = workload === COMMANDS;
+  if (client === undefined && commands === undefined && (isWanted || system.clients.length === 0)) {
+    const found = await servicesWithTemplates(model);
+    if (isWanted || found.length > 0) {
+      const { withCommands } = await import('../../adapters/commands/system.ts');
+      return { system: withCommands(system), servers: nodesUnderTest(model, found) };
+    }
+  }
+  return { system, servers: serversOf(model) };
 }
 
 const listOption = (about: string, names: readonly string[]): SystemOption => ({
@@ -201,7 +230,7 @@ export async function guessRoles(file: string) {
 
 const noClient = async (file: string, model: Model): Promise<UsageError> =>
   new UsageError(`${file} does not say how to talk to its services: --client is missing`, {
-    hint: `Name an included client and its port, as in --client ${(await likelyClient(model)) ?? 'redis:6379'} (${namesOf('client').join(', ')}), or a program of your own, --client ./client.py. Or write a client in TypeScript: \`${command('init', file)}\`. See ${docs('how-to/compose.md')}.`,
+    hint: `Name an included client and its port, as in --client ${(await likelyClient(model)) ?? 'redis:6379'} (${namesOf('client').join(', ')}), or a program of your own, --client ./client.py. For a folder of scripts, use --commands DIR, and for test templates in the containers, -w commands. Or write a client in TypeScript: \`${command('init', file)}\`. See ${docs('how-to/compose.md')}.`,
   });
 
 const portsIn = ({ services }: Model): readonly string[] =>

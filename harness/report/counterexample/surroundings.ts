@@ -15,8 +15,8 @@ export interface ProofStep {
   /** {@link at} only orders it, and is not shown. */
   readonly isUntimed?: boolean;
   readonly text: Html;
-  /** `impossible`: see {@link Proof.impossible}. `report`: a node reported it. `event`: the figure does not show it. */
-  readonly kind?: 'impossible' | 'report' | 'event';
+  /** `impossible`: see {@link Proof.impossible}. `violated`: a property is. `report`: a node reported it. `event`: the figure does not show it. */
+  readonly kind?: 'impossible' | 'violated' | 'report' | 'event';
   /** In a chain, only the operations have numbers. */
   readonly isAside?: boolean;
 }

@@ -2,8 +2,9 @@
  * The program of the clients' machine. It loads the system's file, so that `ready`, the clients and all else that talks to nodes use
  * the simulated network and time, whatever library they use. `remote-system.ts` calls it.
  */
-import type { Call, ClientBinding, Session } from '../../client.ts';
+import type { Call, ClientBinding, Session, StartedWorkload } from '../../client.ts';
 import { HttpRequests } from '../../drive/http-requests.ts';
+import { servicesOfNodes } from '../../support/node-services.ts';
 import { resolveOwnPackages } from '../../support/resolve-packages.ts';
 import type { Node } from '../../runtime.ts';
 import type { System } from '../../system.ts';
@@ -27,6 +28,8 @@ const calls = new Map<number, AbortController | undefined>();
 const tokens = new Map<number, { token?: unknown; isSet?: boolean; call?: number }>();
 const nodeRequests = new Map<number, PromiseWithResolvers<unknown>>();
 let lastNodeRequest = 0;
+/** What `start` of the run's binding has returned, if it has that function. */
+let started: StartedWorkload | undefined;
 
 const nodes = members.map((fields): Node => {
   const { name, host } = fields;
@@ -75,7 +78,7 @@ function argumentOf(argument: Argument, id: number): unknown {
 
 /** Returns the names of the client's methods. */
 async function open(
-  binding: ClientBinding,
+  binding: Pick<ClientBinding, 'open'>,
   client: number,
   own: string,
   order: readonly string[],
@@ -173,9 +176,15 @@ async function perform(
         args.map((arg) => argumentOf(arg, id)),
       );
     }
+    case 'start': {
+      const [, id, binding, seed] = request;
+      const run = { services: servicesOfNodes(nodes, ports), time, seed, signal: signalOf(id) };
+      started = await system.clients[binding]?.start?.(run);
+      return started?.properties;
+    }
     case 'open': {
       const [, id, binding, ...connection] = request;
-      return open(system.clients[binding] as ClientBinding, id, ...connection);
+      return open(started ?? (system.clients[binding] as ClientBinding), id, ...connection);
     }
     case 'invoke': {
       const [, id, client, f, key, process, session, ...value] = request;

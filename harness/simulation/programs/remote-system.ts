@@ -1,6 +1,7 @@
 /** The system as the driver sees it in the simulation: each function that talks to nodes runs on the clients' machine, in `clients.ts`. */
 import type { Key, Operations } from 'knossos-js';
-import type { Call, Client, Connection } from '../../client.ts';
+import type { Call, Client, Connection, RunningSystem, StartedWorkload } from '../../client.ts';
+import { EnvironmentError } from '../../errors.ts';
 import type { Blueprint, Member, Node } from '../../runtime.ts';
 import type { Settings, System, SystemContext } from '../../system.ts';
 import type { ProgramMachine } from './machine.ts';
@@ -23,6 +24,7 @@ export type Argument =
 /** A client has the number of the call that has opened it. */
 export type ToClients =
   | readonly ['call', id: number, path: readonly string[], args: readonly Argument[]]
+  | readonly ['start', id: number, binding: number, seed: number]
   | readonly ['open', id: number, binding: number, node: string, nodes: readonly string[], process: number]
   | readonly [
       'invoke',
@@ -56,6 +58,7 @@ const LOCAL: ReadonlySet<string> = new Set<keyof System>([
   'swarmWorkloads',
   'intolerantOf',
   'nodeNames',
+  'serves',
   'printedReports',
   'specification',
   'traceEvent',
@@ -96,6 +99,7 @@ export class RemoteSystem {
       clients: system.clients.map((binding, i) => ({
         ...binding,
         open: (connection) => this.#open(i, connection),
+        ...(binding.start && { start: (run) => this.#start(i, run) }),
       })),
     };
   }
@@ -116,6 +120,18 @@ export class RemoteSystem {
     return Object.fromEntries(
       Object.entries(value).map(([name, part]) => [name, this.#remote(part, [...path, name])]),
     );
+  }
+
+  async #start(binding: number, { seed, signal }: RunningSystem): Promise<StartedWorkload> {
+    const properties = await this.#call((id) => ['start', id, binding, seed], signal).catch(
+      (cause: Error) => {
+        throw new EnvironmentError(cause.message, { cause });
+      },
+    );
+    return {
+      properties: properties as StartedWorkload['properties'],
+      open: (connection) => this.#open(binding, connection),
+    };
   }
 
   async #open(binding: number, { node, nodes, process }: Connection): Promise<Client<Operations>> {

@@ -1,3 +1,4 @@
+import type Docker from 'dockerode';
 import { fileURLToPath } from 'node:url';
 import { agentFiles } from '../../../agent/agent.ts';
 import { machineOf, type Machine } from '../../machine.ts';
@@ -50,6 +51,7 @@ export async function startContainerAgent(
   log: Log,
   failingDisks = false,
   name = resourceName(run, 'agent'),
+  mounts: readonly Docker.MountSettings[] = [],
 ): Promise<Machine> {
   try {
     const container = await docker.createContainer({
@@ -66,6 +68,7 @@ export async function startContainerAgent(
         UsernsMode: 'host',
         // The types lack this option.
         ...({ CgroupnsMode: 'host' } as object),
+        Mounts: [...mounts],
         CapDrop: ['ALL'],
         CapAdd: [...AGENT_CAPABILITIES],
         SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],

@@ -18,12 +18,14 @@ import { imageId } from '../image/base-image.ts';
 import { describeImage } from '../image/describe-image.ts';
 import { ensureImage } from '../image/image.ts';
 import { hasBridgeOf } from '../network/bridge-network.ts';
+import { folderOf, IN_AGENT, withAssertionFolders } from './assertions.ts';
 import { copyFiles } from './copy-files.ts';
 import { escaped, unescaped, type Model } from './model.ts';
 import { pathsToCopy } from './mounts.ts';
 import { buildsOf, differencesOf, holderOf, imageIn, privateCopy, PROBE_NETWORK } from './private-copy.ts';
 import { compose, ComposeFailure } from './program.ts';
 import { ServiceContainer } from './service-container.ts';
+import { servicesOf } from './services.ts';
 import { releasesOf, type NewVersion } from './upgrade.ts';
 
 /** The others need a data folder or a control group that Labrys has created. */
@@ -89,7 +91,7 @@ type Run = (model: Model, words: readonly string[]) => Promise<string>;
 
 async function findPlaces(
   { file, model, nodes, portsOf, jobs, upgrade }: Project,
-  ...[blueprint, resources, signal]: Parameters<FindPlaces>
+  ...[blueprint, resources, signal, assertions]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
   const { run, log } = blueprint;
   const engine = await findEngine();
@@ -130,9 +132,20 @@ async function findPlaces(
   for (const name of releases?.nodes ?? [])
     if (releases?.old.services[name]?.volumes?.length === 0)
       log({ progress: `${name} has no volume, so an upgrade discards the files that it has written` });
+  const volume = `${project}-assertions`;
+  await docker.createVolume({ Name: volume, Labels: labels });
   const machine = resources.use(
-    await startContainerAgent(engine, run, log, false, `${project}-labrys-agent`),
+    await startContainerAgent(engine, run, log, false, `${project}-labrys-agent`, [
+      { Type: 'volume', Source: volume, Target: IN_AGENT },
+    ]),
   );
+  const holders = new Set(blueprint.nodes.map(holderOf));
+  const writers = Object.keys(copy.services).filter((name) => !holders.has(name));
+  for (const name of writers)
+    await assertions.add(name, machine.agent, 'self', `${IN_AGENT}/${folderOf(name)}`);
+  const { Mountpoint } = await docker.getVolume(volume).inspect();
+  const up = (version: Model, ...words: readonly string[]): Promise<string> =>
+    runCompose(withAssertionFolders(version, writers, Mountpoint), ['up', '--detach', ...words]);
   const others = Object.keys(model.services).filter((name) => !nodes.includes(name));
   log({
     message: 'compose up',
@@ -140,14 +153,10 @@ async function findPlaces(
     progress: `starting the nodes ${blueprint.nodes.join(', ')}${others.length > 0 ? `, and without faults ${others.join(', ')}` : ''}`,
   });
   isCreating = true;
-  const failure = await runCompose(releases?.old ?? copy, ['up', '--detach']).then(
-    () => undefined,
-    onlyComposeFailure,
-  );
+  const failure = await up(releases?.old ?? copy).then(() => undefined, onlyComposeFailure);
   isCreating = false;
 
   const containers = await containersOf(docker, project);
-  const holders = new Set(blueprint.nodes.map(holderOf));
   for (const [name, { Id }] of containers)
     if (!holders.has(name))
       services.set(
@@ -163,13 +172,7 @@ async function findPlaces(
   const recreate = async (name: string, version: Model): Promise<string> => {
     const all = { ...version.services, [name]: { ...version.services[name], restart: 'no' } };
     isCreating = true;
-    await runCompose({ ...version, services: all }, [
-      'up',
-      '--detach',
-      '--no-deps',
-      '--force-recreate',
-      name,
-    ]);
+    await up({ ...version, services: all }, '--no-deps', '--force-recreate', name);
     isCreating = false;
     return ((await containersOf(docker, project)).get(name) as Docker.ContainerInfo).Id;
   };
@@ -209,7 +212,10 @@ async function findPlaces(
       }),
     };
   });
-  return { places };
+  return {
+    places,
+    services: await servicesOf({ model, containers, services, namedPorts: blueprint.ports, relay }),
+  };
 }
 
 function onlyComposeFailure(error: unknown): ComposeFailure {

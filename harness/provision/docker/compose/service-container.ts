@@ -3,7 +3,8 @@ import { constants } from 'node:os';
 import { type Duplex, PassThrough } from 'node:stream';
 import type { Agent } from '../../../agent/agent.ts';
 import { NodeError } from '../../../errors.ts';
-import type { ExitStatus } from '../../../runtime.ts';
+import type { ExitStatus, Service, StartedProgram } from '../../../runtime.ts';
+import { readTar } from '../../archive/tar.ts';
 import type { RemoteProcess } from '../../machine.ts';
 import { lastLinesIn, recordOutput } from '../../output.ts';
 import type { Restarter } from '../../place.ts';
@@ -137,6 +138,60 @@ export class ServiceContainer implements Restarter {
 
   readonly start = (command: readonly string[]): Promise<RemoteProcess> =>
     startProcess(this.#docker, this.#container, command, { hasInput: false });
+
+  /** See {@link Service.start}. The engine cannot kill what it has started in this way, so the agent does. */
+  async startProgram(
+    command: readonly string[],
+    env: Readonly<Record<string, string>>,
+  ): Promise<StartedProgram> {
+    const exec = await this.#ask('run a command in', () =>
+      this.#container.exec({
+        Cmd: [...command],
+        Env: Object.entries(env).map(([name, value]) => `${name}=${value}`),
+        AttachStdout: true,
+        AttachStderr: true,
+      }),
+    );
+    const stream = await this.#ask('run a command in', () => exec.start({ hijack: true }));
+    const process = processOver(
+      this.#docker,
+      stream,
+      async () => (await exec.inspect()).ExitCode ?? undefined,
+    );
+    const kill = async (): Promise<void> => {
+      const { Pid, Running } = await exec.inspect();
+      if (!Running || !Pid) return;
+      const pids = await processesOf(this.#agent, await findContainer(this.#agent, String(Pid)));
+      await this.#agent.request('signal', 'KILL', ...pids.keys());
+    };
+    return {
+      ...process,
+      ended: process.ended.then((code) => ({ code, signal: undefined })).finally(() => process.close()),
+      // It may have ended in the meantime.
+      kill: () =>
+        void kill()
+          .catch(() => {})
+          .then(() => process.close()),
+    };
+  }
+
+  /** See {@link Service.files}. The engine lists them, because an image may have no `ls`. */
+  async files(folder: string): ReturnType<NonNullable<Service['files']>> {
+    if (!(await this.inspect()).State.Running) return [];
+    const found: { path: string; isExecutable: boolean }[] = [];
+    try {
+      const archive = await this.#container.getArchive({ path: `${folder}/.` });
+      for await (const { header } of readTar(archive as AsyncIterable<Uint8Array>))
+        if (header.type !== 'directory')
+          found.push({
+            path: header.name.replace(/^\.?\//, ''),
+            isExecutable: ((header.mode ?? 0) & 0o111) !== 0,
+          });
+    } catch (cause) {
+      if (statusOf(cause) !== 404) throw dockerError(`cannot list ${folder} in ${this.#service}`, cause);
+    }
+    return found;
+  }
 
   /** An error about it, with its last output. */
   async failure(message: string): Promise<NodeError> {

@@ -1,0 +1,66 @@
+import { join } from 'node:path';
+import { describe, expect, test, vi } from 'vitest';
+import { prepare } from '../../plan/prepare.ts';
+import type { TestOptions } from '../../plan/test-options.ts';
+import { verdictBlock } from '../../report/terminal.ts';
+import { runTest } from '../../run/run-test.ts';
+
+// They only compute, which takes long on a busy machine.
+vi.setConfig({ testTimeout: 600_000 });
+
+const TILL = join(import.meta.dirname, 'testing/system.ts');
+
+const simulate = async (options: TestOptions) =>
+  await runTest(await prepare(TILL, { runtime: 'sim', time: 8000, rate: 15, seed: 1, ...options }));
+
+describe('an invariant that must hold eventually', () => {
+  test('passes for a correct system, and the pass says what was evaluated', async () => {
+    const { result, history } = await simulate({ nemesis: 'pause:one' });
+    expect(result.verdict).toBe('pass');
+    expect(result.metrics.unknown).toBeGreaterThan(0);
+    const { length: keys } = history.keys;
+    expect(result.properties).toMatchObject([{ outcome: 'held', evaluations: keys, afterFaults: keys }]);
+    expect(result.sentence).toMatch(/^“each order is charged exactly once” held in \d+ evaluations/);
+    expect(result.sentence).toContain('No consistency model was checked');
+  });
+
+  test('is violated by a double charge, and the report has the order and its fault', async () => {
+    const { result, plan } = await simulate({ nemesis: 'pause:one', bug: 'new-id-for-retry' });
+    expect(result.sentence).toMatch(
+      /^“each order is charged exactly once” did not hold for k\d+, .*but got \{ charges: [23] \}/,
+    );
+    expect(verdictBlock(plan, result, { colour: false, width: 110 })).toMatch(
+      /Fault: pause payments, until [\d.]+ s\. It overlapped order\./,
+    );
+    expect(result.counterexample?.story?.operations.map(({ f }) => f)).toEqual([
+      'order',
+      'each order is charged exactly once',
+    ]);
+  });
+
+  test('may take its time', async () => {
+    expect((await simulate({ bug: 'charges-later', time: 2000 })).result.verdict).toBe('pass');
+  });
+
+  test('leaves the run undecided if it cannot be evaluated for one key', async () => {
+    const { result } = await simulate({ workload: 'blind', time: 2000 });
+    expect(result.verdict).toBe('undecided');
+    expect(result.sentence).toMatch(
+      /could not be evaluated .* for 1 of \d+ keys, such as k7.*no service paymentss/,
+    );
+  });
+});
+
+test('a failed request is never a violation', async () => {
+  const { result } = await simulate({ workload: 'careless', nemesis: 'kill:one', rate: 40 });
+  expect(result.verdict, result.sentence).toBe('pass');
+  // Otherwise no request has failed, and the test shows nothing.
+  expect(result.properties?.filter(({ errors }) => errors > 0).length).toBeGreaterThanOrEqual(4);
+});
+
+test('an invariant that must always hold can end a run early', async () => {
+  const options = { workload: 'careless', bug: 'charges-later', time: 60_000, stopOnViolation: true };
+  const { result } = await simulate(options);
+  expect(result.counterexample?.property).toBe('charges are between the confirmed orders and all orders');
+  expect(result.metrics.seconds).toBeLessThan(30);
+});

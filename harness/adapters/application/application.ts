@@ -1,0 +1,51 @@
+/** Tests that are written as actions and invariants: `import { application } from 'labrys/application'`. */
+import type { ClientBinding } from '../../client.ts';
+import type { AnyWorkload } from '../../workload.ts';
+import { startApplication } from './client.ts';
+import { invariantsOf } from './definition.ts';
+import { FinalChecks, Traffic } from './generators.ts';
+import type { Application } from './types.ts';
+
+export type * from './types.ts';
+
+/** Each key is checked in the end, so the load is lighter than that for a database. In operations per second. */
+const RATE = 50;
+/** An action or an invariant may make many requests. */
+const DEADLINE_MS = 10_000;
+
+/**
+ * Creates an entry of a system's `clients` from actions and invariants. See docs/how-to/an-application.md. Throws a `UsageError` if
+ * the definition is malformed.
+ */
+export function application(definition: Application): ClientBinding {
+  const invariants = invariantsOf(definition);
+  const { name = 'application', callsPerKey = 1 } = definition;
+  const longestWaitMs = Math.max(0, ...invariants.map(({ withinMs = 0 }) => withinMs));
+  const workload: AnyWorkload = {
+    name,
+    about: 'performs the actions of an application, and evaluates its invariants',
+    defaults: { callsPerKey },
+    allowedValues: {
+      callsPerKey: {
+        should: 'a whole number from 1',
+        holds: (value) => Number.isInteger(value) && (value as number) >= 1,
+      },
+    },
+    reads: invariants.map((invariant) => invariant.name),
+    returnsObjects: true,
+    hasProperties: true,
+    pace: () => ({ rate: RATE, deadlineMs: DEADLINE_MS }),
+    main: (options) =>
+      new Traffic(Object.keys(definition.actions), invariants, options['callsPerKey'] as number),
+    final: (_, __, main) => new FinalChecks(invariants, main instanceof Traffic ? [...main.keys] : []),
+    // The longer the load lasts, the more keys there are to check.
+    finalWaitMs: (_, loadMs = 0) => longestWaitMs + invariants.length * loadMs + 60_000,
+    checkers: () => [],
+  };
+  return {
+    workload: name,
+    definition: workload,
+    open: () => Promise.reject(new Error(`the workload ${name} has not been started`)),
+    start: (run) => startApplication(definition, invariants, run),
+  };
+}

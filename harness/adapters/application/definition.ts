@@ -1,0 +1,47 @@
+import { UsageError } from '../../errors.ts';
+import { parseDuration } from '../../support/duration.ts';
+import { docs } from '../../support/hints.ts';
+import type { Property } from '../../workload.ts';
+import type { Application, Check } from './types.ts';
+
+export interface NamedInvariant extends Property {
+  readonly check: Check;
+}
+
+/** A history has room for this many names of operations. */
+const MAX_NAMES = 255;
+
+function refuse(problem: string): never {
+  throw new UsageError(`application(…): ${problem}`, { hint: `See ${docs('how-to/an-application.md')}.` });
+}
+
+/** The invariants of an application in one form. Throws a {@link UsageError} for mistakes, since not everybody runs the compiler. */
+export function invariantsOf({
+  actions = {},
+  invariants = {},
+}: Partial<Application>): readonly NamedInvariant[] {
+  const [actionNames, names] = [Object.keys(actions), Object.keys(invariants)];
+  if (actionNames.length === 0) refuse('it needs at least one function in `actions`');
+  if (names.length === 0) refuse('it needs at least one entry in `invariants`');
+  if (actionNames.length + names.length > MAX_NAMES)
+    refuse(`it has more than ${MAX_NAMES} actions and invariants`);
+  for (const name of actionNames) {
+    if (typeof actions[name] !== 'function') refuse(`the action ${name} is not a function`);
+    if (names.includes(name)) refuse(`${name} is the name of both an action and an invariant`);
+  }
+  return Object.entries(invariants).map(([name, invariant]): NamedInvariant => {
+    const { always, eventually, within, forEachKey, ...others } = { ...invariant } as Record<string, unknown>;
+    const subject = `the invariant “${name}”`;
+    const check = (always ?? eventually) as Check;
+    if (typeof check !== 'function' || (always !== undefined && eventually !== undefined))
+      refuse(`${subject} needs either a function \`always\` or a function \`eventually\``);
+    for (const other of Object.keys(others)) refuse(`${subject} has the unknown member \`${other}\``);
+    const common = { name, source: 'invariant', check, forEachKey: forEachKey === true } as const;
+    if (always !== undefined)
+      return within === undefined
+        ? { ...common, kind: 'always' }
+        : refuse(`${subject} must always hold, so it cannot have \`within\``);
+    if (typeof within !== 'string') refuse(`${subject} needs a time limit, such as \`within: '10s'\``);
+    return { ...common, kind: 'eventually', withinMs: parseDuration(within, `${subject}: within`) };
+  });
+}

@@ -1,0 +1,123 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { subscribe } from 'node:diagnostics_channel';
+import type { Service } from '../../runtime.ts';
+import type { Random } from '../../random.ts';
+import type { Services } from './types.ts';
+
+/** A message quotes this many characters of a reply. */
+const MAX_QUOTE = 300;
+
+export const quote = (text: string): string => {
+  const line = text
+    .slice(0, 4 * MAX_QUOTE)
+    .trim()
+    .replaceAll(/\s+/g, ' ');
+  return line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : line;
+};
+
+/** What one call of a user's function has learned from the services. */
+export interface Exchanges {
+  /** The last answer, with its request: `GET payments/charges/k17 answered 200 {"count":2}`. */
+  lastAnswer?: string;
+  /** The first error of a request. */
+  failure?: unknown;
+}
+
+const current = new AsyncLocalStorage<Exchanges>();
+let isSubscribed = false;
+
+interface Published {
+  readonly request: object;
+  readonly response?: { readonly statusCode: number };
+  readonly error?: unknown;
+}
+
+/** Calls a function, and notes in `exchanges` if one of its HTTP requests fails, also one that it makes with a client of its own. */
+export function watchingRequests<T>(exchanges: Exchanges, call: () => T): T {
+  if (!isSubscribed) {
+    isSubscribed = true;
+    // A response may be published during another call than that of its request, because connections are shared.
+    const owners = new WeakMap<object, Exchanges | undefined>();
+    const onEnd = ({ request, response, error }: Published): void => {
+      const owner = owners.get(request);
+      const status = response?.statusCode ?? 0;
+      if (owner) owner.failure ??= status >= 500 ? new Error(`a request was answered with ${status}`) : error;
+    };
+    for (const name of ['undici:request:create', 'http.client.request.created'])
+      subscribe(name, (message) => owners.set((message as Published).request, current.getStore()));
+    for (const name of [
+      'undici:request:headers',
+      'undici:request:error',
+      'http.client.response.finish',
+      'http.client.request.error',
+    ])
+      subscribe(name, (message) => onEnd(message as Published));
+  }
+  return current.run(exchanges, call);
+}
+
+/** Statuses whose responses must not have a body. */
+const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
+
+/** The {@link Services} of one call, which note their answers and errors in `exchanges`. */
+export function servicesFor(
+  all: readonly Service[],
+  random: Random,
+  signal: AbortSignal,
+  exchanges: Exchanges = {},
+): Services {
+  const find = (name: string): Service => {
+    // A URL converts its host to lower case.
+    const isIt = (one: string | undefined): boolean => one?.toLowerCase() === name.toLowerCase();
+    const found = all.filter((one) => isIt(one.name) || isIt(one.replicaOf));
+    if (found.length > 0) return random.pick(found);
+    throw new RangeError(`there is no service ${name}, only ${all.map((one) => one.name).join(', ')}`);
+  };
+  const address: Services['address'] = (name, port) => {
+    const service = find(name);
+    const chosen = port ?? service.ports[0];
+    if (chosen === undefined)
+      throw new RangeError(`${name} declares no port, so give its number, as in http://${name}:8080/`);
+    return service.address(String(chosen));
+  };
+  const noted = <T>(request: Promise<T>): Promise<T> =>
+    request.catch((error: unknown) => {
+      exchanges.failure ??= error;
+      throw error;
+    });
+
+  const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
+    const url = new URL(given);
+    const request = `${init.method ?? 'GET'} ${url.host}${url.pathname}${url.search}`;
+    // The URL omits a port that is the default of its scheme.
+    const [, port] = /^\w+:\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(String(given)) ?? [];
+    const isAddress = /^[\d.]+$|^\[/.test(url.hostname);
+    if (!isAddress) url.host = address(url.hostname, port);
+    const response = await fetch(url, {
+      ...init,
+      signal: init.signal ? AbortSignal.any([signal, init.signal]) : signal,
+    });
+    // The body is read here, so that a connection which breaks in the middle of it counts as a failed request.
+    const body = await response.arrayBuffer();
+    const { status, statusText, headers } = response;
+    const text = quote(Buffer.from(body).toString('utf8', 0, 4 * MAX_QUOTE));
+    const answer = `${request} answered ${status} ${text}`.trimEnd();
+    if (status >= 500) throw new Error(answer);
+    exchanges.lastAnswer = answer;
+    return new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers });
+  };
+  const run = async (name: string, command: readonly string[]): Promise<string> => {
+    const service = find(name);
+    if (service.exec === undefined) throw new TypeError(`this runtime cannot run programs inside ${name}`);
+    const { stdout } = await service.exec(command, signal);
+    exchanges.lastAnswer = `${command[0]} in ${name} printed ${quote(stdout) || 'nothing'}`;
+    return stdout.trim();
+  };
+  return {
+    fetch: (url, init) => noted(send(url, init)),
+    exec: (name, command) => noted(run(name, command)),
+    address,
+    signal,
+    random,
+  };
+}

@@ -1,0 +1,80 @@
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, onTestFinished, test } from 'vitest';
+import { seeded } from '../../random.ts';
+import { startProgram } from '../../support/start-program.ts';
+import { realTime } from '../../support/time-real.ts';
+import { meaningOf, untilEnded } from './execute.ts';
+import { Drivers, isDriver, roleOf, ROLES, selectCommands } from './schedule.ts';
+import { commandsIn } from './templates.ts';
+
+test('commands run only beside those that their roles allow', () => {
+  const names = fc.subarray(ROLES.flatMap((role) => [`${role}_a`, `${role}_b`]));
+  fc.assert(
+    fc.property(names, fc.nat(), fc.array(fc.nat(9), { size: 'medium' }), (all, seed, steps) => {
+      const random = seeded(seed);
+      const drivers = new Drivers(selectCommands(all, random), 3, Infinity);
+      const [running, started]: [string[], string[]] = [[], []];
+      for (const step of steps) {
+        const [ended] = running.splice(step, 1);
+        if (ended !== undefined) drivers.observe({ process: 0, type: 'ok', f: ended });
+        const next = drivers.next({ process: 0, node: 'n1', time: 0, random });
+        if (typeof next === 'string') continue;
+        drivers.observe({ process: 0, type: 'invoke', f: next.f });
+        running.push(next.f);
+        started.push(next.f);
+        expect(roleOf(next.f)).toMatch(/driver|anytime/);
+        const roles = running.filter(isDriver).map(roleOf);
+        expect(roles.length).toBeLessThanOrEqual(roles.every((role) => role === 'parallel_driver') ? 3 : 1);
+      }
+      if (started.some((name) => roleOf(name) === 'singleton_driver'))
+        expect(started.filter(isDriver)).toHaveLength(1);
+    }),
+  );
+});
+
+async function run(script: string, limitMs = 60_000) {
+  const program = startProgram(['sh', '-c', script]);
+  const started = { ...program, kill: () => program.signal('SIGKILL') };
+  return meaningOf(
+    'finally_check',
+    await untilEnded(started, limitMs, realTime(), new AbortController().signal),
+  );
+}
+
+test.for([
+  ['head -c 3000000 /dev/urandom', 'ok'],
+  ['echo "order k7: not found"; exit 1', 'failed'],
+  ['if then', 'error'],
+  ['[ "$(no-such-program)" = 1 ]', 'error'],
+  ['set -u; echo $NO_SUCH_VARIABLE', 'error'],
+  ['kill -SEGV $$', 'error'],
+  [`"${process.execPath}" -e 'require("no-such-module")'`, 'error'],
+  [`"${process.execPath}" -e 'fetch("http://127.0.0.1:2")'`, 'error'],
+])('a check that runs `%s` has the outcome %s', { timeout: 60_000 }, async ([script = '', outcome]) => {
+  expect(await run(script)).toMatchObject({ outcome });
+});
+
+test('a command that hangs is killed with its children', { timeout: 60_000 }, async () => {
+  expect(await run('sleep 600 & wait', 50)).toMatchObject({
+    outcome: 'error',
+    what: expect.stringContaining('did not end in time') as string,
+  });
+});
+
+test('a folder whose programs cannot be run is refused with the reason', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'commands-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  expect(() => commandsIn(join(folder, 'missing'))).toThrow('no such folder');
+  writeFileSync(join(folder, 'load.sh'), '');
+  expect(() => commandsIn(folder)).toThrow('no program generates load; it has load.sh');
+  const driver = join(folder, 'parallel_driver_load');
+  writeFileSync(driver, '#!/no/such/shell\n');
+  expect(() => commandsIn(folder)).toThrow('is not executable');
+  chmodSync(driver, 0o755);
+  expect(() => commandsIn(folder)).toThrow('needs /no/such/shell');
+  writeFileSync(driver, '#!/bin/sh\n');
+  expect(commandsIn(folder)).toEqual(['parallel_driver_load']);
+});

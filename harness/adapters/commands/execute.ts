@@ -1,0 +1,101 @@
+import { addAbortListener } from 'node:events';
+import type { ExitStatus, StartedProgram } from '../../runtime.ts';
+import { errorLine } from '../../support/inspect-error.ts';
+import { exitDescription, excerptOf, SEARCHED_LINES } from '../../support/last-output.ts';
+import type { Time } from '../../time.ts';
+import { roleOf } from './schedule.ts';
+
+/** How one execution of a command has ended. */
+export interface Ending extends Partial<ExitStatus> {
+  /** It did not end within its time. */
+  readonly isLate: boolean;
+  /** The end of its output, from both streams. */
+  readonly lines: readonly string[];
+}
+
+/** How much of the output of one execution is kept, in bytes. */
+const MAX_OUTPUT = 1 << 20;
+/** How long a program may take to end after it has been killed. */
+const KILL_MS = 5000;
+
+/** Waits for the end of a program. It is killed after `limitMs` milliseconds, or when the signal is aborted. */
+export async function untilEnded(
+  program: StartedProgram,
+  limitMs: number,
+  time: Time,
+  signal: AbortSignal,
+): Promise<Ending> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  const read = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
+    for await (const chunk of stream) {
+      chunks.push(chunk);
+      for (bytes += chunk.length; bytes > MAX_OUTPUT && chunks.length > 1;)
+        bytes -= chunks.shift()?.length ?? 0;
+    }
+  };
+  // A stream ends with an error if a child of the program has kept it open.
+  const output = Promise.allSettled([read(program.stdout), read(program.stderr)]);
+  const givenUp = Promise.withResolvers<Partial<ExitStatus>>();
+  let isLate = false;
+  const kill = (): void => {
+    program.kill();
+    timers.push(time.after(KILL_MS, () => givenUp.resolve({})));
+  };
+  const timers = [time.after(limitMs, () => ((isLate = true), kill()))];
+  using _ = addAbortListener(signal, kill);
+  const status = await Promise.race([output.then(() => program.ended), givenUp.promise]);
+  for (const timer of timers) timer.cancel();
+  const lines = String(Buffer.concat(chunks))
+    .split('\n')
+    .filter((line) => line.trim() !== '');
+  return { ...status, isLate, lines: lines.slice(-SEARCHED_LINES) };
+}
+
+/** What interpreters and container engines print if a program is wrong in itself. Its exit code then says nothing about the system. */
+const BROKEN = new RegExp(
+  [
+    /^\S+: (line )?\d+: .*(: (command )?not found|unbound variable|parameter not set|[Ss]yntax error|[Bb]ad substitution)/,
+    /^\S+: (line )?\d+: .*(unexpected (EOF|operator)|Permission denied|Illegal (number|option)|(operator|expression) expected)/,
+    /^(\w*Error \[\w+\]|SyntaxError|IndentationError|TabError|NameError|ImportError|ModuleNotFoundError|ReferenceError): /,
+    /^Error: (Cannot find module|Could not find or load main class)|^Can't locate .* in @INC|^syntax error at /,
+    /exec format error|^(OCI runtime )?exec\b.*(failed|no such file or directory)|error while loading shared libraries/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+);
+const UNREACHABLE =
+  /connection (refused|reset)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH)\b|could not resolve host|failed to connect|no route to host/i;
+
+/**
+ * What an execution means: `ok` if it exited with 0, `failed` if it reported a failure by its exit code, and `error` if it did not
+ * get to say anything about the system. `what` completes a sentence that begins with the name of the command.
+ */
+export function meaningOf(
+  name: string,
+  ending: Ending,
+): {
+  readonly outcome: 'ok' | 'failed' | 'error';
+  readonly what: string;
+  readonly lastLines: readonly string[];
+} {
+  const { code, isLate, lines } = ending;
+  const lastLines = excerptOf(lines);
+  const saying = (line = errorLine(lastLines)): string =>
+    line === undefined ? '' : `: ${excerptOf([line])[0]}`;
+  const ended = `ended${exitDescription(ending)}`;
+  const error = (what: string) => ({ outcome: 'error', what, lastLines }) as const;
+  if (isLate) return error('did not end in time, and was killed (--with wait=SECONDS gives it longer)');
+  if (code === 0) return { outcome: 'ok', what: ended, lastLines };
+  const broken = lines.findLast((line) => BROKEN.test(line.slice(0, 1000)));
+  if (broken !== undefined || code === 126 || code === 127)
+    return error(`could not be run properly, and ${ended}${saying(broken)}`);
+  // A shell and a container engine report a signal as 128 and its number.
+  if (code === undefined || (code > 128 && code < 160)) return error(`${ended}${saying()}`);
+  // That the system can be reached again is what an `eventually_` command checks.
+  const unreachable =
+    roleOf(name) === 'eventually' ? undefined : lastLines.findLast((line) => UNREACHABLE.test(line));
+  if (unreachable !== undefined)
+    return error(`could not reach a service, and ${ended}${saying(unreachable)}`);
+  return { outcome: 'failed', what: `${ended}${saying()}`, lastLines };
+}

@@ -1,0 +1,165 @@
+import type { Call, Client, ClientBinding, ProgramSupport, StartedWorkload } from '../../client.ts';
+import { EnvironmentError, ExpectedError } from '../../errors.ts';
+import { registerRun } from '../../provision/run-registry.ts';
+import { seeded } from '../../random.ts';
+import { lastOutputLines } from '../../support/last-output.ts';
+import type { System } from '../../system.ts';
+import { COMMANDS, type Evaluation, type Property } from '../../workload.ts';
+import { meaningOf, untilEnded } from './execute.ts';
+import { Drivers, finalCommands, isDriver, roleOf, selectCommands } from './schedule.ts';
+import {
+  commandsIn,
+  containerTemplate,
+  localTemplate,
+  type CommandsRun,
+  type Template,
+} from './templates.ts';
+import workload, { type Options } from './workload.ts';
+
+/**
+ * The system with the commands of a test template in place of its clients. See docs/how-to/commands.md. Throws a `UsageError` if the
+ * folder has no commands that can be run.
+ *
+ * @param folder a folder on this machine. Without it, the templates are in the containers of the system's compose file.
+ */
+export function withCommands(system: System, folder?: string): System {
+  if (folder !== undefined) commandsIn(folder);
+  const binding: ClientBinding = {
+    workload: COMMANDS,
+    definition: workload,
+    open: () => Promise.reject(new Error(`the workload ${COMMANDS} has not been started`)),
+    // Commands are refused in the simulation, where `programs` is absent.
+    start: (run) =>
+      startCommands(
+        { ...run, ...(run.programs as ProgramSupport), random: seeded(run.seed).fork('clients') },
+        folder,
+      ),
+  };
+  return { ...system, clients: [binding], workloads: {}, swarmWorkloads: [], rate: undefined };
+}
+
+async function startCommands(run: CommandsRun, folder: string | undefined): Promise<StartedWorkload> {
+  const options = run.options as unknown as Options;
+  await using resources = new AsyncDisposableStack();
+  if (folder === undefined && options.awaitSetup) await untilSetUp(run, options.wait);
+  const template =
+    folder === undefined
+      ? await containerTemplate(run, options.template)
+      : localTemplate(
+          folder,
+          resources.use(await registerRun({ run: 'labrys-commands', folders: [] })).folder,
+          run,
+        );
+  const selection = selectCommands([...template.keys()], run.random.fork('commands'));
+  const executions = resources.use(new Executions(run, template, options.wait * 1000));
+  if (selection.first !== undefined) await executions.first(selection.first);
+  const names = [...selection.drivers, ...selection.checks];
+  let drivers: Drivers;
+  const owned = resources.move();
+  return {
+    properties: selection.checks.map((name): Property => ({
+      name,
+      kind: roleOf(name) === 'anytime' ? 'always' : 'eventually',
+      source: 'command',
+    })),
+    main() {
+      executions.loadEnd = run.time.now() + run.loadMs * 1e6;
+      return (drivers = new Drivers(selection, options.parallel, executions.loadEnd));
+    },
+    final: () => finalCommands(selection, () => drivers.nextKey()),
+    open: async ({ node }) =>
+      Object.fromEntries(
+        names.map((name) => [name, (call: Call) => executions.operation(name, node.name, call)]),
+      ) as Client<never>,
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+  };
+}
+
+const POLL_MS = 100;
+
+async function untilSetUp(
+  { assertions, time, signal, announce }: CommandsRun,
+  seconds: number,
+): Promise<void> {
+  if (!assertions.isSetUp) announce('waiting until a service writes the line antithesis_setup');
+  for (const end = time.now() + seconds * 1e9; !assertions.isSetUp; await time.sleep(POLL_MS, signal))
+    if (time.now() > end)
+      throw new EnvironmentError(`no service has said in ${seconds} s that testing may begin`, {
+        hint: 'One must append {"antithesis_setup":{"status":"complete"}} to $ANTITHESIS_OUTPUT_DIR/sdk.jsonl. Give it longer with --with wait=SECONDS, or begin without it: --with awaitSetup=false.',
+      });
+}
+
+/** Runs the commands of one run. Disposing it kills those that still run. */
+class Executions implements AsyncDisposable {
+  /** When the load ends, in nanoseconds of the run. */
+  loadEnd = 0;
+  readonly #run: CommandsRun;
+  readonly #template: Template;
+  readonly #waitMs: number;
+  readonly #ended = new AbortController();
+  readonly #running = new Set<Promise<unknown>>();
+  /** The commands whose failure has been recorded with its output. */
+  readonly #reported = new Set<string>();
+  /** A command of the main phase that did not end by itself. */
+  #killed: string | undefined;
+
+  constructor(run: CommandsRun, template: Template, waitMs: number) {
+    this.#run = run;
+    this.#template = template;
+    this.#waitMs = waitMs;
+  }
+
+  /** Throws an {@link EnvironmentError} if the command fails. */
+  async first(name: string): Promise<void> {
+    const { outcome, what, lastLines } = await this.#execute(name, {}, this.#run.signal);
+    if (outcome === 'ok') return;
+    for (const line of lastOutputLines(`${name} has failed`, lastLines)) this.#run.announce(line);
+    throw new EnvironmentError(`${name} ${what}`, {
+      hint: 'It runs before any fault, so the test cannot begin. Its output is in clients.log in the run’s folder.',
+    });
+  }
+
+  /** A driver succeeds or throws. A check resolves with its evaluation, or throws if it has come to none. */
+  async operation(name: string, node: string, { key, signal }: Call): Promise<Evaluation | undefined> {
+    if (roleOf(name) === 'finally' && this.#killed !== undefined)
+      throw new ExpectedError(`was not run, because ${this.#killed} did not end by itself`);
+    const { outcome, what, lastLines } = await this.#execute(
+      name,
+      { node, key: key as string | undefined },
+      signal,
+    );
+    if (outcome === 'ok') return isDriver(name) ? undefined : true;
+    if (outcome === 'failed' && !isDriver(name)) return { violated: `it ${what}`, lastLines };
+    // Drivers are expected to fail during faults. The first failure of each kind is kept in case the verdict is about it.
+    const isExpected =
+      this.#run.hadFaults() && /^(ended|could not reach)/.test(what) && this.#run.time.now() < this.loadEnd;
+    if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
+      this.#reported.add(name);
+      this.#run.recordFailure(`${name} ${what.replace(/: .*/s, '')}`, lastLines);
+    }
+    throw new ExpectedError(what);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort();
+    await Promise.allSettled(this.#running);
+  }
+
+  async #execute(name: string, call: { node?: string; key?: string }, signal: AbortSignal) {
+    const { time, random, clientLog } = this.#run;
+    const began = time.now();
+    const loadMs = Math.max(0, this.loadEnd - began) / 1e6;
+    const start = random.pick(this.#template.get(name) ?? []);
+    const running = start(call).then((program) =>
+      untilEnded(program, loadMs + this.#waitMs, time, AbortSignal.any([signal, this.#ended.signal])),
+    );
+    this.#running.add(running);
+    const ending = await running.finally(() => this.#running.delete(running));
+    if (ending.isLate && loadMs > 0) this.#killed ??= name;
+    const meaning = meaningOf(name, ending);
+    const prefix = `${(this.loadEnd === 0 ? 0 : began / 1e9).toFixed(3)} ${name}${call.key ? ` ${call.key}` : ''}`;
+    for (const line of ending.lines) clientLog(`${prefix}: ${line}`);
+    if (meaning.outcome !== 'ok') clientLog(`${prefix} ${meaning.what}`);
+    return meaning;
+  }
+}

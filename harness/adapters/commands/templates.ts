@@ -1,0 +1,166 @@
+/** Finds the commands of a test template, in a folder on this machine or in the containers of a compose file. */
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { ProgramSupport, RunningSystem } from '../../client.ts';
+import { EnvironmentError, UsageError } from '../../errors.ts';
+import { assertionVariables } from '../../provision/assertion-files.ts';
+import type { Random } from '../../random.ts';
+import type { Service, StartedProgram } from '../../runtime.ts';
+import { commandPath } from '../../support/command-path.ts';
+import { docs } from '../../support/hints.ts';
+import { checkInterpreter } from '../../support/missing-command.ts';
+import { quoted } from '../../support/shell-words.ts';
+import { startProgram } from '../../support/start-program.ts';
+import { isDriver, roleOf, ROLES } from './schedule.ts';
+
+/** The run as the commands know it. */
+export type CommandsRun = RunningSystem & ProgramSupport & { readonly random: Random };
+
+/** Where containers have their templates, one folder each. */
+const TEMPLATES = '/opt/antithesis/test/v1';
+
+/** For each command by its name, the functions that start it: one for each container that has it. */
+export type Template = ReadonlyMap<string, readonly Start[]>;
+
+/** `node` is that of the client. `key` is absent for a command that is not a driver. */
+type Start = (call: { readonly node?: string; readonly key?: string }) => Promise<StartedProgram>;
+
+const seeDocs = (): string => `See ${docs('how-to/commands.md')}.`;
+
+/** The names of the commands in a folder on this machine. Throws a {@link UsageError} if they cannot be run as a test. */
+export function commandsIn(folder: string): readonly string[] {
+  const subject = `--commands ${folder}`;
+  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
+    throw new UsageError(`${subject}: no such folder`, {
+      hint: `Name a folder with programs such as parallel_driver_load and finally_check. ${seeDocs()}`,
+    });
+  const files = readdirSync(folder).toSorted();
+  const names = files.filter((name) => roleOf(name) !== undefined && !name.endsWith('~'));
+  if (!names.some(isDriver))
+    throw new UsageError(
+      `${subject}: no program generates load${files.length > 0 ? `; it has ${files.slice(0, 10).join(', ')}` : ''}`,
+      {
+        hint: `The name of a program gives its role: ${ROLES.map((role) => `${role}_`).join(', ')}. At least one must be a driver. ${seeDocs()}`,
+      },
+    );
+  for (const path of names.map((name) => join(folder, name))) {
+    if (!statSync(path, { throwIfNoEntry: false })?.isFile())
+      throw new UsageError(`${path} is not a file, or is a link to one that is missing`, {
+        hint: 'Remove it, or begin its name with helper_.',
+      });
+    if (commandPath(resolve(path)) === undefined)
+      throw new UsageError(`${path} is not executable`, { hint: `Run chmod +x ${quoted(path)}.` });
+    checkInterpreter(path);
+  }
+  return names;
+}
+
+/** The commands of a folder on this machine. They run in the working directory, and keep their files in `scratch`. */
+export function localTemplate(folder: string, scratch: string, run: CommandsRun): Template {
+  const state = join(scratch, 'state');
+  mkdirSync(state);
+  const variables = { ...process.env, ...addressVariables(run.services), LABRYS_STATE: state };
+  let executions = 0;
+  const start =
+    (name: string): Start =>
+    async ({ node = run.services[0]?.name, key }) => {
+      // A folder of its own, because most SDKs truncate their file.
+      const output = join(scratch, String(executions++));
+      mkdirSync(output);
+      const service = run.services.find((one) => one.name === node);
+      const env = {
+        ...variables,
+        ...assertionVariables(output),
+        LABRYS_NODE: node,
+        LABRYS_ADDRESS: service && addressesOf(service)[0]?.[1],
+        LABRYS_KEY: key,
+      };
+      const program = startProgram([resolve(folder, name)], { env });
+      program.stdin.end();
+      const ended = program.ended.finally(() => collectAssertions(name, output, run));
+      return { ...program, ended, kill: () => program.signal('SIGKILL') };
+    };
+  return new Map(commandsIn(folder).map((name) => [name, [start(name)]]));
+}
+
+function collectAssertions(source: string, folder: string, { assertions }: CommandsRun): void {
+  try {
+    for (const file of readdirSync(folder, { withFileTypes: true }))
+      if (file.isFile() && /\.jsonl?$/.test(file.name)) {
+        const lines = readFileSync(join(folder, file.name), 'utf8').split('\n');
+        for (const [i, text] of lines.entries())
+          assertions.add({ source, text, isUnfinished: i === lines.length - 1 });
+      }
+  } catch (error) {
+    // The command has removed the folder.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+  rmSync(folder, { recursive: true, force: true });
+}
+
+/** The known ports of a service that can be reached, with their addresses. */
+function addressesOf(service: Service): readonly (readonly [port: string, address: string])[] {
+  try {
+    return service.ports.map((port) => [port, service.address(port)]);
+  } catch {
+    // A job that has ended has no address.
+    return [];
+  }
+}
+
+/** `LABRYS_ADDRESS_DB` for the first port of the service `db`, and `LABRYS_ADDRESS_DB_5432` for each of its ports. */
+function addressVariables(services: readonly Service[]): Readonly<Record<string, string>> {
+  const variables: Record<string, string> = { LABRYS_SERVICES: services.map(({ name }) => name).join(' ') };
+  for (const service of services)
+    for (const name of [service.name, service.replicaOf ?? service.name])
+      for (const [port, address] of addressesOf(service))
+        for (const words of [name, `${name}_${port}`])
+          variables[`LABRYS_ADDRESS_${words.toUpperCase().replaceAll(/\W/g, '_')}`] ??= address;
+  return variables;
+}
+
+/**
+ * One of the templates in the running containers: the one that is `wanted`, or else one that the seed chooses. Folders of the same name
+ * in several containers are one template. Throws an {@link EnvironmentError} if it cannot be run.
+ */
+export async function containerTemplate(
+  { services, random }: CommandsRun,
+  wanted: string,
+): Promise<Template> {
+  const listed = await Promise.all(
+    services.map(async (service) =>
+      ((await service.files?.(TEMPLATES)) ?? []).map((file) => ({ service, ...file })),
+    ),
+  );
+  const found = listed.flat().flatMap((file) => {
+    const [template = '', name = '', ...deeper] = file.path.split('/');
+    return roleOf(name) !== undefined && deeper.length === 0 ? [{ ...file, template, name }] : [];
+  });
+  const templates = [...new Set(found.map(({ template }) => template))].toSorted();
+  if (templates.length === 0)
+    throw new EnvironmentError(`no running container has commands in a folder below ${TEMPLATES}`, {
+      hint: `A container with commands must keep running, for example with \`sleep infinity\`. For programs on this machine, use --commands DIR. ${seeDocs()}`,
+    });
+  const chosen = wanted || random.fork('template').pick(templates);
+  if (!templates.includes(chosen))
+    throw new EnvironmentError(`--with template=${wanted}: no container has that template`, {
+      hint: `Available: ${templates.join(', ')}.`,
+    });
+  const files = found
+    .filter(({ template }) => template === chosen)
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const template = new Map<string, Start[]>();
+  for (const { service, name, path, isExecutable } of files) {
+    if (!isExecutable)
+      throw new EnvironmentError(`${TEMPLATES}/${path} in ${service.name} is not executable`, {
+        hint: 'Run chmod +x on it, in the Dockerfile or before the image is built.',
+      });
+    const start: Start = ({ key }) =>
+      (service.start as NonNullable<Service['start']>)(
+        [`${TEMPLATES}/${path}`],
+        key ? { LABRYS_KEY: key } : {},
+      );
+    template.set(name, [...(template.get(name) ?? []), start]);
+  }
+  return template;
+}

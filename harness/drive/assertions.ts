@@ -1,0 +1,166 @@
+/** Reads the JSON lines that the SDKs for Antithesis write, and records their assertions as properties. See docs/how-to/assertions.md. */
+import type { Recorder } from '../record/recorder.ts';
+import type { AssertionLine } from '../runtime.ts';
+import { printableLine } from '../support/last-output.ts';
+import type { Time, Timer } from '../time.ts';
+
+export interface Assertion {
+  readonly message: string;
+  /** An assertion that a place is unreachable is an `always` that fails when it is reached, and one that it is reachable a `sometimes`. */
+  readonly kind: 'always' | 'sometimes';
+  /** Undefined if the line only declares the assertion. */
+  readonly holds?: boolean | undefined;
+  readonly location?: string | undefined;
+  /** The details of the evaluation, as JSON. */
+  readonly seen?: string | undefined;
+}
+
+const MAX_MESSAGE = 300;
+const MAX_DETAILS = 600;
+
+/**
+ * Interprets one line: an assertion, the message that testing may begin, or something else that the format allows and Labrys does not
+ * use. Throws an error with the reason if the line cannot be read.
+ */
+export function parseLine(text: string): Assertion | 'setup' | undefined {
+  // A file that was truncated under its writer has zero bytes.
+  const line = text.replaceAll('\0', '').trim();
+  if (line === '') return undefined;
+  const { antithesis_assert: found, antithesis_setup: setup } = Object(parseJson(line)) as Record<
+    string,
+    unknown
+  >;
+  if (setup !== undefined) return 'setup';
+  if (found === undefined) return undefined;
+  const fields = Object(found) as Record<string, unknown>;
+  const { id, message = id, assert_type: type, must_hit: mustHit, hit = true, condition, details } = fields;
+  if (typeof message !== 'string') throw new Error('it has no `message`');
+  if (type !== 'always' && type !== 'sometimes' && type !== 'reachability')
+    throw new Error('its `assert_type` is not always, sometimes or reachability');
+  const needed = {
+    hit,
+    ...(type === 'reachability' ? { must_hit: mustHit } : hit === true && { condition }),
+  };
+  for (const [name, value] of Object.entries(needed))
+    if (typeof value !== 'boolean') throw new Error(`its \`${name}\` is not true or false`);
+  const { file, begin_line: number } = Object(fields['location']) as Record<string, unknown>;
+  const json = JSON.stringify(details ?? {});
+  return {
+    message: message.slice(0, MAX_MESSAGE),
+    kind: type === 'sometimes' || (type === 'reachability' && mustHit) ? 'sometimes' : 'always',
+    // The SDKs disagree about the condition of a place that was reached.
+    holds: hit ? ((type === 'reachability' ? mustHit : condition) as boolean) : undefined,
+    location:
+      typeof file === 'string' && file !== ''
+        ? `${file.slice(-MAX_MESSAGE)}${typeof number === 'number' ? `:${number}` : ''}`
+        : undefined,
+    seen: json === '{}' ? undefined : json.length > MAX_DETAILS ? `${json.slice(0, MAX_DETAILS)}…` : json,
+  };
+}
+
+/** The SDKs for Python and C++ write numbers that JSON does not have. They become strings. */
+function parseJson(line: string): unknown {
+  const repaired = (): string =>
+    line.replaceAll(/"(?:[^"\\]|\\.)*"|-?\b(nan|inf|infinity)\b/gi, (word, name) =>
+      name ? `"${word}"` : word,
+    );
+  try {
+    return JSON.parse(line);
+  } catch {
+    try {
+      return JSON.parse(repaired());
+    } catch {
+      throw new Error('it is not JSON');
+    }
+  }
+}
+
+/** Equal evaluations within this time become one mark, because a program may report thousands in a second. */
+const BATCH_MS = 500;
+
+interface Batch extends Assertion {
+  readonly source: string;
+  readonly since: number;
+  count: number;
+}
+
+/** Records the assertions in lines as marks. */
+export class AssertionRecorder {
+  readonly #recorder: Recorder;
+  readonly #time: Time;
+  readonly #batches = new Map<string, Batch>();
+  /** The assertions that have a mark, or will get one. */
+  readonly #known = new Set<string>();
+  #problem: string | undefined;
+  #timer: Timer | undefined;
+  #hasBegun = false;
+  /** Whether a program has said that testing may begin. */
+  isSetUp = false;
+
+  constructor(recorder: Recorder, time: Time) {
+    this.#recorder = recorder;
+    this.#time = time;
+  }
+
+  readonly add = ({ source, text, isUnfinished }: AssertionLine): void => {
+    let found;
+    try {
+      found = parseLine(text);
+    } catch (error) {
+      if (!isUnfinished || text.includes('antithesis_assert'))
+        this.#problem ??= `${source} wrote a line that cannot be read, because ${(error as Error).message}: ${printableLine(text)}`;
+    }
+    if (found === 'setup') this.isSetUp = true;
+    if (typeof found !== 'object') return;
+    const name = `${found.kind} ${found.message}`;
+    const isEvaluation = found.holds === true || (found.holds === false && found.kind === 'always');
+    if (!isEvaluation && this.#known.has(name)) return;
+    this.#known.add(name);
+    const id = `${source} ${found.holds} ${name}`;
+    const batch = this.#batches.get(id) ?? {
+      ...found,
+      source,
+      since: this.#hasBegun ? this.#time.now() : 0,
+      count: 0,
+    };
+    this.#batches.set(id, batch);
+    batch.count++;
+    if (this.#hasBegun) this.#timer ??= this.#time.after(BATCH_MS, () => this.#flush());
+  };
+
+  /** The load begins, and with it the time of the history. Earlier assertions get the time 0. */
+  begin(): void {
+    this.#hasBegun = true;
+    this.#flush();
+  }
+
+  /** Records what remains. A line that could not be read may have been a failed assertion, so it prevents a pass. */
+  end(): void {
+    this.#flush();
+    this.#hasBegun = false;
+    const reason = this.#problem;
+    if (reason !== undefined)
+      this.#mark(() => this.#recorder.mark('checked', 'assertions', { details: { reason } }));
+  }
+
+  #flush(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    for (const { message, source, seen, ...details } of this.#batches.values())
+      this.#mark(() =>
+        this.#recorder.mark('property', message, {
+          nodes: [source],
+          details: { ...details, source: 'assertion', seen: details.holds === false ? seen : undefined },
+        }),
+      );
+    this.#batches.clear();
+  }
+
+  #mark(mark: () => void): void {
+    try {
+      mark();
+    } catch {
+      // The history is no longer writable. The load generator gets the same error and stops the run.
+    }
+  }
+}

@@ -1,0 +1,102 @@
+import { readJsonl } from 'knossos-js';
+import { expect, test } from 'vitest';
+import { withKnownMarks } from '../record/marks.ts';
+import type { Plan } from '../record/plan.ts';
+import { memoryRecorder, type Recorder } from '../record/recorder.ts';
+import { realTime } from '../support/time-real.ts';
+import { checkProperties } from './properties.ts';
+
+const PLAN = { workload: { name: 'commands' }, requires: { hasProperties: true } } as Plan;
+const FAILED = { violated: 'it ended with exit code 1', lastLines: ['k1 has two charges'] };
+
+/** At which second what happens. There is a fault from 5 s to 6 s, and the final phase begins at 30 s. */
+type Step = readonly [at: number, record: (recorder: Recorder) => void];
+
+const command = (at: number, f: string, output: unknown, key?: string): Step => [
+  at,
+  (recorder) => {
+    recorder.invoke(at, 'n1', f, key, undefined);
+    recorder.end(
+      at,
+      output instanceof Error ? 'info' : 'ok',
+      f,
+      key,
+      output,
+      output instanceof Error ? 'failed' : undefined,
+    );
+  },
+];
+const assertion = (at: number, kind: 'always' | 'sometimes', holds?: boolean): Step => [
+  at,
+  (recorder) => recorder.mark('property', 'm', { details: { kind, source: 'assertion', holds } }),
+];
+const declared: Step = [
+  0,
+  (recorder) => recorder.mark('property', 'check', { details: { kind: 'always', source: 'command' } }),
+];
+const driver = command(1, 'driver', undefined, 'k1');
+
+function judged(...steps: readonly Step[]) {
+  let [now, fault] = [0, 0];
+  const recorder = memoryRecorder({ ...realTime(), now: () => now });
+  const details = { fault: 'kill', effect: 'n1', evidence: { outcome: 'confirmed', how: 'dead' } } as const;
+  const always: readonly Step[] = [
+    [5, () => (fault = recorder.mark('fault', 'kill n1', { details }))],
+    [6, () => recorder.mark('heal', 'kill n1', { ends: fault })],
+    [30, () => recorder.mark('phase', 'final')],
+  ];
+  for (const [at, record] of [...always, ...steps].toSorted(([a], [b]) => a - b)) {
+    now = at * 1e9;
+    record(recorder);
+  }
+  const { history, marks } = withKnownMarks(readJsonl(recorder.text(), 'history.jsonl'));
+  const { checked, findings = [], results } = checkProperties(history, marks, PLAN) ?? {};
+  const missing = findings.filter(({ enough }) => !enough).map(({ what }) => what);
+  return { valid: checked?.verdict.valid, missing, story: checked?.shown?.story, results };
+}
+
+test('a pass requires a check after the faults', () => {
+  const before = [declared, driver, command(2, 'check', true)];
+  expect(judged(...before)).toMatchObject({
+    valid: 'unknown',
+    missing: ['properties were checked after the faults'],
+  });
+  expect(judged(...before, command(31, 'check', true))).toMatchObject({ valid: true, missing: [] });
+  expect(judged(driver, assertion(2, 'always', true)).missing).toEqual([
+    'properties were checked after the faults',
+  ]);
+  expect(judged(driver, assertion(7, 'always', true)).missing).toEqual([]);
+});
+
+test('a check that fails while no fault is active is a violation, and its output leads to the operation', () => {
+  expect(judged(declared, driver, command(20, 'check', FAILED))).toMatchObject({
+    valid: false,
+    story: { key: 'k1', operations: [{ f: 'driver' }, { f: 'check' }], otherFaults: [{ name: 'kill' }] },
+  });
+});
+
+test('an exit code during a fault, or after a load that never worked, is neither a violation nor a pass', () => {
+  expect(judged(declared, driver, command(7, 'check', FAILED), command(31, 'check', true))).toMatchObject({
+    valid: 'unknown',
+    missing: ['failures of checks can be trusted'],
+  });
+  expect(judged(declared, command(1, 'driver', new Error()), command(31, 'check', FAILED)).valid).toBe(
+    'unknown',
+  );
+});
+
+test('a driver may fail only if a fault explains it', () => {
+  const failingAt = (at: number) =>
+    judged(declared, driver, command(at, 'driver', new Error()), command(31, 'check', true));
+  expect(failingAt(7).missing).toEqual([]);
+  expect(failingAt(20).missing).toEqual(['commands ended as they should']);
+});
+
+test('assertions of different kinds may share a message, and an unmet `sometimes` is only listed', () => {
+  expect(judged(driver, assertion(7, 'always', true), assertion(8, 'sometimes', false))).toMatchObject({
+    valid: true,
+    missing: [],
+    results: [{ outcome: 'held' }, { outcome: 'not reached' }],
+  });
+  expect(judged(driver, assertion(5.5, 'always', false)).valid).toBe(false);
+});

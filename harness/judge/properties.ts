@@ -1,0 +1,328 @@
+/**
+ * The checker of users' own properties. There are three sources of them, and the history records all with the mark `property`:
+ *
+ * - An invariant, or a command that checks something, is declared by such a mark. Each operation of that name is an evaluation.
+ * - An assertion in a node or in a command has one such mark for each evaluation that it has reported.
+ */
+import type { Anomaly, History, Key, Operation, Verdict } from 'knossos-js';
+import { marksNamed, phaseMark, type Mark, type MarkNamed } from '../record/marks.ts';
+import type { Plan } from '../record/plan.ts';
+import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
+import { PROPERTIES, type PropertyResult } from '../record/result.ts';
+import { COMMANDS, type Evaluation } from '../workload.ts';
+import type { Checked } from './checked.ts';
+import { operationsOf } from './counterexample.ts';
+import { overlapping } from './coverage.ts';
+import type { Finding } from './finding.ts';
+import { count, moment, plural } from './operation-phrases.ts';
+import { storyOf } from './story.ts';
+
+export interface JudgedProperties {
+  /** Absent if no property could have been violated. */
+  readonly checked?: Checked;
+  /** The violated properties come first. */
+  readonly results: readonly PropertyResult[];
+  /** What a pass requires of the evaluations. */
+  readonly findings: readonly Finding[];
+}
+
+/** Services may need this long after a fault to reconnect, in seconds. */
+const AFTERMATH_S = 10;
+/** A pass requires this many successful actions. A command may be a whole suite of tests, so one of those is enough. */
+const LEAST_ACTIONS = 10;
+/** The most anomalies of one property in the result. */
+const MAX_ANOMALIES = 20;
+
+type Declaration = MarkNamed<'property'>['details'] & { readonly name: string };
+
+interface Failure {
+  /** In nanoseconds. */
+  readonly time: number;
+  readonly operation?: number;
+  readonly key?: Key | undefined;
+  readonly node?: string | undefined;
+  readonly seen: string;
+  readonly lastLines?: readonly string[] | undefined;
+}
+
+/** The evaluations of one property. */
+interface Tally extends Declaration {
+  held: number;
+  violations: number;
+  afterFaults: number;
+  readonly failures: Failure[];
+  /** Exit codes that a fault or a broken test explains as well as a violation does. */
+  readonly doubtful: Failure[];
+  /** The evaluations that came to no result. */
+  readonly errors: Operation[];
+  /** The keys for which it was evaluated after the faults. */
+  readonly finalKeys: Set<Key | undefined>;
+}
+
+/** Judges the properties of a history, in time linear in its length. Returns undefined if it has none. */
+export function checkProperties(
+  history: History,
+  marks: readonly Mark[],
+  plan?: Pick<Plan, 'workload' | 'requires'>,
+): JudgedProperties | undefined {
+  if (!marks.some(({ name }) => name === 'property') && !plan?.requires.hasProperties) return undefined;
+  const run = new Evaluations(history, marks, plan?.requires.hasProperties === true);
+  const tallies = run.tallies.toSorted((a, b) => firstFailure(a) - firstFailure(b) || 0);
+  const anomalies = tallies.map((tally) => anomaliesOf(tally, run));
+  const results = tallies.map((tally, i) => resultOf(tally, run, anomalies[i]?.[0]));
+  const parts = results.flatMap((result, i) => verdictOf(result, anomalies[i] ?? []) ?? []);
+  const findings = plan?.requires.hasProperties ? findingsOf(run, plan) : [];
+  if (parts.length === 0) return { results, findings };
+  const all = anomalies.flat();
+  const valid = all.length > 0 ? false : parts.every((part) => part.valid === true) || 'unknown';
+  const verdict: Verdict = { checker: PROPERTIES, valid, anomalies: all, facts: {}, parts };
+  const [anomaly] = all;
+  const [failure] = tallies[0]?.failures ?? [];
+  if (anomaly === undefined || failure === undefined) return { checked: { verdict }, results, findings };
+  const story = storyOf(anomaly, history, marks, {
+    at: failure.time,
+    isCheck: (f) => run.isCheck(f),
+    lastLines: failure.lastLines,
+  });
+  const shown = { anomaly, ...operationsOf(anomaly, history), property: tallies[0]?.name, story };
+  return { checked: { verdict, shown }, results, findings };
+}
+
+const firstFailure = ({ failures }: Tally): number => failures[0]?.time ?? Infinity;
+
+/** Everything that a history says about its properties. */
+class Evaluations {
+  readonly tallies: readonly Tally[];
+  /** The operations that evaluate nothing: actions, or commands that generate load. */
+  readonly actions: readonly Operation[];
+  readonly actionsByKey: ReadonlyMap<Key | undefined, readonly Operation[]>;
+  /** When the final phase began, in nanoseconds. */
+  readonly finalPhase: number;
+  readonly hadFaults: boolean;
+  readonly #isDisturbed: Uint8Array;
+  readonly #checks = new Map<string, Tally>();
+
+  constructor(history: History, marks: readonly Mark[], needsActions: boolean) {
+    const faults = disturbingFaults(recordedFaults(marks));
+    this.hadFaults = faults.length > 0;
+    this.finalPhase = phaseMark(marks, 'final')?.time ?? Infinity;
+    this.#isDisturbed = overlapping(history, [
+      ...faults.map(({ from, to = Infinity }) => [from, to + AFTERMATH_S] as const),
+      ...marksNamed(marks, 'crash').map(({ time }) => [time / 1e9 - 1, Infinity] as const),
+    ]);
+    const healed = faults.reduce((last, { to = Infinity }) => Math.max(last, to * 1e9), 0);
+    // Programs use one message for assertions of different kinds.
+    const byName = new Map<string, Tally>();
+    for (const { what: name, time, nodes, details } of marksNamed(marks, 'property')) {
+      const { source, kind, holds, seen = '', since = time, count: times = 1 } = details;
+      const tally = byName.get(`${source} ${kind} ${name}`) ?? emptyTally({ ...details, name });
+      byName.set(`${source} ${kind} ${name}`, tally);
+      if (source !== 'assertion') this.#checks.set(name, tally);
+      if (holds === true) tally.held += times;
+      if (holds === false && kind !== 'sometimes') {
+        tally.failures.push({ time: since, node: nodes?.[0], seen });
+        tally.violations += times;
+      }
+      if (holds !== undefined && since >= healed) tally.afterFaults += times;
+    }
+    this.tallies = [...byName.values()];
+    // Assertions alone, under a workload of another kind, need no pass over the operations.
+    const operations = this.#checks.size > 0 || needsActions ? [...history] : [];
+    this.actions = operations.filter(({ f }) => !this.isCheck(f));
+    this.actionsByKey = Map.groupBy(this.actions, ({ key }) => key);
+    const isLoadBroken = this.actions.length > 0 && this.actions.every(({ outcome }) => outcome !== 'ok');
+    for (const operation of operations) this.#add(operation, isLoadBroken);
+  }
+
+  isCheck(f: string): boolean {
+    return this.#checks.has(f);
+  }
+
+  /** Whether a fault or a crash can be the reason that an operation failed. */
+  isDisturbed({ id, callTime }: Operation): boolean {
+    return this.#isDisturbed[id] === 1 && callTime < this.finalPhase;
+  }
+
+  #add(operation: Operation, isLoadBroken: boolean): void {
+    const { id, f, key, outcome, output, callTime, returnTime } = operation;
+    const tally = this.#checks.get(f);
+    if (tally === undefined) return;
+    if (outcome !== 'ok') return void tally.errors.push(operation);
+    if (output === true) tally.held++;
+    else {
+      const { violated, lastLines } = Object(output) as Partial<Exclude<Evaluation, true>>;
+      // An exit code does not tell a broken rule from a service that could not be reached.
+      const isDoubtful = tally.source === 'command' && (isLoadBroken || this.isDisturbed(operation));
+      const failure = { time: returnTime, operation: id, key, seen: String(violated), lastLines };
+      (isDoubtful ? tally.doubtful : tally.failures).push(failure);
+      if (isDoubtful) return;
+      tally.violations++;
+    }
+    if (callTime < this.finalPhase) return;
+    tally.afterFaults++;
+    tally.finalKeys.add(key);
+  }
+
+  /** The keys for which a property has not been evaluated after the faults. One of the whole system has the key `undefined`. */
+  uncheckedKeys({ source, forEachKey, finalKeys }: Tally): readonly (Key | undefined)[] {
+    if (source === 'assertion') return [];
+    return (forEachKey ? [...this.actionsByKey.keys()] : [undefined]).filter((key) => !finalKeys.has(key));
+  }
+}
+
+const emptyTally = (declaration: Declaration): Tally => ({
+  ...declaration,
+  held: 0,
+  violations: 0,
+  afterFaults: 0,
+  failures: [],
+  doubtful: [],
+  errors: [],
+  finalKeys: new Set(),
+});
+
+/** One anomaly for each key, or for the whole system: the first evaluation that failed. */
+function anomaliesOf(tally: Tally, run: Evaluations): readonly Anomaly[] {
+  const isUnacknowledged = ({ key }: Failure): boolean =>
+    key !== undefined && (run.actionsByKey.get(key) ?? []).every(({ outcome }) => outcome !== 'ok');
+  // A key whose action has succeeded is the better example, because nobody can doubt that the system has received it.
+  const firsts = [...Map.groupBy(tally.failures, ({ key }) => key).values()]
+    .flatMap((all) => all.slice(0, 1))
+    .toSorted((a, b) => Number(isUnacknowledged(a)) - Number(isUnacknowledged(b)));
+  return firsts.slice(0, MAX_ANOMALIES).map((failure): Anomaly => {
+    const { key, operation } = failure;
+    const actions = key === undefined ? [] : (run.actionsByKey.get(key) ?? []);
+    const sentences = [
+      `“${tally.name}” ${circumstances(tally, failure, run)}${failure.seen && `: ${failure.seen.replace(/\.$/, '')}`}.`,
+      firsts.length > 1 &&
+        `It is violated for ${count(firsts.length)} of ${plural(run.actionsByKey.size, 'key')}.`,
+      firsts.every(isUnacknowledged) &&
+        'No action on such a key was acknowledged, so the system may have performed one, or none.',
+      tally.source === 'assertion' &&
+        'This is an assertion of the tested program, which Labrys cannot verify.',
+    ];
+    return {
+      kind: tally.kind,
+      ...(key !== undefined && { key }),
+      operations: [...actions.map(({ id }) => id), ...(operation === undefined ? [] : [operation])],
+      ...(operation !== undefined && { impossible: operation }),
+      explanation: sentences.filter(Boolean).join(' '),
+    };
+  });
+}
+
+function circumstances(tally: Tally, { key, node, time }: Failure, run: Evaluations): string {
+  const { source, withinMs, location } = tally;
+  const end = `after the ${run.hadFaults ? 'faults' : 'load'} had ended`;
+  const when = time < run.finalPhase ? `at ${moment(time / 1e9)}` : end;
+  if (source === 'command') return `failed ${when}`;
+  if (source === 'assertion')
+    return `failed${node === undefined ? '' : ` in ${node}`} ${when}${location ? ` (${location})` : ''}`;
+  const subject = key === undefined ? '' : ` for ${key}`;
+  return withinMs === undefined
+    ? `did not hold${subject} ${when}`
+    : `did not hold${subject}, ${count(withinMs / 1000)} s ${end}`;
+}
+
+function resultOf(tally: Tally, run: Evaluations, first: Anomaly | undefined): PropertyResult {
+  const { name, kind, source, location, held, afterFaults, violations, doubtful, errors } = tally;
+  const isOpen = doubtful.length > 0 || run.uncheckedKeys(tally).length > 0;
+  return {
+    name,
+    kind,
+    source,
+    location,
+    outcome: first ? 'violated' : isOpen ? 'undecided' : held > 0 ? 'held' : 'not reached',
+    evaluations: held + violations,
+    afterFaults: kind === 'sometimes' ? undefined : afterFaults,
+    violations,
+    errors: errors.length + doubtful.length,
+    explanation: first?.explanation,
+  };
+}
+
+/** Authors write `sometimes` for thousands of runs, so one run need not meet it. Neither need it reach every other assertion. */
+function verdictOf(result: PropertyResult, anomalies: readonly Anomaly[]): Verdict | undefined {
+  const { name, kind, outcome, evaluations } = result;
+  if (kind === 'sometimes' || outcome === 'not reached') return undefined;
+  const valid = outcome === 'undecided' ? 'unknown' : outcome === 'held';
+  return { checker: name, valid, anomalies, facts: { evaluations } };
+}
+
+/** The evidence that a test of actions and invariants, or of commands, needs for a pass. */
+function findingsOf(
+  run: Evaluations,
+  { workload, requires }: Pick<Plan, 'workload' | 'requires'>,
+): Finding[] {
+  const isCommands = workload.name === COMMANDS;
+  const succeeded = run.actions.filter(({ outcome }) => outcome === 'ok').length;
+  const [[neverOk, calls] = ['', []]] = [...Map.groupBy(run.actions, ({ f }) => f)].filter(([, all]) =>
+    all.every(({ outcome }) => outcome !== 'ok'),
+  );
+  const checks = run.tallies.filter(({ source }) => source !== 'assertion');
+  const [doubt] = checks.flatMap(({ name, doubtful }) => doubtful.map((failure) => ({ name, ...failure })));
+  const [unexplained] = [
+    ...(requires.allowCrashes ? [] : run.actions.filter(({ outcome }) => outcome !== 'ok')),
+    ...checks.flatMap(({ errors }) => errors),
+  ].filter((operation) => !run.isDisturbed(operation));
+  const [open] = checks.filter((tally) => run.uncheckedKeys(tally).length > 0);
+  const findings = [
+    finding(
+      `each ${isCommands ? 'driver' : 'action'} succeeded`,
+      neverOk !== '' && `${neverOk} never succeeded, in ${plural(calls.length, 'call')}`,
+      lastError(calls),
+    ),
+    isCommands &&
+      finding(
+        'commands ended as they should',
+        unexplained && `${unexplained.f} failed although no fault was active`,
+        unexplained && ` It ${unexplained.error}.`,
+      ),
+    isCommands &&
+      finding(
+        'failures of checks can be trusted',
+        doubt && `${doubt.name} failed at ${moment(doubt.time / 1e9)}, when a fault may have been the reason`,
+        ` It said: ${doubt?.seen}. A check should exit with 0 if it cannot reach a service during a fault.`,
+      ),
+    finding(
+      'properties were checked after the faults',
+      whyUnchecked(open, run),
+      lastError(open?.errors ?? []),
+    ),
+    !isCommands &&
+      finding(
+        `at least ${LEAST_ACTIONS} actions succeeded`,
+        succeeded < LEAST_ACTIONS && `only ${plural(succeeded, 'action')} succeeded`,
+        ' Try a longer --time.',
+      ),
+  ];
+  return findings.filter((one) => one !== false);
+}
+
+function whyUnchecked(open: Tally | undefined, run: Evaluations): string | false {
+  if (open === undefined)
+    return (
+      !run.tallies.some(({ kind, afterFaults }) => kind !== 'sometimes' && afterFaults > 0) &&
+      'nothing was checked after the faults had ended: no finally_ or eventually_ command ran, and no assertion was evaluated'
+    );
+  const keys = run.uncheckedKeys(open);
+  const which = open.forEachKey
+    ? ` for ${count(keys.length)} of ${plural(run.actionsByKey.size, 'key')}, such as ${keys[0]}`
+    : '';
+  return `“${open.name}” could not be evaluated after the faults had ended${which}`;
+}
+
+function lastError(operations: readonly Operation[]): string {
+  const error = operations.at(-1)?.error;
+  return error === undefined ? '' : ` The last error was “${error}”.`;
+}
+
+const finding = (what: string, problem: string | false | undefined, more = ''): Finding => ({
+  what,
+  required: 'yes',
+  seen: problem ? 'no' : 'yes',
+  enough: !problem,
+  isBasic: true,
+  shortfall: `${problem}.${more}`,
+  ...(problem && { reason: problem }),
+});

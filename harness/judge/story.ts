@@ -1,0 +1,93 @@
+import type { Anomaly, History, Key } from 'knossos-js';
+import type { Mark } from '../record/marks.ts';
+import { disturbingFaults, recordedFaults, type RecordedFault } from '../record/recorded-faults.ts';
+import type { Story } from '../record/result.ts';
+import type { Checked } from './checked.ts';
+import { intervalOf, shownOperation } from './counterexample.ts';
+
+/** More operations do not fit on a screen. Of a longer list, the first few and the last ones are kept. */
+const MAX_OPERATIONS = 16;
+const FIRST_OPERATIONS = 4;
+/** The most faults of each kind. */
+const MAX_FAULTS = 6;
+const MAX_LATER_FAULTS = 3;
+
+export interface StoryOptions {
+  /** When the violation was seen, in nanoseconds. */
+  readonly at: number;
+  /** Whether the operations of this name only evaluate a property. Of those, the story has only the one that failed. */
+  readonly isCheck?: (f: string) => boolean;
+  readonly lastLines?: readonly string[] | undefined;
+}
+
+/**
+ * Collects what led to a violation: all operations on its key until it was seen, and the faults that overlapped those operations or
+ * followed them. An anomaly without a key is taken to be about the first key that its explanation or `lastLines` mentions.
+ */
+export function storyOf(
+  anomaly: Anomaly,
+  history: History,
+  marks: readonly Mark[],
+  { at, isCheck = () => false, lastLines }: StoryOptions,
+): Story {
+  const key = anomaly.key ?? mentionedKey([anomaly.explanation, ...(lastLines ?? [])].join(' '), history);
+  const index = key === undefined ? NaN : history.keys.indexOf(key);
+  const ids: number[] = [];
+  for (let id = 0; id < history.length && (history.callTime[id] as number) <= at; id++) {
+    const isOnKey = history.key[id] === index && !isCheck(history.names[history.f[id] as number] as string);
+    if (isOnKey || id === anomaly.impossible) ids.push(id);
+  }
+  const omitted = Math.max(0, ids.length - MAX_OPERATIONS);
+  const operations = ids.toSpliced(FIRST_OPERATIONS, omitted).map((id) => {
+    const operation = history.operation(id);
+    const { error, callTime, returnTime } = operation;
+    return {
+      ...shownOperation(operation),
+      error,
+      end: (returnTime === Infinity ? callTime : returnTime) / 1e9,
+    };
+  });
+  const spans = [...operations, { call: at / 1e9, end: at / 1e9 }];
+  const overlaps = ({ from, to = Infinity }: RecordedFault): boolean =>
+    spans.some(({ call, end }) => from <= end && to >= call);
+  const faults = disturbingFaults(recordedFaults(marks)).filter(({ from }) => from <= at / 1e9);
+  const hasCause = operations.some(({ id }) => id !== anomaly.impossible);
+  const others = faults.filter(
+    (fault) => !overlaps(fault) && (!hasCause || fault.from >= (spans[0]?.call ?? 0)),
+  );
+  // An effect is most often repeated or lost by the next fault after its operation. Without an operation, the last faults are shown.
+  const otherFaults = hasCause ? others.slice(0, MAX_LATER_FAULTS) : others.slice(-MAX_LATER_FAULTS);
+  const overlapping = faults.filter(overlaps);
+  return {
+    key,
+    at: at / 1e9,
+    operations,
+    omittedOperations: omitted,
+    faults: overlapping.slice(0, MAX_FAULTS).map(intervalOf),
+    otherFaults: otherFaults.map(intervalOf),
+    omittedFaults: others.length - otherFaults.length + Math.max(0, overlapping.length - MAX_FAULTS),
+    lastLines,
+  };
+}
+
+/**
+ * Adds the story to the counterexample of a user's own workload, if its key has other operations than those of the counterexample. A
+ * minimal counterexample may consist of a final audit alone, which does not show the cause.
+ */
+export function withStory(checked: Checked, history: History, marks: readonly Mark[]): Checked {
+  const { shown } = checked;
+  if (shown?.anomaly.key === undefined || shown.operations.length === 0) return checked;
+  const { anomaly, operations } = shown;
+  const last = operations.find(({ id }) => id === anomaly.impossible) ?? operations.at(-1);
+  const { id, callTime, returnTime } = history.operation(last?.id ?? 0);
+  const at = returnTime === Infinity ? callTime : returnTime;
+  const story = storyOf({ ...anomaly, impossible: id }, history, marks, { at });
+  const addsNothing = story.operations.every((one) => anomaly.operations.includes(one.id));
+  return addsNothing ? checked : { ...checked, shown: { ...shown, story } };
+}
+
+/** Numbers are not taken for keys, since most numbers in a text are something else. */
+function mentionedKey(text: string, { keys }: History): Key | undefined {
+  const known = new Set(keys);
+  return text.split(/[^\p{L}\p{N}]+/u).find((word) => known.has(word) && /\D/.test(word));
+}

@@ -1,0 +1,61 @@
+/** Which services of a compose file have test templates. That must be known before anything is built, so it is inferred. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { unescaped, type Model, type Service } from '../../provision/docker/compose/model.ts';
+import { isUsed, listensAt, serversOf } from './select-services.ts';
+
+const TEMPLATES = '/opt/antithesis/test';
+
+/** The services that mount the folder of templates, or whose Dockerfile or local image mentions it. */
+export async function servicesWithTemplates({ services }: Model): Promise<readonly string[]> {
+  const found = await Promise.all(
+    Object.entries(services).map(async ([name, service]) => {
+      const builder = service.build
+        ? service
+        : Object.values(services).find(({ build, image }) => build && image === service.image);
+      const mounts = (service.volumes ?? []).map(({ target }) => target).join(' ');
+      const recipe = builder ? dockerfileOf(builder) : await historyOf(service.image ?? '');
+      return `${mounts} ${recipe}`.includes(TEMPLATES) ? [name] : [];
+    }),
+  );
+  return found.flat();
+}
+
+function dockerfileOf({ build = {} }: Service): string {
+  const {
+    context = '.',
+    dockerfile = 'Dockerfile',
+    dockerfile_inline: text,
+  } = build as Record<string, string>;
+  try {
+    return text ?? readFileSync(resolve(unescaped(context), unescaped(dockerfile)), 'utf8');
+  } catch {
+    // The context is a URL, or the build will report what is missing.
+    return '';
+  }
+}
+
+/** The instructions that have built an image. Empty if there is no engine, or if the image has not been pulled yet. */
+async function historyOf(image: string): Promise<string> {
+  try {
+    const { docker } = await (await import('../../provision/docker/engine/engine.ts')).connect();
+    return JSON.stringify(await docker.getImage(image).history());
+  } catch {
+    return '';
+  }
+}
+
+/**
+ * The services that faults affect while a template runs. That leaves out those which belong to the test: the ones without a port that
+ * no other service uses, and that have commands or are named like a service that only waits for the others.
+ */
+export function nodesUnderTest(model: Model, withTemplates: readonly string[]): readonly string[] {
+  const servers = serversOf(model);
+  const isOfTest = (name: string): boolean =>
+    (withTemplates.includes(name) ||
+      /(^|[-_])(health|check|ready|wait|config|workload|driver|test)/i.test(name)) &&
+    listensAt(model.services[name] as Service).length === 0 &&
+    !isUsed(model, name, Object.keys(model.services));
+  const nodes = servers.filter((name) => !isOfTest(name));
+  return nodes.length > 0 ? nodes : servers;
+}

@@ -1,0 +1,98 @@
+import { StringDecoder } from 'node:string_decoder';
+import type { Agent } from '../agent/agent.ts';
+import type { AssertionLine, AssertionOutput } from '../runtime.ts';
+import { encode } from './processes.ts';
+
+/** How often the agents are asked until a program has written something, and from then on. */
+const POLL_MS = { idle: 100, active: 20 };
+/** The agent returns at most 256 KiB of a file at a time. A program that never stops writing must not keep a run from ending. */
+const MAX_LAST_READS = 100;
+/** A longer line is passed on in pieces, which cannot be read. */
+const MAX_LINE = 1 << 22;
+
+/** The variables that tell a program to write its assertions into this folder, see assertions.pl. */
+export const assertionVariables = (
+  folder: string,
+  file = 'sdk-local.jsonl',
+): Readonly<Record<string, string>> => ({
+  ANTITHESIS_OUTPUT_DIR: folder,
+  ANTITHESIS_SDK_LOCAL_OUTPUT: `${folder}/${file}`,
+});
+
+interface Folder {
+  readonly source: string;
+  /** By the agent's number of the file. `rest` is the beginning of its next line. */
+  readonly files: Map<string, { readonly decoder: StringDecoder; rest: string }>;
+}
+
+/** Reads the lines that the programs of a cluster write for Antithesis, from their first start on. */
+export class AssertionFiles implements AssertionOutput, Disposable {
+  /** By the agent's number of the folder. */
+  readonly #folders = new Map<Agent, Map<string, Folder>>();
+  readonly #unread: AssertionLine[] = [];
+  #onLine = (line: AssertionLine): void => void this.#unread.push(line);
+  #timer: NodeJS.Timeout | undefined;
+  #isActive = false;
+  #isDisposed = false;
+
+  /** Creates a folder in the root folder of a process, and reads what is written there as the output of `source`. */
+  async add(source: string, agent: Agent, pid: number | 'self', path: string): Promise<void> {
+    const [number = ''] = await agent.request('watch-assertions', pid, encode(path));
+    const folders = this.#folders.get(agent) ?? new Map<string, Folder>();
+    this.#folders.set(agent, folders.set(number, { source, files: new Map() }));
+    if (this.#timer === undefined) this.#schedule();
+  }
+
+  watch(onLine: (line: AssertionLine) => void): void {
+    this.#onLine = onLine;
+    for (const line of this.#unread.splice(0)) onLine(line);
+  }
+
+  /** Moves the present files aside. Call this before a node is started again, because its SDK may truncate them. */
+  async moveAside(): Promise<void> {
+    await this.#read(false);
+  }
+
+  async finish(): Promise<void> {
+    this[Symbol.dispose]();
+    for (let i = 0; i < MAX_LAST_READS && (await this.#read(true)); i++);
+    for (const folders of this.#folders.values())
+      for (const { source, files } of folders.values())
+        for (const { rest } of files.values())
+          if (rest !== '') this.#onLine({ source, text: rest, isUnfinished: true });
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    clearTimeout(this.#timer);
+  }
+
+  #schedule(): void {
+    if (this.#isDisposed) return;
+    const poll = (): void => void this.#read(false).then(() => this.#schedule());
+    this.#timer = setTimeout(poll, this.#isActive ? POLL_MS.active : POLL_MS.idle).unref();
+  }
+
+  /** Resolves with whether anything new has been written. */
+  async #read(isAll: boolean): Promise<boolean> {
+    const reads = [...this.#folders].map(async ([agent, folders]) => {
+      // The run ends by itself if an agent is gone.
+      const words = await agent.request('take-assertions', Number(isAll)).catch(() => []);
+      for (let i = 0; i + 2 < words.length; i += 3) {
+        const [folder, file, content] = words.slice(i, i + 3) as [string, string, string];
+        this.#add(folders.get(folder) as Folder, file, Buffer.from(content.slice(1), 'hex'));
+      }
+      return words.length > 0;
+    });
+    return (await Promise.all(reads)).includes(true);
+  }
+
+  #add({ source, files }: Folder, name: string, bytes: Buffer): void {
+    this.#isActive = true;
+    const file = files.get(name) ?? { decoder: new StringDecoder(), rest: '' };
+    files.set(name, file);
+    const lines = (file.rest + file.decoder.write(bytes)).split('\n');
+    file.rest = (lines.at(-1) as string).length > MAX_LINE ? '' : (lines.pop() as string);
+    for (const text of lines) this.#onLine({ source, text });
+  }
+}

@@ -1,0 +1,77 @@
+import type { PropertyResult, Result } from '../../record/result.ts';
+import { printableLine } from '../../support/last-output.ts';
+import type { ProofStep } from '../counterexample/surroundings.ts';
+import { formatName } from '../format.ts';
+import { html, type Html } from '../markup/html.ts';
+import type { RunFiles } from '../run-files.ts';
+import {
+  propertyCounts,
+  propertyGlyph,
+  storyLines,
+  storyLogLines,
+  storyOmissions,
+  storyTitle,
+  type StoryLine,
+} from '../story.ts';
+import { scroll } from './scroll.ts';
+import { stepList } from './steps.ts';
+
+/** The operations on the key of a violation, their faults, and the services' log lines from that time. */
+export function storySection({ result, history, logs = [] }: RunFiles): Html | '' {
+  const story = result.counterexample?.story;
+  if (story === undefined) return '';
+  const lines = [...storyLines(result), ...storyLogLines(story, logs, history?.keys ?? [])];
+  const { lastLines = [] } = story;
+  return html`<section class="card" id="story">
+    <h2>${storyTitle(story)} <small>times are in seconds since the run began</small></h2>
+    <div class="story">
+      ${stepList(lines.toSorted((a, b) => a.at - b.at).map(stepOf), 3)}
+      ${storyOmissions(story) !== '' && html`<p class="quiet">${storyOmissions(story)}</p>`}
+      ${lastLines.length > 0 && html`<pre class="log">${lastLines.map((line) => [printableLine(line), html`<br />`])}</pre>`}
+    </div>
+  </section>`;
+}
+
+function stepOf({ at, kind, text }: StoryLine): ProofStep {
+  if (kind === 'log') return { at, text: html`<code>${text}</code>`, isAside: true };
+  if (kind === 'violation') return { at, text: html`<b>${text}</b>`, kind: 'violated' };
+  return { at, text: html`${text}`, ...(kind === 'fault' && { kind: 'report' }) };
+}
+
+const TONES = { held: 'good', violated: 'bad', undecided: 'warn', 'not reached': 'quiet' } as const;
+
+/** The user's own properties, and how often each was evaluated. */
+export function propertiesSection({ properties = [], metrics }: Result): Html | '' {
+  if (properties.length === 0) return '';
+  const row = (property: PropertyResult): Html => {
+    const { name, kind, source, location, outcome, explanation } = property;
+    return html`<tr>
+      <td>${formatName(name, 200)}</td>
+      <td>${kind}, ${source}${location && ` at ${formatName(location, 120)}`}</td>
+      <td>
+        <span class="${TONES[outcome]}">${propertyGlyph(property)} ${outcome}</span
+        >${explanation && html`<br />${formatName(explanation, 1000)}`}
+      </td>
+      <td>${propertyCounts(property, metrics.faults > 0)}</td>
+    </tr>`;
+  };
+  return html`<section class="card" id="properties">
+    <h2>Properties <small>your own invariants, checks and assertions</small></h2>
+    ${scroll(
+      'Properties',
+      html`<table class="tbl broad stack">
+        <thead>
+          <tr>
+            <th>Property</th>
+            <th>Kind</th>
+            <th>Result</th>
+            <th>Evaluations</th>
+          </tr>
+        </thead>
+        <tbody>
+          ${properties.map(row)}
+        </tbody>
+      </table>`,
+    )}
+  </section>`;
+}

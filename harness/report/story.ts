@@ -1,0 +1,128 @@
+/** The properties of a run, and the story of a violation, as the terminal, the page and JUnit word them. */
+import type { FaultInterval, PropertyResult, Result, Story } from '../record/result.ts';
+import {
+  formatCount,
+  formatDuration,
+  formatKey,
+  formatName,
+  formatTime,
+  formatValue,
+  plural,
+} from './format.ts';
+import type { LogEntry } from './nodes/logs.ts';
+import { formatFault } from './verdict-sentence.ts';
+
+export interface StoryLine {
+  /** In seconds since the run began. */
+  readonly at: number;
+  readonly kind: 'operation' | 'fault' | 'violation' | 'log';
+  readonly text: string;
+}
+
+/** Values are not cut short as in a figure, because the offending field may be the last one. */
+const MAX_VALUE = 240;
+
+export const storyTitle = ({ key }: Story): string =>
+  key === undefined ? 'What happened before' : `What happened to ${formatKey(key)}`;
+
+/** The operations and the faults of a story in the order of time. Empty if the result has no story. */
+export function storyLines({ counterexample }: Pick<Result, 'counterexample'>): readonly StoryLine[] {
+  if (counterexample?.story === undefined) return [];
+  const { story, anomaly, property } = counterexample;
+  const faultLine = (fault: FaultInterval, note: string): StoryLine => ({
+    at: fault.from,
+    kind: 'fault',
+    text: `Fault: ${formatFault(fault)}${fault.to === undefined ? '' : `, until ${formatTime(fault.to)} s`}${note}.`,
+  });
+  const lines = story.operations
+    .filter(({ id }) => property === undefined || id !== anomaly.impossible)
+    .map((one): StoryLine => ({
+      at: one.call,
+      kind: one.id === anomaly.impossible ? 'violation' : 'operation',
+      text: describeOperation(one),
+    }));
+  return [
+    ...story.faults.map((fault) => faultLine(fault, overlapNote(fault, story, anomaly.impossible))),
+    ...story.otherFaults.map((fault) => faultLine(fault, '')),
+    ...lines,
+    ...(property === undefined
+      ? []
+      : [{ at: story.at, kind: 'violation', text: `“${formatName(property, 200)}” is violated.` } as const]),
+  ].toSorted((a, b) => a.at - b.at);
+}
+
+function overlapNote({ from, to = Infinity }: FaultInterval, { operations }: Story, last?: number): string {
+  const overlapped = operations.filter(({ id, call, end }) => id !== last && from <= end && to >= call);
+  const names = [...new Set(overlapped.map(({ f }) => formatName(f, 60)))];
+  return names.length === 0 ? '' : `. It overlapped ${names.join(', ')}`;
+}
+
+function describeOperation(operation: Story['operations'][number]): string {
+  const { process, f, input, output, outcome, error = 'no answer', call, end } = operation;
+  const invocation = `${formatName(f, 60)}${input === undefined ? '' : ` ${formatValue(input, MAX_VALUE)}`}`;
+  const [took, why] = [formatDuration(end - call), formatName(error, MAX_VALUE)];
+  const ending =
+    outcome === 'info'
+      ? `After ${took} its outcome was unknown: ${why}`
+      : outcome === 'fail'
+        ? `It failed after ${took} without an effect: ${why}`
+        : output === undefined || output === null
+          ? `It succeeded after ${took}`
+          : `It returned ${formatValue(output, MAX_VALUE)} after ${took}`;
+  return `Client ${process} calls ${invocation}. ${ending}.`;
+}
+
+/** What a story leaves out, as a sentence, or an empty text. */
+export function storyOmissions({ omittedOperations, omittedFaults }: Story): string {
+  const omitted = [
+    ...(omittedOperations > 0 ? [plural(omittedOperations, 'more operation')] : []),
+    ...(omittedFaults > 0 ? [plural(omittedFaults, 'more fault')] : []),
+  ];
+  return omitted.length === 0 ? '' : `Not shown: ${omitted.join(' and ')}.`;
+}
+
+/** The most log lines that name the key, and the most other ones. */
+const MAX_LOG_LINES = { ofKey: 40, others: 20 };
+/** Lines are timed when they are seen, which is up to this many seconds after they were written. */
+const LOG_DELAY_S = 0.3;
+
+/** The log lines that name the story's key, and the first others from the time of its operations that name no other key. */
+export function storyLogLines(
+  story: Story,
+  logs: readonly LogEntry[],
+  keys: readonly unknown[],
+): StoryLine[] {
+  const spans = story.operations.length > 0 ? story.operations : [{ call: story.at - 1, end: story.at }];
+  const known = new Set(keys.filter((key) => typeof key === 'string'));
+  const [ofKey, others]: [LogEntry[], LogEntry[]] = [[], []];
+  for (const line of logs) {
+    const { at, text } = line;
+    if (at > story.at + LOG_DELAY_S) break;
+    const words = text.split(/[^\p{L}\p{N}]+/u);
+    if (typeof story.key === 'string' && words.includes(story.key)) ofKey.push(line);
+    else if (
+      spans.some(({ call, end }) => at >= call && at <= end + LOG_DELAY_S) &&
+      !words.some((word) => known.has(word))
+    )
+      others.push(line);
+  }
+  return [...ofKey.slice(0, MAX_LOG_LINES.ofKey), ...others.slice(0, MAX_LOG_LINES.others)].map(
+    ({ node, at, text }) => ({ at, kind: 'log', text: `${formatName(node)}: ${text}` }),
+  );
+}
+
+export const propertyGlyph = ({ outcome }: PropertyResult): string =>
+  ({ held: '✓', violated: '✗', undecided: '?', 'not reached': '–' })[outcome];
+
+/** How often a property was evaluated: `412 evaluations, 130 of them after the faults, 2 violated`. */
+export function propertyCounts(property: PropertyResult, hadFaults: boolean): string {
+  const { kind, evaluations, afterFaults = 0, violations, errors } = property;
+  if (kind === 'sometimes')
+    return evaluations === 0 ? 'not met in this run' : `met ${plural(evaluations, 'time')}`;
+  return [
+    evaluations === 0 ? 'never evaluated' : `evaluated ${plural(evaluations, 'time')}`,
+    ...(hadFaults && evaluations > 0 ? [`${formatCount(afterFaults)} after the faults`] : []),
+    ...(violations > 0 ? [`violated ${plural(violations, 'time')}`] : []),
+    ...(errors > 0 ? [`${plural(errors, 'attempt')} without a result`] : []),
+  ].join(', ');
+}

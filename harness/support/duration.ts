@@ -1,0 +1,23 @@
+import { UsageError } from '../errors.ts';
+
+const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+/**
+ * Parse `500ms`, `60s`, `1.5m` or `2h` as milliseconds. Throws a {@link UsageError} for anything else,
+ * including numbers without a unit.
+ */
+export function parseDuration(text: string, flag = 'duration'): number {
+  const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text.trim()) ?? [];
+  const ms = Number(number) * (units[unit ?? ''] ?? Number.NaN);
+  const hint = 'Examples: 500ms, 60s, 5m, 2h.';
+  if (Number.isNaN(ms)) throw new UsageError(`${flag} ${text}: should be a duration with a unit`, { hint });
+  if (ms === 0) throw new UsageError(`${flag} ${text}: should be a duration above 0`, { hint });
+  if (ms > 7 * 24 * 3_600_000)
+    throw new UsageError(`${flag} ${text}: should be a duration of up to a week`, { hint });
+  return ms;
+}
+
+/** Format a duration for {@link parseDuration}: `60s`, or `1500ms` if it is not a whole number of seconds. */
+export function printDuration(ms: number): string {
+  return ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
+}
