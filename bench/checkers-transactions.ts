@@ -14,12 +14,18 @@ import type { Transactions } from '../checkers/src/transactions/columns.ts';
 import { checkListAppend } from '../checkers/src/transactions/lists/list-append.ts';
 import { checkRwRegister } from '../checkers/src/transactions/registers/rw-register.ts';
 import { checkSequential } from '../checkers/src/sequential/sequential.ts';
-import { simulate, type Simulation } from '../checkers/src/testing/transaction-history.ts';
+import {
+  fromSimulation,
+  simulatedTransactions,
+  type Simulation,
+} from '../checkers/src/testing/transaction-history.ts';
 import { measure } from './measure.ts';
 
 interface Row {
   readonly name: string;
   readonly load: Simulation;
+  /** Replaces each value that is written or read. */
+  readonly values?: (value: number) => number | null;
   readonly check: (txns: Transactions) => Verdict;
   readonly valid?: boolean;
   /** Maximum time, in ms. */
@@ -71,6 +77,24 @@ const rows: readonly Row[] = [
     check: (txns) => checkRwRegister(txns, { level: 'serializable' }, limits()),
     target: 3000,
   },
+  ...(
+    [
+      ['snapshot', 'snapshot isolation', 'unique values', undefined],
+      [
+        'snapshot',
+        'snapshot isolation',
+        'a fifth are deletes',
+        (value: number) => (value % 5 === 0 ? null : value),
+      ],
+      ['read committed', 'read committed', 'unique values', undefined],
+      ['read committed', 'read committed', 'three values', (value: number) => value % 3],
+    ] as const
+  ).map(([isolation, level, kind, values]): Row => ({
+    name: `rw-register, ${level}, 10 k, ${kind}`,
+    load: { kind: 'register', transactions: 1e4, clients: 10, seed: 1, isolation },
+    values,
+    check: (txns) => checkRwRegister(txns, { level }, { ...limits(), defersMap: true }),
+  })),
   {
     name: 'sequential, 10 k operations, 8 processes',
     load: { kind: 'register', transactions: 1e4, clients: 8, steps: 1, seed: 1 },
@@ -79,8 +103,11 @@ const rows: readonly Row[] = [
   },
 ];
 
-for (const { name, load, check, valid = true, target } of rows) {
+for (const { name, load, values, check, valid = true, target } of rows) {
   if (process.argv[2] !== undefined && !name.includes(process.argv[2])) continue;
-  const txns = simulate(load);
+  const recorded = simulatedTransactions(load);
+  for (const step of values ? recorded.flatMap(({ ops }) => ops) : [])
+    if (typeof step[2] === 'number') step[2] = values?.(step[2]);
+  const txns = fromSimulation(recorded);
   measure(name, target, () => assert.equal(check(txns).valid, valid));
 }

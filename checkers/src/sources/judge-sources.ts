@@ -27,6 +27,8 @@ export interface ModelOfUniqueValues {
   readonly isCausal: boolean;
   /** Default: {@link byCausalPast}. */
   readonly guesser?: Guesser;
+  /** The number of transactions among which sources are first repaired. Default: 512. */
+  readonly shortestWindow?: number;
 }
 
 /**
@@ -155,7 +157,11 @@ class Search {
     if (likely.valid !== false || reads.length === 0) return likely;
     const regardless = this.#model.check(partOf(this.#open, all, certain));
     if (regardless.valid === false) return regardless;
-    for (let length = SHORTEST_WINDOW; 2 * length < order.length; length *= GROWTH)
+    for (
+      let length = this.#model.shortestWindow ?? SHORTEST_WINDOW;
+      2 * length < order.length;
+      length *= GROWTH
+    )
       for (let from = 0; from + length / 4 < order.length; from += (3 * length) / 4) {
         const verdict = this.#repair(order.subarray(from, from + length));
         if (verdict.valid === false) return { ...verdict, facts: likely.facts };

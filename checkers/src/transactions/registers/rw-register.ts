@@ -19,7 +19,9 @@ import {
   type Proof,
   weakestForbidding,
 } from '../levels.ts';
-import { judgeRegisters } from './initial-writes.ts';
+import { judgeRegisters, listsAsValues } from './initial-writes.ts';
+import { decideReadCommitted, decideWithDeletes } from './open-sources.ts';
+import { writersOf } from '../writers.ts';
 import { cycleRequirements, type TransactionOptions } from '../lists/list-append.ts';
 import { executionOrder } from './execution.ts';
 import { explainByMembers, refute } from './refute.ts';
@@ -38,7 +40,7 @@ import {
   verdictOf,
   type TransactionVerdict,
 } from '../verdict.ts';
-import { withinBudget, Budget, whyUnknown } from '../../tools/budget.ts';
+import { withinBudget, Budget, EXTRA_MS, extraBudget, whyUnknown } from '../../tools/budget.ts';
 import { defineChecker } from '../../define-checker.ts';
 import type { OrderRequirement } from './minimal-core.ts';
 import { having } from '../../checker-description.ts';
@@ -55,7 +57,8 @@ import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
  * The requested level is decided first. The others then get a time that is linear in the history.
  *
  * If values repeat, the source of a read is searched for as well (see {@link searchSources}), for the requested
- * level only. That takes longest without real time or sessions, which exclude most sources.
+ * level only. That takes longest without real time or sessions, which exclude most sources. Read committed needs no search, and the
+ * sources of reads of deleted keys are guessed well: see open-sources.ts.
  */
 export function rwRegister(options: TransactionOptions = {}): Checker {
   const level = options.level ?? 'serializable';
@@ -86,8 +89,50 @@ export function checkRwRegister(
 ): TransactionVerdict {
   const { level = 'serializable' } = options;
   const check = (registers: Transactions): TransactionVerdict => checkLevel(registers, level, context);
-  return judgeRegisters(txns, check, context, level);
+  const began = context?.now() ?? 0;
+  const decided = decideOpenSources(listsAsValues(txns), level, context);
+  if (!decided) return judgeRegisters(txns, check, context, level);
+  if (context?.defersMap && decided.valid === true) return { ...decided, isMapDeferred: true };
+  // The general search also decides other levels, and shows why no source explains a read.
+  const limits = context && extraBudget(context, began, EXTRA_MS);
+  const full = judgeRegisters(txns, (registers) => checkLevel(registers, level, limits), limits, level);
+  return full.valid === decided.valid ? full : decided;
 }
+
+/** The verdict on a history with repeated values or deletes, if a special way of choosing the sources of its reads decides the level. */
+function decideOpenSources(
+  txns: Transactions,
+  level: Level,
+  context: CheckContext | undefined,
+): TransactionVerdict | undefined {
+  const requirement = requirementOf(level);
+  const isReadCommitted = requirement.class === 'dirty read';
+  const hasDeletes = txns.versionValue.includes(null);
+  if (!(isReadCommitted || (hasDeletes && needsOrder(requirement))) || hasLists(txns)) return undefined;
+  const { ambiguous } = writersOf(txns);
+  const hasRepeats = ambiguous.some((isRepeated, v) => isRepeated && txns.versionValue[v] !== null);
+  const check = (unique: Transactions): TransactionVerdict => {
+    const { isMapDeferred: _, ...verdict } = checkLevel(
+      unique,
+      level,
+      context && { ...context, defersMap: true },
+    );
+    return verdict;
+  };
+  if (isReadCommitted) return hasRepeats || hasDeletes ? decideReadCommitted(txns, level, check) : undefined;
+  if (hasRepeats || txns.length < MIN_FOR_GUESSES) return undefined;
+  const now = context?.now() ?? 0;
+  // Half of the time is left for the general search.
+  return decideWithDeletes(
+    txns,
+    level,
+    check,
+    context && { ...context, deadline: (now + context.deadline) / 2 },
+  );
+}
+
+/** In shorter histories the general search tries enough sources. */
+const MIN_FOR_GUESSES = 32;
 
 function checkLevel(
   txns: Transactions,

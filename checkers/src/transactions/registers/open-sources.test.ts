@@ -1,0 +1,86 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { fromSimulation, simulatedTransactions, type Simulation } from '../../testing/transaction-history.ts';
+import type { Transactions } from '../columns.ts';
+import type { Level } from '../levels.ts';
+import { committedByForce, serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';
+import { NO_READS, type TransactionVerdict } from '../verdict.ts';
+import { asRegisters } from './initial-writes.ts';
+import { decideWithDeletes } from './open-sources.ts';
+import { checkRwRegister } from './rw-register.ts';
+
+/** A simulated history in which each value is replaced. */
+function historyWith(
+  load: Omit<Simulation, 'kind'>,
+  replace: (value: number) => number | null,
+): Transactions {
+  const rows = simulatedTransactions({ ...load, kind: 'register' });
+  for (const step of rows.flatMap(({ ops }) => ops))
+    if (typeof step[2] === 'number') step[2] = replace(step[2]);
+  return fromSimulation(rows);
+}
+
+const smallLoads = fc
+  .record({
+    seed: fc.nat(),
+    isolation: fc.constantFrom('serializable', 'snapshot', 'read committed', 'dirty' as const),
+    corrupted: fc.constantFrom(0, 0.2),
+  })
+  .map((drawn) => ({ ...drawn, transactions: 5, clients: 4, steps: 4, keys: 2, crashed: 0.1, failed: 0.1 }));
+
+const quickly = (txns: Transactions, level: Level): TransactionVerdict =>
+  checkRwRegister(txns, { level }, { ...unlimited(), defersMap: true });
+
+test('read committed with repeated values and deletes is decided as by brute force', () => {
+  const seen = new Set<unknown>();
+  fc.assert(
+    fc.property(smallLoads, (load) => {
+      const txns = historyWith(load, (value) => value % 3 || null);
+      const { valid, reason } = quickly(txns, 'read committed');
+      seen.add(valid);
+      if (reason !== NO_READS) expect(valid).toBe(committedByForce(asRegisters(txns), 'nothing'));
+    }),
+    { numRuns: Math.max(runs(200), 100) },
+  );
+  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+});
+
+test('what the guessed sources of reads of deleted keys decide agrees with brute force', () => {
+  const seen = new Set<unknown>();
+  fc.assert(
+    fc.property(smallLoads, (load) => {
+      const txns = historyWith(load, (value) => (value % 2 === 0 ? null : value));
+      for (const [level, isValid] of [
+        ['snapshot isolation', snapshotIsolatedByForce(asRegisters(txns), 'nothing')],
+        ['strict serializable', serializableByForce(asRegisters(txns), 'real time')],
+      ] as const) {
+        const { valid } =
+          decideWithDeletes(txns, level, (unique) => quickly(unique, level), unlimited()) ?? {};
+        seen.add(valid);
+        expect([isValid, undefined]).toContain(valid);
+      }
+    }),
+    { numRuns: Math.max(runs(100), 50) },
+  );
+  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+});
+
+const LONG = { transactions: 1000, clients: 10, seed: 1, crashed: 0.01 };
+
+test('a long history with deletes is decided at snapshot isolation', () => {
+  const verdictOn = (isolation: Simulation['isolation']): TransactionVerdict =>
+    quickly(
+      historyWith({ ...LONG, isolation }, (value) => (value % 5 === 0 ? null : value)),
+      'snapshot isolation',
+    );
+  expect([verdictOn('snapshot').valid, verdictOn('read committed').valid]).toEqual([true, false]);
+});
+
+test.for(['read committed', 'strong session read committed', 'strong read committed'] as const)(
+  'a long history with three values is decided at %s',
+  (level) => {
+    const txns = historyWith({ ...LONG, isolation: 'read committed' }, (value) => value % 3);
+    expect(quickly(txns, level).valid).toBe(true);
+  },
+);

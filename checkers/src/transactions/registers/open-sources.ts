@@ -1,0 +1,214 @@
+/**
+ * # Transactions whose reads have several possible sources
+ *
+ * If values repeat or keys are deleted, the write that a read returned must be chosen before a level can be checked. This module has the
+ * choices that are much faster than a general search. Each result is confirmed by the check for unique values.
+ */
+import type { CheckContext, Verdict } from '../../checker.ts';
+import { OK } from '../../history/outcome-codes.ts';
+import type { Alternative } from '../../sources/choices.ts';
+import { judgeSources } from '../../sources/judge-sources.ts';
+import type { Guesser } from '../../sources/likely-sources.ts';
+import { OpenReads } from '../../sources/open-reads.ts';
+import { partOf } from '../../sources/part.ts';
+import { Budget, withinBudget } from '../../tools/budget.ts';
+import { verdictFrom } from '../../verdict-from.ts';
+import { INITIAL, READ, type Transactions } from '../columns.ts';
+import { Findings } from '../findings.ts';
+import {
+  consistencyMap,
+  implies,
+  LEVELS,
+  requirementOf,
+  weakestForbidding,
+  type Consistency,
+  type Family,
+  type Level,
+} from '../levels.ts';
+import { replaySnapshots } from '../replay.ts';
+import { summary, type TransactionVerdict } from '../verdict.ts';
+import { committedSources } from './committed-sources.ts';
+import type { OrderRequirement } from './minimal-core.ts';
+import { withChainWriters } from './schedule/chain-writers.ts';
+import { lastWriteTo } from './register-reads.ts';
+import { analyseRegisters } from './register-versions.ts';
+import { schedule, type Schedule } from './schedule/schedule.ts';
+
+/** Checks a history in which each version has one writer. */
+type CheckUnique = (txns: Transactions) => TransactionVerdict;
+
+/** The history as {@link OpenReads} needs it for isolation levels, which allow a read of what is written later. */
+const openReadsOf = (txns: Transactions): OpenReads => new OpenReads({ ...txns, callTime: undefined });
+
+function withChosenSources(
+  open: OpenReads,
+  { timed, callTime }: Transactions,
+  sources: Int32Array,
+): Transactions {
+  return { ...partOf(open, open.order.toSorted(), sources), timed, callTime };
+}
+
+/** The verdict with other results for the levels, and without what else depends on the chosen sources. */
+function withLevels(
+  whole: TransactionVerdict,
+  proofOf: (level: Level) => Consistency[Level],
+): TransactionVerdict {
+  const { disproves: _, allowed: __, order: ___, facts, ...verdict } = whole;
+  const levels = Object.fromEntries(LEVELS.map((each) => [each, proofOf(each)])) as Consistency;
+  const disproves = LEVELS.filter((each) => levels[each] === 'refuted');
+  return {
+    ...verdict,
+    ...(disproves.length > 0 && { disproves }),
+    facts: { transactions: facts['transactions'], ...summary(levels) },
+    levels,
+  };
+}
+
+/** Decides a level of the class of read committed in almost linear time, see {@link committedSources}. */
+export function decideReadCommitted(
+  txns: Transactions,
+  level: Level,
+  check: CheckUnique,
+): TransactionVerdict | undefined {
+  const { family } = requirementOf(level);
+  if (family === 'realtime' && !txns.timed) return undefined;
+  const open = openReadsOf(txns);
+  const { sources, isValid } = committedSources(open, family);
+  const verdict = check(withChosenSources(open, txns, sources));
+  if (verdict.valid === true)
+    return withLevels(verdict, (each) => (verdict.levels[each] === 'proven' ? 'proven' : 'unknown'));
+  if (verdict.valid !== false || isValid) return undefined;
+  const anomalies = verdict.anomalies.map((anomaly) => ({
+    ...anomaly,
+    explanation: `${anomaly.explanation} Some values were written more than once, but no other choice of the writes explains all reads either.`,
+  }));
+  return withLevels({ ...verdict, anomalies }, (each) => (implies(each, level) ? 'refuted' : 'unknown'));
+}
+
+/** The number of transactions among which sources are first repaired. */
+const SHORTEST_WINDOW = 128;
+/** A search for an order gives up after this many conflicts. */
+const MAX_CONFLICTS = 20_000;
+/** Or when it has undone each move this many times on average. */
+const MAX_UNDOS = 16;
+
+/**
+ * Decides a level that needs an order, for a history with unique values and deletes. An order that explains the reads with a certain
+ * source suggests the source of each read that found nothing, and {@link judgeSources} repairs the wrong guesses. It looks for an order
+ * in real time first, which most databases have, and then for one in which only the writes respect it. A violation is found only
+ * among the reads with a certain source. `undefined` if there is neither such a violation nor such an order.
+ */
+export function decideWithDeletes(
+  txns: Transactions,
+  level: Level,
+  check: CheckUnique,
+  context: CheckContext | undefined,
+): TransactionVerdict | undefined {
+  const open = openReadsOf(txns);
+  const certain = withChosenSources(open, txns, open.certain);
+  const required = requirementOf(level);
+  const snapshot = required.class !== 'any';
+  const prove = (family: Family): TransactionVerdict | undefined => {
+    const isProven = withinBudget(
+      () => hasOrder(txns, certain, { family, snapshot }, context),
+      () => false,
+    );
+    if (!isProven) return undefined;
+    const levels = consistencyMap([], [weakestForbidding({ family, class: snapshot ? 'fork' : 'any' })]);
+    const facts = { transactions: txns.length, ...summary(levels) };
+    return { ...verdictFrom(`rw-register ${level}`, { facts }), levels };
+  };
+  const refute = (): TransactionVerdict | undefined => {
+    const verdict = check(certain);
+    if (verdict.valid !== false) return undefined;
+    return withLevels(verdict, (each) => (verdict.levels[each] === 'refuted' ? 'refuted' : 'unknown'));
+  };
+  if (!txns.timed || !txns.kind.includes(READ)) return refute();
+  return (
+    prove('realtime') ?? refute() ?? (required.family === 'realtime' ? undefined : prove(required.family))
+  );
+}
+
+/** Whether an order was found for some sources. `certain` is the history without the reads that have several. */
+function hasOrder(
+  txns: Transactions,
+  certain: Transactions,
+  { family, snapshot }: OrderRequirement,
+  context: CheckContext | undefined,
+): boolean {
+  const budget = new Budget(context);
+  const orderOf = (unique: Transactions): Pick<Schedule, 'explains' | 'order' | 'core'> => {
+    const findings = new Findings();
+    const analysis = analyseRegisters(unique, findings);
+    const [finding] = findings.found;
+    const found = finding
+      ? { explains: false, order: new Int32Array(), core: finding.transactions }
+      : schedule(
+          { ...analysis, family, snapshot, timelyWrites: 'required' },
+          budget,
+          MAX_CONFLICTS,
+          MAX_UNDOS,
+        );
+    const core = found.explains === false ? withChainWriters(analysis, found.core) : [];
+    return { explains: found.explains, order: movesOf(found.order, snapshot), core };
+  };
+  const relaxed = orderOf(certain);
+  if (!relaxed.explains) return false;
+  const name = 'order';
+  const check = (unique: Transactions): Verdict => {
+    const { explains, order, core } = orderOf(unique);
+    // The anomaly only names the operations whose sources must change.
+    const operations = core.map((t) => unique.operation[t]);
+    if (explains === false)
+      return verdictFrom(name, { anomalies: [{ kind: 'G2', operations, explanation: '' }] });
+    if (!explains) return verdictFrom(name, { reason: 'no order was found' });
+    return verdictFrom(name, {
+      reason: unique.length === txns.length ? replaySnapshots(unique, order) : undefined,
+    });
+  };
+  const guesser = byOrder(relaxed.order);
+  const model = { name, check, isCausal: false, guesser, shortestWindow: SHORTEST_WINDOW };
+  return judgeSources({ ...txns, callTime: undefined }, model, context).valid === true;
+}
+
+/** An order as moves, of which `2t` starts transaction `t` and `2t + 1` commits it. */
+function movesOf(order: Int32Array, snapshot: boolean): Int32Array {
+  return snapshot
+    ? order
+    : Int32Array.from({ length: 2 * order.length }, (_, i) => 2 * order[i >> 1] + (i & 1));
+}
+
+/** The number of writes on each side of a read among which its source is guessed. */
+const NEAREST_WRITES = 12;
+
+/** Guesses the deletes that are nearest to a read in an order of the transactions, by the number of writes of its key between them. */
+function byOrder(moves: Int32Array): Guesser {
+  return (open) => {
+    const { txns, transactionOf } = open;
+    const { start, key, outcome, call } = txns;
+    const writes = Array.from(txns.keys, (): number[] => []);
+    /** For each read, the number of writes of its key before it. */
+    const place = new Int32Array(key.length);
+    for (const move of moves)
+      for (let t = move >> 1, m = start[t]; m < start[t + 1]; m++)
+        if (move % 2 === 0) place[m] = writes[key[m]].length;
+        else if (lastWriteTo(txns, t, key[m]) === m) writes[key[m]].push(m);
+    return (read) => {
+      const [all, at, reader] = [writes[key[read]], place[read], transactionOf[read]];
+      const alternatives: Alternative[] = [];
+      const last = Math.min(all.length - 1, at + NEAREST_WRITES);
+      for (let i = Math.max(-1, at - NEAREST_WRITES); i <= last; i++) {
+        const source = i < 0 ? INITIAL : all[i];
+        const isLate = i >= 0 && call[transactionOf[source]] > txns.return[reader];
+        if (!isLate && open.explains(source, read))
+          alternatives.push({ source, cost: i < at ? at - 1 - i : i - at + 0.5 });
+      }
+      for (const source of open.writesBefore(read)) {
+        if (call[transactionOf[source]] < call[reader] - 4 * NEAREST_WRITES * txns.processes.length) break;
+        if (outcome[transactionOf[source]] !== OK && open.explains(source, read))
+          alternatives.push({ source, cost: NEAREST_WRITES / 2 });
+      }
+      return alternatives.sort((a, b) => a.cost - b.cost);
+    };
+  };
+}
