@@ -10,6 +10,7 @@ import { basename, join } from 'node:path';
 const modules = new Set([
   'run.ts',
   'commands.ts',
+  'engine.ts',
   'measure.ts',
   'random.ts',
   'history-files.ts',

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as preparing from '../harness/plan/prepare.ts';
-import type * as searching from '../harness/run/search.ts';
+import { loadEngine } from './engine.ts';
 import { readNight, timeCommand } from './commands.ts';
 
 const CONDITION = '--conditions=@labrys/source';
@@ -22,7 +22,7 @@ const SECONDS = 15;
 const [minutes = '5', rounds = '4', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
 const load = (file: string): Promise<unknown> => import(pathToFileURL(resolve(checkout, file)).href);
 const { prepare } = (await load('harness/plan/prepare.ts')) as typeof preparing;
-const { tryTest } = (await load('harness/run/search.ts')) as typeof searching;
+const { threads } = await loadEngine(checkout);
 
 const system = resolve(checkout, 'examples/toykv/system.ts');
 const options = {
@@ -76,7 +76,7 @@ async function measure(firstSeed: number, count: number): Promise<void> {
   let operations = 0;
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
     const prepared = await prepare(system, { ...options, time: SECONDS * 1000, seed });
-    const { history, result } = await tryTest({ ...prepared, plan: { ...prepared.plan, faults } });
+    const { history, result } = await threads.tryTest({ ...prepared, plan: { ...prepared.plan, faults } });
     if (result.verdict !== 'violation')
       throw new Error(`seed ${seed} does not show the stale reads of toykv`);
     operations += history.callTime.length;

@@ -17,12 +17,14 @@ import { pathToFileURL } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import type * as preparing from '../harness/plan/prepare.ts';
 import type { Result } from '../harness/record/result.ts';
-import type * as searching from '../harness/run/search.ts';
-import type * as testing from '../harness/run/test-system.ts';
+import type * as testing from '../harness/run/record-test.ts';
+import { loadEngine } from './engine.ts';
 
 const root = join(import.meta.dirname, '..');
 const fixture = (name: string): string => join(root, 'harness/simulation/programs/testing', name);
 const FLOOR = 'the floor';
+/** That of the version which this process measures. */
+let engine: ReturnType<typeof loadEngine> | undefined;
 /** With fewer clients or a longer deadline, those that wait on half-open connections would drop a part of the load. */
 const [SECONDS, RATE, CLIENTS, DEADLINE_MS] = [15, 30, 10, 300];
 /** About as many crashes as in a test of `chaos`. Each version would plan other faults. */
@@ -106,13 +108,12 @@ async function simulate(
     const run = await earlier.simulateTest(test);
     return linesOf(run.text, earlier.resultOfSimulated(test, run));
   }
-  const { reusesThreads, tryTest } = (await load('harness/run/search.ts')) as typeof searching;
+  const { threads, recordTest } = await (engine ??= loadEngine(checkout));
   if (!isRecorded) {
-    const { source, result } = await tryTest(test);
+    const { source, result } = await threads.tryTest(test);
     return linesOf(String(source), result);
   }
-  if (reusesThreads(test)) test.environment.reuseThreads?.();
-  const { recordTest } = (await load('harness/run/test-system.ts')) as typeof testing;
+  if (threads.reusesThreads(test)) test.environment.reuseThreads?.();
   return linesIn(await recordTest(test, { results }, { print: () => {} }));
 }
 

@@ -35,6 +35,8 @@ export async function printRun(run: Judged, options: PrintOptions): Promise<void
 export class RunPrinter {
   readonly #options: PrintOptions;
   #printed: Result | undefined;
+  /** Whether all of an unconfirmed run has been printed. */
+  #awaitsConfirmation = false;
 
   constructor(options: PrintOptions) {
     this.#options = options;
@@ -46,12 +48,31 @@ export class RunPrinter {
     this.#printed = result;
   }
 
+  /** Print the rest of a run whose violation has yet to be confirmed. */
+  unconfirmed(run: Judged): void {
+    if (!this.#printed) return;
+    this.#printClosing(run, this.#printed);
+    this.#awaitsConfirmation = true;
+  }
+
+  withdraw(): void {
+    if (this.#printed)
+      printOut(
+        '\nWithdrawn: a run in new threads has not confirmed the violation above, and its folder has been removed.\n\n',
+      );
+    this.#printed = undefined;
+    this.#awaitsConfirmation = false;
+  }
+
   async finish(run: Judged): Promise<void> {
     if (!this.#printed) return printRun(run, this.#options);
     await refreshOverview(run);
-    printOut(
-      `${closingPart(run.plan, run.result, { ...blockOptions(), folder: displayPath(run.folder) }, this.#printed)}\n`,
-    );
+    if (this.#awaitsConfirmation) printOut('\n✗ Confirmed: a run in new threads has the same history.\n');
+    else this.#printClosing(run, this.#printed);
+  }
+
+  #printClosing({ plan, result, folder }: Judged, printed: Result): void {
+    printOut(`${closingPart(plan, result, { ...blockOptions(), folder: displayPath(folder) }, printed)}\n`);
   }
 }
 

@@ -8,7 +8,7 @@ import type { Plan, ScheduledFault } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { selectRuntime } from '../plan/select-runtime.ts';
 import { runTest, type Run } from '../run/run-test.ts';
-import { tryTest } from '../run/search.ts';
+import { ThreadPolicy } from '../run/thread-policy.ts';
 import type { Invocation, OperationGenerator } from '../workload.ts';
 import { completedRun, testOf, type RunOptions, type TestRun } from './run.ts';
 
@@ -113,6 +113,7 @@ type ScenarioSource = OperationGenerator<Operations> & {
 class SimulatedSystem {
   readonly #prepared: PreparedTest;
   readonly #results: string;
+  readonly #threads = new ThreadPolicy();
   /** The recorded run with the last violation. */
   #violation: Run | undefined;
 
@@ -143,7 +144,7 @@ class SimulatedSystem {
         observe: (event) => generator.observe?.(event),
       };
     });
-    const { failure } = await tryTest(test);
+    const { failure } = await this.#threads.tryTest(test);
     if (failure) throw failure;
     return recorded;
   }
@@ -169,7 +170,7 @@ class SimulatedSystem {
         observe: (event) => generator.replay && generator.observe?.(event),
       };
     };
-    const { result, failure } = await tryTest(await this.#testOf(scenario, POLL_RATE, main), {
+    const { result, failure } = await this.#threads.tryTest(await this.#testOf(scenario, POLL_RATE, main), {
       needsMap: 'complete',
     });
     if (failure) throw failure;

@@ -60,6 +60,10 @@ export function resultOf(judged: JudgedRun): Result {
     ...(survey.unrepeatable !== undefined && {
       unrepeatable: `The seed does not repeat this run: two runs of its beginning were not the same. ${survey.unrepeatable}`,
     }),
+    ...(plan.unconfirmed && {
+      unconfirmed:
+        'Not yet confirmed: the programs ran in threads that earlier tests had used. This result counts only if a run in new threads has the same history.',
+    }),
     ...summarize({
       verdict,
       checks: verdicts,

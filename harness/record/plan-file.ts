@@ -44,10 +44,15 @@ export function writePlan(results: string, planned: Plan): StartedRun {
 /** Add versions to a run's plan, such as that of the tested system, which is known only when the nodes run. */
 export function recordVersions(folder: string, plan: Plan, versions: Plan['versions']): Plan {
   const known = { ...plan, versions: { ...plan.versions, ...versions } };
-  const path = join(folder, 'plan.json');
-  writeFileSync(`${path}.part`, `${JSON.stringify(known, null, 2)}\n`);
-  renameSync(`${path}.part`, path);
+  replacePlan(folder, known);
   return known;
+}
+
+/** Replace the plan of a run atomically. */
+export function replacePlan(folder: string, plan: Plan): void {
+  const path = join(folder, 'plan.json');
+  writeFileSync(`${path}.part`, `${JSON.stringify(plan, null, 2)}\n`);
+  renameSync(`${path}.part`, path);
 }
 
 /**

@@ -157,6 +157,8 @@ export const Plan = record({
   night: v.optional(
     record({ name: text, test: text, seed: v.optional(seed), tests: v.optional(wholeFrom(0)) }),
   ),
+  /** The Node programs ran in threads that earlier tests had used, and no run in new threads has confirmed the result yet. */
+  unconfirmed: v.optional(flag),
   /** The totals of the simulated swarm that has passed, and that this run stands for. */
   swarm: v.optional(SwarmTotals),
   options: mapOf(string),

@@ -186,6 +186,8 @@ export const Result = record({
   sentence: string,
   /** Why the seed of a simulated run does not repeat it, with the first event that differs. The verdict still holds. */
   unrepeatable: v.optional(string),
+  /** Present while the verdict is preliminary, and says why. It stays if Labrys is stopped before the confirmation. */
+  unconfirmed: v.optional(string),
   /** How much a violation affects: `20 % of acknowledged writes were lost (1,645 of 8,411)`. */
   extent: v.optional(string),
   /** Why the verdict is `undecided` or `could-not-run`. */

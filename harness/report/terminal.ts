@@ -66,9 +66,9 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
   const width = widthOf(options);
   const blocks = [
     title(plan, result, paint, width),
-    result.unrepeatable === undefined
-      ? []
-      : wrapped([{ text: escapeControls(result.unrepeatable), kind: 'plain' }], paint, width),
+    ...[result.unconfirmed, result.unrepeatable].map((notice) =>
+      notice === undefined ? [] : wrapped([{ text: escapeControls(notice), kind: 'plain' }], paint, width),
+    ),
     sentence(result, paint, width),
     lastOutput(result),
     reports(result, paint, width),

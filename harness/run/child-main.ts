@@ -13,8 +13,11 @@ import type { Observer } from './run-test.ts';
 import { summarizeSwarm } from './search.ts';
 import { shrinkRun } from './shrink/shrink-run.ts';
 import { testSystem } from './test-system.ts';
+import { ThreadPolicy } from './thread-policy.ts';
 
 const print = (): void => {};
+/** All seeds that this process tries are one search. */
+const threads = new ThreadPolicy();
 /** While the parent may control its nodes. */
 let waiting: Cluster | undefined;
 let isTesting = false;
@@ -47,7 +50,7 @@ const functions: ChildFunctions = {
     );
     return { folder, plan, result };
   },
-  search: ({ limitMs, ...swarm }) => summarizeSwarm(swarm, limitMs),
+  search: ({ limitMs, ...swarm }) => summarizeSwarm(swarm, threads, limitMs),
   check: (request) => checkRun(request, { print }),
   shrink: (request) => interruptibly(() => shrinkRun(request, print)),
   async control(name, action) {

@@ -80,13 +80,14 @@ export class ResultFiles {
   /**
    * Add the verdict to the trend, and write `result.json`. Throws an {@link EnvironmentError} if that cannot be written, unless the
    * verdict is a violation: then the error is printed, so that the violation is still told and determines the exit code.
+   * An unconfirmed run is not added to the trend, and gets no `junit.xml`.
    */
   keep(plan: Plan, result: Result, tookSeconds?: number): void {
     const isViolation = result.verdict === 'violation';
     // Room for the verdict.
     if (isViolation) removeMessagesIfFull(this.#folder);
     else writeResult(this.#folder, result);
-    if (!this.#isInTrend) this.#addToTrend(plan, result, tookSeconds);
+    if (!this.#isInTrend && !plan.unconfirmed) this.#addToTrend(plan, result, tookSeconds);
     if (!isViolation) return;
     try {
       writeResult(this.#folder, result);
@@ -122,7 +123,8 @@ export class ResultFiles {
   async report(plan: Plan, result: Result, read: ReadHistory): Promise<void> {
     const folder = this.#folder;
     try {
-      await replaceFile(join(folder, 'junit.xml'), junitXml([caseOfRun({ plan, result }, folder)]));
+      if (!plan.unconfirmed)
+        await replaceFile(join(folder, 'junit.xml'), junitXml([caseOfRun({ plan, result }, folder)]));
       await renderRun(folder, read);
     } catch (error) {
       this.#print(`The report could not be written: ${(error as Error).message}`);

@@ -25,6 +25,10 @@ export interface Observer extends LoadObserver {
   readonly onStart?: (plan: Plan) => void;
   /** The verdict is known, and recorded. The consistency map and the report are still to come. */
   readonly onVerdict?: (run: Pick<Run, 'plan' | 'result'>) => void;
+  /** A violation has its report, but a run in new threads has yet to confirm it. See {@link recordConfirmed}. */
+  readonly onUnconfirmed?: (run: Pick<Run, 'plan' | 'result'> & { readonly folder: string }) => void;
+  /** That run has not confirmed it, and its folder is removed. */
+  readonly onWithdrawn?: () => void;
 }
 
 export interface RunOptions extends Pick<TestOptions, 'keepData'> {

@@ -15,7 +15,7 @@ import { intolerancesOf, type System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import type { ErrorsResult } from './errors-result.ts';
 import type { Observer } from './run-test.ts';
-import { recordTest, type RecordedRun } from './test-system.ts';
+import { recordTest, type RecordedRun } from './record-test.ts';
 
 /**
  * The workloads that can write unique values and read all of them at the end, the preferred ones first, with the options

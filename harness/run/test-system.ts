@@ -6,16 +6,13 @@ import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
-import { plural } from '../report/format.ts';
 import { localCommand } from '../support/hints.ts';
-import { interrupts } from '../support/interrupt.ts';
-import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
-import { outcomeOf, reusesThreads, searchSwarm } from './search.ts';
+import { recordConfirmed, recordTest, type RecordedRun } from './record-test.ts';
+import type { Observer, RunOptions } from './run-test.ts';
+import { searchSwarm } from './search.ts';
 import type { Print } from './store.ts';
 import { NO_TESTS, withTest } from './swarm-totals.ts';
-
-/** A run with a folder. */
-export type RecordedRun = Run & { readonly folder: string };
+import { outcomeOf, ThreadPolicy, type TriedRun } from './thread-policy.ts';
 
 /**
  * Run a test, and record it in a folder. Of a simulated swarm, only the test that stands for all is recorded. On the runtime `local`,
@@ -28,29 +25,39 @@ export async function testSystem(
 ): Promise<RecordedRun> {
   const began = performance.now();
   const { system, options } = test;
-  const seed = seedOf(options);
-  const selected = await selectTest({ system, options: { ...options, seed } }, observer.print);
-  const prepared = await prepare(system, selected.options);
+  const seeded = { system, options: { ...options, seed: seedOf(options) } };
+  const threads = new ThreadPolicy({ defersViolations: true });
+  const select = async (): Promise<readonly [Selected, PreparedTest]> => {
+    const selected = await selectTest(seeded, threads, observer.print);
+    const prepared = await prepare(system, selected.options);
+    const plan = {
+      ...prepared.plan,
+      night: night && { ...night, tests: selected.decided },
+      swarm: selected.swarm,
+    };
+    return [selected, { ...prepared, plan }];
+  };
+  let [selected, prepared] = await select();
+  if (selected.violation !== undefined && threads.reusesThreads(prepared)) {
+    const confirmed = await recordConfirmed(prepared, selected.violation, options, observer, {
+      began,
+      needsMap,
+    });
+    if (confirmed !== undefined) return confirmed;
+    observer.print(
+      'The test has another history in new threads than in reused ones. The swarm starts again, in new threads only.',
+    );
+    threads.distrust();
+    [selected, prepared] = await select();
+  }
   // Only a run in new threads may accuse the system.
-  const isReused = selected.verdict === 'pass' && !selected.hasCrashed && reusesThreads(prepared);
+  const isReused = selected.verdict === 'pass' && !selected.hasCrashed && threads.reusesThreads(prepared);
   if (isReused) prepared.environment.reuseThreads?.();
   const isRepeated = ({ verdict }: Result): boolean =>
     isReused ? verdict !== 'violation' : !isFailure(selected.verdict) || isFailure(verdict);
   const onVerdict: Observer['onVerdict'] = (known) =>
     void (isRepeated(known.result) && observer.onVerdict?.(known));
-  const run = await recordTest(
-    {
-      ...prepared,
-      plan: {
-        ...prepared.plan,
-        night: night && { ...night, tests: selected.decided },
-        swarm: selected.swarm,
-      },
-    },
-    options,
-    { ...observer, onVerdict },
-    { began, needsMap },
-  );
+  const run = await recordTest(prepared, options, { ...observer, onVerdict }, { began, needsMap });
   if (!run.interrupted && !isRepeated(run.result))
     throw new EnvironmentError(
       `a test of the swarm has ${isReused ? 'passed' : 'failed'}, but its seed does not repeat it: ${selected.sentence}`,
@@ -70,48 +77,28 @@ interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
   readonly sentence?: string;
   /** How many tests of the swarm have passed or shown a violation. */
   readonly decided?: number;
+  /** Its run in memory, if that has shown a violation. */
+  readonly violation?: TriedRun | undefined;
 }
 
-async function selectTest(swarm: Test, print: Print): Promise<Selected> {
+async function selectTest(swarm: Test, threads: ThreadPolicy, print: Print): Promise<Selected> {
   const tests = divideSwarm(swarm.options);
   if (tests.length === 1) return { options: tests[0] as TestOptions };
   // Without a time, the work that the tests take decides how many there are.
   const count = swarm.options.time === undefined ? '' : ` of ${tests.length}`;
-  const done: Required<Omit<Selected, 'swarm' | 'decided'>>[] = [];
+  const done: Required<Omit<Selected, 'swarm' | 'decided' | 'violation'>>[] = [];
   let totals = NO_TESTS;
-  for await (const test of searchSwarm(swarm)) {
+  let violation: TriedRun | undefined;
+  for await (const test of searchSwarm(swarm, threads)) {
     const { options, plan, result } = test;
     const { verdict, sentence } = result;
     done.push({ ...outcomeOf(test), options, sentence });
     totals = withTest(totals, test);
     const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
-    if (verdict !== 'violation')
-      print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
+    if (verdict === 'violation') violation = test;
+    else print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
   }
   const decided = done.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation').length;
-  const recorded = { ...recordedOf(done), decided };
+  const recorded = { ...recordedOf(done), decided, violation };
   return recorded.verdict === 'pass' ? { ...recorded, swarm: totals } : recorded;
-}
-
-/** {@link runTest} with a folder, and with the signals of this process as its interrupts. It first prints how to repeat it. */
-export async function recordTest(
-  prepared: PreparedTest,
-  { results = 'results', keepData }: TestOptions,
-  observer: Observer,
-  more: Pick<RunOptions, 'began' | 'needsMap'> = {},
-): Promise<RecordedRun> {
-  const { print } = observer;
-  // Not before: a file that hangs while it is loaded must end with the first signal.
-  using interrupted = interrupts(print);
-  const onStart = (plan: Plan): void => {
-    observer.onStart?.(plan);
-    const { run, nodes, runtime, faults, seed, reproduce } = plan;
-    print(
-      `${run}: ${plural(nodes.length, 'node')} on ${runtime}, ${plural(faults.length, 'fault')}, seed ${seed}`,
-    );
-    for (const line of prepared.unavailableFaults) print(`unavailable: ${line}`);
-    print(`to repeat it: ${localCommand(reproduce)}`);
-  };
-  const options = { results, keepData, ...more, observer: { ...observer, onStart }, interrupts: interrupted };
-  return (await runTest(prepared, options)) as RecordedRun;
 }

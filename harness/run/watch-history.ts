@@ -27,7 +27,7 @@ export interface HistoryWatch {
 }
 
 /**
- * Registers are checked while the run goes on, in {@link Excerpts}, unless the run is in memory, where nobody sees it. Other histories
+ * Registers are checked while the run goes on, in {@link Excerpts}, unless the run is in memory, where nobody sees it, or is unconfirmed. Other histories
  * must be read again for each check, so they are checked only for `--stop-on-violation`. Otherwise returns `undefined`.
  */
 export function watchHistory(
@@ -37,7 +37,8 @@ export function watchHistory(
 ): HistoryWatch | undefined {
   const { plan, workload, environment } = prepared;
   const hasExcerpts = workload.hasRegisters === true && !modelsOf(plan, workload).includes('safe');
-  if (!plan.stopOnViolation && (!hasExcerpts || store.folder === undefined)) return undefined;
+  if (!plan.stopOnViolation && (!hasExcerpts || store.folder === undefined || plan.unconfirmed))
+    return undefined;
   const isBesideSimulation = plan.runtime === 'sim' && !plan.stopOnViolation;
   const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;

@@ -168,7 +168,7 @@ describe('a night never loses a violation', () => {
       existsSync(join(dirname(runOf(number) ?? 'none'), 'result.json'));
     const isIn = (name: 'trend.jsonl' | 'junit.xml') => (number: number) =>
       violations(path)[name]?.includes(number) === true;
-    /** Each night is killed as soon as this is true of its test. At the last moment, the violation is being repeated. */
+    /** Each night is killed as soon as this is true of its test. At the last moment, the violation is being shrunk. */
     const moments = [
       [hasRun, killNight],
       [hasResult, killAll],
@@ -294,7 +294,7 @@ describe('a night never loses a violation', () => {
     }
   }, 120_000);
 
-  test('terminated while a violation is repeated: it reports it', async () => {
+  test('terminated while a violation is shrunk: it reports it', async () => {
     using folder = scratch();
     const { path } = folder;
     setUp(path);

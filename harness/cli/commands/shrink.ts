@@ -21,6 +21,8 @@ export async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
     progress(flags),
   );
   await printRun(smallest, flags);
+  // It was interrupted during the recording.
+  if (smallest.plan.unconfirmed) return 130;
   const { verdict } = smallest.result;
   return verdict === 'violation' ? 0 : exitCodes[verdict];
 }

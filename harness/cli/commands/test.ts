@@ -20,11 +20,25 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
     view.clear();
     printer.verdict(known);
   };
-  const run = await testSystem({ system, options }, { ...view, onVerdict });
+  const run = await testSystem(
+    { system, options },
+    {
+      ...view,
+      onVerdict,
+      onUnconfirmed: (known) => {
+        view.clear();
+        printer.unconfirmed(known);
+      },
+      onWithdrawn: () => {
+        view.clear();
+        printer.withdraw();
+      },
+    },
+  );
   await printer.finish(run);
   const exitCode = exitCodes[run.result.verdict];
-  // A violation determines the exit code even if the run was interrupted.
-  return run.interrupted && exitCode !== 1 ? 130 : exitCode;
+  // A confirmed violation determines the exit code even if the run was interrupted.
+  return run.interrupted && (exitCode !== 1 || run.plan.unconfirmed) ? 130 : exitCode;
 }
 
 /** For local nodes, this restarts the program in new namespaces, so it comes before anything is loaded or printed. */

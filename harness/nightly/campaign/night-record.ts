@@ -136,7 +136,13 @@ export class NightRecord {
       const run = await readVerdict(join(this.results, folder)).catch(() => undefined);
       const night = run?.plan.night?.name;
       // Without the trend, it would be an old run.
-      if (run !== undefined && night !== undefined && nights.has(night) && !running.has(night))
+      if (
+        run !== undefined &&
+        !run.plan.unconfirmed &&
+        night !== undefined &&
+        nights.has(night) &&
+        !running.has(night)
+      )
         orphans.push(trendLine(run.plan, run.result));
     }
     if (orphans.length > 0) this.add(...orphans.map((line) => ({ ...line, night: this.plan.night })));

@@ -122,7 +122,7 @@ async function shrink(
   // A night shrinks only runs that it has started itself.
   const request = { folder, results: small, budget: shrinkMs, isTrusted: true };
   const smallest = await child.call.shrink(request).catch(() => undefined);
-  if (smallest?.result.verdict !== 'violation') return {};
+  if (smallest?.result.verdict !== 'violation' || smallest.plan.unconfirmed) return {};
   const { plan, result } = smallest;
   try {
     cpSync(smallest.folder, join(folder, SHRUNK), { recursive: true });

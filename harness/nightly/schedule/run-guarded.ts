@@ -51,7 +51,9 @@ export async function runGuarded({
       onViolation,
       onStart: (name) => (run = name),
     });
-    return (await child.call.test({ system, options: { ...options, results }, night })).result;
+    const { result } = await child.call.test({ system, options: { ...options, results }, night });
+    if (result.unconfirmed === undefined) return result;
+    return { run: result.run, sentence: 'The test was interrupted before its violation was confirmed.' };
   } catch (error) {
     if (!(error instanceof LabrysError)) throw error;
     const sentence = asOneLine(error.message, error.hint);
@@ -59,7 +61,7 @@ export async function runGuarded({
     removeMessagesIfFull(join(results, run));
     await removeLeftovers(run, { results, config: options.config });
     const result = await checkHistory(join(results, run), interrupts, { isOwn: true }).catch(() => undefined);
-    return result?.verdict === 'violation' ? result : { run, sentence };
+    return result?.verdict === 'violation' && result.unconfirmed === undefined ? result : { run, sentence };
   }
 }
 

@@ -25,6 +25,7 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
         <span class="disc" aria-hidden="true"><span>${glyph}</span></span
         >${chip}
       </p>
+      ${result.unconfirmed !== undefined && html`<p class="warn">${escapeControls(result.unconfirmed)}</p>`}
       ${result.unrepeatable !== undefined && html`<p class="warn">${escapeControls(result.unrepeatable)}</p>`}
       ${sentences(result)} ${lastOutput(result)} ${reports(result)}
       <ul class="facts">

@@ -12,9 +12,10 @@ import { interrupts, type Interrupts } from '../../support/interrupt.ts';
 import type { Judged } from '../check-run.ts';
 import type { ShrinkRequest } from '../child-protocol.ts';
 import { Child } from '../child.ts';
+import { recordConfirmed } from '../record-test.ts';
 import { recordedTest } from '../recorded-test.ts';
-import { tryTest } from '../search.ts';
 import type { Print } from '../store.ts';
+import { ThreadPolicy } from '../thread-policy.ts';
 import { reduce, type Reduced } from './reduce.ts';
 import { phaseMark } from '../../record/marks.ts';
 
@@ -49,24 +50,43 @@ export async function shrinkRun(
   const { checker } = shown;
   // A guest repeats a test exactly. Any change of its options makes it another run, even one that omits nothing.
   const isExact = plan.runtime === 'vm';
+  const threads = new ThreadPolicy({ defersViolations: true });
   const violates = isSimulated
-    ? simulated(checker)
+    ? simulated(checker, threads)
     : repeated(checker, interrupted, isOver, isExact ? 1 : undefined);
   const shows = async (reduced: Reduced): Promise<boolean> => {
     if (isOver()) return false;
     runs++;
     return violates(reducedTest(test, reduced));
   };
-  if (!isExact && !(await shows(all)))
+  // The others belong to the final phase, which is not reduced.
+  const suspects = shown.operations.flatMap(({ id }) => all.operations[id] ?? []).toSorted((a, b) => a - b);
+  /** Returns the smallest test that shows the violation, or `undefined` if not even the whole one does. */
+  const search = async (): Promise<Test | undefined> => {
+    if (!isExact && !(await shows(all))) return undefined;
+    const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
+    print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
+    return isExact && least === all ? test : reducedTest(test, least);
+  };
+
+  let smallest = await search();
+  // A Node program is shrunk in reused threads, and only the smallest run is confirmed in new ones.
+  const prepared = isSimulated ? await prepare(test.system, (smallest ?? test).options) : undefined;
+  if (prepared !== undefined && threads.reusesThreads(prepared) && !interrupted.stop.aborted) {
+    const confirmed =
+      smallest && (await recordConfirmed(prepared, undefined, { results }, { print: () => {} }));
+    if (confirmed) return { folder: confirmed.folder, plan: confirmed.plan, result: confirmed.result };
+    print(
+      'Reused threads have given no result that new ones confirm. Shrinking starts again, in new threads only.',
+    );
+    threads.distrust();
+    smallest = await search();
+  }
+  if (smallest === undefined)
     throw new UsageError(`${folder}: the violation did not appear again`, {
       hint: 'The system may have changed since then. With real nodes, it may also be rare.',
     });
-  // The others belong to the final phase, which is not reduced.
-  const suspects = shown.operations.flatMap(({ id }) => all.operations[id] ?? []).toSorted((a, b) => a - b);
-  const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
-  print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
   const { stop, abandon } = interrupted;
-  const smallest = isExact && least === all ? test : reducedTest(test, least);
   return await inChild(smallest, results, stop.aborted ? { stop: abandon } : interrupted);
 }
 
@@ -104,9 +124,9 @@ const isViolated = ({ checks }: Result, name: string): boolean =>
 
 /** In the simulation, a single run is exact. */
 const simulated =
-  (checker: string): Violates =>
+  (checker: string, threads: ThreadPolicy): Violates =>
   async ({ system, options }) =>
-    isViolated((await tryTest(await prepare(system, options))).result, checker);
+    isViolated((await threads.tryTest(await prepare(system, options))).result, checker);
 
 /** The most runs until the violation is shown for the first time. */
 const MAX_FIRST = 10;

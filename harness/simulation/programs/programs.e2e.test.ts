@@ -7,7 +7,7 @@ import { expect, test, vi } from 'vitest';
 import { labrysInProcess, scratch, start, unless } from '../../../test/integration/labrys.ts';
 import { prepare } from '../../plan/prepare.ts';
 import type { Run } from '../../run/run-test.ts';
-import { tryTest } from '../../run/search.ts';
+import { ThreadPolicy } from '../../run/thread-policy.ts';
 import { startCluster } from '../../in-tests/cluster.ts';
 import { simulation } from '../../in-tests/fast-check.ts';
 import type { Plan } from '../../record/plan.ts';
@@ -117,6 +117,7 @@ test('damaged files are confirmed', async () => {
 test('a search reuses threads, but not for a program that is changed by that', async () => {
   const search = async (bug: string): Promise<readonly Run[]> => {
     const runs = [];
+    const threads = new ThreadPolicy();
     for (const seed of [1, 2, 1]) {
       const options = {
         runtime: 'sim',
@@ -127,7 +128,7 @@ test('a search reuses threads, but not for a program that is changed by that', a
         nemesis: 'power-failure',
         quorum: 'always',
       } as const;
-      runs.push(await tryTest(await prepare(log, options)));
+      runs.push(await threads.tryTest(await prepare(log, options)));
     }
     return runs;
   };
@@ -142,11 +143,13 @@ test('a search reuses threads, but not for a program that is changed by that', a
 
 test('a bug that a reused thread hides is found although the first test has no restart', async () => {
   const verdicts = [];
+  const threads = new ThreadPolicy();
   for (const nemesis of ['none', 'power-failure', 'power-failure']) {
     const options = { runtime: 'sim', seed: 1, time: 2000, rate: 20, quorum: 'always', nemesis } as const;
-    // Other settings than in the last test, whose comparisons this process remembers.
-    const settings = { bug: 'hides-in-its-thread', options: { tolerates: 'power failures' } };
-    verdicts.push((await tryTest(await prepare(log, { ...options, ...settings }))).result.checks[0]?.valid);
+    verdicts.push(
+      (await threads.tryTest(await prepare(log, { ...options, bug: 'hides-in-its-thread' }))).result.checks[0]
+        ?.valid,
+    );
   }
   expect(verdicts).toEqual([true, true, false]);
 });
@@ -163,6 +166,41 @@ test.each([[[]], [['--bug', 'slower-in-its-thread']]])(
     expect([result.verdict, read('history.jsonl')]).toEqual(['pass', single.read('history.jsonl')]);
   },
 );
+
+const SWARM = '--nemesis swarm --time 45s --rate 5 --nodes 1 --option tolerates=nothing'.split(' ');
+
+test('a violation of a swarm is printed at once, and counts when a run in new threads has confirmed it', async () => {
+  using folder = scratch();
+  const swarm = await simulate(join(folder.path, 'swarm'), log, ...SWARM, '--bug', 'ignores-additions');
+  expect([swarm.code, swarm.stdout]).toEqual([
+    1,
+    expect.stringMatching(/Not yet confirmed.*index\.html.*Confirmed: /s),
+  ]);
+  for (const file of ['plan.json', 'result.json', 'index.html'])
+    expect(swarm.read(file)).not.toMatch(/"unconfirmed":|Not yet confirmed/);
+  expect(swarm.read('junit.xml')).toContain('failures="1"');
+  expect(JSON.parse(swarm.read('../trend.jsonl'))).toMatchObject({ verdict: 'violation' });
+
+  const small = await labrysInProcess(
+    'shrink',
+    swarm.folder,
+    '--json',
+    '--results',
+    join(folder.path, 'small'),
+  );
+  const { verdict, unconfirmed, metrics } = JSON.parse(small.stdout) as Result;
+  expect([small.code, verdict, unconfirmed]).toEqual([0, 'violation', undefined]);
+  expect(metrics.operations).toBeLessThan(swarm.result.metrics.operations);
+}, 300_000);
+
+test('a violation that only reused threads show is withdrawn, and leaves nothing behind', async () => {
+  using folder = scratch();
+  const { code, stdout, read } = await simulate(folder.path, log, ...SWARM, '--bug', 'wears-its-thread');
+  expect(stdout).toMatch(/Not yet confirmed.*Withdrawn: /s);
+  expect(code).not.toBe(1);
+  expect(readdirSync(folder.path).filter((name) => /^\d/.test(name))).toHaveLength(1);
+  expect(read('../trend.jsonl')).not.toContain('"verdict":"violation"');
+}, 300_000);
 
 test('a test of a swarm that cannot run is recorded', async () => {
   using folder = scratch();

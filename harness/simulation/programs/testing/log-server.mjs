@@ -7,6 +7,8 @@ const { BUG } = process.env;
 // Nothing resets the properties of a plain function.
 const isReused = Math.abs.left === true;
 Math.abs.left = true;
+if (BUG === 'wears-its-thread') Math.abs.lives = (Math.abs.lives ?? 0) + 1;
+const ignoresAdditions = BUG === 'ignores-additions' || (BUG === 'wears-its-thread' && Math.abs.lives > 2);
 const isLost = isReused ? BUG === 'knows-its-thread' : BUG === 'hides-in-its-thread';
 const log = await open('log', isLost ? 'w' : 'a');
 await (await open('.')).sync();
@@ -15,7 +17,7 @@ if (BUG === 'unrepeatable') console.log(`start ${process.env.START}`);
 createServer(async ({ method, url }, response) => {
   if (method === 'GET') return response.end(await readFile('log'));
   if (BUG === 'child-process') spawnSync('true');
-  if (BUG !== 'ignores-additions') await log.write(`\n${url.slice(1)};`);
+  if (!ignoresAdditions) await log.write(`\n${url.slice(1)};`);
   if (BUG !== 'no-sync') await log.sync();
   if (BUG === 'slower-in-its-thread' && isReused) await log.sync();
   response.end();

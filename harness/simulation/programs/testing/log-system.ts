@@ -22,6 +22,8 @@ export default defineSystem({
     'knows-its-thread': 'the server loses its file if Node’s library has state from an earlier life',
     'hides-in-its-thread': 'the server loses its file unless Node’s library has state from an earlier life',
     'slower-in-its-thread': 'the server syncs twice if Node’s library has state from an earlier life',
+    'ignores-additions': 'the server acknowledges additions that it does not make',
+    'wears-its-thread': 'the server ignores additions from its third life in the same thread on',
     'fails-at-first':
       'the server ignores additions until the results folder, the last argument of `labrys`, has a run',
     'fails-at-last': 'the server ignores additions once that folder has a run',

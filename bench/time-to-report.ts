@@ -1,0 +1,118 @@
+/**
+ * How soon a swarm of a Node program reports its violation, beside an earlier version: `npm run bench -- time-to-report [COMMIT] [CASE...]`.
+ * The cases are `example`, `store` and `shrink`, which needs `example`. Both versions test the same files, which are those of the earlier one.
+ * All figures are processor time, of the command and of the processes that it has waited for. It needs Linux.
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { cpSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { checkOut } from '../test/earlier.ts';
+import { timeCommand } from './commands.ts';
+
+const [commit = '00e223c5', ...cases] = process.argv.slice(2);
+const isWanted = (name: string): boolean => cases.length === 0 || cases.includes(name);
+const TICKS_PER_SECOND = 100;
+const SWARMS = {
+  example: './labrys/my-system.mts --time 180s --seed 5',
+  store: './store/store-system.ts --seed 1 --bug snapshot-no-sync',
+};
+
+using project = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+const cwd = project.path;
+const earlier = checkOut(commit);
+const versions = { earlier: earlier.folder, now: join(import.meta.dirname, '..') };
+type Version = keyof typeof versions;
+const binOf = (version: Version): string => join(versions[version], 'harness/cli/bin.js');
+
+function processorSeconds(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) / TICKS_PER_SECOND;
+}
+
+/** Runs a swarm that must find a violation. The shell outlives it, so that the total can be read. */
+async function runSwarm(version: Version, name: keyof typeof SWARMS) {
+  const results = `${version}-${name}`;
+  const words = [
+    'test',
+    ...SWARMS[name].split(' '),
+    '--runtime',
+    'sim',
+    '--nemesis',
+    'swarm',
+    '--results',
+    results,
+  ];
+  const script = '"$@" & echo "pid $!"; wait $!; echo "exit $?"; read _';
+  const shell = spawn('sh', ['-c', script, '-', process.execPath, binOf(version), ...words, '--quiet'], {
+    cwd,
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  let output = '';
+  let [reported, total] = [Number.NaN, Number.NaN];
+  shell.stdout.setEncoding('utf8').on('data', (text: string) => {
+    output += text;
+    const hasEnded = /^exit \d+$/m.test(output);
+    if (hasEnded) total = processorSeconds(shell.pid as number);
+    if (Number.isNaN(reported) && output.includes('index.html'))
+      try {
+        reported = hasEnded ? total : processorSeconds(Number(/^pid (\d+)/m.exec(output)?.[1]));
+      } catch {
+        // It has just ended, and the shell is about to say so.
+      }
+    if (hasEnded) shell.stdin.end();
+  });
+  await once(shell, 'close');
+  if (!/^exit 1$/m.test(output)) throw new Error(`${version} has found no violation in ${name}:\n${output}`);
+  const [history = ''] = globSync(`${results}/*/history.jsonl`, { cwd });
+  return {
+    reported,
+    total,
+    hash: createHash('sha256')
+      .update(readFileSync(join(cwd, history)))
+      .digest('hex'),
+  };
+}
+
+function shrink(version: Version): number {
+  // Each shrinks its own run, in case a seed gives another history now.
+  const [plan = ''] = globSync(`${version}-example/*/plan.json`, { cwd });
+  const words = ['shrink', join(plan, '..'), '--results', `${version}-shrunk`];
+  const { status, output, seconds } = timeCommand([process.execPath, binOf(version), ...words], { cwd });
+  if (status !== 0) throw new Error(`${version} has not shrunk its run:\n${output}`);
+  console.log(`  ${version}: ${/^.* → .*$/m.exec(output)?.[0]}`);
+  return seconds;
+}
+
+const compare = (what: string, before: number, now: number): void =>
+  console.log(
+    `${what}: ${before.toFixed(1)} s at ${commit}, ${now.toFixed(1)} s now: ${(before / now).toFixed(2)} ×`,
+  );
+
+try {
+  execFileSync(process.execPath, [binOf('earlier'), 'init', 'http'], { cwd, stdio: 'ignore' });
+  cpSync(join(earlier.folder, 'harness/simulation/programs/testing'), join(cwd, 'store'), {
+    recursive: true,
+  });
+  // The first run of each version fills its cache of compiled code.
+  for (const version of ['earlier', 'now'] as const)
+    timeCommand(
+      [
+        process.execPath,
+        binOf(version),
+        ...'test ./store/store-system.ts --runtime sim --time 1s'.split(' '),
+      ],
+      { cwd },
+    );
+  for (const name of (['example', 'store'] as const).filter(isWanted)) {
+    const [before, now] = [await runSwarm('earlier', name), await runSwarm('now', name)];
+    compare(`${name}, until the report`, before.reported, now.reported);
+    compare(`${name}, the whole command`, before.total, now.total);
+    console.log(`  the histories ${before.hash === now.hash ? 'are the same' : 'differ'}`);
+  }
+  if (isWanted('shrink')) compare('shrinking the example', shrink('earlier'), shrink('now'));
+} finally {
+  earlier.remove();
+}

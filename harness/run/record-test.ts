@@ -1,0 +1,92 @@
+/** Runs with a folder. */
+import { rmSync } from 'node:fs';
+import type { PreparedTest } from '../plan/prepare.ts';
+import type { TestOptions } from '../plan/test-options.ts';
+import { replacePlan } from '../record/plan-file.ts';
+import type { Plan } from '../record/plan.ts';
+import { plural } from '../report/format.ts';
+import { localCommand } from '../support/hints.ts';
+import { writeFailure } from '../support/inspect-error.ts';
+import { interrupts } from '../support/interrupt.ts';
+import { ResultFiles } from './folder-store.ts';
+import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
+import { hasSameHistory, runAgain, type TriedRun } from './thread-policy.ts';
+
+/** A run with a folder. */
+export type RecordedRun = Run & { readonly folder: string };
+
+/** {@link runTest} with a folder, and with the signals of this process as its interrupts. It first prints how to repeat it. */
+export async function recordTest(
+  prepared: PreparedTest,
+  { results = 'results', keepData }: TestOptions,
+  observer: Observer,
+  more: Pick<RunOptions, 'began' | 'needsMap'> = {},
+): Promise<RecordedRun> {
+  const { print } = observer;
+  // Not before: a file that hangs while it is loaded must end with the first signal.
+  using interrupted = interrupts(print);
+  const onStart = (plan: Plan): void => {
+    observer.onStart?.(plan);
+    const { run, nodes, runtime, faults, seed, reproduce } = plan;
+    print(
+      `${run}: ${plural(nodes.length, 'node')} on ${runtime}, ${plural(faults.length, 'fault')}, seed ${seed}`,
+    );
+    for (const line of prepared.unavailableFaults) print(`unavailable: ${line}`);
+    print(`to repeat it: ${localCommand(reproduce)}`);
+  };
+  const options = { results, keepData, ...more, observer: { ...observer, onStart }, interrupts: interrupted };
+  return (await runTest(prepared, options)) as RecordedRun;
+}
+
+/**
+ * Records a violation that a search has found in a Node program, and confirms it.
+ *
+ * The test is first recorded in reused threads, which is quick. That run is marked as unconfirmed, and is not added to the trend. The
+ * test then runs in new threads, where each start of a program takes a fraction of a second. Equal histories confirm the violation, and
+ * also show that the seed repeats it. Otherwise the folder is removed, and this returns `undefined`. A run that is interrupted stays unconfirmed.
+ *
+ * @param found the search's run of the same test. If it had only new threads, it is the confirmation.
+ */
+export async function recordConfirmed(
+  prepared: PreparedTest,
+  found: TriedRun | undefined,
+  options: TestOptions,
+  observer: Observer,
+  { began = performance.now(), needsMap }: Pick<RunOptions, 'began' | 'needsMap'> = {},
+): Promise<RecordedRun | undefined> {
+  prepared.environment.reuseThreads?.();
+  const onVerdict: Observer['onVerdict'] = (known) =>
+    void (known.result.verdict === 'violation' && observer.onVerdict?.(known));
+  const run = await recordTest(
+    { ...prepared, plan: { ...prepared.plan, unconfirmed: true } },
+    options,
+    { ...observer, onVerdict },
+    { began, needsMap },
+  );
+  if (run.interrupted) return run;
+  if (run.result.verdict === 'violation') {
+    observer.onUnconfirmed?.(run);
+    observer.print('Confirming the violation in new threads.');
+    const fresh = found?.hasReused === false ? found : await runAgain(prepared, 'new');
+    if (fresh.result.verdict === 'violation' && hasSameHistory(run, fresh))
+      return markConfirmed(run, observer, began);
+    observer.onWithdrawn?.();
+  }
+  rmSync(run.folder, { recursive: true, force: true });
+  return undefined;
+}
+
+/** Writes the files of a run again without the mark, and adds it to the trend. A failure to write them does not hide the violation. */
+async function markConfirmed(run: RecordedRun, { print }: Observer, began: number): Promise<RecordedRun> {
+  const { unconfirmed: _, ...plan } = run.plan;
+  const { unconfirmed: __, ...result } = run.result;
+  try {
+    replacePlan(run.folder, plan);
+  } catch (error) {
+    print(`The plan in ${run.folder} cannot be written: ${writeFailure(error)}`);
+  }
+  const files = new ResultFiles(run.folder, print);
+  files.keep(plan, result, (performance.now() - began) / 1000);
+  await files.report(plan, result, { history: run.history, marks: run.marks });
+  return { ...run, plan, result };
+}

@@ -1,0 +1,170 @@
+/**
+ * When a search may run Node programs in the threads of earlier runs, where their code is compiled already.
+ *
+ * A program could leave something behind in its thread. That could hide a bug, so some tests are run twice and compared. It could also
+ * look like a bug, so only a run in new threads may accuse a program. Once two histories differ, threads are not reused any more.
+ * See docs/decisions/0015-node-programs-are-simulated-below-nodes-library.md.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Outcome } from '../plan/divide-swarm.ts';
+import type { PreparedTest } from '../plan/prepare.ts';
+import { selectRuntime } from '../plan/select-runtime.ts';
+import { runTest, type Run, type RunOptions } from './run-test.ts';
+
+/** One test in this many is a sample, beginning with the first. */
+const SAMPLE_EVERY = 100;
+/** In a sample, this many starts of each program get a new thread before threads are reused. */
+const NEW_STARTS = 4;
+
+/** What a search knows about reused threads, for one system with one set of settings. */
+export interface Knowledge {
+  /** How many tests have run. */
+  readonly tests: number;
+  /** Whether a program has restarted in some test, and whether such a test has been a sample. */
+  readonly restarts: 'none' | 'seen' | 'sampled';
+  /** The kinds of bad outcome that a run in new threads has confirmed. */
+  readonly confirmed: readonly Attempt['outcome'][];
+}
+
+/** The first run of a test. */
+export interface Attempt {
+  /** `harmless`: it passed or was undecided. `failure`: it could not run, or threw an error. */
+  readonly outcome: 'harmless' | 'violation' | 'crash' | 'failure';
+  /** Whether any program started in the thread of an earlier one. */
+  readonly hasReused: boolean;
+}
+
+/** `compare` runs the test again in reused threads only, and accepts the first run if both have the same history. */
+export type Decision = 'accept' | 'compare' | 'repeat in new threads';
+
+/** Whether the next test is a sample: its programs start in new threads at first, so that it can be compared with a run in reused ones. */
+export const isSample = ({ tests, restarts }: Knowledge): boolean =>
+  tests % SAMPLE_EVERY === 0 || restarts === 'seen';
+
+/**
+ * Decides what follows the first run of a test.
+ *
+ * @param known what was known before the test
+ * @param defersViolations whether the caller confirms a violation itself before it accuses the program
+ */
+export function decide(
+  known: Knowledge,
+  { outcome, hasReused }: Attempt,
+  defersViolations: boolean,
+): Decision {
+  if (outcome === 'violation' && defersViolations) return 'accept';
+  if (outcome === 'failure') return hasReused ? 'repeat in new threads' : 'accept';
+  if (outcome !== 'harmless' && hasReused && !known.confirmed.includes(outcome))
+    return 'repeat in new threads';
+  return isSample(known) ? 'compare' : 'accept';
+}
+
+/** A run in memory. */
+export interface TriedRun extends Run {
+  /** Whether any program started in the thread of an earlier one. Such a run alone must not accuse it. */
+  readonly hasReused: boolean;
+}
+
+const NOTHING_KNOWN: Knowledge = { tests: 0, restarts: 'none', confirmed: [] };
+
+/** Runs the tests of one search in memory, as {@link decide} says. Systems without threads, such as those on the kit, simply run once. */
+export class ThreadPolicy {
+  readonly #defersViolations: boolean;
+  /** By system and settings. */
+  readonly #known = new Map<string, Knowledge>();
+  #isDistrusted = false;
+
+  /** @param defersViolations the caller confirms a violation itself, with {@link recordConfirmed} */
+  constructor({ defersViolations = false } = {}) {
+    this.#defersViolations = defersViolations;
+  }
+
+  /** Whether this test may run in reused threads. */
+  reusesThreads({ environment }: PreparedTest): boolean {
+    return environment.reuseThreads !== undefined && !this.#isDistrusted;
+  }
+
+  /** Uses only new threads from now on. */
+  distrust(): void {
+    this.#isDistrusted = true;
+  }
+
+  /** {@link runTest} in memory, for one of many tests of a system. */
+  async tryTest(
+    prepared: PreparedTest,
+    options: Pick<RunOptions, 'needsMap'> = { needsMap: false },
+  ): Promise<TriedRun> {
+    const key = JSON.stringify([prepared.plan.system, prepared.settings]);
+    const known = this.#known.get(key) ?? NOTHING_KNOWN;
+    const reuse = this.#isDistrusted
+      ? undefined
+      : prepared.environment.reuseThreads?.(isSample(known) ? NEW_STARTS : 0);
+    if (reuse === undefined) return { ...(await runTest(prepared, options)), hasReused: false };
+
+    const first = await runTest(prepared, options).catch((error: unknown) => {
+      if (reuse.threads === 0) throw error;
+      return undefined;
+    });
+    const attempt = { outcome: kindOf(first), hasReused: reuse.threads > 0 };
+    const decision = decide(known, attempt, this.#defersViolations);
+    this.#known.set(key, after(known, attempt, decision, reuse.hasRestarts));
+
+    if (first !== undefined && decision !== 'repeat in new threads') {
+      const accepted = { ...first, hasReused: attempt.hasReused };
+      if (decision === 'accept') return accepted;
+      const second = await runAgain(prepared, 'reused', options).catch(() => undefined);
+      if (hasSameHistory(first, second)) return accepted;
+      this.distrust();
+      if (!attempt.hasReused) return accepted;
+    }
+    const fresh = await runAgain(prepared, 'new', options);
+    if (!hasSameHistory(fresh, first)) this.distrust();
+    return { ...fresh, hasReused: false };
+  }
+}
+
+/** What is known after a test, provided that its runs had the same history. Otherwise nothing of this is used again. */
+function after(known: Knowledge, { outcome }: Attempt, decision: Decision, hasRestarts: boolean): Knowledge {
+  const isChecked = decision !== 'accept';
+  const isFirstRestart = hasRestarts && known.restarts === 'none';
+  return {
+    tests: known.tests + 1,
+    restarts: hasRestarts && isChecked ? 'sampled' : isFirstRestart ? 'seen' : known.restarts,
+    confirmed:
+      decision === 'repeat in new threads' ? [...new Set([...known.confirmed, outcome])] : known.confirmed,
+  };
+}
+
+/** The verdict of a run, and whether a node has crashed although that is not allowed. */
+export const outcomeOf = ({ plan, result, marks }: Run): Required<Outcome> => ({
+  verdict: result.verdict,
+  hasCrashed: !plan.requires.allowCrashes && marks.some(({ name }) => name === 'crash'),
+});
+
+function kindOf(run: Run | undefined): Attempt['outcome'] {
+  if (run === undefined || run.failure !== undefined) return 'failure';
+  const { verdict, hasCrashed } = outcomeOf(run);
+  if (verdict === 'violation') return 'violation';
+  if (verdict === 'could-not-run') return 'failure';
+  return hasCrashed ? 'crash' : 'harmless';
+}
+
+/** Runs a test that has run before once more, in memory. */
+export async function runAgain(
+  prepared: PreparedTest,
+  threads: 'new' | 'reused',
+  options: Pick<RunOptions, 'needsMap'> = { needsMap: false },
+): Promise<Run> {
+  const { plan, system, settings } = prepared;
+  const environment = await selectRuntime(system, plan.system, plan.seed, settings);
+  if (threads === 'reused') environment.reuseThreads?.();
+  return runTest({ ...prepared, environment }, options);
+}
+
+/** Whether two runs have the same history, byte for byte. */
+export const hasSameHistory = (run: Run, other: Run | undefined): boolean =>
+  other !== undefined && Buffer.compare(bytesOf(run), bytesOf(other)) === 0;
+
+const bytesOf = ({ source }: Run): Uint8Array =>
+  typeof source === 'string' ? readFileSync(join(source, 'history.jsonl')) : source;
