@@ -36,7 +36,12 @@ export function application(definition: Application): ClientBinding {
     hasProperties: true,
     pace: () => ({ rate: RATE, deadlineMs: DEADLINE_MS }),
     main: (options) =>
-      new Traffic(Object.keys(definition.actions), invariants, options['callsPerKey'] as number),
+      new Traffic(
+        Object.keys(definition.actions),
+        invariants,
+        options['callsPerKey'] as number,
+        definition.idempotent,
+      ),
     final: (_, __, main) => new FinalChecks(invariants, main instanceof Traffic ? [...main.keys] : []),
     // The longer the load lasts, the more keys there are to check.
     finalWaitMs: (_, loadMs = 0) => longestWaitMs + invariants.length * loadMs + 60_000,

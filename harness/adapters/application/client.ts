@@ -25,7 +25,10 @@ export async function startApplication(
   const perform = async (action: string, node: string, { key, signal }: Call): Promise<unknown> => {
     const end = log.begin(action, key);
     try {
-      const context = { ...servicesFor(services, random.fork(`${action} ${key} ${log.size}`), signal), node };
+      const stream = definition.idempotent?.includes(action)
+        ? `${action} ${key}`
+        : `${action} ${key} ${log.size}`;
+      const context = { ...servicesFor(services, random.fork(stream), signal), node };
       const result = await recordable(await definition.actions[action]?.({ ...context, key: String(key) }));
       end('ok', result);
       return result;

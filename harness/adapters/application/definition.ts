@@ -19,6 +19,7 @@ function refuse(problem: string): never {
 export function invariantsOf({
   actions = {},
   invariants = {},
+  idempotent = [],
 }: Partial<Application>): readonly NamedInvariant[] {
   const [actionNames, names] = [Object.keys(actions), Object.keys(invariants)];
   if (actionNames.length === 0) refuse('it needs at least one function in `actions`');
@@ -29,6 +30,8 @@ export function invariantsOf({
     if (typeof actions[name] !== 'function') refuse(`the action ${name} is not a function`);
     if (names.includes(name)) refuse(`${name} is the name of both an action and an invariant`);
   }
+  for (const name of idempotent)
+    if (!actionNames.includes(name)) refuse(`\`idempotent\` names ${name}, which is not an action`);
   return Object.entries(invariants).map(([name, invariant]): NamedInvariant => {
     const { always, eventually, within, forEachKey, ...others } = { ...invariant } as Record<string, unknown>;
     const subject = `the invariant “${name}”`;

@@ -8,6 +8,9 @@ const CHECK_SHARE = 0.3;
 /** An invariant is evaluated for one of the keys on which the last so many actions have ended. */
 const RECENT = 8;
 
+/** The share of the calls of an idempotent action that are sent a second time at once. */
+const DUPLICATE_SHARE = 0.25;
+
 /** The main phase: actions on ever new keys, and between them the invariants that must always hold. */
 export class Traffic implements OperationGenerator<Operations> {
   /** The keys on which an action has been invoked. `labrys shrink` leaves out some of the actions that were generated. */
@@ -16,31 +19,47 @@ export class Traffic implements OperationGenerator<Operations> {
   readonly #always: readonly Property[];
   readonly #callsPerKey: number;
   readonly #recent: Key[] = [];
+  readonly #idempotent: readonly string[];
+  /** The calls that are to be sent again next. */
+  readonly #repeats: Next[] = [];
+  /** The calls that have been sent again because they had no answer, as `action key`. Each is repeated only once. */
+  readonly #retried = new Set<string>();
   #calls = 0;
 
-  constructor(actions: readonly string[], invariants: readonly Property[], callsPerKey: number) {
+  constructor(
+    actions: readonly string[],
+    invariants: readonly Property[],
+    callsPerKey: number,
+    idempotent: readonly string[] = [],
+  ) {
+    this.#idempotent = idempotent;
     this.#actions = actions;
     this.#always = invariants.filter(({ kind }) => kind === 'always');
     this.#callsPerKey = callsPerKey;
   }
 
   next({ random }: Turn): Next {
+    if (this.#repeats.length > 0) return this.#repeats.shift() as Next;
     if (this.#always.length > 0 && random.fraction() < CHECK_SHARE) {
       const { name, forEachKey } = random.pick(this.#always);
       if (!forEachKey) return { f: name } as Next;
       const key = this.#recent[random.below(this.#recent.length)];
       if (key !== undefined) return { f: name, key } as Next;
     }
-    return {
-      f: random.pick(this.#actions),
-      key: `k${Math.floor(this.#calls++ / this.#callsPerKey)}`,
-    } as Next;
+    const f = random.pick(this.#actions);
+    const call = { f, key: `k${Math.floor(this.#calls++ / this.#callsPerKey)}` } as Next;
+    if (this.#idempotent.includes(f) && random.fraction() < DUPLICATE_SHARE) this.#repeats.push(call);
+    return call;
   }
 
   observe({ type, f, key }: Observation<Operations>): void {
     if (key === undefined || !this.#actions.includes(f as string)) return;
     if (type === 'invoke') this.keys.add(key);
     else if (this.#recent.push(key) > RECENT) this.#recent.shift();
+    if (type !== 'info' || !this.#idempotent.includes(f as string) || this.#retried.has(`${f} ${key}`))
+      return;
+    this.#retried.add(`${f} ${key}`);
+    this.#repeats.push({ f, key } as Next);
   }
 }
 

@@ -92,4 +92,9 @@ export interface Application {
    * The default is 1, and `--with callsPerKey=3` overrides it.
    */
   readonly callsPerKey?: number;
+  /**
+   * The actions that are safe to repeat, for example because they send the key as an idempotency key. Some of their calls are sent twice,
+   * either at once or after the first one has ended without an answer. Both calls get the same key and the same random numbers.
+   */
+  readonly idempotent?: readonly string[];
 }
