@@ -44,7 +44,7 @@ const lostReply: Fault = {
     if (evidence.outcome === 'skipped') return { ...nothing(evidence.reason), heal: restore };
     return {
       what: `${share === 1 ? 'all' : `${percent(share)} of the`} ${replies} are lost`,
-      nodes: nodesOn(links),
+      nodes: nodesOn(context, links),
       disables: {},
       evidence,
       heal: once(async () => {

@@ -25,6 +25,7 @@ services:
         cd /var/lib/postgresql && PATH=$$(echo /usr/lib/postgresql/*/bin):$$PATH
         test -d shop || { initdb --no-sync shop && echo 'host all all all trust' >> shop/pg_hba.conf; }
         exec postgres -D shop -h '*'
+    volumes: [/var/lib/postgresql]
     expose: [5432]
     healthcheck: { test: pg_isready -h 127.0.0.1, interval: 1s, retries: 120 }
   queue:

@@ -4,11 +4,11 @@ import { defineComposeSystem } from 'labrys';
 import { application } from 'labrys/application';
 
 const shop = application({
-  // Each customer clicks twice.
-  callsPerKey: 2,
   actions: {
     order: ({ key, fetch }) => fetch(`http://api/orders/${key}`, { method: 'POST' }),
   },
+  // A customer may click twice, or try again after a timeout.
+  idempotent: ['order'],
   invariants: {
     'each order is charged exactly once': {
       forEachKey: true,
@@ -30,7 +30,7 @@ const shop = application({
 
 export default defineComposeSystem({
   name: 'shop',
-  // Faults affect these services. The payment provider is left alone.
+  // These services can fail. The payment provider stays up, but its replies can be lost.
   compose: { file: join(import.meta.dirname, 'compose.yml'), nodes: ['api', 'worker', 'db', 'queue'] },
   clients: [shop],
 });

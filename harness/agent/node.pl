@@ -10,6 +10,7 @@
 #   signal NAME PID...            send a signal: KILL, STOP, CONT, USR1, USR2
 #   write-file PID PATH CONTENT   write a file in PID's root folder, and create missing folders. New ones get the owner and the
 #                                 rights of their folder. A file is executable only if it begins with #!.
+#   make-folder PID PATH          create a folder in the same way
 #   read-file PID PATH            -> ok CONTENT
 #   filter (NAME SCRIPT)...       execute the commands of nft, separated by `;`, in the namespace NAME, in one transaction
 #   namespace-path NAME           -> ok PATH, for other programs on the machine. Unlike /proc/PID/ns/net, it outlives the
@@ -109,18 +110,36 @@ sub send_signal {
 sub write_file {
     my ($pid, $path, $text) = (shift, map { decode($_) } @_);
     return in_root_of($pid, sub {
-        my ($parent, @folder) = ('', stat '/');
-        my $inherit = sub { chown(@folder[4, 5], $_[0]); chmod($_[1] & $folder[2], $_[0]) };
-        for my $name (split m{/}, $path =~ s{/[^/]*$}{}r) {
-            if (mkdir $parent .= "$name/") { $inherit->($parent, 0777) } elsif (!$!{EEXIST}) { die "$parent: $!\n" }
-            @folder = stat $parent;
-        }
+        my @folder = make_folders($path =~ s{/[^/]*$}{}r);
         my $is_new = !-e $path;
         open(my $file, '>:raw', $path) or die "$path: $!\n";
-        $inherit->($file, $text =~ /^#!/ ? 0777 : 0666) if $is_new;
+        inherit(\@folder, $file, $text =~ /^#!/ ? 0777 : 0666) if $is_new;
         print {$file} $text and close $file or die "$path: $!\n";
         return '';
     });
+}
+
+sub make_folder {
+    my ($pid, $path) = @_;
+    in_root_of($pid, sub { make_folders(decode($path)); '' });
+    return;
+}
+
+# Creates the missing folders of a path, and returns the `stat` of the last one.
+sub make_folders {
+    my ($parent, @folder) = ('', stat '/');
+    for my $name (split m{/}, $_[0]) {
+        if (mkdir $parent .= "$name/") { inherit(\@folder, $parent, 0777) } elsif (!$!{EEXIST}) { die "$parent: $!\n" }
+        @folder = stat $parent;
+    }
+    return @folder;
+}
+
+# Gives a new file the owner of the folder with this `stat`, and those of the given rights that the folder has.
+sub inherit {
+    my ($folder, $file, $rights) = @_;
+    chown(@$folder[4, 5], $file);
+    chmod($rights & $folder->[2], $file);
 }
 
 sub read_file {
@@ -178,6 +197,6 @@ unshift @main::undo, sub {
 return {
     container => \&container, 'container-processes' => \&container_processes,
     hold => \&hold, adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
-    'write-file' => \&write_file, 'read-file' => \&read_file, finish => sub { exit 0 },
+    'make-folder' => \&make_folder, 'write-file' => \&write_file, 'read-file' => \&read_file, finish => sub { exit 0 },
     'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },
 };

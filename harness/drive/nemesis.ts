@@ -544,6 +544,13 @@ export class Nemesis {
     return fault;
   }
 
+  /** See {@link FaultContext.turn}. */
+  #turnOf({ fault, number }: ScheduledFault): number {
+    const { faults, seed } = this.#request.plan;
+    const earlier = faults.filter((other) => other.fault === fault && other.number < number);
+    return seeded(seed).fork('turns').below(1000) + earlier.length;
+  }
+
   #contextFor(scheduled: DueFault, signal: AbortSignal): FaultContext {
     const { cluster, system, time, monitor, eventsOf, restart, features, scenario } = this.#request;
     const { random, quorum, targets = cluster.nodes } = scheduled;
@@ -555,6 +562,7 @@ export class Nemesis {
       cut: this.#cut,
       shape: this.#shape,
       random,
+      turn: this.#turnOf(scheduled),
       time,
       signal,
       quorum,

@@ -91,3 +91,27 @@ test.each([
 ])('--nemesis %s is refused', async (nemesis, message) => {
   await expect(prepare('raft', { runtime: 'sim', time: 5000, nemesis })).rejects.toThrow(message);
 });
+
+test('the swarm of an application has short faults on one service or link at a time', async () => {
+  const system = join(import.meta.dirname, '../adapters/application/testing/system.ts');
+  for (let seed = 1; seed <= 5; seed++) {
+    const options = { runtime: 'local', nemesis: 'swarm', seed } as const;
+    const { plan } = await prepare(system, options, { checkMachine: false });
+    expect(plan.faults.map(({ fault, variant }) => `${fault}:${variant}`)).toEqual(
+      expect.arrayContaining([
+        'kill:service',
+        'pause:service',
+        'partition:link',
+        'reset:link',
+        'lost-reply:link',
+      ]),
+    );
+    expect(new Set(plan.faults.map(({ variant }) => variant))).toEqual(new Set(['link', 'service']));
+    for (const [i, { atMs, durationMs }] of plan.faults.entries()) {
+      expect(durationMs).toBeLessThan(4000);
+      expect(atMs + durationMs).toBeLessThan(plan.faults[i + 1]?.atMs ?? Infinity);
+    }
+    const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
+    expect((await prepare(system, again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
+  }
+});

@@ -64,6 +64,8 @@ export async function prepare(
       : { name: runtime.name, subject: runtime.subject, capabilities: runtime.capabilities },
     traits,
     nodes,
+    // With one node, the application itself must fail, as it does in a swarm of any other system.
+    isApplication: load.workload.hasProperties && !traits.hasVirtualTime && nodes > 1,
     workloadIntolerantOf: load.workload.intolerantOf ?? [],
   });
   const faults = new Map(selected.chosen.map(({ fault }) => [fault.name, fault]));

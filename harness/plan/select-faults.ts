@@ -1,5 +1,5 @@
 import { UsageError } from '../errors.ts';
-import { isScenario, type Fault } from '../fault.ts';
+import { APPLICATION_VARIANTS, isScenario, type Fault } from '../fault.ts';
 import type { Capability, Runtime } from '../runtime.ts';
 import { intolerancesOf } from '../system.ts';
 import type { RuntimeTraits } from '../traits.ts';
@@ -8,7 +8,7 @@ import { loadNamedFaults, type ChosenFault } from './named-faults.ts';
 import { isKeyword, parseNemesis } from './parse.ts';
 import type { ResolvedTest } from './resolve-test.ts';
 import { supportedFaults } from './supported-faults.ts';
-import { drawFaults, swarmTarget } from './swarm.ts';
+import { drawFaults, drawForApplication, swarmTarget } from './swarm.ts';
 
 /** The faults that `--nemesis` selects. */
 export interface SelectedFaults {
@@ -26,6 +26,8 @@ export interface FaultTarget {
   readonly runtime: Pick<Runtime, 'name' | 'subject' | 'capabilities' | 'whyUnavailable'>;
   readonly traits: RuntimeTraits;
   readonly nodes: number;
+  /** Whether the test runs a user's own actions or commands against several real nodes. */
+  readonly isApplication?: boolean;
   /** See {@link Workload.intolerantOf}. */
   readonly workloadIntolerantOf: readonly Capability[];
 }
@@ -87,6 +89,12 @@ async function forSwarm(
       ? needs.includes('disk')
       : traits.hasVirtualTime && nodes === 1 && needs.includes('shape');
   const useful = supported.filter((fault) => !isIdle(fault)).map((fault) => asIncluded(fault));
+  if (target.isApplication)
+    return useful.flatMap(({ fault }) =>
+      [...fault.variants, ...(fault.namedVariants ?? [])]
+        .filter((variant) => APPLICATION_VARIANTS.includes(variant))
+        .map((variant) => asIncluded(fault, variant)),
+    );
   if (!test.system.monotonicLeases) return useful;
   // Such a system keeps the workload's guarantees under a wrong wall clock, even if they depend on time.
   const others = faults.filter((fault) => !supported.includes(fault));
@@ -102,7 +110,7 @@ async function forSwarm(
 function drawSwarm(
   candidates: readonly ChosenFault[],
   { options }: ResolvedTest,
-  { traits, nodes }: FaultTarget,
+  { traits, nodes, isApplication }: FaultTarget,
 ): SelectedFaults {
   const upgrading = candidates.find(({ fault }) => fault.needs.includes('upgrade'));
   if (upgrading)
@@ -112,7 +120,9 @@ function drawSwarm(
   const faults = [...new Set(candidates.map(({ fault }) => fault))].filter(
     ({ minNodes = 1 }) => minNodes <= nodes,
   );
-  const drawn = drawFaults(faults, options.seed, swarmTarget(traits), nodes);
+  const drawn = isApplication
+    ? drawForApplication(faults, options.seed, nodes)
+    : drawFaults(faults, options.seed, swarmTarget(traits), nodes);
   return {
     chosen: candidates.filter(({ fault }) => drawn.includes(fault)),
     kinds: faults.filter((fault) => !isScenario(fault)).map(({ name }) => name),

@@ -35,10 +35,7 @@ export function drawFaults(
   const scenarios = supported.filter(isScenario);
   const plain = supported.filter((fault) => !isScenario(fault));
   const test = { nodes, isSimulated: target !== 'real' };
-  const weightOf = (fault: Fault): number => {
-    const { swarmWeight = DEFAULT_WEIGHT[isScenario(fault) ? 'scenario' : 'plain'] } = fault;
-    return typeof swarmWeight === 'number' ? swarmWeight : swarmWeight(test);
-  };
+  const weightOf = (fault: Fault): number => weightIn(test, fault);
   if (scenarios.length > 0 && (plain.length === 0 || wantsScenario(seed, target))) {
     const hasElections = scenarios.some(({ needsFeatures }) => needsFeatures?.includes('leaders'));
     // With elections, the others make up for most mistakes of a node that crashes, unless cuts shift the majority.
@@ -48,4 +45,28 @@ export function drawFaults(
   }
   const mix = plain.filter((fault) => random.fraction() < weightOf(fault));
   return mix.length > 0 || plain.length === 0 ? mix : [pickWeighted(plain, weightOf, random)];
+}
+
+/** For an application, a fault of at least this weight is part of every test. */
+const ESSENTIAL_WEIGHT = 1 / 3;
+
+/**
+ * Draw the faults for a test of an application. They come one at a time and cannot mask each other, so each test has all the common
+ * ones, and some of the others.
+ */
+export function drawForApplication(
+  supported: readonly Fault[],
+  seed: number,
+  nodes: number,
+): readonly Fault[] {
+  const random = seeded(seed).fork('swarm');
+  return supported.filter((fault) => {
+    const weight = weightIn({ nodes, isSimulated: false }, fault);
+    return random.fraction() < weight || weight >= ESSENTIAL_WEIGHT;
+  });
+}
+
+function weightIn(test: { readonly nodes: number; readonly isSimulated: boolean }, fault: Fault): number {
+  const { swarmWeight = DEFAULT_WEIGHT[isScenario(fault) ? 'scenario' : 'plain'] } = fault;
+  return typeof swarmWeight === 'number' ? swarmWeight : swarmWeight(test);
 }

@@ -1,10 +1,10 @@
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Blueprint, Capability, Cluster, Member, Network, Recipe, Runtime } from '../runtime.ts';
+import type { Blueprint, Capability, Cluster, Member, Network, Node, Recipe, Runtime } from '../runtime.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
-import { PlacedNetwork } from './network.ts';
+import { PlacedNetwork, type NodeEnd } from './network.ts';
 import { byPort, ExistingNode, PlacedNode, type NodeRequest } from './node.ts';
 import { nodeFolder } from './output.ts';
 import { inContainer, type Place } from './place.ts';
@@ -30,7 +30,7 @@ const mechanisms: Runtime['mechanisms'] = {
 
 /**
  * Returns the places of a run, in the order of its nodes. Adds everything that it creates to `resources`, so that it can be removed
- * after a failure at any point. `setCuts` is how to cut links, by default {@link filteredLinks}.
+ * after a failure at any point. `setCuts` is how to cut links, by default {@link filteredLinks}. For `bystanders`, see {@link Network.bystanders}.
  */
 export type FindPlaces = (
   blueprint: Blueprint,
@@ -38,7 +38,11 @@ export type FindPlaces = (
   signal: AbortSignal,
   assertions: AssertionFiles,
 ) => Promise<
-  { readonly places: readonly Place[]; readonly setCuts?: Network['setCuts'] } & Pick<Cluster, 'services'>
+  {
+    readonly places: readonly Place[];
+    readonly bystanders?: readonly NodeEnd[];
+    readonly setCuts?: Network['setCuts'];
+  } & Pick<Cluster, 'services'>
 >;
 
 /** A runtime whose nodes have places. Runtimes differ only in how they find them. */
@@ -57,10 +61,11 @@ async function startCluster(blueprint: Blueprint, signal: AbortSignal, find: Fin
     const {
       places,
       services,
-      setCuts = filteredLinks(places),
+      bystanders = [],
+      setCuts = filteredLinks([...places, ...bystanders]),
     } = await find(blueprint, resources, signal, assertions);
     signal.throwIfAborted();
-    const network = resources.use(new PlacedNetwork(places, setCuts));
+    const network = resources.use(new PlacedNetwork(places, setCuts, bystanders));
     const started = await startNodes(blueprint, places, resources, signal, assertions);
     const machines = places.flatMap(({ machine, clients }) => [machine, clients.machine]);
     const lost = AbortSignal.any(machines.map(({ agent }) => agent.gone));
@@ -108,6 +113,11 @@ async function startNodes(
   if (places.some(({ restarter }) => restarter)) {
     const nodes = requests.map((request) => new ExistingNode(request));
     for (const { clock } of nodes) resources.use(clock);
+    if (failingDisks) {
+      // The files that the engine has copied from the images, and those of the first start, were written before the test.
+      await eachOf(nodes, async ({ disk }) => await disk?.markDurable());
+      killBeforeUnmounting(nodes, resources);
+    }
     return { nodes };
   }
 
@@ -123,9 +133,7 @@ async function startNodes(
     await node.prepare(members);
     return node;
   });
-  // Kill the nodes before their disks are unmounted, which would cause misleading errors in their logs.
-  if (failingDisks)
-    resources.defer(async () => void (await Promise.allSettled(nodes.map((node) => node.kill()))));
+  if (failingDisks) killBeforeUnmounting(nodes, resources);
   resources.defer(async () => void (await Promise.all(nodes.map((node) => node.collectLogs()))));
   signal.throwIfAborted();
   await eachOf(nodes, (node) => node.start());
@@ -135,6 +143,11 @@ async function startNodes(
   }
   signal.throwIfAborted();
   return { nodes, keepData: async () => (await eachOf(nodes, (node) => node.keepData())).flat() };
+}
+
+/** A node that outlived its disk would write misleading errors to its log. */
+function killBeforeUnmounting(nodes: readonly Node[], resources: AsyncDisposableStack): void {
+  resources.defer(async () => void (await Promise.allSettled(nodes.map((node) => node.kill()))));
 }
 
 const withPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;

@@ -56,14 +56,17 @@ export function endOf(nodes: readonly NodeEnd[], name: string, other: string): E
  */
 export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   readonly setCuts: Network['setCuts'];
+  readonly bystanders: readonly string[];
   readonly #nodes: readonly NodeEnd[];
   readonly #shapers: ReadonlyMap<Endpoint['machine'], ShapedLinks>;
   readonly #id = Math.floor(Math.random() * 1e9);
   #trains = 0;
   #shaped: readonly ShapedLink[] = [];
 
-  constructor(nodes: readonly NodeEnd[], setCuts: Network['setCuts']) {
+  constructor(ofNodes: readonly NodeEnd[], setCuts: Network['setCuts'], bystanders: readonly NodeEnd[] = []) {
     this.setCuts = setCuts;
+    this.bystanders = bystanders.map(({ name }) => name);
+    const nodes = [...ofNodes, ...bystanders];
     this.#nodes = nodes;
     const machines = nodes.flatMap((node) => [node.machine, node.clients.machine]);
     this.#shapers = new Map(machines.map((machine) => [machine, shaperOn(machine, nodes)]));

@@ -141,6 +141,7 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
 /** A node that Labrys has not started itself: a pod that was there before the run, or a service of a compose file. */
 export class ExistingNode extends AnyNode implements Node {
   readonly restartedBy = this.place.restarter?.name;
+  readonly disk = this.place.disk;
   image = this.place.image;
   readonly install =
     this.place.install &&

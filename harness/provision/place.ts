@@ -1,4 +1,4 @@
-import type { ExitStatus, Recipe, Release } from '../runtime.ts';
+import type { ExitStatus, NodeDisk, Recipe, Release } from '../runtime.ts';
 import type { ClientRelay } from './client-relay.ts';
 import type { Machine, Start } from './machine.ts';
 import type { NodeEnd } from './network.ts';
@@ -39,6 +39,8 @@ export interface Place extends NodeEnd {
   readonly ports?: Readonly<Record<string, number>>;
   /** Its image as reports show it, if it is known. */
   readonly image?: string;
+  /** With a {@link restarter}: the disk that holds the node's volumes, if they can fail. */
+  readonly disk?: NodeDisk;
   /** Only if Labrys has not started the node itself. Its place has no hold. */
   readonly restarter?: Restarter;
 }

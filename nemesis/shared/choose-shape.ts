@@ -43,5 +43,9 @@ async function cutLinks(context: FaultContext, variant: string): Promise<Shape |
   const cut = [...calls, ...repliesTo(calls)];
   if (context.quorum === 'never' && !leaves(context, { cuts: cut }))
     return { none: `a majority must stay connected, which ${variant} does not allow, ${already(context)}` };
-  return { cut, hit: nodesOn(calls), what: `between ${endsOf(calls, 'from')} and ${endsOf(calls, 'to')}` };
+  return {
+    cut,
+    hit: nodesOn(context, calls),
+    what: `between ${endsOf(calls, 'from')} and ${endsOf(calls, 'to')}`,
+  };
 }

@@ -127,7 +127,7 @@ async function repliesOnLinks(context: FaultContext, variant: string): Promise<A
   const links = repliesTo(targets.calls);
   return {
     links,
-    names: nodesOn(links),
+    names: nodesOn(context, links),
     traffic: `traffic from ${endsOf(links, 'from')} to ${endsOf(links, 'to')}`,
   };
 }

@@ -2,7 +2,7 @@
  * The variants that aim a fault at the link between a caller and the service on which it depends:
  *
  * - `api..db` names the two ends. Each is a role, which includes the services of a compose file, or a node, or `clients`.
- * - `link` lets the seed choose one of the links that are in use.
+ * - `link` is one of the links that are in use. Successive faults take them in turn.
  * - `clients` is the links from the test's clients to every node that serves them.
  */
 import { type FaultContext, linkIn } from '../../harness/fault.ts';
@@ -12,16 +12,13 @@ import { allLinks } from './shapes.ts';
 /** The chosen links, each from the caller to its dependency, or the reason why there are none. */
 export type LinkTargets = { readonly calls: readonly Link[] } | { readonly none: string };
 
-/** How often `link` chooses a link of the clients, if the nodes also call each other. */
-const CLIENTS_SHARE = 0.2;
-
 /** Whether a variant is one of those that {@link chooseLinks} understands. */
 export const targetsLinks = (variant: string): boolean =>
   variant === 'link' || variant === CLIENTS || linkIn(variant) !== undefined;
 
 /** Choose the links that a variant names. Links of dead or paused nodes are left out, because a fault on them would have no effect. */
 export async function chooseLinks(context: FaultContext, variant: string): Promise<LinkTargets> {
-  const { nodes, impaired, random, serves } = context;
+  const { nodes, impaired, random, serves, turn } = context;
   const isUsable = ({ from, to }: Link): boolean => from !== to && !impaired.has(from) && !impaired.has(to);
   const ofClients = nodes.filter(serves).map(({ name }): Link => ({ from: CLIENTS, to: name }));
   const named = linkIn(variant);
@@ -31,17 +28,22 @@ export async function chooseLinks(context: FaultContext, variant: string): Promi
     calls = callers.flatMap((from) => callees.map((to) => ({ from, to }))).filter(isUsable);
   } else if (variant === 'link') {
     const inUse = (await context.network.connections?.()) ?? allLinks(nodes.map(({ name }) => name));
-    const ofNodes = inUse.filter(isUsable);
-    const choices =
-      calls.length > 0 && (ofNodes.length === 0 || random.fraction() < CLIENTS_SHARE) ? calls : ofNodes;
-    calls = choices.length > 0 ? [random.pick(choices)] : [];
+    // The clients count as one caller, however many nodes serve them.
+    const choices = [...inUse.filter(isUsable), ...(calls.length > 0 ? [random.pick(calls)] : [])];
+    calls = choices.length > 0 ? [choices[turn % choices.length] as Link] : [];
   }
   return calls.length > 0 ? { calls } : { none: `${variant} has no link with healthy nodes at both ends` };
 }
 
 /** A role comes before a node of the same name, because the first container of a service has the name of the service. */
-async function endsNamed({ nodes, inRole }: FaultContext, end: string): Promise<readonly string[]> {
+async function endsNamed(
+  { nodes, inRole, network: { bystanders = [] } }: FaultContext,
+  end: string,
+): Promise<readonly string[]> {
   if (end === CLIENTS) return [CLIENTS];
+  // The replicas of a service are numbered.
+  const others = bystanders.filter((name) => name === end || name.replace(/-\d+$/, '') === end);
+  if (others.length > 0) return others;
   const holders = await inRole(end, nodes);
   return (holders.length > 0 ? holders : nodes.filter(({ name }) => name === end)).map(({ name }) => name);
 }
@@ -55,6 +57,5 @@ export const endsOf = (links: readonly Link[], end: keyof Link): string =>
   [...new Set(links.map((link) => link[end]))].join(' ');
 
 /** The nodes at either end of these links. */
-export const nodesOn = (links: readonly Link[]): readonly string[] => [
-  ...new Set(links.flatMap(({ from, to }) => [from, to]).filter((end) => end !== CLIENTS)),
-];
+export const nodesOn = ({ nodes }: FaultContext, links: readonly Link[]): readonly string[] =>
+  nodes.map(({ name }) => name).filter((name) => links.some(({ from, to }) => from === name || to === name));

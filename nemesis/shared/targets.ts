@@ -36,13 +36,16 @@ export async function randomTargets(context: FaultContext, variant: string): Pro
   return { nodes: nodes.filter((node) => hit.includes(node)) };
 }
 
-/** The variant `service`: any one node of an application, as long as its clients can still reach another. */
+/** The variant `service`: the nodes of an application in turn, except for the last one that its clients can reach. */
 function oneService(
-  { serves }: FaultContext,
-  candidates: readonly Node[],
+  { nodes, serves, turn }: FaultContext,
+  allowed: readonly Node[],
   healthy: readonly Node[],
 ): Targets {
-  const node = candidates.find((one) => healthy.some((other) => other !== one && serves(other)));
+  const choices = nodes.filter(
+    (one) => allowed.includes(one) && healthy.some((other) => other !== one && serves(other)),
+  );
+  const node = choices[turn % choices.length];
   return node ? { nodes: [node] } : { none: 'the only healthy node is the one to which the clients connect' };
 }
 

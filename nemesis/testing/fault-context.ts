@@ -39,6 +39,7 @@ export function faultContexts(testbed: Testbed): {
       serves: () => true,
       time,
       random: seeded(seed),
+      turn: Math.abs(seed),
       signal: new AbortController().signal,
       quorum,
       impaired: new Set(impaired),

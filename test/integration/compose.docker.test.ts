@@ -262,9 +262,9 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       /inside the containers.*db:6379/,
     ],
     [
-      'a fault that needs a disk',
+      'a fault that needs a control group',
       db({}),
-      ['--nemesis', 'disk-full'],
+      ['--nemesis', 'slow-cpu'],
       64,
       /not supported by the services of a compose file/,
     ],

@@ -89,14 +89,15 @@ export async function withCompose(
     throw new UsageError(`${file} does not say to which services the client connects`, {
       hint: `Name them, as in --option clients=${clients[0]}. These have a port: ${portsIn(model).join(', ')}.`,
     });
-  const targets = parseNemesis(given.nemesis ?? 'none').flatMap(({ variant = '' }) => {
-    const link = linkIn(variant);
-    return link ? [link.from, link.to] : variant.startsWith('@') ? [variant.slice(1)] : [];
-  });
-  const named = [...targets, ...Object.keys(given.upgrade ?? {})].filter((name) =>
-    Object.hasOwn(model.services, name),
-  );
-  requireServices(model, file, named);
+  const variants = parseNemesis(given.nemesis ?? 'none').map(({ variant = '' }) => variant);
+  const isService = (name: string): boolean => Object.hasOwn(model.services, name);
+  const targets = variants.flatMap((variant) => (variant.startsWith('@') ? [variant.slice(1)] : []));
+  const named = [...targets, ...Object.keys(given.upgrade ?? {})].filter(isService);
+  const linked = variants
+    .flatMap((variant) => linkIn(variant) ?? [])
+    .flatMap(({ from, to }) => [from, to])
+    .filter(isService);
+  requireServices(model, file, [...named, ...linked]);
   // What an application needs may be named only in its code.
   const usual = included ? usualNodes(model, clients) : servers;
   // Clients look for a primary in this order.
@@ -151,6 +152,9 @@ export async function withCompose(
       file,
       model,
       nodes: services,
+      bystanders: [...new Set([...(isApplication ? servers : []), ...linked])].filter(
+        (name) => !services.includes(name),
+      ),
       portsOf: (name) =>
         port === undefined ? {} : { [portName]: ownPort(model, serviceOf({ name }), clients, port) },
       jobs: Object.keys(model.services).filter((name) => !services.includes(name) && isJob(model, name)),

@@ -1,5 +1,5 @@
 /** Keeps the containers of a test from changing the user's files. */
-import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { escaped, unescaped, type Model, type Mount } from './model.ts';
 
@@ -22,6 +22,18 @@ export function pathsToCopy(model: Model): readonly string[] {
     return read_only && existsSync(unescaped(source)) && !BELOW_RUN.test(source) ? [] : resolved(source);
   });
   return [...new Set(paths)].filter((path) => !paths.some((other) => other !== path && isBelow(path, other)));
+}
+
+/** The copies that are empty folders, because their originals are empty or do not exist. */
+export function emptyCopies(copies: Copies): readonly string[] {
+  const isEmpty = (path: string): boolean => {
+    try {
+      return readdirSync(path).length === 0;
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === 'ENOENT';
+    }
+  };
+  return [...copies].flatMap(([original, copy]) => (isEmpty(unescaped(original)) ? [copy] : []));
 }
 
 /** The sockets that the test does not mount. */

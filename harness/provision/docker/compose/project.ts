@@ -20,7 +20,8 @@ import { ensureImage } from '../image/image.ts';
 import { hasBridgeOf } from '../network/bridge-network.ts';
 import { folderOf, IN_AGENT, withAssertionFolders } from './assertions.ts';
 import { copyFiles } from './copy-files.ts';
-import { escaped, unescaped, type Model } from './model.ts';
+import { createDiskVolumes, mountDisks } from './disks.ts';
+import { escaped, nodesOf, unescaped, type Model } from './model.ts';
 import { pathsToCopy } from './mounts.ts';
 import { buildsOf, differencesOf, holderOf, imageIn, privateCopy, PROBE_NETWORK } from './private-copy.ts';
 import { compose, ComposeFailure } from './program.ts';
@@ -38,6 +39,7 @@ const CAPABILITIES: readonly Capability[] = [
   'connections',
   'clock',
   'limit',
+  'disk',
   'exec',
   'upgrade',
 ];
@@ -58,6 +60,8 @@ export interface Project {
   readonly model: Model;
   /** The services whose containers are nodes. */
   readonly nodes: readonly string[];
+  /** The services that are no nodes, but whose links can have faults. */
+  readonly bystanders: readonly string[];
   /** The ports of a node that may differ from the system's. */
   readonly portsOf: (node: string) => Place['ports'];
   /** The services that are expected to end by themselves. */
@@ -90,10 +94,10 @@ const findEngine = (): Promise<Engine> =>
 type Run = (model: Model, words: readonly string[]) => Promise<string>;
 
 async function findPlaces(
-  { file, model, nodes, portsOf, jobs, upgrade }: Project,
+  { file, model, nodes, bystanders, portsOf, jobs, upgrade }: Project,
   ...[blueprint, resources, signal, assertions]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
-  const { run, log } = blueprint;
+  const { run, log, failingDisks } = blueprint;
   const engine = await findEngine();
   const { docker } = engine;
   // The folder has `.env`, from which secrets and configs may take their values.
@@ -127,25 +131,38 @@ async function findPlaces(
   const [project, labels] = [`labrys-${randomBytes(4).toString('hex')}`, labelsOf(run)];
   for (const progress of differencesOf(model)) log({ progress });
   const copies = await copyFiles(engine, pathsToCopy(model), `${project}-files`, labels, signal);
-  const copy = privateCopy(model, { project, nodes, labels, copies });
+  const copy = privateCopy(model, { project, nodes: [...nodes, ...bystanders], labels, copies });
+  const linked = [...blueprint.nodes, ...bystanders.flatMap((name) => nodesOf(model, name))];
   const releases = upgrade && (await releasesOf(docker, model, copy, upgrade, labels));
   for (const name of releases?.nodes ?? [])
     if (releases?.old.services[name]?.volumes?.length === 0)
       log({ progress: `${name} has no volume, so an upgrade discards the files that it has written` });
   const volume = `${project}-assertions`;
   await docker.createVolume({ Name: volume, Labels: labels });
+  const agent = `${project}-labrys-agent`;
   const machine = resources.use(
-    await startContainerAgent(engine, run, log, false, `${project}-labrys-agent`, [
+    await startContainerAgent(engine, run, log, failingDisks, agent, [
       { Type: 'volume', Source: volume, Target: IN_AGENT },
+      ...(failingDisks ? await createDiskVolumes(docker, project, labels) : []),
     ]),
   );
-  const holders = new Set(blueprint.nodes.map(holderOf));
+  const disks = failingDisks
+    ? await mountDisks(
+        { docker, copy, copies, labels, machine, agent, nodes: blueprint.nodes, log },
+        resources,
+      )
+    : undefined;
+  const holders = new Set(linked.map(holderOf));
   const writers = Object.keys(copy.services).filter((name) => !holders.has(name));
   for (const name of writers)
     await assertions.add(name, machine.agent, 'self', `${IN_AGENT}/${folderOf(name)}`);
   const { Mountpoint } = await docker.getVolume(volume).inspect();
   const up = (version: Model, ...words: readonly string[]): Promise<string> =>
-    runCompose(withAssertionFolders(version, writers, Mountpoint), ['up', '--detach', ...words]);
+    runCompose(withAssertionFolders(disks?.withVolumes(version) ?? version, writers, Mountpoint), [
+      'up',
+      '--detach',
+      ...words,
+    ]);
   const others = Object.keys(model.services).filter((name) => !nodes.includes(name));
   log({
     message: 'compose up',
@@ -180,11 +197,11 @@ async function findPlaces(
     Object.entries((containers.get(holderOf(name)) as Docker.ContainerInfo).NetworkSettings.Networks)
       .toSorted(([a], [b]) => Number(a.endsWith(PROBE_NETWORK)) - Number(b.endsWith(PROBE_NETWORK)))
       .map(([, endpoint]) => endpoint);
-  const networks = [...new Set(blueprint.nodes.flatMap(endpointsOf).map(({ NetworkID }) => NetworkID))];
+  const networks = [...new Set(linked.flatMap(endpointsOf).map(({ NetworkID }) => NetworkID))];
   const gateways = (await eachOf(networks, (id) => gatewaysOf(docker, id))).flat();
   const hasRoute = networks.every(hasBridgeOf);
   const { clients, relay } = await clientsOnEngine(machine, { gateways, hasRoute }, resources);
-  const places = await eachOf(blueprint.nodes, async (name): Promise<Place> => {
+  const places = await eachOf(linked, async (name): Promise<Place> => {
     const service = services.get(name) as ServiceContainer;
     const endpoints = endpointsOf(name);
     const addresses = [
@@ -207,13 +224,15 @@ async function findPlaces(
       start: service.start,
       image: describeImage(await service.inspect()),
       restarter: service,
+      disk: disks?.byNode.get(name),
       ...(releases?.nodes.includes(name) && {
         install: (release: Release) => service.replace(() => recreate(name, releases[release])),
       }),
     };
   });
   return {
-    places,
+    places: places.slice(0, blueprint.nodes.length),
+    bystanders: places.slice(blueprint.nodes.length),
     services: await servicesOf({ model, containers, services, namedPorts: blueprint.ports, relay }),
   };
 }

@@ -1,6 +1,7 @@
 import type Docker from 'dockerode';
 import type { Release } from '../../../runtime.ts';
-import { nodesOf, unescaped, escaped, type Model, type Service } from './model.ts';
+import { imageVolumes } from './image-volumes.ts';
+import { nodesOf, type Model, type Service } from './model.ts';
 
 /** The version of `--upgrade`. */
 export interface NewVersion {
@@ -35,18 +36,9 @@ export async function releasesOf(
   for (const [name, change] of Object.entries(changes))
     for (const node of nodesOf(model, name)) {
       const service = copy.services[node] as Service;
-      const mounts = service.volumes ?? [];
-      const taken = [
-        ...mounts.map(({ target }) => target),
-        ...[service.tmpfs ?? []].flat().map((one) => one.split(':')[0]),
-      ];
-      const declared = new Set([...(await volumesOf(docker, service)), ...(await volumesOf(docker, change))]);
-      // Those of another container may be among them.
-      const missing = service.volumes_from?.length
-        ? []
-        : [...declared].filter((path) => !taken.includes(path));
-      const named = [...mounts, ...missing.map((target) => ({ type: 'volume', target }))].map((mount, i) => {
-        if (mount.type !== 'volume' || ('source' in mount && mount.source)) return mount;
+      const mounts = [...(service.volumes ?? []), ...(await imageVolumes(docker, service, change))];
+      const named = mounts.map((mount, i) => {
+        if (mount.type !== 'volume' || mount.source) return mount;
         const source = `${node}-labrys-${i}`;
         volumes[source] = { labels };
         return { ...mount, source };
@@ -59,10 +51,4 @@ export async function releasesOf(
     new: { ...copy, volumes, services: { ...old, ...upgraded } },
     nodes: Object.keys(upgraded),
   };
-}
-
-/** The paths for which the image of a service declares a volume. */
-async function volumesOf(docker: Docker, { image = '' }: Service): Promise<readonly string[]> {
-  const { Config } = await docker.getImage(unescaped(image)).inspect();
-  return Object.keys(Config.Volumes ?? {}).map((path) => escaped(path.replace(/(?<=.)\/$/, '')));
 }

@@ -1,0 +1,134 @@
+/**
+ * Puts the volumes of a project's nodes on disks that can fail.
+ *
+ * A disk must outlive the restarts of its container, so it is mounted on the engine's machine, and each of the node's volumes is a folder
+ * on it. The mount points are in a volume of type tmpfs that only the agent uses. When the agent ends, for whatever reason, the engine
+ * detaches that volume together with everything that is mounted in it, so no dead mount remains.
+ */
+import type Docker from 'dockerode';
+import type { Blueprint, NodeDisk } from '../../../runtime.ts';
+import { eachOf } from '../../cluster.ts';
+import { diskDataIn, mountDisk } from '../../disk.ts';
+import type { Machine } from '../../machine.ts';
+import { encode } from '../../processes.ts';
+import { imageVolumes } from './image-volumes.ts';
+import { escaped, type Model, type Mount, type Service } from './model.ts';
+import { emptyCopies, type Copies } from './mounts.ts';
+
+/** Where the agent has the volume with the mount points, and the one with the durable data. */
+const IN_AGENT = { mounts: '/disks/mounts', data: '/disks/data' } as const;
+
+/** Creates the two volumes. The agent's container must be started with the mounts that this returns. */
+export async function createDiskVolumes(
+  docker: Docker,
+  project: string,
+  labels: Readonly<Record<string, string>>,
+): Promise<readonly Docker.MountSettings[]> {
+  const [mounts, data] = volumeNames(project);
+  await docker.createVolume({ Name: mounts, Labels: labels, DriverOpts: { type: 'tmpfs', device: 'tmpfs' } });
+  await docker.createVolume({ Name: data, Labels: labels });
+  return [
+    { Type: 'volume', Source: mounts, Target: IN_AGENT.mounts },
+    { Type: 'volume', Source: data, Target: IN_AGENT.data },
+  ];
+}
+
+const volumeNames = (project: string) => [`${project}-labrys-disks`, `${project}-labrys-durable`] as const;
+
+export interface DisksRequest extends Pick<Blueprint, 'nodes' | 'log'> {
+  readonly docker: Docker;
+  /** The private copy of the project. */
+  readonly copy: Model;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly machine: Machine;
+  /** The name of the agent's container. */
+  readonly agent: string;
+  readonly copies: Copies;
+}
+
+export interface ProjectDisks {
+  readonly byNode: ReadonlyMap<string, NodeDisk>;
+  /** Returns a version of the project whose nodes have their volumes on these disks. */
+  readonly withVolumes: (version: Model) => Model;
+}
+
+/** Mounts a disk for each node. Disposing `resources` unmounts them. */
+export async function mountDisks(
+  request: DisksRequest,
+  resources: AsyncDisposableStack,
+): Promise<ProjectDisks> {
+  const { docker, copy, labels, machine, nodes, log } = request;
+  const container = { id: '', pid: await processBesideEngine(request), started: 0 };
+  const [mounts, data] = await eachOf(volumeNames(copy.name), (name) => docker.getVolume(name).inspect());
+  const makeFolder = (path: string) => machine.agent.request('make-folder', container.pid, encode(path));
+  const disks = await eachOf(nodes, async (name) => {
+    const folders = { hold: `${mounts?.Mountpoint}/${name}`, data: `${data?.Mountpoint}/${name}` };
+    await eachOf(Object.values(folders), makeFolder);
+    const disk = await mountDisk({ name, machine, container, folders }, resources);
+    const volumes = (await dataMounts(request, name)).map((mount, i) => ({
+      mount: { ...mount, type: 'volume', source: `${name}-labrys-disk-${i}` },
+      folder: `${diskDataIn(folders)}/${i}`,
+    }));
+    await eachOf(volumes, ({ folder }) => makeFolder(folder));
+    const targets = volumes.map(({ mount }) => mount.target).join(', ');
+    log({
+      progress: targets
+        ? `faults of the disk affect ${targets} in ${name}`
+        : `${name} has no volume of its own, so it loses no data in a power failure`,
+    });
+    return { name, disk, volumes };
+  });
+  const definitions = disks
+    .flatMap(({ volumes }) => volumes)
+    .map(({ mount, folder }) => [
+      mount.source,
+      { labels, driver_opts: { type: 'none', o: 'bind', device: escaped(folder) } },
+    ]);
+  const withVolumes = (version: Model): Model => {
+    const services = { ...version.services };
+    for (const { name, volumes } of disks) {
+      const service = services[name] as Service;
+      const isReplaced = ({ target }: Mount): boolean => volumes.some(({ mount }) => mount.target === target);
+      const others = (service.volumes ?? []).filter((mount) => !isReplaced(mount));
+      services[name] = { ...service, volumes: [...others, ...volumes.map(({ mount }) => mount)] };
+    }
+    return { ...version, services, volumes: { ...version.volumes, ...Object.fromEntries(definitions) } };
+  };
+  return { byNode: new Map(disks.map(({ name, disk }) => [name, disk])), withVolumes };
+}
+
+/** A process in the mount namespace in which the engine looks for volumes: the one that has started the agent's container. */
+async function processBesideEngine({ docker, machine, agent }: DisksRequest): Promise<number> {
+  const { State } = await docker.getContainer(agent).inspect();
+  const [hex = ''] = await machine.agent.request('read-file', 'self', encode(`/proc/${State.Pid}/status`));
+  return Number(/^PPid:\s*(\d+)/m.exec(Buffer.from(hex.slice(1), 'hex').toString())?.[1]);
+}
+
+/**
+ * The mounts in which a node keeps its data: its writable volumes, including those that its image declares, and bind mounts of folders
+ * that are empty at first. A volume that other containers use as well is left out, because it must outlive a failure of this node.
+ */
+async function dataMounts({ docker, copy, copies }: DisksRequest, name: string): Promise<readonly Mount[]> {
+  const own = copy.services[name] as Service;
+  const { volumes = [] } = own;
+  const others = Object.entries(copy.services).flatMap(([other, service]) =>
+    other === name ? [] : [service],
+  );
+  if (others.some(({ volumes_from: from = [] }) => from.some((one) => one.split(':')[0] === name))) return [];
+  const sources = [...volumes, ...others.flatMap((service) => service.volumes ?? [])].map(
+    ({ source }) => source,
+  );
+  const isOwn = ({ source }: Mount): boolean =>
+    !source || sources.indexOf(source) === sources.lastIndexOf(source);
+  return [
+    ...volumes
+      .filter((mount) => isOwn(mount) && !mount.read_only)
+      .flatMap((mount): readonly Mount[] => {
+        if (mount.type === 'volume') return [mount];
+        // Unlike a volume, a bind mount hides the files that the image has there.
+        const empty = { type: 'volume', target: mount.target, volume: { nocopy: true } };
+        return emptyCopies(copies).includes(mount.source ?? '') ? [empty] : [];
+      }),
+    ...(await imageVolumes(docker, own)),
+  ];
+}

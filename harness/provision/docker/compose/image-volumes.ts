@@ -1,0 +1,27 @@
+import type Docker from 'dockerode';
+import { escaped, unescaped, type Mount, type Service } from './model.ts';
+
+/**
+ * The anonymous volumes that the engine creates for a service because its image declares them.
+ *
+ * @param others further versions of the service, whose images count as well
+ */
+export async function imageVolumes(
+  docker: Docker,
+  service: Service,
+  ...others: readonly Service[]
+): Promise<readonly Mount[]> {
+  // The volumes of another container may cover any of the paths.
+  if (service.volumes_from?.length) return [];
+  const declared = new Set<string>();
+  for (const { image = '' } of [service, ...others]) {
+    const { Config } = await docker.getImage(unescaped(image)).inspect();
+    for (const path of Object.keys(Config.Volumes ?? {}))
+      declared.add(escaped(path.replace(/(?<=.)\/$/, '')));
+  }
+  const taken = [
+    ...(service.volumes ?? []).map(({ target }) => target),
+    ...[service.tmpfs ?? []].flat().map((one) => one.split(':')[0]),
+  ];
+  return [...declared].filter((path) => !taken.includes(path)).map((target) => ({ type: 'volume', target }));
+}

@@ -1,0 +1,57 @@
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { findCompose } from '../../harness/provision/docker/compose/program.ts';
+import { dockerMaintenance } from '../../harness/provision/docker/maintenance.ts';
+import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import { labrys, scratch, unless } from './labrys.ts';
+
+const { engine } = await findTestEnvironment();
+const missing = engine
+  ? await findCompose().then(
+      () => undefined,
+      () => 'Compose is not installed',
+    )
+  : 'no docker engine responds';
+
+describe.skipIf(missing)(unless(missing, 'a power failure of a compose service'), () => {
+  test.concurrent.each([
+    ['always', 'data:/data', 0],
+    ['no', 'data:/data', 1],
+    ['no', './missing:/data', 1],
+  ])(
+    'Redis with appendfsync %s and the mount %s ends with exit code %i',
+    async (sync, mount, expected) => {
+      using folder = scratch();
+      const file = join(folder.path, 'compose.yml');
+      const redis = {
+        build: join(import.meta.dirname, '../../docker/products/redis'),
+        command: `redis-server --protected-mode no --dir /data --appendonly yes --appendfsync ${sync}`,
+        expose: [6379],
+        volumes: [mount],
+      };
+      writeFileSync(file, JSON.stringify({ services: { redis }, volumes: { data: {} } }));
+      const options =
+        '--client redis --nemesis power-failure:one --nemesis-interval 4s --time 12s --clients 4 --rate 50';
+      const { code, stdout, stderr } = await labrys(
+        'test',
+        file,
+        ...options.split(' '),
+        '--seed',
+        '1',
+        '--results',
+        folder.path,
+      );
+      expect({ code, stdout }).toMatchObject({ code: expected });
+      expect(stderr).toContain('faults of the disk affect /data in redis');
+      const [run] = globSync('2*', { cwd: folder.path });
+      expect((await dockerMaintenance.leftovers()).filter((one) => one.run === run && !one.inUse)).toEqual(
+        [],
+      );
+      expect(readFileSync(join(folder.path, `${run}/history.jsonl`), 'utf8')).toContain(
+        'redis has 0 of 64 pages',
+      );
+    },
+    300_000,
+  );
+});
