@@ -15,8 +15,8 @@ export type WatchOps = {
   read: { in: void; out: number | null };
   /**
    * Returns the events after the token, oldest first, and advances the token. If there are none, it waits for about 200 ms. Without a
-   * token, it returns the current entries and their position. If the system no longer has the position, set the token to `undefined` and
-   * throw `NotApplied`: a new watcher begins.
+   * token, it returns the current entries and their position. If the system no longer has the position, set the token to `undefined`:
+   * a new watcher begins. Then throw `NotApplied`, or return the current entries and set the token to their position.
    */
   watch: { in: void; out: readonly WatchEvent[] };
 };

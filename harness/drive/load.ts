@@ -41,6 +41,8 @@ const MAX_SKIPPED = 1000;
 const TOKEN_UNUSED =
   '`session.token` is never used, so sessions cannot move; keep the token there, or set it to null if the system has none';
 
+const NO_NEW_TOKEN = 'the client dropped the token of its session, and answered without setting a new one';
+
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
   readonly clients: number;
@@ -132,7 +134,7 @@ export class Load {
       this.#onLateEnd(operation, 'info', undefined, `no answer in ${ms} ms`);
     });
     this.#pending = new PendingOperations(request.time, (operation) => this.#onDeadline(operation));
-    this.#outcomes = new OutcomeRecorder(request.recorder);
+    this.#outcomes = new OutcomeRecorder(request.recorder, this.#sessions);
     this.#targetedReads = new TargetedReads({
       ...request,
       random: request.random.fork('suspects'),
@@ -434,10 +436,10 @@ export class Load {
   }
 
   #onReply(operation: Operation, output: unknown): void {
-    if (operation.ended) {
-      if (this.#lateAnswers.end(operation)) this.#onLateEnd(operation, 'ok', output);
-      return;
-    }
+    // Nothing tells whether this answer is the last of the old session or the first of a new one, and a read can be left out.
+    if (this.#sessions && operation.isRead && operation.session.lacksNewToken)
+      return this.#onNoEffect(operation, NO_NEW_TOKEN);
+    if (operation.ended) return this.#onLateAnswer(operation, 'ok', output);
     const { worker } = operation;
     if (!this.#end(operation, 'ok', output)) return;
     this.#errors.succeeded(operation.f);
@@ -447,16 +449,19 @@ export class Load {
   }
 
   #onError(operation: Operation, error: unknown): void {
-    const notApplied = isNotApplied(error) || operation.requests.areAllUnsent;
-    if (operation.ended) {
-      if (this.#lateAnswers.end(operation))
-        this.#onLateEnd(operation, notApplied ? 'fail' : 'info', undefined, messageOf(error));
-      return;
-    }
-    this.#countError(operation.f, error);
-    if (!notApplied) return this.#abandon(operation, messageOf(error));
+    const isNoEffect = isNotApplied(error) || operation.requests.areAllUnsent;
+    const isLate = operation.ended;
+    if (!isLate) this.#countError(operation.f, error);
+    if (isNoEffect) this.#onNoEffect(operation, messageOf(error));
+    else if (isLate) this.#onLateAnswer(operation, 'info', undefined, messageOf(error));
+    else this.#abandon(operation, messageOf(error));
+  }
+
+  /** The operation has certainly failed. Its worker keeps the client, and continues after a pause. */
+  #onNoEffect(operation: Operation, reason: string): void {
+    if (operation.ended) return this.#onLateAnswer(operation, 'fail', undefined, reason);
     const { worker } = operation;
-    this.#end(operation, 'fail', undefined, messageOf(error));
+    this.#end(operation, 'fail', undefined, reason);
     worker.failures++;
     this.#afterFailure(worker);
     this.#time.after(worker.backoffMs, () => this.#onIdle(worker));
@@ -529,6 +534,11 @@ export class Load {
     // No node may ever reach the token of a write that was lost. That must not prevent the final reads.
     if (this.#phase?.name === 'final' && worker.failures >= 2) this.#sessions?.beginAnother(worker);
     this.#sessions?.mayMove(worker, 'failure');
+  }
+
+  /** A call has ended after its operation. That counts only if the call had been kept open for a late answer. */
+  #onLateAnswer(operation: Operation, type: Outcome, output: unknown, error?: string): void {
+    if (this.#lateAnswers.end(operation)) this.#onLateEnd(operation, type, output, error);
   }
 
   /** A call has ended after its deadline, or was given up. */

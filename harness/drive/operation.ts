@@ -4,12 +4,14 @@ import { ExpectedError } from '../errors.ts';
 import type { Afterwards, Invocation } from '../workload.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
+import type { ClientSession } from './sessions.ts';
 
 /** A pending operation. */
 export class Operation {
   readonly worker: ClientWorker;
   readonly process: number;
-  readonly session: Session;
+  /** The session in which it was invoked. */
+  readonly session: ClientSession;
   /** The name of the node that was asked. */
   readonly node: string;
   readonly f: string;
@@ -24,6 +26,8 @@ export class Operation {
   readonly requests: HttpRequests = new HttpRequests();
   /** The node that has answered, if the client has named one. */
   answeredBy: string | undefined;
+  /** The number of the session to which the history has moved it, see {@link Sessions.reassign}. */
+  newSession: number | undefined;
   ended = false;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;

@@ -2,6 +2,7 @@ import type { Outcome } from 'knossos-js';
 import { LabrysError } from '../errors.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Operation } from './operation.ts';
+import type { Sessions } from './sessions.ts';
 import { messageOf } from './timeout.ts';
 
 export interface OutcomeCounts {
@@ -31,10 +32,12 @@ export const outcomeWithoutAnswer = ({ isRead }: Operation): Outcome => (isRead 
  */
 export class OutcomeRecorder {
   readonly #recorder: Recorder;
+  readonly #sessions: Sessions | undefined;
   readonly #counts = { invoked: 0, ok: 0, failed: 0, unknown: 0, late: 0 };
   #acknowledgedWrites = 0;
 
-  constructor(recorder: Recorder) {
+  constructor(recorder: Recorder, sessions: Sessions | undefined) {
+    this.#sessions = sessions;
     this.#recorder = recorder;
   }
 
@@ -53,12 +56,7 @@ export class OutcomeRecorder {
 
   /** The operation has ended, or has passed its deadline. `output` belongs to `ok`, and `error` to the other outcomes. */
   ended(operation: Operation, outcome: Outcome, output: unknown, error?: string): void {
-    const { process, f, key, otherNode } = operation;
-    try {
-      this.#recorder.end(process, outcome, f, key, output, error, otherNode);
-    } catch (cause) {
-      throw outcome === 'ok' && !(cause instanceof LabrysError) ? new UnrecordableOutput(cause) : cause;
-    }
+    this.#write(operation, outcome, output, error);
     this.#counts[COUNT_OF[outcome]]++;
     if (outcome === 'ok' && !operation.isRead) this.#acknowledgedWrites++;
   }
@@ -66,9 +64,22 @@ export class OutcomeRecorder {
   /** The operation was recorded as unknown at its deadline. Now its call has ended, or has been given up, which is `info`. */
   endedLate(operation: Operation, result: Outcome, output: unknown, error?: string): void {
     const outcome = result === 'info' ? outcomeWithoutAnswer(operation) : result;
-    if (outcome === 'info') return;
-    this.ended(operation, outcome, output, error);
-    this.#counts.unknown--;
-    if (result !== 'info') this.#counts.late++;
+    if (outcome !== 'info') {
+      this.ended(operation, outcome, output, error);
+      this.#counts.unknown--;
+      if (result !== 'info') this.#counts.late++;
+    } else if (this.#sessions && operation.session.isTokenLost && operation.newSession === undefined)
+      // The outcome stays unknown, but the write may have been repeated without the token after its deadline.
+      this.#write(operation, outcome, undefined, error);
+  }
+
+  #write(operation: Operation, outcome: Outcome, output: unknown, error?: string): void {
+    const { worker, session, process, f, key, otherNode } = operation;
+    operation.newSession ??= this.#sessions?.reassign(worker, session, outcome);
+    try {
+      this.#recorder.end(process, outcome, f, key, output, error, otherNode, operation.newSession);
+    } catch (cause) {
+      throw outcome === 'ok' && !(cause instanceof LabrysError) ? new UnrecordableOutput(cause) : cause;
+    }
   }
 }

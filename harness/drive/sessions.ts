@@ -1,4 +1,4 @@
-import { isAboutSessions } from 'knossos-js';
+import { isAboutSessions, type Outcome } from 'knossos-js';
 import type { Session } from '../client.ts';
 import type { Random } from '../random.ts';
 import type { Plan } from '../record/plan.ts';
@@ -34,11 +34,20 @@ export class ClientSession implements Session {
   readonly id: number;
   /** Whether a client has read or set the token. */
   isTokenUsed = false;
+  /** Whether a client has dropped the token, which ends the session. It may have set a new one since. */
   isTokenLost = false;
+  /** The number of the session whose call has set the first of its tokens. That is an earlier one if this session began within the call. */
+  readonly tokenOrigin: number;
   #token: unknown;
 
-  constructor(id: number) {
+  constructor(id: number, tokenOrigin = id) {
     this.id = id;
+    this.tokenOrigin = tokenOrigin;
+  }
+
+  /** Whether a client has dropped the token, and has not set a new one. */
+  get lacksNewToken(): boolean {
+    return this.isTokenLost && this.#token === undefined;
   }
 
   get token(): unknown {
@@ -57,6 +66,13 @@ export class ClientSession implements Session {
     const copy = Object.assign(new ClientSession(this.id), this);
     copy.#token = this.#token;
     return copy;
+  }
+
+  /** A new session that has this one's token. */
+  successor(id: number): ClientSession {
+    const successor = new ClientSession(id, this.tokenOrigin);
+    successor.token = this.#token;
+    return successor;
   }
 }
 
@@ -107,6 +123,19 @@ export class Sessions {
   beginAnother(worker: Worker): void {
     const { isTokenUsed } = worker.session;
     worker.session = Object.assign(new ClientSession(this.#nextId++), { isTokenUsed });
+  }
+
+  /**
+   * A call that began in `session` has ended. If its client has dropped the token meanwhile, it may have tried again without one, and then
+   * the operation owes nothing to what the session saw before. So it becomes the first operation of a new session, whose number is
+   * returned. After a success, the worker continues that session with the token that the client has set.
+   */
+  reassign(worker: Worker, session: ClientSession, outcome: Outcome): number | undefined {
+    if (!session.isTokenLost || outcome === 'fail') return undefined;
+    const id = this.#nextId++;
+    if (outcome === 'ok' && worker.session === session && !session.lacksNewToken)
+      worker.session = session.successor(id);
+    return id;
   }
 
   /** An operation has succeeded. `then` is what its workload has asked for, or else its kind. */

@@ -23,6 +23,8 @@ const LIMITS: ExcerptLimits = {
 };
 /** The driver keeps fewer calls open after their deadlines. */
 const MAX_UNKNOWN = 1000;
+/** The driver's numbers of sessions stay below this. */
+const OWN_SESSIONS = 2 ** 30;
 
 interface Event {
   readonly index: number;
@@ -32,7 +34,7 @@ interface Event {
 interface Operation {
   readonly call: Event;
   readonly process: number;
-  readonly session: number | undefined;
+  session: number | undefined;
   readonly node: string;
   readonly f: string;
   readonly key: Key;
@@ -89,11 +91,12 @@ export class Excerpts {
         if (f !== 'read') this.#register(operation.key).updates.push(operation);
         return index;
       },
-      end: (process, type, f, key, output, error, node) => {
-        const index = recorder.end(process, type, f, key, output, error, node);
+      end: (process, type, f, key, output, error, node, session) => {
+        const index = recorder.end(process, type, f, key, output, error, node, session);
         const operation = this.#open.get(process);
         if (type !== 'info') this.#open.delete(process);
         if (operation === undefined) return index;
+        operation.session = session ?? operation.session;
         operation.end = { index, time: time.now(), type, output, node };
         if (type === 'ok' && f === 'read') this.#register(operation.key).reads.push(operation);
         if (type !== 'info') this.#changed.add(operation.key);
@@ -208,8 +211,15 @@ function linesOf(operations: readonly Operation[]): Buffer {
   return Buffer.concat(lines.parts());
 }
 
-function lineOf({ call, process, session, node, f, key, input, end }: Operation, isEnd: boolean): string {
-  if (!isEnd || !end) return invokeLine(call.index, call.time, process, node, f, key, jsonOf(input), session);
+/** Until an operation has its answer, its client may drop the token and repeat it in a new session. So it gets a session of its own. */
+function sessionOf({ process, session, end }: Operation): number | undefined {
+  return session === undefined || (end && end.type !== 'info') ? session : OWN_SESSIONS + process;
+}
+
+function lineOf(operation: Operation, isEnd: boolean): string {
+  const { call, process, node, f, key, input, end } = operation;
+  if (!isEnd || !end)
+    return invokeLine(call.index, call.time, process, node, f, key, jsonOf(input), sessionOf(operation));
   const json = end.type === 'ok' && (f === 'read' || f === 'cas') ? jsonOf(end.output) : '';
   return endLine(end.index, end.time, process, end.type, f, key, json, undefined, end.node);
 }

@@ -79,6 +79,7 @@ async function askByHttp(
     signal,
   };
   const { code, body } = await sendRequest(node, request, http);
+  if (code === 200 && session && body['tokenLost'] === true) session.token = undefined;
   if (code === 200 && session) session.token = body['token'];
   if (code === 200) return body['value'];
   const error = `${node.name}: ${typeof body['error'] === 'string' ? body['error'] : `HTTP ${code}`}`;

@@ -41,7 +41,8 @@ export interface Node<M extends Messages, Ops extends Messages> {
 
 /**
  * The session of a client. Its `token` is any JSON, such as a vector clock, and `undefined` at first. What a method has set when it
- * returns comes back with the session's next operation, at whichever node.
+ * returns comes back with the session's next operation, at whichever node. Setting it back to `undefined` begins a new session, to which
+ * the operation belongs.
  */
 export interface Session {
   token: unknown;

@@ -50,10 +50,11 @@ export function endLine(
   json: string,
   error: string | undefined,
   node?: string,
+  session?: number,
 ): string {
   const by = node === undefined ? '' : field('node', quoted(node));
   const why = error === undefined ? '' : field('error', jsonOf(error));
-  return `{"index":${index},"time":${now},"process":${process}${by},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}}\n`;
+  return `{"index":${index},"time":${now},"process":${process}${field('session', jsonOf(session))}${by},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}}\n`;
 }
 
 /** A cache for the names of nodes, operations and keys. It is emptied when it is full. */

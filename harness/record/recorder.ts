@@ -34,7 +34,10 @@ export interface Recorder {
     value: unknown,
     session?: number,
   ): number;
-  /** `value` is the output of an `ok` operation, `error` the reason for any other outcome. `node` is the one that answered, if another one was asked. */
+  /**
+   * `value` is the output of an `ok` operation, `error` the reason for any other outcome. `node` is the one that answered, if another one
+   * was asked. `session` is the one to which the operation belongs, if that began during the call.
+   */
   end(
     process: number,
     type: Outcome,
@@ -43,6 +46,7 @@ export interface Recorder {
     value: unknown,
     error?: string,
     node?: string,
+    session?: number,
   ): number;
   /** Record an event that is not an operation, such as a fault or the start of a phase. */
   mark(...mark: MarkArguments): number;
@@ -217,10 +221,10 @@ function eventWriter(time: Time, append: (line: string, now: number) => void): O
       append(invokeLine(next, now, process, node, f, key, jsonOf(value), session), now);
       return next++;
     },
-    end: (process, type, f, key, value, error, node) => {
+    end: (process, type, f, key, value, error, node, session) => {
       const now = time.now();
       const json = type === 'ok' ? jsonOf(value) : '';
-      append(endLine(next, now, process, type, f, key, json, error, node), now);
+      append(endLine(next, now, process, type, f, key, json, error, node, session), now);
       return next++;
     },
     mark: (...[name, what, extra]) => {

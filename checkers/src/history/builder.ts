@@ -147,6 +147,18 @@ export class TableBuilder<Ops extends Operations = Operations> {
     return undefined;
   }
 
+  /**
+   * Moves a process's last operation to another session, which its end has named. Returns whether it has thereby moved an operation that
+   * an `info` has already ended.
+   */
+  moveToSession(process: number, session: number): boolean {
+    const pending = this.#pending.get(process) ?? -1;
+    const row = pending < 0 ? -2 - pending : pending;
+    if (row < 0 || this.#columns.session[row] === session) return false;
+    this.#columns.session[row] = session;
+    return pending < 0;
+  }
+
   /** Adds a call with its end. Calls must be in order, but may precede earlier ends, even of their own process. */
   addOperation(
     row: Readonly<Record<Exclude<keyof Columns, 'session' | 'node' | 'error'>, number>>,

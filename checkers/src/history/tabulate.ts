@@ -75,25 +75,20 @@ export function add<Ops extends Operations>(
   builder: TableBuilder<Ops>,
   event: HistoryEvent<Ops>,
 ): string | undefined {
-  const { index, time, process, session, key, error } = event;
+  const { index, time, process, key, error } = event;
+  const session = event.session === ((event.session as number) | 0) ? event.session : undefined;
   const node = event.node === undefined ? -1 : builder.nodes.indexOf(event.node);
   const f = builder.names.indexOf(event.f as keyof Ops & string);
   const code = builder.encoder.encode(event.value);
   if (event.type === 'invoke') {
     const keyNumber = key === undefined ? -1 : builder.keys.indexOf(key);
-    return builder.callOf(
-      index,
-      time,
-      process,
-      f,
-      keyNumber,
-      code,
-      node,
-      session === ((session as number) | 0) ? session : undefined,
-    );
+    return builder.callOf(index, time, process, f, keyNumber, code, node, session);
   }
   const outcome = OUTCOMES.indexOf(event.type);
   if (outcome < 0) return `its type is ${event.type}, but must be invoke, ok, fail or info`;
+  // A second `info` adds nothing but the session.
+  if (session !== undefined && builder.moveToSession(process, session) && event.type === 'info')
+    return undefined;
   return builder.endOf(
     index,
     time,

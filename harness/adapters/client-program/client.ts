@@ -53,10 +53,14 @@ export class ProgramClient implements NodeClient {
       ...(token !== undefined && { token }),
     };
     const reply = await this.#process.ask(request, signal);
-    if (reply['token_lost'] === true) session.token = undefined;
-    else if (reply['token'] !== undefined) {
+    const isTokenLost = reply['token_lost'] === true;
+    // The program keeps its tokens in its connections, and an unknown outcome makes the driver replace both connection and session.
+    if (isTokenLost && !this.#program.usesTokens && reply['token'] === undefined)
+      throw new Error('the program has lost the token of its connection');
+    if (isTokenLost) session.token = undefined;
+    // Some languages write null for a field that was not set. That must not replace a token, nor be taken for a new one.
+    if (reply['token'] !== undefined && !(isTokenLost && reply['token'] === null)) {
       this.#program.usesTokens = true;
-      // Some languages write null for a field that was not set. That must not replace a token.
       session.token = reply['token'] ?? session.token ?? null;
     }
     if (typeof reply['answered_by'] === 'string') answeredBy(reply['answered_by']);

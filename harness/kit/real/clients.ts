@@ -7,6 +7,7 @@ import { parseAddress } from '../../support/sockets.ts';
 import { parseJson } from './parse-json.ts';
 import type { MessageLog } from './message-log.ts';
 import type { ReportLog } from '../report-log.ts';
+import { CarriedSession } from '../carried-session.ts';
 
 const MAX_BODY_BYTES = 1 << 20;
 const REPLY_CODES = new Set([200, 409, 500]);
@@ -24,8 +25,8 @@ interface ClientEndpoints {
 /**
  * Serve clients over HTTP:
  *
- * - `POST /<operation>` with `{"key"?, "value", "process"?, "token"?}` returns 200 `{"value", "token"?}`, 409 `{"error", "leader"?}` if the
- *   operation was not applied and never will be, or 500 `{"error"}` if the outcome is unknown;
+ * - `POST /<operation>` with `{"key"?, "value", "process"?, "token"?}` returns 200 `{"value", "token"?, "tokenLost"?}`,
+ *   409 `{"error", "leader"?}` if the operation was not applied and never will be, or 500 `{"error"}` if the outcome is unknown;
  * - `GET /status` returns `{"id", "methods", "role"?, "term"?, "leader"?}`;
  * - `GET /messages?<cursor>` returns `{"at", "next", "events"}`, the messages since then, see
  *   {@link MessageLog};
@@ -49,11 +50,12 @@ export async function listenForClients(address: string, endpoints: ClientEndpoin
     const number = messageLog.nextNumber();
     const client = typeof body.process === 'number' && body.process >= 0 ? String(body.process) : undefined;
     if (client) messageLog.note('requested', number, client, 'request');
-    const session = { token: body.token };
+    const session = new CarriedSession(body.token);
     const reply = await invoke(() => method(body.value, body.key, session), logError);
     const outcome = 'ok' in reply ? 'answer' : reply.notApplied ? 'refusal' : 'error';
     if (client) messageLog.note('responded', number, client, outcome);
-    if ('ok' in reply) return [200, { value: reply.ok, token: session.token }];
+    if ('ok' in reply)
+      return [200, { value: reply.ok, token: session.token, tokenLost: session.isTokenLost || undefined }];
     const { error, notApplied, leader } = reply;
     return [notApplied ? 409 : 500, { error, leader }];
   };

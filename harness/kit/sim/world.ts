@@ -22,6 +22,7 @@ import { ConnectionRefused, request } from './request.ts';
 import type { SimContext } from './context.ts';
 import type { Timeline } from '../../simulation/timeline.ts';
 import type { NetworkConditions } from '../../simulation/conditions.ts';
+import { CarriedSession } from '../carried-session.ts';
 
 /** How often a client's connection retransmits while its link is cut. */
 const RETRY_MS = 25;
@@ -114,7 +115,7 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
     if (f === 'failpoint') return Promise.resolve(void (machine.failpoint = value as string));
     if (f === 'reports') return Promise.resolve(this.reportsOf(node).collect(value as string));
     const argument = copyJson(value) ?? null;
-    const session = { token: copyJson(call?.session?.token) };
+    const session = new CarriedSession(copyJson(call?.session?.token));
     return new Promise((resolve, reject) => {
       let signal: AbortSignal | undefined;
       const onAbort = (): void => reject(signal?.reason as Error);
@@ -150,6 +151,7 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
             if (client >= 0) this.onReaction?.('answer', `${f} after ${machine.handles}`, node);
             const token = copyJson(session.token);
             reply('answer', () => {
+              if (call?.session && session.isTokenLost) call.session.token = undefined;
               if (call?.session) call.session.token = token;
               resolve(output);
             });

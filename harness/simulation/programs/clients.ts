@@ -24,7 +24,7 @@ const time = { now, after, sleep };
 const clients = new Map<number, Methods>();
 /** The calls that have not returned, and their abort controllers if they have asked for a signal. */
 const calls = new Map<number, AbortController | undefined>();
-/** By session: its token, whether the driver knows that it is set, and the only call that may set it. */
+/** By the `tokenOrigin` of a session: its token, whether the driver knows that it is set, and the only call that may set it. */
 const tokens = new Map<number, { token?: unknown; isSet?: boolean; call?: number }>();
 const nodeRequests = new Map<number, PromiseWithResolvers<unknown>>();
 let lastNodeRequest = 0;
@@ -113,9 +113,9 @@ async function open(
 }
 
 /** The session for this call. Its earlier calls, which the driver has given up, can no longer set the token. */
-function sessionOf(session: number, id: number): Session {
-  const state = tokens.get(session) ?? {};
-  tokens.set(session, state);
+function sessionOf(session: number, tokenOrigin: number, id: number): Session {
+  const state = tokens.get(tokenOrigin) ?? {};
+  tokens.set(tokenOrigin, state);
   state.call = id;
   const tellDriver = (): void => {
     const isSet = state.token !== undefined;
@@ -187,11 +187,11 @@ async function perform(
       return open(started ?? (system.clients[binding] as ClientBinding), id, ...connection);
     }
     case 'invoke': {
-      const [, id, client, f, key, process, session, ...value] = request;
+      const [, id, client, f, key, process, session, tokenOrigin, ...value] = request;
       return invoke(id, client, f, {
         key: key ?? (undefined as never),
         process,
-        session: sessionOf(session, id),
+        session: sessionOf(session, tokenOrigin, id),
         value: unpack(value),
       });
     }

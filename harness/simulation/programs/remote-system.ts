@@ -6,6 +6,7 @@ import type { Blueprint, Member, Node } from '../../runtime.ts';
 import type { Settings, System, SystemContext } from '../../system.ts';
 import type { ProgramMachine } from './machine.ts';
 import { pack, packError, unpack, unpackError, type PackedError } from './values.ts';
+import { ClientSession } from '../../drive/sessions.ts';
 
 /** The argument of the program. */
 export interface ClientsSetup extends Pick<Blueprint, 'ports'> {
@@ -34,6 +35,7 @@ export type ToClients =
       key: Key | null,
       process: number,
       session: number,
+      tokenOrigin: number,
       ...value: unknown[],
     ]
   | readonly ['close', id: number, client: number]
@@ -151,6 +153,7 @@ export class RemoteSystem {
           call.key ?? null,
           call.process,
           call.session.id,
+          call.session instanceof ClientSession ? call.session.tokenOrigin : call.session.id,
           ...pack(call.value),
         ];
       }, call.signal);
