@@ -1,0 +1,72 @@
+import { printEvent, type HistoryEvent, type Outcome } from 'knossos-js';
+import type { Evidence } from '../../fault.ts';
+import type { Mark, MarkArguments, ReadHistory } from '../../record/marks.ts';
+import { readHistory } from '../read-history.ts';
+
+/** An operation of a small run. By default, it is a successful write of the key `x` at n1 that lasts 10 ms. Times are in seconds. */
+export interface SmallOperation {
+  readonly at: number;
+  readonly seconds?: number;
+  readonly f?: string;
+  readonly key?: string;
+  readonly node?: string;
+  readonly outcome?: Outcome;
+  readonly error?: string;
+}
+
+/** A mark with its time in seconds. */
+export type SmallMark = readonly [at: number, ...MarkArguments];
+
+/** A fault on n1, which is never healed if it has no `to`. It is confirmed by default. Times are in seconds. */
+export interface SmallFault {
+  readonly from: number;
+  readonly to?: number;
+  readonly evidence?: Evidence;
+  readonly details?: Partial<Extract<Mark, { name: 'fault' }>['details']>;
+}
+
+export interface SmallRun {
+  readonly operations?: readonly SmallOperation[];
+  readonly marks?: readonly SmallMark[];
+  readonly faults?: readonly SmallFault[];
+}
+
+const nanoseconds = (seconds: number): number => Math.round(seconds * 1e9);
+
+/** The history of a run in which each operation has a process of its own. */
+export function historyOfSmallRun({ operations = [], marks = [], faults = [] }: SmallRun): ReadHistory {
+  const markAt = (at: number, fields: object) => ({ time: nanoseconds(at), type: 'mark', ...fields });
+  const events: { readonly time: number; readonly heals?: object }[] = [
+    ...marks.map(([at, name, what, extra]) => markAt(at, { name, what, ...extra })),
+    ...faults.flatMap(({ from, to, evidence = { outcome: 'confirmed', how: 'probed' }, details }) => {
+      const name = evidence.outcome === 'skipped' ? 'skipped' : 'fault';
+      const begin = markAt(from, {
+        name,
+        what: 'n1',
+        nodes: ['n1'],
+        details: { fault: 'hit', evidence, ...details },
+      });
+      if (to === undefined || name === 'skipped') return [begin];
+      return [
+        begin,
+        markAt(to, { name: 'heal', what: 'n1', heals: begin, details: { since: nanoseconds(to) } }),
+      ];
+    }),
+    ...operations.flatMap((operation, process) => {
+      const { at, seconds = 0.01, f = 'write', key = 'x', node = 'n1', outcome = 'ok', error } = operation;
+      return [
+        { time: nanoseconds(at), process, node, type: 'invoke', f, key, value: process },
+        { time: nanoseconds(at + seconds), process, type: outcome, f, key, error },
+      ];
+    }),
+  ].toSorted((a, b) => a.time - b.time);
+  const lines = events.map(({ heals, ...event }, index) => {
+    const ends = heals && events.indexOf(heals as never);
+    return `${printEvent({ index, ...event, ends } as unknown as HistoryEvent)}\n`;
+  });
+  return readHistory(Buffer.from(lines.join('')));
+}
+
+/** Operations that are alike, one every 20 ms. */
+export const several = (count: number, first: SmallOperation): SmallOperation[] =>
+  Array.from({ length: count }, (_, i) => ({ ...first, at: first.at + i / 50 }));
