@@ -260,7 +260,10 @@ test.each([
 
 test('a run has sessions if its workload or one of its models is about them', () => {
   const rulesOf = (plan: Partial<Plan>, workload: Partial<AnyWorkload> = {}) =>
-    sessionRulesOf({ workload: { name: 'w', options: {} }, ...plan } as Plan, { models: register.models, ...workload } as AnyWorkload);
+    sessionRulesOf(
+      { workload: { name: 'w', options: {} }, ...plan } as Plan,
+      { models: register.models, ...workload } as AnyWorkload,
+    );
   expect(rulesOf({ models: ['linearizable'] })).toBeUndefined();
   expect(rulesOf({ models: ['linearizable', 'causal'] })).toEqual(STAYING);
   expect(rulesOf({ models: ['causal'], promisesLinearizability: true }, { sessions: () => 'move' })).toEqual({

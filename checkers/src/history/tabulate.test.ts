@@ -151,3 +151,19 @@ test('a history that does not fit into memory is refused before it is read', () 
   expect(() => builder.expect(1e12)).toThrow(HistoryTooLong);
   expect(() => builder.expect(1e12)).toThrow(/1000000 million operations.* 52000 GB/);
 });
+
+test('an end may move its operation to another session, and so may a second info', () => {
+  const sessionsOf = (...ends: readonly (readonly [type: string, session?: number])[]): number[] => [
+    ...tabulate([
+      { process: 0, f: 'write', type: 'invoke', session: 5 },
+      ...ends.map(([type, session]) => ({ process: 0, f: 'write', type, session })),
+    ]).history.session,
+  ];
+  expect(sessionsOf(['ok'])).toEqual([5]);
+  expect(sessionsOf(['ok', 6])).toEqual([6]);
+  expect(sessionsOf(['info', 6], ['ok'])).toEqual([6]);
+  expect(sessionsOf(['info'], ['ok', 6])).toEqual([6]);
+  expect(sessionsOf(['info'], ['info', 6])).toEqual([6]);
+  expect(() => sessionsOf(['info'], ['info', 5])).toThrow('has no pending operation');
+  expect(() => sessionsOf(['ok'], ['info', 6])).toThrow('has no pending operation');
+});
