@@ -1,127 +1,31 @@
-import { linearizable, readJsonl, register, type HistoryEvent, type Mark, type Operations } from 'knossos-js';
+import { readJsonl, type HistoryEvent, type Mark } from 'knossos-js';
 import { FAIL, INFO, OK } from 'knossos-js/results';
 import { describe, expect, test } from 'vitest';
 import { type Call, type ClientBinding, clientFor, NotApplied } from '../client.ts';
 import { ClientError, EnvironmentError, NodeError, UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
-import { createPlan } from '../plan/create-plan.ts';
 import type { Plan, ScheduledFault } from '../record/plan.ts';
-import { memoryRecorder, type Recorder } from '../record/recorder.ts';
+import { memoryRecorder } from '../record/recorder.ts';
 import type { Node } from '../runtime.ts';
 import type { System } from '../system.ts';
 import type { Time } from '../time.ts';
 import { drive } from './drive.ts';
 import * as faults from './testing/faults.ts';
-import { anyRegisters, registers, registerCluster, type Misbehaviour } from './testing/register-cluster.ts';
+import { anyRegisters, registers, registerCluster } from './testing/register-cluster.ts';
 import { virtualTime } from './testing/virtual-time.ts';
-import type { DriveRequest, DriveSummary, Progress } from './request.ts';
+import type { DriveRequest, Progress } from './request.ts';
 import { traitsOf } from '../traits.ts';
-
-const basePlan: Plan = {
-  format: 'labrys/plan@2',
-  run: 'a-run',
-  seed: 1,
-  system: 'perfect-register',
-  options: {},
-  workload: { name: 'register', options: {} },
-  runtime: 'sim',
-  nodes: ['n1', 'n2', 'n3'],
-  clients: 6,
-  phases: [
-    { name: 'main', perSecond: 100, seconds: 10, faultsAllowed: true },
-    { name: 'final', seconds: 5, faultsAllowed: false },
-  ],
-  quorum: 'mix',
-  faults: [],
-  requires: { okOperations: 0, faultsConfirmed: true },
-  deadlineMs: 500,
-  check: { seconds: 1, memoryBytes: 1 },
-  reproduce: 'again',
-  versions: {},
-};
-
-/** The final phase may replace all processes and sessions, and move them to other nodes. */
-const withoutFinalPhase = { phases: basePlan.phases.slice(0, 1) };
-
-const scheduled = (number: number, fault: string, atMs: number, durationMs: number): ScheduledFault => ({
-  number,
-  fault,
-  variant: fault === 'kill' ? 'one' : fault === 'isolate' ? 'one' : 'once',
-  atMs,
-  durationMs,
-});
-
-interface Driven {
-  readonly summary: DriveSummary;
-  readonly text: string;
-  readonly did: readonly string[];
-  readonly log: readonly Readonly<Record<string, unknown>>[];
-  readonly history: ReturnType<typeof readJsonl>['history'];
-  readonly marks: readonly Mark[];
-}
-
-type More = Partial<Omit<DriveRequest, 'plan' | 'recorder'>> & {
-  misbehaviour?: Misbehaviour;
-  system?: System;
-  systemFrom?: (system: System) => System;
-  recorder?: (recorder: Recorder) => Recorder;
-  prepare?: (time: Time) => void;
-  lost?: AbortSignal;
-};
-
-async function driven(
-  plan: Partial<Plan> = {},
-  { misbehaviour, systemFrom, recorder: wrap, prepare, lost, ...more }: More = {},
-): Promise<Driven> {
-  const time = virtualTime();
-  const whole = { ...basePlan, ...plan };
-  const world = registerCluster(time, whole.nodes, whole.seed, misbehaviour);
-  const memory = memoryRecorder(time);
-  const log: Readonly<Record<string, unknown>>[] = [];
-  prepare?.(time);
-  const summary = await time.run(() =>
-    drive({
-      plan: whole,
-      system: systemFrom?.(world.system) ?? world.system,
-      settings: { options: {}, bug: undefined, runtime: 'sim' },
-      traits: traitsOf(whole.runtime, {}),
-      workload: anyRegisters,
-      faults: Object.values(faults),
-      cluster: { ...world.cluster, ...(lost && { lost }) },
-      time,
-      recorder: wrap ? wrap(memory) : memory,
-      log: (line) => void log.push(line),
-      signal: new AbortController().signal,
-      ...more,
-    }),
-  );
-  return { summary, did: world.did, log, text: memory.text(), ...readJsonl(memory.text()) };
-}
-
-const ms = (ns: number): number => Math.round(ns / 1e6);
-const eventsIn = (text: string): readonly HistoryEvent[] =>
-  text
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line) as HistoryEvent);
-const severalFaults: readonly ScheduledFault[] = [
-  scheduled(0, 'kill', 1000, 2000),
-  scheduled(1, 'isolate', 1500, 2500),
-  scheduled(2, 'kill', 5000, 700),
-  scheduled(3, 'isolate', 6000, 1000),
-];
-
-test('the same seed yields the same history, byte for byte, and another seed another one', async () => {
-  for (const seed of [1, 2, 3]) {
-    const more = { misbehaviour: { lossyPercent: 5 } };
-    const first = await driven({ seed, faults: severalFaults }, more);
-    const second = await driven({ seed, faults: severalFaults }, more);
-    expect(second.text).toBe(first.text);
-    expect(second.did).toEqual(first.did);
-    expect(first.history.length).toBeGreaterThan(500);
-    expect((await driven({ seed: seed + 10, faults: severalFaults }, more)).text).not.toBe(first.text);
-  }
-});
+import {
+  basePlan,
+  driven,
+  eventsIn,
+  ms,
+  scheduled,
+  severalFaults,
+  sparse,
+  violationsIn,
+  withoutFinalPhase,
+} from './testing/driven.ts';
 
 test('operations arrive at the given rate, whatever their results', async () => {
   const { history, summary } = await driven({ faults: severalFaults, clients: 30 });
@@ -455,7 +359,7 @@ test('a fault receives the quorum setting, and the nodes that are unavailable', 
       scheduled(number, 'look', 2000, 10),
     ];
     const { marks } = await driven(
-      { quorum, faults: schedule },
+      { quorum, faults: schedule, phases: [{ name: 'main', perSecond: 1, seconds: 3, faultsAllowed: true }] },
       { faults: [...Object.values(faults), look] },
     );
     const nodesOf = (fault: string): readonly string[] =>
@@ -825,9 +729,6 @@ test('a machine that is lost ends the run at once', async () => {
   expect(summary.seconds).toBeLessThan(3);
 });
 
-const violationsIn = (marks: readonly Mark[]): string[] =>
-  marks.filter(({ name }) => name === 'violation').map(({ what }) => what);
-
 test('a node that no longer starts after a fault is a violation, if the system had recovered from others', async () => {
   const ruin: Fault = {
     ...faults.kill,
@@ -850,11 +751,11 @@ test('a node that no longer starts after a fault is a violation, if the system h
 
 test('a system that acknowledges no write after the faults is a violation', async () => {
   const faults = [scheduled(0, 'kill', 1000, 1000), scheduled(1, 'kill', 4000, 1000)];
-  const { marks } = await driven({ faults }, { misbehaviour: { readOnlyFromMs: 4500 } });
+  const { marks } = await driven({ ...sparse, faults }, { misbehaviour: { readOnlyFromMs: 4500 } });
   expect(violationsIn(marks)).toEqual([
     'no write succeeded in 30 s after all faults were healed, although it had recovered from 1 earlier fault',
   ]);
-  expect(violationsIn((await driven({ faults })).marks)).toEqual([]);
+  expect(violationsIn((await driven({ ...sparse, faults })).marks)).toEqual([]);
 });
 
 test('if a client program hangs after the faults, the system is not blamed', async () => {
@@ -884,7 +785,7 @@ test('on a busy machine, a system has longer to recover, and on an overloaded on
   const violations = async (slowdown: number): Promise<readonly string[]> => {
     const prepare = (time: Time): unknown => Object.assign(time, { slowdown: () => slowdown });
     return violationsIn(
-      (await driven({ faults }, { misbehaviour: { readOnlyFromMs: 4500 }, prepare })).marks,
+      (await driven({ ...sparse, faults }, { misbehaviour: { readOnlyFromMs: 4500 }, prepare })).marks,
     );
   };
   expect(await violations(3)).toEqual([expect.stringMatching(/^no write succeeded in 90 s/)]);
@@ -921,23 +822,32 @@ test('with outages, a node that no longer counts shows when another one is kille
   // Each node is killed alone once, so the others are known to serve without it.
   const faults = [0, 1, 2, 3, 4, 5].map((i) => scheduled(i, 'kill', 500 + 1000 * i, 600));
   const misbehaviour = { lockedOutFromMs: 7000 };
-  const { marks } = await driven({ faults, outages: true }, { misbehaviour });
+  const { marks } = await driven({ ...sparse, faults, outages: true }, { misbehaviour });
   expect(violationsIn(marks)).toEqual([
     expect.stringMatching(
       /^the others acknowledged no write in 30 s without n[12] after all faults were healed, although they had done so at \d\.\d{3} s$/,
     ),
   ]);
-  expect(violationsIn((await driven({ faults }, { misbehaviour })).marks)).toEqual([]);
-  const correct = await driven({ faults, outages: true });
+  expect(violationsIn((await driven({ ...sparse, faults }, { misbehaviour })).marks)).toEqual([]);
+  const correct = await driven({ ...sparse, faults, outages: true });
   expect(violationsIn(correct.marks)).toEqual([]);
   expect(outagesIn(correct.marks)).toHaveLength(3);
   // Another fault is active all the time.
-  const busy = await driven({ faults: [scheduled(6, 'sticky', 0, 7000), ...faults], outages: true });
+  const busy = await driven({
+    ...sparse,
+    faults: [scheduled(6, 'sticky', 0, 7000), ...faults],
+    outages: true,
+  });
   expect(outagesIn(busy.marks)).toHaveLength(3);
 });
 
 test('each node of a product is killed although none was before, and a restart of all shows that they can do better', async () => {
-  const plan = { faults: [scheduled(0, 'isolate', 1000, 1000)], outages: true, runtime: 'local' } as const;
+  const plan = {
+    ...sparse,
+    faults: [scheduled(0, 'isolate', 1000, 1000)],
+    outages: true,
+    runtime: 'local',
+  } as const;
   const lockedOut = { lockedOutFromMs: 5000 };
   const { marks } = await driven(plan, { misbehaviour: { ...lockedOut, lockedOutUntilRestart: true } });
   expect(violationsIn(marks)).toEqual([
@@ -1042,48 +952,6 @@ test('progress is reported four times per second', async () => {
   expect(
     reports.every(({ invoked, ok }, i) => invoked >= ok && invoked >= (reports[i - 1]?.invoked ?? 0)),
   ).toBe(true);
-});
-
-test('a correct system passes under any plan, and all its nodes run at the end', async () => {
-  const possible = [faults.kill, faults.isolate, faults.sticky];
-  let late = 0;
-  for (let seed = 1; seed <= 12; seed++) {
-    const plan = createPlan({
-      now: new Date(0),
-      seed,
-      system: { specifier: 'perfect-register', name: 'perfect-register', size: 3 + (seed % 3) },
-      options: {},
-      workload: { name: 'register', options: {}, finalWaitMs: 0 },
-      runtime: 'sim',
-      faults: possible,
-      hasLeader: true,
-      rate: 40 * seed,
-      time: 15_000,
-      deadline: 100,
-      reproduce: 'again',
-      versions: {},
-    });
-    const { history, summary, did, marks } = await driven(plan, { misbehaviour: { lossyPercent: seed % 4 } });
-    const now = (): number => performance.now();
-    const verdict = await linearizable<Operations, unknown, Operations>(register as never).check(history, {
-      deadline: now() + 10_000,
-      now,
-      memoryBytes: 2 ** 28,
-    });
-    expect([seed, verdict.valid, verdict.anomalies]).toEqual([seed, true, []]);
-    expect(summary.failure).toBeUndefined();
-    late += summary.operations.late;
-    const { planned, confirmed, unconfirmed, skipped, missed } = summary.faults;
-    expect(confirmed + unconfirmed + skipped + missed).toBe(planned);
-    const ended = new Set(marks.map(({ ends }) => ends));
-    expect(marks.filter(({ name, index }) => name === 'fault' && !ended.has(index))).toEqual([]);
-    expect(did.findLast((line) => line.includes('cuts'))).toMatch(/cuts none$/);
-    for (const node of plan.nodes)
-      expect(did.findLast((line) => line.endsWith(node) && !line.includes('cuts')) ?? 'running').toMatch(
-        /running/,
-      );
-  }
-  expect(late).toBeGreaterThan(100);
 });
 
 test('paused clients invoke nothing, and the steps of a scenario are in the history', async () => {
