@@ -33,6 +33,7 @@ export function condaVersions(
     option: {
       about: `in containers: any version of conda-forge’s ${name}; --runtime local uses the installed version`,
       default: newest,
+      selectsImage: true,
     },
     imageOf({ runtime, options: { version = newest } }) {
       if (runtime === 'local' && commandPath(program) === undefined)

@@ -23,6 +23,7 @@ export function debianVersions(
       about: 'in containers; --runtime local uses the installed version',
       default: first,
       choices: versions,
+      selectsImage: true,
     },
     imageOf: ({ version = first }) => debianImage(product, folder, suites[version]),
   };

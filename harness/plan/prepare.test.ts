@@ -115,3 +115,13 @@ test('the swarm of an application has short faults on one service or link at a t
     expect((await prepare(system, again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
   }
 });
+
+test('a version that the runtime would not start is refused', async () => {
+  const options = { version: '3.5.30' };
+  await expect(prepare('etcd', { runtime: 'local', options }, { checkMachine: false })).rejects.toThrow(
+    'the runtime local would start the installed etcd',
+  );
+  await expect(
+    prepare('etcd', { runtime: 'docker', options }, { checkMachine: false }),
+  ).resolves.toBeDefined();
+});

@@ -2,6 +2,7 @@ import type { ModelName } from 'knossos-js';
 import { UsageError } from '../errors.ts';
 import type { Project } from '../provision/docker/compose/project.ts';
 import type { RuntimeName } from '../runtime.ts';
+import { usesImages } from '../settings.ts';
 import type { Settings, System } from '../system.ts';
 import { needsImage } from './check-recipes.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
@@ -41,7 +42,22 @@ export async function resolveTest(specifier: string, requested: TestOptions): Pr
       hint: availableNames(Object.keys(system.bugs ?? {})),
     });
   const test = { specifier, system, project, options, runtime, nemesis, settings: { ...chosen, runtime } };
-  return runtime === 'vm' ? inGuest(test) : test;
+  const resolved = runtime === 'vm' ? inGuest(test) : test;
+  requireEffectiveOptions(resolved);
+  return resolved;
+}
+
+/** Refuse an option that selects an image if the nodes have none. Otherwise the verdict would seem to be about a version that never ran. */
+function requireEffectiveOptions({ system, options, runtime, settings }: ResolvedTest): void {
+  if (usesImages(settings.runtime)) return;
+  for (const [name, value] of Object.entries(options.options ?? {}))
+    if (system.options?.[name]?.selectsImage)
+      throw new UsageError(
+        `--option ${name}=${value} selects a container image, but the runtime ${runtime} would start the installed ${system.name}`,
+        {
+          hint: `Use ${runtime === 'vm' ? '--use-image' : '--runtime docker'}. Or omit the option, and put the version that you want first on the PATH.`,
+        },
+      );
 }
 
 /** Draw a seed if there is none, and let it choose what a swarm leaves open. */

@@ -280,11 +280,17 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
   return [
     ...lines,
     ...metricsLine(result),
-    ...(result.versions ? [`  ${upgradeSummary(result.versions)}`] : []),
+    ...versionLine(plan, result),
     ...broadcastLines(plan, result),
     ...errorLines(result, paint),
     ...missingEvidence(result, paint),
   ];
+}
+
+/** The version that the nodes themselves have reported, or the versions between which they were upgraded. */
+function versionLine({ versions: { system } }: Plan, { versions }: Result): string[] {
+  if (versions) return [`  ${upgradeSummary(versions)}`];
+  return system === undefined ? [] : [`  The nodes ran version ${formatName(system, 80)}.`];
 }
 
 /** The weaker consistency models that hold after a violation. They tell lag from loss. */
