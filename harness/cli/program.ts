@@ -5,6 +5,7 @@ import { maelstromTestCommand, withMaelstromCommand } from './maelstrom-command.
 import { addCompletion } from './completion.ts';
 import { reportError } from './failure.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
+import { refuseMistypedOptions } from '../plan/mistyped-options.ts';
 import { versionOf } from '../support/version.ts';
 import { printError, printOut } from '../support/output.ts';
 import { command } from '../support/hints.ts';
@@ -171,6 +172,8 @@ export async function run(words: readonly string[]): Promise<number> {
   addCompletion(program);
 
   try {
+    // The words that a shell asks to complete are unfinished.
+    if (argv[0] !== 'complete') refuseMistypedOptions(argv, flagsOf(program));
     await program.parseAsync(argv, { from: 'user' });
     return exitCode;
   } catch (error) {
@@ -182,6 +185,12 @@ export async function run(words: readonly string[]): Promise<number> {
     return reportError(usageError(error, used === maelstrom ? maelstrom.commands[0] : used), { json });
   }
 }
+
+/** The long options of a command and of all commands below it. */
+const flagsOf = ({ options, commands }: Command): readonly string[] => [
+  ...options.flatMap(({ long }) => long ?? []),
+  ...commands.flatMap(flagsOf),
+];
 
 const namesOf = (used?: Command | null): readonly string[] =>
   used?.parent ? [...namesOf(used.parent), used.name()] : [];

@@ -3,6 +3,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { UsageError } from '../errors.ts';
 import { quoted } from '../support/shell-words.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
+import { refuseMistypedOptions } from './mistyped-options.ts';
 import {
   longFlag,
   OPTIONS,
@@ -36,6 +37,10 @@ export function parseTest(words: readonly string[]): Test {
     .exitOverride()
     .configureOutput({ outputError: () => {} });
   for (const name of OPTION_NAMES) command.addOption(flagOf(name));
+  refuseMistypedOptions(
+    words,
+    OPTION_NAMES.map((name) => longFlag(OPTIONS[name])),
+  );
   try {
     command.parse(words, { from: 'user' });
   } catch (cause) {

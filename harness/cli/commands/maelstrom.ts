@@ -1,4 +1,5 @@
 import { UsageError } from '../../errors.ts';
+import { optionAmong } from '../../plan/mistyped-options.ts';
 import { availableNames, parseInteger } from '../../plan/plugin-options.ts';
 import { isProgram } from '../../plan/plugins.ts';
 import type { GivenOptions, Pairs } from '../../plan/test-options.ts';
@@ -10,6 +11,13 @@ export async function maelstromTest(args: readonly string[], flags: MaelstromFla
   const { bin, json, quiet } = flags;
   const program = /[/\\]/.test(bin) ? bin : `./${bin}`;
   const options = translate(args, flags);
+  if (flags.nemesis === undefined && optionAmong(args, ['--nemesis']))
+    throw new UsageError(
+      `${args.join(' ')}: these words would be arguments of the program, and no fault would be injected`,
+      {
+        hint: 'Write --nemesis with two hyphens, before any `--`. If the program needs such an argument, add --nemesis none.',
+      },
+    );
   if (!isProgram(program))
     throw new UsageError(`--bin ${bin}: there is no such program`, {
       hint: 'It must be a binary, or a script whose first line names its interpreter: #!/usr/bin/env node',
@@ -31,7 +39,7 @@ export function translate(args: readonly string[], flags: MaelstromFlags): Given
   const [, clients = '', perNode] = /^(.*?)(n?)$/.exec(flags.concurrency) ?? [];
   const rate = number('--rate', flags.rate);
   const logs = { stderr: flags.logStderr, 'net-send': flags.logNetSend, 'net-recv': flags.logNetRecv };
-  const faults = (nemesis?.split(',') ?? []).flatMap((name) =>
+  const faults = (nemesis === undefined || nemesis === 'none' ? [] : nemesis.split(',')).flatMap((name) =>
     name.trim() === 'partition' ? partitions(nodes) : name.trim(),
   );
   const options = {
