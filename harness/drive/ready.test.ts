@@ -186,3 +186,22 @@ test.each([
     expect(lines).toEqual(advice);
   },
 );
+
+test.each([
+  ['repeats a line', 60, (seconds: number) => `${seconds}: the lock is taken`],
+  ['prints new lines', 480, (seconds: number) => `step ${'.'.repeat(seconds)}`],
+])('on a busy machine, a service that %s is given up after %i s', async (_, seconds, lineAt) => {
+  const time = { ...virtualTime(), slowdown: () => 9 };
+  const system = { compose: {}, ready: () => Promise.reject(new Error('refused')) } as unknown as System;
+  const lastLines = (): string[] => [lineAt(Math.floor(time.now() / 1e9))];
+  const node = { name: 'db', state: async () => 'running', lastLines } as unknown as Node;
+  const settings = { options: {}, bug: undefined, runtime: 'docker' } as const;
+  const lines: unknown[] = [];
+  const log = (line: Readonly<Record<string, unknown>>): void => void lines.push(line['progress']);
+  const { signal } = new AbortController();
+  const ready = time.run(() => untilReady({ system, settings, traits, time, log }, node, signal));
+  await expect(ready.catch(({ message, hint }) => `${message} ${hint}`)).resolves.toMatch(
+    new RegExp(`never became ready in ${seconds}(\\.\\d)? s.*--option readySeconds=.*--option clients=`),
+  );
+  expect(lines.slice(0, 2)).toEqual(['db is not ready after 15 s. Its last output:', `  │ ${lineAt(15)}`]);
+});

@@ -2,6 +2,7 @@ import { NodeError } from '../errors.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Node } from '../runtime.ts';
 import { exitDescription } from '../support/last-output.ts';
+import { OutputWatch, QUIET_SECONDS } from '../support/output-watch.ts';
 import type { Settings, System } from '../system.ts';
 import type { Time } from '../time.ts';
 import type { RuntimeTraits } from '../traits.ts';
@@ -17,6 +18,10 @@ export interface Readiness {
   readonly log?: Log;
   /** Called before each attempt, see {@link repairOf}. */
   readonly repair?: ((node: Node, signal: AbortSignal) => Promise<void>) | undefined;
+  /** All nodes have been ready before. */
+  readonly wereReady?: true;
+  /** When the wait for a node is taken to have begun, in ns, if it has used up its time before. Default: now. */
+  readonly waitingSince?: (node: string) => number | undefined;
   /** Called after each attempt, with the reason if the node was not ready. */
   readonly onAttempt?: (node: string, reason: string | undefined) => void;
 }
@@ -38,6 +43,9 @@ const reportMs = 15_000;
 /** If a connection is still refused after this time, the user learns if the node listens elsewhere. */
 const refusedMs = 5000;
 
+/** A node that has used up its time during the faults has this long after them. */
+const lastChanceMs = 10_000;
+
 const slowdownOf = (time: Time): number => time.slowdown?.() ?? 1;
 
 /** A time limit for a system that works: longer while the machine is busy. */
@@ -47,9 +55,9 @@ export const extendedWhileBusy = (limit: number, time: Time): number =>
 /** A system that works may exceed even {@link extendedWhileBusy}, or never elect a leader. */
 export const isOverloaded = (time: Time): boolean => slowdownOf(time) > OVERLOAD;
 
-/** How long a node may take to become ready, in seconds. */
+/** How long a node may take to become ready, in seconds. Images often create their database at the first start. */
 export const readySeconds = (system: System, time: Time): number =>
-  extendedWhileBusy(system.readySeconds ?? 30, time);
+  extendedWhileBusy(system.readySeconds ?? (system.compose ? 120 : 30), time);
 
 /**
  * The system's `repair`, if it has one, as a function that never rejects. What it did and its errors are reported once, until they
@@ -81,19 +89,22 @@ export function repairOf(
 
 /**
  * Poll the system until the node is ready. Rejects with a {@link NodeError} if its process has ended, or after its
- * {@link readySeconds}.
+ * {@link readySeconds}. If the system does not set those, it also rejects when the node has printed nothing new for a minute.
  *
  * @param share nodes that start at the same time have this many times as long
  * @param onWait called after each attempt that failed, with the reason
  */
 export async function untilReady(
-  { system, settings, time, traits, repair, onAttempt }: Readiness,
+  { system, settings, time, traits, repair, onAttempt, waitingSince, wereReady, log }: Readiness,
   node: Node,
   signal: AbortSignal,
   share = 1,
   onWait: (reason: string, error: unknown) => void = () => {},
 ): Promise<void> {
-  const start = time.now();
+  const since = waitingSince?.(node.name);
+  const start = since ?? time.now();
+  const earliestEnd = since === undefined ? 0 : time.now() + lastChanceMs * 1e6;
+  const output = new OutputWatch(() => node.lastLines(20));
   const waitedMs = (): number => (time.now() - start) / 1e6;
   const notReady = (reason: string, cause: unknown, hint = '', lastLines = node.lastLines(20)): NodeError =>
     new NodeError(node.name, reason, {
@@ -104,7 +115,12 @@ export async function untilReady(
   let earlier: unknown;
   for (;;) {
     if (repair) await repair(node, signal);
-    const limitMs = share * readySeconds(system, time) * 1000;
+    const isStuck =
+      system.readySeconds === undefined && output.quietSeconds(waitedMs()) >= share * QUIET_SECONDS;
+    const limitMs = Math.max(
+      isStuck ? waitedMs() : share * readySeconds(system, time) * 1000,
+      (earliestEnd - start) / 1e6,
+    );
     const remainingMs = Math.max(1, limitMs - waitedMs());
     try {
       await withTimeout(time, Math.min(attemptTimeoutMs, remainingMs), signal, (attempt) =>
@@ -129,15 +145,37 @@ export async function untilReady(
         const seconds = Number((limitMs / 1000).toPrecision(3));
         const refused = await whyRefused(system, node, error);
         const busy = busyLine(time) && `${busyLine(time)} Try again when it is less busy.`;
-        const hint =
-          [refused, busy].filter(Boolean).join(' ') || "If it needs longer, raise the system's readySeconds.";
+        const hint = [
+          refused,
+          isStuck ? '' : busy,
+          remedyFor(system, wereReady || refused?.includes('--option clients')),
+        ]
+          .filter(Boolean)
+          .join(' ');
         throw notReady(`never became ready in ${seconds} s: ${explain(error)}`, error, `${hint} `);
+      }
+      if (!traits.hasVirtualTime) {
+        const lines = output.report(
+          waitedMs(),
+          `${node.name} is not ready after ${Math.round(waitedMs() / 1000)} s`,
+        );
+        // The output of very many nodes would hide everything else, and that of a second wait has been shown.
+        if (share === 1 && since === undefined) for (const progress of lines) log?.({ progress });
       }
       onAttempt?.(node.name, explain(error));
       onWait(explain(error), error);
     }
     await time.sleep(Math.min(maxRetryMs, Math.max(retryMs, waitedMs() / 20)), signal);
   }
+}
+
+/** The settings that help if a node does not become ready. The choice of services is mentioned unless that `isSettled`. */
+function remedyFor({ compose }: System, isSettled = false): string {
+  if (compose === undefined) return "If it needs longer, raise the system's readySeconds.";
+  const choice = isSettled
+    ? ''
+    : ' If it is no server for the client, name those that are: --option clients=a,b.';
+  return `If it needs longer, add --option readySeconds=600.${choice}`;
 }
 
 /** Wait until all nodes are ready. Rejects as soon as one of them fails. With 100 nodes, each has ten times as long. */
@@ -210,6 +248,8 @@ export async function recover(
       const state = await node.state();
       if (state === 'running') continue;
       log({ node: node.name, message: `is ${state} after all faults were healed; starting it` });
+      if (state === 'dead' && !readiness.traits.hasVirtualTime)
+        log({ progress: `${node.name} has ended, and is started again for the final operations.` });
       await (state === 'paused' ? node.resume() : node.start());
     }
     try {

@@ -79,6 +79,9 @@ export class Run {
   readonly #waitingFor = new Map<string, string>();
   /** Ends the main phase, in which no operation could succeed any more. */
   readonly #allCrashed = new AbortController();
+  /** The nodes that did not become ready after a restart, although they run, and when they were started, in ns. */
+  readonly #overdue = new Map<string, number>();
+  #faultsEndedAt = 0;
   #stage: RunStage = 'main';
   #reportedAt = -Infinity;
 
@@ -104,7 +107,13 @@ export class Run {
     this.#readiness = {
       ...request,
       repair: repairOf(request, (what, nodes) => this.#note(what, nodes)),
+      wereReady: true,
+      waitingSince: (node) =>
+        this.#stage === 'healing' && this.#overdue.has(node)
+          ? Math.max(this.#faultsEndedAt, this.#overdue.get(node) ?? 0)
+          : undefined,
       onAttempt: (node, reason) => {
+        if (reason === undefined) this.#overdue.delete(node);
         if (reason === undefined) this.#waitingFor.delete(node);
         else this.#waitingFor.set(node, reason);
         this.#reportProgress();
@@ -224,6 +233,19 @@ export class Run {
     return this.#allCrashed.signal.aborted && !this.#nemesis.hadFaults;
   }
 
+  /**
+   * Whether a node has ended by itself, in a system that is not made to survive that. If the node were started again, the final
+   * operations would blame the system for what it has forgotten. A test that kills nodes expects more of it.
+   */
+  async #hasLostNode(): Promise<boolean> {
+    const { system, settings, plan, faults } = this.#request;
+    const isKilled = faults.some(({ needs }) => needs.includes('kill') || needs.includes('stop'));
+    if (isKilled || plan.requires.allowCrashes || !intolerancesOf(system, settings.options).includes('kill'))
+      return false;
+    await this.#monitor.detectCrashes();
+    return this.#monitor.crashes.length > 0;
+  }
+
   /** Run all phases. Resolves with the error that ended them early, if any. */
   async #phases(): Promise<Error | undefined> {
     const { plan, workload, recorder, signal, log } = this.#request;
@@ -235,6 +257,7 @@ export class Run {
       if (this.#upgrade) await this.#upgrade.begin();
       for (const phase of plan.phases) {
         if (this.#cannotRun) return undefined;
+        if (phase.name === 'final' && (await this.#hasLostNode())) return undefined;
         // The main generator goes on during the recovery, and the final one must know all that it has done.
         if (phase.name === 'final' && !signal.aborted) await this.#recover(main);
         if (phase.name === 'final' && !signal.aborted) await this.#final.untilOneLeader();
@@ -271,7 +294,10 @@ export class Run {
   async #withFaults(phase: Phase, runLoad: () => Promise<void>): Promise<void> {
     const { time, traits, signal } = this.#request;
     const phaseEnd = new AbortController();
-    const end = (): void => phaseEnd.abort(new Error('the phase has ended'));
+    const end = (): void => {
+      if (!phaseEnd.signal.aborted) this.#faultsEndedAt = time.now();
+      phaseEnd.abort(new Error('the phase has ended'));
+    };
     signal.addEventListener('abort', end, { once: true });
     const timer = phase.seconds === undefined ? undefined : time.after(phase.seconds * 1000, end);
     this.#nemesis.begin(phaseEnd.signal);
@@ -356,7 +382,14 @@ export class Run {
     const { time, signal } = this.#request;
     await withTimeout(time, startLimitMs(node), undefined, () => node.start());
     // An interrupted run does not need the node to be ready.
-    if (!signal.aborted) await untilReady(this.#readiness, node, signal);
+    const since = time.now();
+    this.#overdue.delete(node.name);
+    try {
+      if (!signal.aborted) await untilReady(this.#readiness, node, signal);
+    } catch (error) {
+      if ((await node.state()) === 'running') this.#overdue.set(node.name, since);
+      throw error;
+    }
     // It may have needed several attempts to start, while what it needs was down.
     if (node.hasRestarted) await node.hasRestarted();
   }

@@ -23,7 +23,7 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
     v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]*$/)),
     'a name of lower-case letters, digits and dashes, for folders and containers',
   ),
-  ports: mapOf(port),
+  ports: v.optional(mapOf(port)),
   recipe: func,
   ready: func,
   clients: v.message(v.array(client), 'a list of clientFor(workload, open)'),

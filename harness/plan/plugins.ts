@@ -6,8 +6,8 @@ import { workloadIn } from '../support/bound-workload.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
-import type { IncludedClient, System } from '../system.ts';
 import { COMMANDS, type AnyWorkload } from '../workload.ts';
+import { defineSystem, type IncludedClient, type System } from '../system.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
 import { composeFileSystem, isComposeFile } from './compose/compose-file.ts';
 import { loadError } from './load-error.ts';
@@ -41,7 +41,9 @@ const kinds = {
 export async function loadSystem(named: string): Promise<System> {
   if (isComposeFile(named)) return composeFileSystem(named);
   if (isProgram(named)) return (await import('../adapters/maelstrom/system.ts')).maelstromSystem(named);
-  return (await load('system', fileOf('system', named), named)) as System;
+  const system = (await load('system', fileOf('system', named), named)) as System;
+  // A file in JavaScript need not call `defineSystem`.
+  return system.ports === undefined ? defineSystem(system) : system;
 }
 /** The path of the module that exports a system. Undefined for a program or a compose file. */
 export const systemFile = (named: string): string | undefined =>

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { labrys, noNamespaces, scratch, unless } from '../../../test/integration/labrys.ts';
+import { labrys, labrysInProcess, noNamespaces, scratch, unless } from '../../../test/integration/labrys.ts';
 import type { Plan } from '../../record/plan.ts';
 import type { Result } from '../../record/result.ts';
 
@@ -30,3 +30,35 @@ test.skipIf(noNamespaces)(
     expect(final.match(/"type":"ok","f":"read"/g)).toHaveLength(20);
   },
 );
+
+/** Counts ids in memory, and n0 exits after the twentieth. */
+const TIRED = `#!/usr/bin/env node
+let ids = 0;
+require('node:readline').createInterface({ input: process.stdin }).on('line', (line) => {
+  const { src, dest, body } = JSON.parse(line);
+  if (ids > 20 && dest === 'n0') process.exit(1);
+  const reply = { type: body.type + '_ok', in_reply_to: body.msg_id, id: dest + ids++ };
+  console.log(JSON.stringify({ src: dest, dest: src, body: reply }));
+});
+`;
+
+test('a program that exits is reported, and is not started again to be blamed for what it forgot', async () => {
+  using results = scratch();
+  const program = join(results.path, 'tired.cjs');
+  writeFileSync(program, TIRED, { mode: 0o755 });
+  const words = '-w unique-ids --nodes 2 --clients 2 --time 3s --rate 100 --deadline 200ms --json'.split(' ');
+  const { stdout } = await labrys('test', program, ...words, '--results', results.path);
+  expect(JSON.parse(stdout)).toMatchObject({
+    verdict: 'undecided',
+    reason: expect.stringContaining('n0 crashed unexpectedly with exit code 1'),
+  });
+});
+
+test('a fault that would become an argument of the program is refused', async () => {
+  const words = ['maelstrom', 'test', '--bin', 'harness/cli/templates/maelstrom/broadcast.mjs'];
+  for (const option of ['–-nemesis', '-nemesis', 'nemesis'])
+    expect(await labrysInProcess(...words, option, 'partition')).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining('--nemesis'),
+    });
+});

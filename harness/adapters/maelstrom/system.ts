@@ -27,6 +27,8 @@ export function maelstromSystem(path: string): System {
     options: OPTIONS,
     nodeNames,
     readySeconds: 10,
+    // Maelstrom never ends a node, so most programs keep their state in memory.
+    intolerantOf: ['kill', 'stop'],
     workloads: WORKLOADS,
     clients: clientsOver(openClient),
     // The program may support only one of them.
