@@ -8,6 +8,7 @@ export default kitSystem({
   module: new URL('./primary-backup.ts', import.meta.url),
   protocol,
   hasLeader: true,
+  fixedLeader: true,
   bugs: {
     'backup-reads':
       'backups answer reads, although they may have an unconfirmed write, or lack a confirmed one',

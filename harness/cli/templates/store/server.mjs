@@ -1,17 +1,23 @@
 // A key-value store over HTTP, with a primary and backups. Replace it with your own program.
-// node server.mjs <own host:port> <primary's host:port> [backup's host:port ...] [--stale-reads]
+// node server.mjs <data folder> <own host:port> <primary's host:port> [backup's host:port ...] [--stale-reads]
+import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 
-const [self, primary, ...backups] = process.argv.slice(2).filter((word) => !word.startsWith('--'));
+const [folder, self, primary, ...backups] = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const staleReads = process.argv.includes('--stale-reads');
 const [host, port] = self.split(':');
-let values = {};
+// The primary appends each write to a file, so that it survives a kill.
+const log = `${folder}/writes.jsonl`;
+const writes = readFileSync(log, { encoding: 'utf8', flag: 'a+' }).split('\n').slice(0, -1);
+let values = Object.fromEntries(writes.map((line) => JSON.parse(line)));
 
 createServer(async (request, response) => {
   const { method, url: key } = request;
   const reply = (status, body = {}) => response.writeHead(status).end(JSON.stringify(body));
-  let text = '';
-  for await (const chunk of request) text += chunk;
+  const text = await readText(request).catch(() => undefined);
+  // The sender has gone.
+  if (text === undefined) return;
   const { copy, from, value } = JSON.parse(text || '{}');
   if (copy) {
     values = copy;
@@ -21,7 +27,10 @@ createServer(async (request, response) => {
   if (self !== primary && !(staleReads && method === 'GET')) return reply(503);
   const current = values[key] ?? null;
   if (method === 'PATCH' && current !== from) return reply(409);
-  if (method !== 'GET') values[key] = value;
+  if (method !== 'GET') {
+    appendFileSync(log, `${JSON.stringify([key, value])}\n`);
+    values[key] = value;
+  }
   reply(200, { value: current });
 }).listen(Number(port), host);
 

@@ -20,15 +20,22 @@ export default defineSystem({
           bases: ['debian:bookworm-slim'],
           extra: { 'runtime/node': process.execPath },
         },
-        command: ['/app/runtime/node', '/app/server.mjs', ...addresses, ...options],
+        command: ['/app/runtime/node', '/app/server.mjs', self.data, ...addresses, ...options],
       };
     // </image>
-    return { command: ['node', join(import.meta.dirname, 'server.mjs'), ...addresses, ...options] };
+    return {
+      command: ['node', join(import.meta.dirname, 'server.mjs'), self.data, ...addresses, ...options],
+    };
   },
   /** Resolves when the node can serve clients. Called again and again until then. */
   async ready(node, { signal }) {
     await fetch(`http://${node.address('http')}/ready`, { signal });
   },
+  /** The first node is always the primary. If your nodes elect one, ask them here, and remove `fixedLeader`. */
+  leaders: async (nodes) => nodes.filter(({ name }) => name === 'n1').map(({ name }) => ({ node: name })),
+  fixedLeader: true,
+  /** This server neither syncs its file nor handles failed writes. If yours does, remove this line, and a swarm tests that too. */
+  intolerantOf: ['disk', 'limit'],
   clients: [
     clientFor(register, ({ node }) => {
       const request = async (method: string, key: string | number, signal: AbortSignal, body?: object) => {
