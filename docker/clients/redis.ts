@@ -1,4 +1,12 @@
-import { type Connection, defineClient, deadline, type Node, NotApplied, type SystemContext } from 'labrys';
+import {
+  type Connection,
+  defineClient,
+  deadline,
+  type Node,
+  NotApplied,
+  type SystemContext,
+  UsageError,
+} from 'labrys';
 import { eventually } from '../products/http-api.ts';
 import { redisClients } from '../products/redis/clients.ts';
 import { replicationOptions } from '../products/redis/config.ts';
@@ -34,10 +42,11 @@ export default defineClient({
   async ready(node, context) {
     await sendOnce(node, 'redis', ['PING'], context);
     const [role, , , link] = await roleOf(node, context);
-    if (role !== 'master' && link !== 'connected')
+    if (role === 'slave' && link !== 'connected')
       throw new Error(`its replication link is ${link as string}`);
   },
   async setup(nodes, context) {
+    await refuseSentinels(nodes, context);
     const infoOf = (node: Node) => sendOnce(node, 'redis', ['CLUSTER', 'INFO'], context) as Promise<string>;
     const isCluster = await infoOf(nodes[0] as Node).then(Boolean, () => false);
     if (!isCluster)
@@ -57,6 +66,17 @@ export default defineClient({
 
 const roleOf = async (node: Node, context: SystemContext): Promise<readonly Reply[]> =>
   (await sendOnce(node, 'redis', ['ROLE'], context)) as readonly Reply[];
+
+/** A Sentinel stores nothing, and may listen at the port of the servers. */
+async function refuseSentinels(nodes: readonly Node[], context: SystemContext): Promise<void> {
+  const roles = await Promise.all(nodes.map(async (node) => (await roleOf(node, context))[0]));
+  const sentinel = nodes[roles.indexOf('sentinel')];
+  if (sentinel === undefined) return;
+  const servers = nodes.filter((_, i) => roles[i] !== 'sentinel').map(({ name }) => name);
+  throw new UsageError(`${sentinel.name} is a Sentinel, and the client needs the servers`, {
+    hint: `Name their services: --option clients=${servers.join(',') || 'a,b'}`,
+  });
+}
 
 /** The node that has a slot. The address in a redirect is valid only among the containers. */
 async function ownerOf(

@@ -33,8 +33,12 @@ export interface ResolvedTest {
 /** Load the system, and complete the options. Throws a {@link UsageError} if the system does not accept them. */
 export async function resolveTest(specifier: string, requested: TestOptions): Promise<ResolvedTest> {
   const forFile = withRuntimeOf(specifier, requested);
-  const { system, project, account } = await selectSystem(specifier, forFile);
-  const options = await completeOptions(system, withRuntimeHere(system, specifier, forFile));
+  const { system, project, account, variables = {} } = await selectSystem(specifier, forFile);
+  const withVariables =
+    Object.keys(variables).length === 0
+      ? forFile
+      : { ...forFile, options: { ...forFile.options, ...variables } };
+  const options = await completeOptions(system, withRuntimeHere(system, specifier, withVariables));
   const { runtime = 'local', nemesis = options.upgrade ? 'upgrade' : 'none', bug } = options;
   const chosen = { options: systemOptions(system, options.options), bug, ...(account && { account }) };
   if (bug !== undefined && !Object.hasOwn(system.bugs ?? {}, bug))

@@ -275,6 +275,33 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       3,
       /image 127.0.0.1:1\/none of the service db/,
     ],
+    ['a secret that is not set', db({}), ['--option', 'secrets=NO_SUCH'], 64, /secret NO_SUCH is not set/],
+    [
+      'a variable that is given as an option',
+      db({ command: 'sh -c "echo mode ${MODE:-usual}; exit 7"' }),
+      ['--option', 'MODE=strict'],
+      3,
+      /--option MODE=strict[^]*mode strict/,
+    ],
+    [
+      'a health check that keeps failing',
+      JSON.stringify({
+        services: {
+          db: {
+            image: IMAGE,
+            command: 'sh -c "echo no licence; sleep 600"',
+            init: true,
+            networks: { outer: { ipv4_address: '10.231.77.2' } },
+            healthcheck: { test: 'hostname -I; false', interval: '1s', retries: 600 },
+          },
+          app: { image: IMAGE, expose: [80], depends_on: { db: { condition: 'service_healthy' } } },
+        },
+        networks: { outer: { external: true } },
+      }),
+      ['--option', 'readySeconds=2'],
+      3,
+      /health check still fails after \d+ s: 10\.231\.77\.2[^]*no licence[^]*--option readySeconds/,
+    ],
     [
       'a service that ends',
       db({ command: 'sh -c "echo bad config; exit 7"' }),

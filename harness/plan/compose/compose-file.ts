@@ -36,9 +36,6 @@ export function systemNameOf(file: string): string {
   );
 }
 
-/** How long the services of a compose file may take to become ready. */
-export const READY_SECONDS = 120;
-
 /** The system of a compose file. `--client` gives it its clients. */
 export const composeFileSystem = (file: string): System =>
   defineComposeSystem({
@@ -46,7 +43,6 @@ export const composeFileSystem = (file: string): System =>
     about: 'the services of a compose file',
     compose: { file },
     ports: {},
-    readySeconds: READY_SECONDS,
     // Services have different parts to play, so a majority of them means nothing.
     limits: { isolatedWrites: 'any', silence: 'any' },
     clients: [],

@@ -54,3 +54,30 @@ test('a program cannot talk to both a database and its dashboard', () => {
     shareProtocol(model, ['primary', 'adminer']),
   ]).toEqual([true, false]);
 });
+
+test('if no service declares a port, idle containers, tools and applications are not taken for servers', () => {
+  const services = {
+    store: { image: 'redis:7', command: ['sh', '-c', 'sleep 1; exec redis-server'] },
+    shell: { image: 'redis:7', command: ['sleep', 'infinity'] },
+    debug: { image: 'busybox', entrypoint: ['/bin/sh', '-c', 'tail -f /dev/null'] },
+    metrics: { image: 'oliver006/redis_exporter' },
+    worker: { image: 'shop', command: ['worker', '--queue', 'redis://store'] },
+  };
+  const shop = { name: 'shop', services };
+  expect(serversOf(shop)).toEqual(['store', 'metrics', 'worker']);
+  expect(usualClients(shop, serversOf(shop), 6379, 'redis')).toEqual(['store']);
+});
+
+test('a sentinel is no server, even at the port of the servers', () => {
+  const expose = ['6379'];
+  const services = {
+    'sentinel-primary': { image: 'redis', expose },
+    both: { image: 'redis', expose, command: ['sh', '-c', 'redis-server & redis-sentinel /s.conf'] },
+    a: { image: 'redis', expose, command: ['redis-server', '/s.conf', '--sentinel'] },
+    b: { image: 'bitnami/redis-sentinel', expose },
+  };
+  expect(usualClients({ name: 'redis', services }, Object.keys(services), 6379)).toEqual([
+    'sentinel-primary',
+    'both',
+  ]);
+});

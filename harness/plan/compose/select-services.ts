@@ -13,13 +13,14 @@ import { availableNames } from '../plugin-options.ts';
 /** Variables whose values are often the name of another service, and no host. */
 const OF_ACCOUNT = /(USER|USERNAME|PASSWORD|DB|DATABASE)$/;
 
-/** The services that could be nodes: all with an address of their own, but for jobs. */
+/** The services that could be nodes: all with an address of their own, except for jobs and idle containers. */
 export function serversOf(model: Model): readonly string[] {
   const services = Object.keys(model.services).filter(
     (name) => hasOwnAddress(model.services[name] as Service) && nodesOf(model, name).length > 0,
   );
   const lasting = services.filter((name) => !isJob(model, name));
-  return lasting.length > 0 ? lasting : services;
+  const working = lasting.filter((name) => !isIdle(model.services[name] as Service));
+  return [working, lasting].find(({ length }) => length > 0) ?? services;
 }
 
 /**
@@ -61,6 +62,36 @@ export function entryPoints(model: Model, nodes: readonly string[]): readonly st
   return [unused, listening].find(({ length }) => length > 0) ?? nodes;
 }
 
+const commandOf = ({ entrypoint, command }: Service): string =>
+  [...(entrypoint ?? []), ...(command ?? [])].join(' ').trim();
+
+const IDLE =
+  /^((\S*\/)?(ba)?sh -c )?(trap [^;]*; )?(exec )?((\S*\/)?(sleep \S+( & wait)?|tail -[fF] \S+|cat|(ba)?sh)|while (true|:); do sleep \S+; done)$/;
+
+/** Whether a container does nothing but stay up, so that people can run commands in it. */
+const isIdle = (service: Service): boolean => portsOf(service).length === 0 && IDLE.test(commandOf(service));
+
+/** Whether a service only watches the servers, as a Sentinel or an arbiter does. It may use their port. */
+function isWatcher(name: string, service: Service): boolean {
+  const command = commandOf(service);
+  const runsServer = /(redis|valkey)-server(?![^;&\n]*sentinel)/.test(command);
+  const isNamedServer = /master|primary|replica|slave/i.test(name);
+  return (
+    !runsServer &&
+    /sentinel|arbiter/i.test(`${isNamedServer ? '' : name} ${command} ${service.image?.split('/').at(-1)}`)
+  );
+}
+
+/** The words by which the services for an included client are usually called. */
+const SERVER_NAMES: Readonly<Record<string, RegExp>> = {
+  etcd: /etcd/,
+  mongodb: /mongo/,
+  mysql: /mysql|maria|percona/,
+  postgresql: /postg|patroni|spilo|timescale|citus|pgvector/,
+  redis: /redis|valkey|keydb|dragonfly/,
+  s3: /minio|garage|seaweed/,
+};
+
 const imageOf = ({ image, build }: Service): string => image ?? JSON.stringify(build);
 
 /** Whether a service looks like one that ends by itself, as a migration does. */
@@ -84,23 +115,33 @@ export function isJob({ services }: Model, name: string): boolean {
 
 /**
  * The nodes that have the port, or any port if none is given, and their replicas: the nodes with the same image. Without any such node,
- * all that have no other port.
+ * those that have no other port. If the image or the command of some of them names a server for the included `client`, only those.
  */
 export function usualClients(
   { services }: Model,
   nodes: readonly string[],
   port?: number,
+  client = '',
 ): readonly string[] {
   const at = (name: string): Service => services[name] as Service;
-  const serving = nodes.filter((name) => listensAt(at(name)).some((one) => one === (port ?? one)));
+  const others = nodes.filter((name) => !isWatcher(name, at(name)));
+  const servers = others.length > 0 ? others : nodes;
+  const withPort = servers.filter((name) => listensAt(at(name)).some((one) => one === (port ?? one)));
+  const withoutPort = servers.filter((name) => listensAt(at(name)).length === 0);
+  // An application may name the server in its arguments, so only the program counts.
+  const named = withoutPort.filter((name) =>
+    SERVER_NAMES[client]?.test(`${at(name).image} ${commandOf(at(name)).split(' ')[0]}`),
+  );
+  const serving = withPort.length > 0 ? withPort : named;
+  if (serving.length === 0) return withoutPort;
   const images = serving.map((name) => imageOf(at(name)));
-  const isReplica = (name: string): boolean => {
-    const { command, entrypoint } = at(name);
-    if (/sentinel|arbiter/i.test([name, command, entrypoint].flat().join(' '))) return false;
-    return serving.length === 0 ? listensAt(at(name)).length === 0 : images.includes(imageOf(at(name)));
-  };
-  return nodes.filter((name) => serving.includes(name) || isReplica(name));
+  const isTool = (name: string): boolean =>
+    !withPort.includes(name) && TOOL.test(`${at(name).image} ${commandOf(at(name))}`);
+  return servers.filter((name) => images.includes(imageOf(at(name))) && !isTool(name));
 }
+
+/** Images and commands that are named after a server, and are none. */
+const TOOL = /^\S*(exporter|commander|insight|express|admin)|^\S+ (redis|valkey)-(cli|benchmark) /;
 
 /** The ports that a server publishes or exposes, or else the one in its command. */
 export function listensAt(service: Service): readonly number[] {

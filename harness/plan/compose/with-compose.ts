@@ -14,11 +14,11 @@ import { parseAddress } from '../../support/sockets.ts';
 import type { ComposeFile, IncludedClient, System, SystemContext, SystemOption } from '../../system.ts';
 import { parseNemesis } from '../parse.ts';
 import { COMMANDS } from '../../workload.ts';
+import { parseInteger } from '../plugin-options.ts';
 import { loadClient, namesOf } from '../plugins.ts';
 import { parseClient } from '../select-client.ts';
 import type { TestOptions } from '../test-options.ts';
 import { settingsOf, withAccountCheck } from './account.ts';
-import { READY_SECONDS } from './compose-file.ts';
 import {
   entryPoints,
   isJob,
@@ -33,17 +33,22 @@ import {
 } from './select-services.ts';
 import { nodesUnderTest, servicesWithTemplates } from './templates.ts';
 import { newVersionOf } from './upgraded-services.ts';
+import { readWithVariables } from './variables.ts';
 
 /** A connection through the agent is accepted at once, and reset within this time if the node refuses it. */
 const REFUSAL_MS = 200;
 
 const ACCOUNT = ['user', 'password', 'database'] as const;
+/** The options of every compose file. Any other that the system does not define is a variable of the file. */
+const OPTIONS = ['nodes', 'clients', 'profiles', 'secrets', 'readySeconds', ...ACCOUNT];
 
 /** A system whose compose file has been read. */
 export interface ComposeTest {
   readonly system: System;
   readonly project: Project;
   readonly account?: Account;
+  /** The options that give the file’s variables the same values again, and that name its secrets. */
+  readonly variables: Readonly<Record<string, string>>;
   /** `--client`, if it is a program. */
   readonly client?: string;
 }
@@ -66,11 +71,23 @@ export async function withCompose(
       ?.split(',')
       .map((word) => word.trim());
   const profiles = list('profiles') ?? compose.profiles;
-  const model = await readModel(file, profiles);
+  const included = await includedClient(given.client);
+  const isVariable = ([name]: readonly [string, unknown]): boolean =>
+    !OPTIONS.includes(name) && !Object.hasOwn((included ?? defined).options ?? {}, name);
+  const { model, values, secrets } = await readWithVariables({
+    file,
+    profiles,
+    given: Object.fromEntries(Object.entries(given.options ?? {}).filter(isVariable)),
+    declared: list('secrets') ?? [],
+    read: (variables) => readModel(file, profiles, variables),
+  });
+  const variables = Object.fromEntries(Object.entries(values).filter(isVariable));
+  const readySeconds = option('readySeconds')
+    ? parseInteger('--option readySeconds', option('readySeconds') ?? '', 1, 86_400)
+    : defined.readySeconds;
   requireSeparable(model);
   const [givenNodes, givenClients] = [list('nodes') ?? compose.nodes, list('clients') ?? compose.clients];
   requireServices(model, file, [...(givenNodes ?? []), ...(givenClients ?? [])]);
-  const included = await includedClient(given.client);
   const { system, servers } = await withTemplates(defined, model, given);
   const [portName = '', port] = Object.entries((included ?? system).ports).at(0) ?? [];
   // Actions, invariants and commands name the services that they talk to.
@@ -80,7 +97,7 @@ export async function withCompose(
     givenClients ??
     (isApplication && port === undefined
       ? entryPoints(model, candidates)
-      : usualClients(model, candidates, port));
+      : usualClients(model, candidates, port, included && parseClient(given.client)?.name));
   if (given.client === undefined && system.clients.length === 0) throw await noClient(file, model);
   // Services that declare no port would be taken for the servers, and waited for.
   const isMistaken = !givenClients && isOnlyPublished(model, parseClient(given.client)?.port);
@@ -132,8 +149,8 @@ export async function withCompose(
   return {
     system: {
       ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service)))),
-      ...(isApplication && { readySeconds: own.readySeconds ?? READY_SECONDS }),
       size: nodes.length,
+      readySeconds,
       nodeNames: () => nodes,
       roles: own.roles ?? { names: Object.keys(model.services), of: async (node) => serviceOf(node) },
       options: {
@@ -141,6 +158,14 @@ export async function withCompose(
         nodes: listOption('the services that faults affect', services),
         clients: listOption('the services to which clients connect', clients),
         profiles: listOption('the profiles whose services are started, too', profiles ?? []),
+        secrets: listOption('the variables that must be set, and whose values are not recorded', secrets),
+        readySeconds: { about: 'how long a service may take to become ready, in seconds', default: '' },
+        ...Object.fromEntries(
+          Object.entries(variables).map(([name, value]) => [
+            name,
+            { about: 'a variable of the file', default: value },
+          ]),
+        ),
         // The defaults are not shown, because options are recorded.
         ...(account &&
           Object.fromEntries(
@@ -155,6 +180,7 @@ export async function withCompose(
       bystanders: [...new Set([...(isApplication ? servers : []), ...linked])].filter(
         (name) => !services.includes(name),
       ),
+      readySeconds,
       portsOf: (name) =>
         port === undefined ? {} : { [portName]: ownPort(model, serviceOf({ name }), clients, port) },
       jobs: Object.keys(model.services).filter((name) => !services.includes(name) && isJob(model, name)),
@@ -164,10 +190,11 @@ export async function withCompose(
           model,
           nodes: services,
           clients,
-          read: (variables) => readModel(file, profiles, variables),
+          read: (changed) => readModel(file, profiles, { ...variables, ...changed }),
         })),
     },
     account: account && Object.fromEntries(ACCOUNT.map((name) => [name, option(name) ?? account[name]])),
+    variables: { ...variables, ...(secrets.length > 0 && { secrets: secrets.join(',') }) },
     client: included ? undefined : given.client,
   };
 }

@@ -1,5 +1,6 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { parseEnv } from 'node:util';
 import { UsageError } from '../../../errors.ts';
 import { quoted } from '../../../support/shell-words.ts';
 import { compose, ComposeFailure, findCompose } from './program.ts';
@@ -13,7 +14,7 @@ export interface Model {
   readonly services: Readonly<Record<string, Service>>;
   readonly networks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly volumes?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  readonly secrets?: Readonly<Record<string, { readonly file?: string }>>;
+  readonly secrets?: Readonly<Record<string, { readonly file?: string; readonly environment?: string }>>;
 }
 
 export interface Service {
@@ -36,7 +37,9 @@ export interface Service {
   readonly healthcheck?: object;
   readonly links?: readonly string[];
   readonly network_mode?: string;
-  readonly networks?: Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
+  readonly networks?: Readonly<
+    Record<string, { readonly aliases?: readonly string[]; readonly ipv4_address?: string } | null>
+  >;
   readonly secrets?: readonly { readonly source: string; readonly target?: string }[];
   readonly sysctls?: Readonly<Record<string, string>>;
   readonly tmpfs?: string | readonly string[];
@@ -60,11 +63,7 @@ export async function readModel(
 ): Promise<Model> {
   if (!statSync(file, { throwIfNoEntry: false })?.isFile())
     throw new UsageError(`${file}: no such file`, { hint: 'Check the path of the compose file.' });
-  const words = [
-    ...[file, ...overridesOf(file)].flatMap((path) => ['-f', path]),
-    ...profiles.flatMap((profile) => ['--profile', profile]),
-    'config',
-  ];
+  const words = configWords(file, profiles);
   let model: Model;
   try {
     model = JSON.parse(await compose([...words, '--format', 'json'], { variables })) as Model;
@@ -78,6 +77,34 @@ export async function readModel(
   throw new UsageError(`${file} starts no service`, {
     hint: 'Add `services` to it. If all have a profile, select one: --option profiles=NAME',
   });
+}
+
+const configWords = (file: string, profiles: readonly string[] = []): readonly string[] => [
+  ...[file, ...overridesOf(file)].flatMap((path) => ['-f', path]),
+  ...profiles.flatMap((profile) => ['--profile', profile]),
+  'config',
+];
+
+const textOf = (path: string): string =>
+  statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path, 'utf8') : '';
+
+/** The text of a project with the files that it includes, before its variables are replaced. */
+export const readTemplate = (file: string, profiles?: readonly string[]): Promise<string> =>
+  compose([...configWords(file, profiles), '--no-interpolate', '--format', 'json']).catch(() =>
+    // Older versions of Compose refuse a variable in place of a number here.
+    [file, ...overridesOf(file)].map(textOf).join('\n'),
+  );
+
+/** The variables in the project's `.env`. Compose resolves those that refer to others, if its version can print them. */
+export async function dotEnvOf(file: string): Promise<Readonly<Record<string, string | undefined>>> {
+  const written = Object.entries(parseEnv(textOf(join(dirname(file), '.env'))));
+  if (!written.some(([, value]) => value?.includes('$'))) return Object.fromEntries(written);
+  const lines = (await compose([...configWords(file), '--environment']).catch(() => '')).split('\n');
+  const resolved = (name: string): string | undefined =>
+    lines.find((line) => line.startsWith(`${name}=`))?.slice(name.length + 1);
+  return Object.fromEntries(
+    written.map(([name, value]) => [name, value?.includes('$') ? resolved(name) : value]),
+  );
 }
 
 /** `docker compose up` merges `compose.override.yml` into `compose.yml`. With `-f` it does not. */

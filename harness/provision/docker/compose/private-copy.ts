@@ -157,9 +157,38 @@ export function privateCopy(model: Model, request: CopyRequest): Model {
     ...model,
     name: project,
     services,
-    networks: mapValues(networks, (one) => ({ ...only(one, ['internal', 'ipam', 'enable_ipv6']), labels })),
+    networks: mapValues(networks, (one, name) => ({
+      ...only(one, ['internal', 'ipam', 'enable_ipv6']),
+      ...(model.networks?.[name]?.['external'] === true && subnetFor(model, name)),
+      labels,
+    })),
     volumes: mapValues(model.volumes ?? {}, () => ({ labels })),
   };
+}
+
+/**
+ * The file does not give the subnet of an external network, and fixed addresses need one. This is the smallest of 256 addresses or more
+ * that contains them. Other containers get their addresses from a part of it that has no fixed one.
+ */
+function subnetFor({ services }: Model, network: string): { readonly ipam?: object } {
+  const fixed = Object.values(services)
+    .flatMap(({ networks }) => networks?.[network]?.ipv4_address ?? [])
+    .map((address) => address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0));
+  const [first] = fixed;
+  if (first === undefined) return {};
+  let size = 256;
+  while (fixed.some((one) => Math.floor(one / size) !== Math.floor(first / size))) size *= 2;
+  const base = first - (first % size);
+  const text = (address: number): string => [24, 16, 8, 0].map((bits) => (address >>> bits) & 255).join('.');
+  const parts = Array.from({ length: 7 }, (_, i) => base + ((7 - i) * size) / 8);
+  const free = parts.find((from) => !fixed.some((one) => one >= from && one < from + size / 8));
+  const bits = 32 - Math.log2(size);
+  const config = {
+    subnet: `${text(base)}/${bits}`,
+    gateway: text(fixed.includes(base + 1) ? base + size - 2 : base + 1),
+    ...(free !== undefined && { ip_range: `${text(free)}/${bits + 3}` }),
+  };
+  return { ipam: { config: [config] } };
 }
 
 /** The settings that name other services, for services that are replaced by their nodes. */
@@ -229,5 +258,5 @@ const only = <T>(all: Fields<T>, keys: readonly string[]): Fields<T> =>
   Object.fromEntries(Object.entries(all).filter(([key]) => keys.includes(key)));
 const without = <T>(all: Fields<T>, keys: readonly string[]): Fields<T> =>
   Object.fromEntries(Object.entries(all).filter(([key]) => !keys.includes(key)));
-const mapValues = <T, U>(all: Fields<T>, map: (value: T) => U): Fields<U> =>
-  Object.fromEntries(Object.entries(all).map(([key, value]) => [key, map(value)]));
+const mapValues = <T, U>(all: Fields<T>, map: (value: T, key: string) => U): Fields<U> =>
+  Object.fromEntries(Object.entries(all).map(([key, value]) => [key, map(value, key)]));

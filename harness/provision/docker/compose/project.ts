@@ -21,6 +21,7 @@ import { hasBridgeOf } from '../network/bridge-network.ts';
 import { folderOf, IN_AGENT, withAssertionFolders } from './assertions.ts';
 import { copyFiles } from './copy-files.ts';
 import { createDiskVolumes, mountDisks } from './disks.ts';
+import { awaitedIn, healthWatch, whileWatching } from './health-watch.ts';
 import { escaped, nodesOf, unescaped, type Model } from './model.ts';
 import { pathsToCopy } from './mounts.ts';
 import { buildsOf, differencesOf, holderOf, imageIn, privateCopy, PROBE_NETWORK } from './private-copy.ts';
@@ -67,6 +68,8 @@ export interface Project {
   /** The services that are expected to end by themselves. */
   readonly jobs: readonly string[];
   readonly upgrade?: NewVersion;
+  /** How long a health check may fail, if the user has said so. */
+  readonly readySeconds?: number | undefined;
 }
 
 /**
@@ -91,10 +94,10 @@ const findEngine = (): Promise<Engine> =>
   });
 
 /** Runs Compose on a model. */
-type Run = (model: Model, words: readonly string[]) => Promise<string>;
+type Run = (model: Model, words: readonly string[], signal?: AbortSignal) => Promise<string>;
 
 async function findPlaces(
-  { file, model, nodes, bystanders, portsOf, jobs, upgrade }: Project,
+  { file, model, nodes, bystanders, portsOf, jobs, upgrade, readySeconds }: Project,
   ...[blueprint, resources, signal, assertions]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
   const { run, log, failingDisks } = blueprint;
@@ -102,11 +105,11 @@ async function findPlaces(
   const { docker } = engine;
   // The folder has `.env`, from which secrets and configs may take their values.
   const folder = ['--project-directory', dirname(resolve(file))];
-  const runCompose: Run = (input, words) =>
+  const runCompose: Run = (input, words, limit = signal) =>
     compose(['-p', input.name, ...folder, '-f', '-', ...words], {
       input: JSON.stringify(input),
       engine: engine.url,
-      signal,
+      signal: limit,
     });
   const services = new Map<string, ServiceContainer>();
   resources.defer(async () => void (await eachOf([...services.values()], (one) => one.outputRecorded())));
@@ -157,39 +160,54 @@ async function findPlaces(
   for (const name of writers)
     await assertions.add(name, machine.agent, 'self', `${IN_AGENT}/${folderOf(name)}`);
   const { Mountpoint } = await docker.getVolume(volume).inspect();
-  const up = (version: Model, ...words: readonly string[]): Promise<string> =>
-    runCompose(withAssertionFolders(disks?.withVolumes(version) ?? version, writers, Mountpoint), [
-      'up',
-      '--detach',
-      ...words,
-    ]);
+  const up = (version: Model, words: readonly string[], limit = signal): Promise<string> =>
+    runCompose(
+      withAssertionFolders(disks?.withVolumes(version) ?? version, writers, Mountpoint),
+      ['up', '--detach', ...words],
+      limit,
+    );
   const others = Object.keys(model.services).filter((name) => !nodes.includes(name));
   log({
     message: 'compose up',
     project,
     progress: `starting the nodes ${blueprint.nodes.join(', ')}${others.length > 0 ? `, and without faults ${others.join(', ')}` : ''}`,
   });
+  const findServices = async (): ReturnType<typeof containersOf> => {
+    const found = await containersOf(docker, project);
+    for (const [name, { Id }] of found)
+      if (!holders.has(name) && !services.has(name))
+        services.set(
+          name,
+          new ServiceContainer(docker, machine.agent, Id, name, nodeFolder(blueprint.folder, name)),
+        );
+    return found;
+  };
+  const checkHealth = healthWatch(
+    services,
+    [...blueprint.nodes, ...awaitedIn(copy)],
+    blueprint,
+    readySeconds,
+  );
   isCreating = true;
-  const failure = await up(releases?.old ?? copy).then(() => undefined, onlyComposeFailure);
+  // Compose waits for the health checks of dependencies without a word, and for as long as their settings allow.
+  const failure = await whileWatching(
+    (limit) => up(releases?.old ?? copy, [], limit),
+    () => findServices().then(checkHealth),
+    signal,
+  ).then(() => undefined, onlyComposeFailure);
   isCreating = false;
 
-  const containers = await containersOf(docker, project);
-  for (const [name, { Id }] of containers)
-    if (!holders.has(name))
-      services.set(
-        name,
-        new ServiceContainer(docker, machine.agent, Id, name, nodeFolder(blueprint.folder, name)),
-      );
+  const containers = await findServices();
   await eachOf([...services.values()], (service) => service.inspect());
   if (failure) throw await startFailure(file, failure, services);
-  await untilStarted(services, blueprint, signal);
+  await whileWatching((limit) => untilStarted(services, blueprint, limit, readySeconds), checkHealth, signal);
   await awaitOthers(services, jobs, blueprint, signal);
 
   /** Compose starts the new container, because the engine would omit its configs and hooks. */
   const recreate = async (name: string, version: Model): Promise<string> => {
     const all = { ...version.services, [name]: { ...version.services[name], restart: 'no' } };
     isCreating = true;
-    await up({ ...version, services: all }, '--no-deps', '--force-recreate', name);
+    await up({ ...version, services: all }, ['--no-deps', '--force-recreate', name]);
     isCreating = false;
     return ((await containersOf(docker, project)).get(name) as Docker.ContainerInfo).Id;
   };
@@ -338,8 +356,10 @@ async function startFailure(
   }
   return new EnvironmentError(`Compose cannot start ${file}: ${message}`, {
     hint: /overlaps/.test(message)
-      ? 'The file fixes a subnet, which only one project can use at a time. Stop the other one, or remove `ipam` and `ipv4_address`.'
-      : 'See whether `docker compose up` starts it.',
+      ? 'The file fixes a subnet or addresses, which only one network can have at a time. Remove the other network, or remove `ipam` and `ipv4_address`.'
+      : /user specified IP|configured subnet/i.test(message)
+        ? 'Give the network a subnet under `ipam` that contains the fixed addresses, or remove `ipv4_address` and `ipv6_address`.'
+        : 'See whether `docker compose up` starts it.',
   });
 }
 
@@ -348,8 +368,10 @@ async function untilStarted(
   services: ReadonlyMap<string, ServiceContainer>,
   { nodes }: Blueprint,
   signal: AbortSignal,
+  readySeconds = 0,
 ): Promise<void> {
   const began = performance.now();
+  const limitMs = Math.max(START_TIMEOUT_MS, readySeconds * 1000);
   /** When each start of a node was first seen. */
   const seen = new Map<string, number>();
   const hasStarted = async (name: string): Promise<boolean> => {
@@ -357,9 +379,8 @@ async function untilStarted(
     const info = await service.inspect();
     const { Status, Health, StartedAt } = info.State;
     const now = performance.now();
-    const isLate = now - began > START_TIMEOUT_MS;
-    const problem =
-      problemOf(info) ?? (isLate ? `it has not started in ${START_TIMEOUT_MS / 1000} s` : undefined);
+    const isLate = now - began > limitMs;
+    const problem = problemOf(info) ?? (isLate ? `it has not started in ${limitMs / 1000} s` : undefined);
     if (problem !== undefined) throw await service.failure(problem);
     if (Status === 'exited')
       throw await service.failure(

@@ -194,12 +194,12 @@ export class ServiceContainer implements Restarter {
   }
 
   /** An error about it, with its last output. */
-  async failure(message: string): Promise<NodeError> {
+  async failure(message: string, advice = ''): Promise<NodeError> {
     const { State } = await this.inspect();
     await settledWithin(this.#recorded, State.Running ? 500 : OUTPUT_TIMEOUT_MS);
     return new NodeError(this.#service, message, {
       lastLines: lastLinesIn(this.#folder),
-      hint: `See nodes/${this.#service}/ in the run's folder, and whether \`docker compose up\` starts it.`,
+      hint: `${advice}See nodes/${this.#service}/ in the run's folder, and whether \`docker compose up\` starts it.`,
     });
   }
 

@@ -1,0 +1,71 @@
+/** Tells the user about services whose health checks fail while a project starts, and gives up those that are stuck. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Blueprint } from '../../../runtime.ts';
+import { OutputWatch, QUIET_SECONDS } from '../../../support/output-watch.ts';
+import { lastLinesIn, nodeFolder } from '../../output.ts';
+import type { Model } from './model.ts';
+import type { ServiceContainer } from './service-container.ts';
+
+const WATCH_MS = 3000;
+
+/** The services that must be healthy before Compose starts others. */
+export const awaitedIn = ({ services }: Model): readonly string[] =>
+  Object.values(services).flatMap(({ depends_on = {} }) =>
+    Object.keys(depends_on).filter((name) => depends_on[name]?.condition === 'service_healthy'),
+  );
+
+/**
+ * Returns a function that prints the new output of those of the named services that are not healthy yet. It rejects if a health check
+ * still fails after its `start_period` and after `readySeconds`, or by default when its service has printed nothing new for a minute.
+ */
+export function healthWatch(
+  services: ReadonlyMap<string, ServiceContainer>,
+  names: readonly string[],
+  { folder, log }: Blueprint,
+  readySeconds: number | undefined,
+): () => Promise<void> {
+  const waits = new Map<string, { readonly since: number; readonly output: OutputWatch }>();
+  return async () => {
+    for (const [name, service] of services) {
+      if (!names.includes(name)) continue;
+      const { Health, Running } = (await service.inspect()).State;
+      if (!Running || Health?.Status !== 'starting') continue;
+      const { since, output } = waits.get(name) ?? {
+        since: performance.now(),
+        output: new OutputWatch(() => lastLinesIn(nodeFolder(folder, name))),
+      };
+      waits.set(name, { since, output });
+      const waitedMs = performance.now() - since;
+      const seconds = Math.round(waitedMs / 1000);
+      for (const progress of output.report(waitedMs, `${name} is not healthy after ${seconds} s`))
+        log({ progress });
+      const isOver =
+        readySeconds === undefined ? output.quietSeconds(waitedMs) > QUIET_SECONDS : seconds > readySeconds;
+      if (isOver && Health.FailingStreak > 0)
+        throw await service.failure(
+          `its health check still fails after ${seconds} s: ${Health.Log.at(-1)?.Output.trim() || 'it prints nothing'}`,
+          'If it needs longer, add --option readySeconds=600. ',
+        );
+    }
+  };
+}
+
+/** Call `watch` regularly until `work` has ended. If `watch` rejects, the signal of `work` is aborted, and this rejects alike. */
+export async function whileWatching<T>(
+  work: (signal: AbortSignal) => Promise<T>,
+  watch: () => Promise<void>,
+  signal: AbortSignal,
+): Promise<T> {
+  const [ended, failed] = [new AbortController(), new AbortController()];
+  const watching = (async () => {
+    while (await sleep(WATCH_MS, true, { signal: ended.signal }).catch(() => false)) await watch();
+  })().catch((error: unknown) => failed.abort(error));
+  try {
+    return await work(AbortSignal.any([signal, failed.signal]));
+  } catch (error) {
+    throw failed.signal.aborted ? failed.signal.reason : error;
+  } finally {
+    ended.abort();
+    await watching;
+  }
+}
