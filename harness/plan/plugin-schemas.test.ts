@@ -24,7 +24,8 @@ test.each([
 });
 
 test('all problems of a system are reported at once, and inherited members count', () => {
-  expect(problemsOfSystem({ name: 'A' })).toHaveLength(5);
+  expect(problemsOfSystem({ name: 'A', ports: 80 })).toHaveLength(5);
+  expect(problemsOfSystem({ ...system, ports: undefined })).toEqual([]);
   expect(problemsOfSystem(Object.create(system))).toEqual([]);
 });
 
