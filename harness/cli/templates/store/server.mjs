@@ -24,7 +24,8 @@ createServer(async (request, response) => {
     return reply(200);
   }
   // A backup may lack the latest writes, so only the primary may answer. The bug is to forget this for reads.
-  if (self !== primary && !(staleReads && method === 'GET')) return reply(503);
+  if (self !== primary && !(staleReads && method === 'GET'))
+    return reply(...(await forward(method, key, text)));
   const current = values[key] ?? null;
   if (method === 'PATCH' && current !== from) return reply(409);
   if (method !== 'GET') {
@@ -33,6 +34,16 @@ createServer(async (request, response) => {
   }
   reply(200, { value: current });
 }).listen(Number(port), host);
+
+/** Resolves with the status and the body of the primary's answer. 503 means that the request has not reached it. */
+async function forward(method, key, body) {
+  try {
+    const answer = await fetch(`http://${primary}${key}`, { method, body: body || undefined });
+    return [answer.status, await answer.json()];
+  } catch (error) {
+    return [error.cause?.code === 'ECONNREFUSED' ? 503 : 500];
+  }
+}
 
 if (self === primary) {
   setInterval(() => {

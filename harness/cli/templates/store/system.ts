@@ -42,7 +42,7 @@ export default defineSystem({
         const url = `http://${node.address('http')}/${key}`;
         const reply = await fetch(url, { method, signal, ...(body && { body: JSON.stringify(body) }) });
         // Only for errors after which the operation certainly has no effect. All others mean that it may have one.
-        if (reply.status === 503) throw new NotApplied('not the primary');
+        if (reply.status === 503) throw new NotApplied('the primary is down');
         if (reply.status !== 200 && reply.status !== 409) throw new Error(`status ${reply.status}`);
         return reply;
       };
