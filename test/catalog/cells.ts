@@ -1,0 +1,129 @@
+/** The cells of the catalog, and the simulated tests that decide them. */
+import { relative } from 'node:path';
+import { prepare, type PreparedTest } from '../../harness/plan/prepare.ts';
+import { parseOptions, type GivenOptions } from '../../harness/plan/test-options.ts';
+import { runTest, type Run } from '../../harness/run/run-test.ts';
+import type { Expected, Row } from './expectations.ts';
+import { MISTAKES, TIMINGS, VARIANTS, type Mistake, type Timing, type Variant } from './store/mistakes.ts';
+
+/** One behavior of the reference store under the workload and model of a row. */
+export interface Cell {
+  readonly row: Row;
+  /** Unique within the row: `lose, rarely`. */
+  readonly name: string;
+  readonly mistakes: readonly Mistake[];
+  readonly timing: Timing;
+  readonly variant: Variant;
+  readonly expected: Expected | 'correct';
+}
+
+const SYSTEM = `./${relative(process.cwd(), `${import.meta.dirname}/store/system.ts`)}`;
+const LOAD = { ms: 4000, rate: 75, clients: 6 } as const;
+/** The variants that are correct only in the rows that name them. */
+const WEAK_VARIANTS: readonly Variant[] = ['drops-token', 'slow'];
+
+export const keysOf = <Key extends string>(record: Readonly<Record<Key, unknown>>): Key[] =>
+  Object.keys(record) as Key[];
+
+/** The options of `labrys test` that select a row: `list-append --model serializable`. */
+export function titleOf(row: Row): string {
+  const options = Object.entries(row.with ?? {}).map(([name, value]) => `--with ${name}=${value}`);
+  return [row.workload, ...(row.model ? [`--model ${row.model}`] : []), ...options].join(' ');
+}
+
+export function expectedOf(row: Row, mistake: Mistake, timing: Timing): Expected {
+  const { result, except } = row.mistakes[mistake];
+  return except?.[timing] ?? result;
+}
+
+/** All mistakes that are not applicable share one cell, which shows that they really have no effect. */
+export function cellsOf(row: Row): Cell[] {
+  const usual = { row, mistakes: [], timing: 'always', variant: 'plain' } as const;
+  const isApplicable = (mistake: Mistake): boolean => row.mistakes[mistake].result !== 'not applicable';
+  const inapplicable = keysOf(MISTAKES).filter((mistake) => !isApplicable(mistake));
+  return [
+    ...keysOf(MISTAKES)
+      .filter(isApplicable)
+      .flatMap((mistake) =>
+        keysOf(TIMINGS).map((timing): Cell => {
+          const expected = expectedOf(row, mistake, timing);
+          return { ...usual, name: `${mistake}, ${timing}`, mistakes: [mistake], timing, expected };
+        }),
+      ),
+    { ...usual, name: 'the other mistakes', mistakes: inapplicable, expected: 'not applicable' },
+    ...keysOf(VARIANTS)
+      .filter((variant) => !WEAK_VARIANTS.includes(variant) || row.alsoCorrect?.includes(variant))
+      .map((variant): Cell => ({ ...usual, name: variant, variant, expected: 'correct' })),
+  ];
+}
+
+/**
+ * The number of seeds that a cell may use. A single short test can miss a mistake, for example if the lost write is overwritten
+ * before any read, and it can lack the evidence for a pass. Thirty of these tests have as many operations as one with the default
+ * options.
+ */
+function seedsFor({ expected, timing }: Cell): number {
+  if (expected === 'allowed' || expected === 'no pass') return 1;
+  return expected === 'found' && timing !== 'always' ? 30 : 10;
+}
+
+/** Run the tests of a cell. Returns nothing if they have the expected result, and otherwise the run that shows the difference. */
+export async function disagreementOf(cell: Cell, firstSeed = 1): Promise<Run | undefined> {
+  let run;
+  for (let seed = firstSeed; seed < firstSeed + seedsFor(cell); seed++) {
+    run = await runCell(cell, seed);
+    const { verdict } = run.result;
+    if (ACCEPTED[cell.expected].includes(verdict)) return undefined;
+    if (verdict === 'violation') break;
+  }
+  return run;
+}
+
+const ACCEPTED: Readonly<Record<Cell['expected'], readonly string[]>> = {
+  found: ['violation'],
+  'no pass': ['violation', 'undecided'],
+  allowed: ['pass', 'undecided'],
+  'not applicable': ['pass'],
+  correct: ['pass'],
+};
+
+export async function runCell(cell: Cell, seed: number): Promise<Run> {
+  const run = await runTest(await prepareCell(cell, seed), { needsMap: false });
+  if (run.failure) throw run.failure;
+  return run;
+}
+
+async function prepareCell(cell: Cell, seed: number): Promise<PreparedTest> {
+  const { row, mistakes, timing, variant } = cell;
+  const options: GivenOptions = {
+    workload: row.workload,
+    model: row.model,
+    with: row.with,
+    options: { mistakes: mistakes.join(','), timing, variant, loadMs: LOAD.ms },
+    runtime: 'sim',
+    time: `${LOAD.ms}ms`,
+    rate: LOAD.rate,
+    clients: LOAD.clients,
+    seed,
+  };
+  const prepareWith = (faults: GivenOptions): Promise<PreparedTest> =>
+    prepare(SYSTEM, parseOptions({ ...options, ...faults }));
+  if (cell.expected === 'correct')
+    return prepareWith({ nemesis: 'kill,partition,pause', nemesisInterval: '700ms' });
+  const shares = restartsOf(cell);
+  if (shares.length === 0) return prepareWith({});
+  // The schedule has many short kills, of which the test keeps those nearest to the wanted times.
+  const kills = { nemesis: 'kill:all', nemesisInterval: '150ms' };
+  const { faults } = (await prepareWith(kills)).plan;
+  const onlyFaults = shares.map(
+    (share) => faults.findLast(({ atMs }) => atMs <= share * LOAD.ms)?.number ?? 0,
+  );
+  return prepareWith({ ...kills, onlyFaults });
+}
+
+/** When all nodes are killed and restarted, as shares of the load's duration. */
+function restartsOf({ mistakes, timing }: Cell): readonly number[] {
+  if (timing === 'after-fault') return [0.4];
+  if (!mistakes.includes('forget')) return [];
+  return { always: [0.3, 0.7], rarely: [0.25, 0.5, 0.75], 'near-end': [1] }[timing];
+}

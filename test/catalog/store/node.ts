@@ -1,0 +1,248 @@
+/**
+ * A node of the reference store. The first node is the primary, which executes all writes and keeps the log on its disk. The others
+ * are backups: they send writes to the primary, and fetch its latest entries before they answer a read from their own copy. So the
+ * store is strictly serializable unless a mistake or a variant is switched on. The mistakes of writing and of replication are made here.
+ */
+import { NotApplied, type Host, type Key, type Protocol, type Session } from 'labrys/kit';
+import { Mistakes, type MistakeSettings, type Timing, type Variant } from './mistakes.ts';
+import { OPERATIONS, type Operation } from './operations.ts';
+import { Copy, DAMAGED, Transaction, type Change, type Entry } from './storage.ts';
+
+/** The request of a client. */
+interface Call {
+  readonly workload: string;
+  readonly f: string;
+  readonly key: Key;
+  readonly input: unknown;
+  readonly token: unknown;
+  /** The node that the client has asked. */
+  readonly node: string;
+}
+
+interface Answer {
+  readonly output: unknown;
+  readonly token: unknown;
+}
+
+type Messages = {
+  forward: { in: Call; out: Answer };
+  entriesAfter: { in: number; out: readonly Entry[] };
+};
+
+/** The refusal after which a client must drop its token. */
+export const TOKEN_REFUSED = 'the token is no longer valid';
+
+/** How long a mistake lasts or is delayed, and how far the backups of a store with tokens lag. */
+const DELAY_MS = 300;
+const SLOW_LAG_MS = 3000;
+const LATE_REPLY_MS = 4000;
+/** A second primary begins with data. Two stores that never had any in common can be two correct queues. */
+const MIN_ENTRIES_AT_SPLIT = 10;
+
+const protocol: Protocol<Messages> = ({ options }) => {
+  const settings: MistakeSettings = {
+    mistakes: (options['mistakes'] ?? '').split(','),
+    timing: options['timing'] as Timing,
+    loadMs: Number(options['loadMs']),
+  };
+  return (host) => {
+    const node = new StoreNode(host, settings, options['variant'] as Variant);
+    const methods = Object.entries(OPERATIONS).flatMap(([workload, operations]) =>
+      Object.keys(operations).map((f) => [
+        `${workload}.${f}`,
+        (input: unknown, key: Key, session: Session) =>
+          node.serve({ workload, f, key, input, token: session.token, node: host.id }, session),
+      ]),
+    );
+    return {
+      start: () => host.disk.sync(),
+      peer: { forward: (call) => node.answerAsPrimary(call), entriesAfter: (at) => node.entriesAfter(at) },
+      client: Object.fromEntries(methods),
+    };
+  };
+};
+
+export default protocol;
+
+class StoreNode {
+  readonly #host: Host<Messages>;
+  readonly #variant: Variant;
+  readonly #mistakes: Mistakes;
+  readonly #nodes: readonly string[];
+  readonly #primary: string;
+  /** The wall clock's time when the run began. */
+  readonly #began: number;
+  readonly #copy: Copy;
+  /** The copy on which this backup acts as a second primary. */
+  #splitCopy: Copy | undefined;
+
+  constructor(host: Host<Messages>, settings: MistakeSettings, variant: Variant) {
+    const { disk, clock, id, peers } = host;
+    this.#host = host;
+    this.#variant = variant;
+    this.#nodes = [id, ...peers].toSorted();
+    this.#primary = this.#nodes[0] as string;
+    const starts = disk.list<number>('starts');
+    const restarts = starts.items.length;
+    starts.push(clock.wall());
+    this.#began = starts.items[0] as number;
+    this.#mistakes = new Mistakes(settings, () => this.#now, restarts);
+    const log = disk.list<Entry>('log');
+    if (restarts > 0 && this.#mistakes.occurs('forget')) log.truncate(0);
+    this.#copy = new Copy(log.items);
+  }
+
+  get #now(): number {
+    return this.#host.clock.wall() - this.#began;
+  }
+
+  /** Answer the request of a client. */
+  async serve(call: Call, session: Session): Promise<unknown> {
+    const { clock, random } = this.#host;
+    const operation = operationOf(call);
+    this.#refuseAsVariant(call);
+    const { output, token } = await this.#answer(call);
+    session.token = token;
+    const isLate = this.#variant === 'late-replies' && random.below(50) === 0;
+    const waitMs = isLate ? LATE_REPLY_MS : (operation.waitMs?.(output as never) ?? 0);
+    if (waitMs > 0) await clock.sleep(waitMs);
+    return output;
+  }
+
+  async answerAsPrimary(call: Call): Promise<Answer> {
+    const mistakes = this.#mistakes;
+    const { changes, ...answer } = this.#execute(call, this.#copy);
+    const hasEffect = changes.some(isEffective);
+    if (!(hasEffect && mistakes.occurs('lose'))) this.#commit(changes);
+    if (hasEffect) this.#makeMistakesAfterWrite(call, changes);
+    const isRefused = hasEffect && mistakes.occurs('refused');
+    // Reads wait as well, because a crash must not lose what a client has seen.
+    await this.#host.disk.sync();
+    if (isRefused) throw new NotApplied('the write was refused');
+    return this.#withPosition(call, answer);
+  }
+
+  async entriesAfter(position: number): Promise<readonly Entry[]> {
+    const entries = this.#copy.log.slice(position);
+    await this.#host.disk.sync();
+    return entries;
+  }
+
+  async #answer(call: Call): Promise<Answer> {
+    const host = this.#host;
+    if (host.id === this.#primary) return this.answerAsPrimary(call);
+    const splitCopy = this.#mistakes.has('split') ? await this.#copyOfSecondPrimary() : undefined;
+    if (splitCopy) {
+      const { changes, ...answer } = this.#execute(call, splitCopy);
+      if (changes.length > 0) splitCopy.apply({ time: this.#now, changes });
+      return answer;
+    }
+    if (!isReadOnly(call)) return host.call(this.#primary, 'forward', call);
+    await this.#catchUp(this.#lagMs(call));
+    return this.#withPosition(call, this.#execute(call, this.#copy));
+  }
+
+  /** Run an operation on a copy, without changing the copy. */
+  #execute(call: Call, copy: Copy): Answer & { readonly changes: readonly Change[] } {
+    const { key, input, token, node } = call;
+    const context = { copy, mistakes: this.#mistakes, now: this.#now, isReadOnly: isReadOnly(call) };
+    const tx = new Transaction(context);
+    const session = { token };
+    const pendingMs = this.#variant === 'slow' ? 2 * SLOW_LAG_MS : 50;
+    const request = { key, session, node, nodes: this.#nodes, pendingMs };
+    const output = operationOf(call).run(tx, request, input as never);
+    return { output, token: session.token, changes: tx.changes };
+  }
+
+  #commit(changes: readonly Change[]): void {
+    if (changes.length === 0) return;
+    const entry = { time: this.#now, changes };
+    this.#host.disk.list<Entry>('log').push(entry);
+    this.#copy.apply(entry);
+  }
+
+  #makeMistakesAfterWrite(call: Call, changes: readonly Change[]): void {
+    const { clock } = this.#host;
+    if (this.#mistakes.has('twice')) clock.after(DELAY_MS, () => this.#executeAgain(call));
+    if (this.#mistakes.has('revive')) clock.after(DELAY_MS, () => this.#revive(changes));
+    if (this.#mistakes.has('damage')) this.#damageKey();
+  }
+
+  #executeAgain(call: Call): void {
+    try {
+      const { changes } = this.#execute(call, this.#copy);
+      if (changes.some(isEffective) && this.#mistakes.occurs('twice')) this.#commit(changes);
+    } catch (error) {
+      if (!(error instanceof NotApplied)) throw error;
+    }
+  }
+
+  #revive(changes: readonly Change[]): void {
+    for (const { key, field, before, value } of changes) {
+      const isStillDeleted = before !== null && value === null && !this.#copy.fields(key).has(field);
+      if (isStillDeleted && this.#mistakes.occurs('revive'))
+        this.#commit([{ key, field, before: null, value: before }]);
+    }
+  }
+
+  /** Damage any key, however old, until half of them are damaged. */
+  #damageKey(): void {
+    const damaged = this.#copy.fields(DAMAGED);
+    const intact = this.#copy.keys().filter((key) => !damaged.has(key));
+    if (intact.length <= damaged.size + 1 || !this.#mistakes.occurs('damage')) return;
+    const field = intact[this.#host.random.below(intact.length)] as string;
+    this.#commit([{ key: DAMAGED, field, before: null, value: true }]);
+  }
+
+  /** Returns nothing while this node is an ordinary backup. When a split ends, the writes of the second primary are lost. */
+  async #copyOfSecondPrimary(): Promise<Copy | undefined> {
+    if (this.#host.id !== this.#nodes.at(-1)) return undefined;
+    if (this.#splitCopy === undefined) await this.#catchUp(0);
+    const isSplit = this.#copy.log.length >= MIN_ENTRIES_AT_SPLIT && this.#mistakes.occurs('split', DELAY_MS);
+    this.#splitCopy = isSplit ? (this.#splitCopy ?? new Copy(this.#copy.log)) : undefined;
+    return this.#splitCopy;
+  }
+
+  /** By how much this backup's copy may lag behind the primary when it answers a read. */
+  #lagMs(call: Call): number {
+    if (this.#mistakes.occurs('stale', DELAY_MS)) return DELAY_MS;
+    if (this.#variant === 'slow' && call.workload !== 'orders') return SLOW_LAG_MS;
+    return this.#variant === 'drops-token' && Number(call.token ?? 0) <= this.#copy.log.length ? DELAY_MS : 0;
+  }
+
+  /** Apply the primary's entries, except those of the last `lagMs`. A copy never goes back. */
+  async #catchUp(lagMs: number): Promise<void> {
+    const copy = this.#copy;
+    const position = copy.log.length;
+    const entries = await this.#host.call(this.#primary, 'entriesAfter', position).catch(() => {
+      throw new NotApplied('the primary does not answer');
+    });
+    // Another request may have applied some of them meanwhile.
+    for (const entry of entries.slice(copy.log.length - position))
+      if (entry.time <= this.#now - lagMs) copy.apply(entry);
+  }
+
+  /** In the variant with tokens, a session carries the latest position that it has seen. A watcher's token is its position already. */
+  #withPosition({ workload }: Call, answer: Answer): Answer {
+    const needsToken = this.#variant === 'drops-token' && workload !== 'watch';
+    return needsToken ? { ...answer, token: this.#copy.log.length } : answer;
+  }
+
+  /** Refuse or redirect a request, as the unusual variants do. */
+  #refuseAsVariant(call: Call): void {
+    const { id, peers, random } = this.#host;
+    const variant = this.#variant;
+    const isPrimary = id === this.#primary;
+    if (!isPrimary && (variant === 'only-primary' || (variant === 'only-backups-read' && !isReadOnly(call))))
+      throw new NotApplied(`${id} is a backup`, this.#primary);
+    if (isPrimary && variant === 'only-backups-read' && isReadOnly(call))
+      throw new NotApplied('the primary answers no reads', peers[random.below(peers.length)]);
+    if (variant === 'retries' && random.below(5) === 0) throw new NotApplied(`${id} is busy`);
+    if (variant === 'drops-token' && call.token !== undefined && isReadOnly(call) && random.below(20) === 0)
+      throw new NotApplied(TOKEN_REFUSED);
+  }
+}
+
+const operationOf = ({ workload, f }: Call): Operation => OPERATIONS[workload]?.[f] as Operation;
+const isReadOnly = (call: Call): boolean => operationOf(call).isReadOnly(call.input as never);
+const isEffective = ({ before, value }: Change): boolean => before !== value;
