@@ -113,7 +113,7 @@ async function prepareCell(cell: Cell, seed: number): Promise<PreparedTest> {
   const shares = restartsOf(cell);
   if (shares.length === 0) return prepareWith({});
   // The schedule has many short kills, of which the test keeps those nearest to the wanted times.
-  const kills = { nemesis: 'kill:all', nemesisInterval: '150ms' };
+  const kills = { nemesis: 'kill:all', nemesisInterval: '150ms', quorum: 'always' } as const;
   const { faults } = (await prepareWith(kills)).plan;
   const onlyFaults = shares.map(
     (share) => faults.findLast(({ atMs }) => atMs <= share * LOAD.ms)?.number ?? 0,

@@ -80,7 +80,16 @@ const STRICT: Row['mistakes'] = {
 const REGISTERS = { ...STRICT, revive: found };
 const SETS = { ...STRICT, twice: idempotent, cut: found };
 const LOGS = { ...STRICT, cut: found, skip: found, repeat: found, swap: found };
-const QUEUES = { ...STRICT, stale: noReads, revive: found };
+const QUEUES: Row['mistakes'] = {
+  ...STRICT,
+  refused: {
+    result: 'found',
+    except: { always: 'no pass' },
+    reason: 'If every removal is refused as well, no client ever receives an element, which is legal.',
+  },
+  stale: noReads,
+  revive: found,
+};
 const REGISTER_TRANSACTIONS = { ...STRICT, half: found, own: found };
 const LIST_TRANSACTIONS = { ...REGISTER_TRANSACTIONS, cut: found };
 const TABLES = { ...LIST_TRANSACTIONS, revive: found };
@@ -439,7 +448,7 @@ export const ROWS: readonly Row[] = [
     mistakes: {
       ...STRICT,
       twice: allowed(
-        'A repeated grant or renewal extends the lease by 300 ms, and the service may end it late.',
+        'A repeated grant or renewal extends the lease a little, and the service may end it late.',
       ),
       revive: notApplicable('A lease ends by its time, and nothing is deleted.'),
       half: { result: 'found', reason: 'A list lacks a lease whose grant is only half visible.' },

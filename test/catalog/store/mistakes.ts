@@ -3,7 +3,7 @@
 /** The descriptions are shown in docs/reference/catalog.md. */
 export const MISTAKES = {
   lose: 'The primary acknowledges a write and discards it.',
-  twice: 'The primary executes a write again 300 ms later, as if the request had been duplicated.',
+  twice: 'The primary executes a write again up to 600 ms later, as if the request had been duplicated.',
   refused: 'The primary applies a write and tells the client that it was refused.',
   stale: 'A backup answers reads from a copy that is up to 300 ms old.',
   revive: 'A deleted item comes back 300 ms later.',

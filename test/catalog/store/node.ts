@@ -162,8 +162,9 @@ class StoreNode {
   }
 
   #makeMistakesAfterWrite(call: Call, changes: readonly Change[]): void {
-    const { clock } = this.#host;
-    if (this.#mistakes.has('twice')) clock.after(DELAY_MS, () => this.#executeAgain(call));
+    const { clock, random } = this.#host;
+    // With one fixed delay, the duplicates would repeat the order of the writes, and repair each other.
+    if (this.#mistakes.has('twice')) clock.after(random.below(2 * DELAY_MS), () => this.#executeAgain(call));
     if (this.#mistakes.has('revive')) clock.after(DELAY_MS, () => this.#revive(changes));
     if (this.#mistakes.has('damage')) this.#damageKey();
   }
@@ -233,6 +234,7 @@ class StoreNode {
     const { id, peers, random } = this.#host;
     const variant = this.#variant;
     const isPrimary = id === this.#primary;
+    if (operationOf(call).isAboutNode) return;
     if (!isPrimary && (variant === 'only-primary' || (variant === 'only-backups-read' && !isReadOnly(call))))
       throw new NotApplied(`${id} is a backup`, this.#primary);
     if (isPrimary && variant === 'only-backups-read' && isReadOnly(call))

@@ -21,11 +21,14 @@ export interface Operation {
   /** Backups answer the operations that only read, and send all others to the primary. */
   readonly isReadOnly: (input: never) => boolean;
   readonly run: (tx: Transaction, request: Request, input: never) => unknown;
+  /** It asks for the view of one node, so no other node may answer it. */
+  readonly isAboutNode?: true;
   /** For how long the node waits before it sends this result, in ms. */
   readonly waitMs?: (output: never) => number;
 }
 
 const reading = (run: Operation['run']): Operation => ({ isReadOnly: () => true, run });
+const nodeView = (run: Operation['run']): Operation => ({ ...reading(run), isAboutNode: true });
 const writing = (run: Operation['run']): Operation => ({ isReadOnly: () => false, run });
 
 const LOCK_LEASE_MS = 1000;
@@ -80,7 +83,7 @@ function runPredicateStep(tx: Transaction, table: Key, step: PredicateStep): Pre
 const balanceOf = (accounts: ReadonlyMap<string, unknown>, account: number): number =>
   (accounts.get(String(account)) ?? INITIAL_BALANCE) as number;
 
-const transactionState = reading((tx, { key }) => {
+const transactionState = nodeView((tx, { key }) => {
   const fields = tx.fields(key);
   return [fields.get('decision') ?? 'unknown', fields.get('stored') ?? null];
 });
@@ -221,7 +224,7 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, Operati
       if (decided === null) tx.put(key, VALUE, value);
       return decided ?? value;
     }),
-    learned: registers.read,
+    learned: nodeView(registers.read.run),
   },
   // `token` is the last fencing token that was granted, and `used` the highest one that the resource has accepted.
   lock: {
@@ -274,7 +277,7 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, Operati
       }),
       waitMs: () => 200,
     },
-    owned: reading((tx, request) => {
+    owned: nodeView((tx, request) => {
       const [epoch, members] = membersOf(tx, request);
       const keys = tx.entries().map(([name]) => name);
       return [epoch, members, tx.collection(keys.filter((name) => ownerOf(name, members) === request.node))];
