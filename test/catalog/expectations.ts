@@ -277,8 +277,15 @@ export const ROWS: readonly Row[] = [
     workload: 'watch',
     with: { events: 'coalesced' },
     definition:
-      'A watcher receives changes of each key in order, none twice, and always the last one (ZooKeeper’s watch guarantees). In the end, all copies agree.',
-    mistakes: { ...LOGS, stale: allowed('Events may be delayed.'), revive: found },
+      'A watcher receives changes of each key in order, and always the last one (Consul’s blocking queries). In the end, all copies agree.',
+    mistakes: {
+      ...LOGS,
+      stale: allowed('Events may be delayed.'),
+      revive: found,
+      repeat: allowed(
+        'An answer may repeat the current value of a key, which leaves the watcher’s copy as it is.',
+      ),
+    },
     alsoCorrect: ['drops-token', 'slow'],
   },
   {
