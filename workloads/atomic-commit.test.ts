@@ -44,6 +44,8 @@ workloadConformance(atomicCommitment, {
       commitment((state, n) => (isFaulty(n) && state[0] === 'abort' ? ['abort', 7] : state)),
     'a node stays in doubt': () =>
       commitment((state, _, f) => (f === 'settled' && state[1] === 20 ? ['prepared', null] : state)),
+    'all nodes forget the latest transactions': () =>
+      commitment((state, _, f) => (f === 'settled' ? ['unknown', null] : state)),
     'a node never learns of a commit': () =>
       commitment((state, _, f) => (f === 'settled' && state[1] === 20 ? ['unknown', null] : state)),
   },

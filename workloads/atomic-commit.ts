@@ -65,8 +65,7 @@ const atomicCommitment: Workload<AtomicCommitOps, AtomicCommitOptions> = {
   },
   main: (options, random) => new Transactions(options, random),
   finalWaitMs: ({ within }) => within,
-  final: (options, _, main) =>
-    new FinalQueries(options, main instanceof Transactions ? main.requested : undefined),
+  final: (options, _, main) => new FinalQueries(options, main instanceof Transactions ? main : undefined),
   checkers: ({ within }) => [atomicCommit({ withinMs: within })],
   sometimes: ({ refused }, { nodes, clients }) => ({
     'a transaction was committed': (history) => hasDecision(history, 'commit'),
@@ -87,6 +86,8 @@ class Transactions implements OperationGenerator<AtomicCommitOps> {
   /** Numbers of failed transactions. They are reused, so that the final phase finds no long gaps. */
   readonly #reusable: number[] = [];
   requested = 0;
+  /** The highest number of a transaction whose client was told that it had committed. */
+  lastCommitted = -1;
 
   constructor(options: AtomicCommitOptions, random: Random) {
     this.#options = options;
@@ -106,6 +107,7 @@ class Transactions implements OperationGenerator<AtomicCommitOps> {
   observe({ f, type, key, value }: Observation<AtomicCommitOps>): void {
     const number = Number(String(key).slice(1));
     if (f === 'transact' && type === 'fail') this.#reusable.push(number);
+    if (f === 'transact' && value === 'commit') this.lastCommitted = Math.max(this.lastCommitted, number);
     if (f !== 'outcome' || type !== 'ok') return;
     if ((value as TransactionState)[0] === 'prepared') this.#inDoubt.add(number);
     else if ((value as TransactionState)[0] !== 'unknown') this.#inDoubt.delete(number);
@@ -128,8 +130,8 @@ class FinalQueries implements OperationGenerator<AtomicCommitOps> {
   readonly #queries: SettledQueries;
   #afterwards: number;
 
-  constructor({ afterwards, within }: AtomicCommitOptions, transactions?: number) {
-    this.#queries = new SettledQueries(within, transactions);
+  constructor({ afterwards, within }: AtomicCommitOptions, main?: Transactions) {
+    this.#queries = new SettledQueries(within, main?.requested, main?.lastCommitted);
     this.#afterwards = afterwards;
   }
 

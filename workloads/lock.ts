@@ -8,6 +8,7 @@ import type {
   Turn,
   Workload,
 } from '../harness/workload.ts';
+import { withHint } from './shared/kept-writes.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { mutualExclusion } from './rules/mutual-exclusion/mutual-exclusion.ts';
@@ -126,7 +127,7 @@ const lock: Workload<LockOps, LockOptions> = {
   checkers: ({ promise, mayBeLost, recovery }) => [
     mutualExclusion({ promise, recoveryMs: mayBeLost ? Infinity : recovery }),
   ],
-  sometimes: ({ deaths, stalls, promise }, { clients, kills = [] }) => ({
+  sometimes: ({ deaths, stalls, promise, mayBeLost }, { clients, kills = [] }) => ({
     ...(clients > 1 && {
       'a lock passed from one process to another': changedHands,
       'an acquire overlapped a hold by another process': acquireOverlappedHold,
@@ -135,6 +136,12 @@ const lock: Workload<LockOps, LockOptions> = {
       hasOperation(history, ({ f, outcome }) => f === 'use' && outcome === 'ok'),
     ...(kills.length > 0 && {
       'a lock or its fencing token outlasted a kill': (history) => outlastedKill(history, kills),
+    }),
+    ...(!mayBeLost && {
+      'every lock was acquired after all faults were healed': withHint(
+        'Does the service grant locks again after the faults? If it needs more time, raise --with recovery=.',
+        allAcquiredInTheEnd,
+      ),
     }),
     ...(deaths > 0 && { 'a lock was acquired again after its holder had died': recoveredFromDeath }),
     ...(promise === 'fencing' &&
@@ -331,6 +338,13 @@ function hasOperation(history: History<LockOps>, matches: (operation: Op) => boo
 
 const granted = ({ f, outcome, output }: Op): boolean =>
   f === 'acquire' && outcome === 'ok' && output !== false;
+
+/** The checker excuses refusals while other acquires fail, so a service that answers in these two ways would pass without a grant. */
+function allAcquiredInTheEnd(history: History<LockOps>): boolean {
+  const final = [...history].filter(({ f, input }) => f === 'acquire' && input === 'settled');
+  const acquired = new Set(final.filter(granted).map(({ key }) => key));
+  return final.every(({ key }) => acquired.has(key));
+}
 
 function changedHands(history: History<LockOps>): boolean {
   const last = new Map<unknown, number>();

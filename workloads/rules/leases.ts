@@ -31,7 +31,7 @@ export interface LeasesOptions {
  * list → []                                 |──|                        ended early
  * ```
  *
- * A lease is measured from the call that began or renewed it, so a correct service is never accused: its own clock starts
+ * A lease whose grant failed must not be listed. A lease is measured from the call that began or renewed it, so a correct service is never accused: its own clock starts
  * later. This needs clocks that run at the same rate. O(n log n + listed keys).
  */
 export function leases<Ops extends Operations = Operations>({
@@ -62,7 +62,7 @@ interface Lease {
 type Kind = 'lease ended early' | 'renewal denied';
 
 function check(history: History, withinMs: number): Verdict {
-  const { leases: granted, lastAttempts } = leasesOf(history);
+  const { leases: granted, lastAttempts, failedGrants } = leasesOf(history);
   const anomalies: Anomaly[] = [];
   const facts = {
     leases: granted.length,
@@ -87,6 +87,7 @@ function check(history: History, withinMs: number): Verdict {
 
   const byKey = new Map(granted.map((lease) => [lease.grant.key, lease]));
   const outlived = new Set<Key>();
+  const listedAfterFailure = new Set<Key>();
   /** Leases that were granted before the current operation, without those that have ended. */
   let current: Lease[] = [];
   let next = 0;
@@ -106,6 +107,18 @@ function check(history: History, withinMs: number): Verdict {
     for (const lease of current)
       if (returnTime < lease.until && !listed.has(lease.grant.key as Key))
         broken(lease, 'lease ended early', operation, `${clientName(operation)} no longer found it`);
+    for (const each of listed) {
+      const grant = failedGrants.get(each);
+      if (grant === undefined || listedAfterFailure.has(each)) continue;
+      if (listedAfterFailure.add(each).size <= MAX_EXPLAINED)
+        anomalies.push(
+          anomaly(
+            'lease of a failed grant',
+            [grant, operation],
+            `${subject(operation)} found the lease of ${each}${atTime(returnTime)}, although ${clientName(grant)}’s request for it had failed.`,
+          ),
+        );
+    }
     if (f === 'settled')
       for (const each of listed) {
         const last = lastAttempts.get(each);
@@ -149,6 +162,13 @@ function check(history: History, withinMs: number): Verdict {
         'did not end after their clients had gone',
         'lease outlived its client',
       ),
+      ...extent(
+        listedAfterFailure.size,
+        failedGrants.size,
+        'failed grants',
+        'created a lease',
+        'lease of a failed grant',
+      ),
     ],
     facts,
   });
@@ -158,17 +178,25 @@ function check(history: History, withinMs: number): Verdict {
 const endOf = ({ callTime, returnTime }: Operation): number =>
   Number.isFinite(returnTime) ? returnTime : callTime;
 
-/** The leases in the order in which their grants returned, and the last request for each key that may have renewed it. */
+/**
+ * The leases in the order in which their grants returned, the last request for each key that may have renewed it, and a grant of each
+ * key whose grants have all failed.
+ */
 function leasesOf(history: History): {
   readonly leases: readonly Lease[];
   readonly lastAttempts: ReadonlyMap<Key, Operation>;
+  readonly failedGrants: ReadonlyMap<Key, Operation>;
 } {
   const byKey = new Map<Key, Lease>();
   const lastAttempts = new Map<Key, Operation>();
+  const failedGrants = new Map<Key, Operation>();
+  const mayBeGranted = new Set<Key>();
   const renewals: Operation[] = [];
   for (const operation of history) {
     const { f, key, outcome, output } = operation;
     if ((f !== 'grant' && f !== 'renew') || key === undefined) continue;
+    if (f === 'grant' && outcome === 'fail') failedGrants.set(key, operation);
+    else if (f === 'grant') mayBeGranted.add(key);
     const last = lastAttempts.get(key);
     if (last === undefined || endOf(operation) > endOf(last)) lastAttempts.set(key, operation);
     if (outcome !== 'ok' || typeof output !== 'number') continue;
@@ -181,6 +209,7 @@ function leasesOf(history: History): {
         found: new Set(),
       });
   }
+  for (const key of mayBeGranted) failedGrants.delete(key);
   for (const renewal of renewals) {
     const lease = byKey.get(renewal.key as Key);
     const until = guaranteedUntil(renewal);
@@ -189,6 +218,7 @@ function leasesOf(history: History): {
   return {
     leases: [...byKey.values()].toSorted((a, b) => a.grant.return - b.grant.return),
     lastAttempts,
+    failedGrants,
   };
 }
 

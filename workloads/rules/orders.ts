@@ -25,6 +25,7 @@ import { DEFAULT_WITHIN_MS, type SettlingOptions } from './settling.ts';
  * ```
  *   always              no order is paid or shipped twice, or refunded twice
  *                       a confirmed or cancelled order stays so, and an accepted one is never lost
+ *                       an order whose request failed is not confirmed, paid or shipped
  *   after `withinMs`    every order is confirmed, paid and shipped, or cancelled at no cost
  *                       nothing is on hold
  * ```
@@ -59,11 +60,13 @@ interface Order {
   readonly key: Key;
   /** The operation that placed the order, unless it failed. */
   readonly request: Operation | undefined;
+  /** The last operation that failed to place it. */
+  readonly failedRequest: Operation | undefined;
   /** In order of call. */
   readonly reports: readonly Report[];
 }
 
-const RULES = [amounts, noSecondCharge, finality, durability];
+const RULES = [amounts, noSecondCharge, finality, durability, noEffectOfFailure];
 
 function check(history: History, withinMs: number): Verdict {
   const anomalies: Anomaly[] = [];
@@ -107,6 +110,7 @@ const EFFECTS = {
   'refunded twice': 'were refunded more than once',
   'reversed order': 'were finished, and later changed',
   'lost order': 'were accepted, and then lost',
+  'effect of a failed order': 'were carried out although their request had failed',
   'unfinished order': 'were still pending long after all faults had ended',
   'hold not released': 'still had money or items on hold long after all faults had ended',
   'orders and payments disagree': 'were confirmed without payment, or paid although cancelled',
@@ -186,6 +190,18 @@ function durability({ key, request, reports }: Order): Anomaly | undefined {
   );
 }
 
+/** The services may keep a record of an order whose request failed, but must not carry it out. */
+function noEffectOfFailure({ request, failedRequest, reports }: Order): Anomaly | undefined {
+  if (request || !failedRequest) return undefined;
+  const report = reports.find(({ state, paid, shipped }) => state === 'confirmed' || paid > 0 || shipped > 0);
+  if (!report) return undefined;
+  return anomaly(
+    'effect of a failed order',
+    [failedRequest, report.operation],
+    `${describe(report)}, although ${clientName(failedRequest)}’s request for this order had failed.`,
+  );
+}
+
 interface Unfinished {
   readonly anomaly: Anomaly;
   /** When it was last found unfinished. */
@@ -245,15 +261,17 @@ function* ordersOf(history: History): Generator<Order> {
   for (const { key, rows } of rowsByKey(history)) {
     if (key < 0) continue;
     let request: Operation | undefined;
+    let failedRequest: Operation | undefined;
     const reports: Report[] = [];
     for (const row of rows) {
       const operation = history.operation(row);
       const { f, output, outcome } = operation;
       if (f === 'order' && outcome !== 'fail') request = operation;
+      if (f === 'order' && outcome === 'fail') failedRequest = operation;
       if (outcome !== 'ok' || (f !== 'status' && f !== 'settled')) continue;
       const [state, paid, shipped, held] = output as readonly [State, number, number, number];
       reports.push({ operation, state, paid, shipped, held });
     }
-    yield { key: history.keys[key], request, reports };
+    yield { key: history.keys[key], request, failedRequest, reports };
   }
 }

@@ -33,8 +33,8 @@ export class SettledQueries {
     number,
     { readonly place: string; readonly number: number; readonly time: number }
   >();
-  /** The highest number of an item that some place knows. */
-  #latest = -1;
+  /** The highest number of an item that some place knows, or must know. */
+  #latest: number;
   /** For the places that had nothing to ask, until when that lasts. Any answer may change it. */
   readonly #waits = new Map<string, number>();
 
@@ -46,10 +46,12 @@ export class SettledQueries {
   /**
    * @param withinMs how long the checker allows an item to remain open.
    * @param items how many there are, if that is known.
+   * @param lastAcknowledged the highest number of an item that must exist. Items up to it are queried again even if no place knows them.
    */
-  constructor(withinMs: number, items?: number) {
+  constructor(withinMs: number, items?: number, lastAcknowledged = -1) {
     this.#timeout = withinMs * 1e6 + MARGIN_NS;
     this.#items = items;
+    this.#latest = lastAcknowledged;
   }
 
   /** The number of the item to query next, or `wait`, or `done` if all places have answered about all items. */
