@@ -41,6 +41,13 @@ describe('a picture of each anomaly:', () => {
       found: [['unexpected', [0, 1], 'In the end n1 had 2, which no client had added.']],
     },
     {
+      title: 'an element of a set whose additions have all failed',
+      picture: `
+        n1  |─ add 1 ─✗  |─ read → [1] ─|
+        n2               |─ read → [1] ─|`,
+      found: [['unexpected', [0, 1], 'In the end n1 had 1, which no client had added.']],
+    },
+    {
       title: 'registers that hold different values of two overlapping writes',
       picture: `
         n1  |─ write 1 ─|  |─ read → 1 ─|

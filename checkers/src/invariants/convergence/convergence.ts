@@ -94,6 +94,8 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     if (typeof all !== 'object') continue;
     const comparison = new Comparison(history, all);
     const { replicas, pairs, finalReads } = judgeKey(history, all, comparison, withinMs, context);
+    // If all updates of a key have failed, it matters only if one of them has taken effect nevertheless.
+    if (all.updates.length === 0 && finalReads.anomalies.length === 0) continue;
     counts.keys++;
     counts['reads after the last update'] += replicas.reads.length;
     const lacking = [...required].filter((node) => !replicas.finalReads.has(node));

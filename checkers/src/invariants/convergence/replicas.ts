@@ -10,7 +10,7 @@ export interface Replicas {
   readonly kind: Kind;
   /** Updates that took effect or may have, in order of call. */
   readonly updates: readonly number[];
-  /** The update that returned last. One of unknown outcome counts from its call. */
+  /** The update that returned last. One of unknown outcome counts from its call. If all updates have failed, it is the last of those. */
   readonly lastUpdate: number;
   /** The time of that return or call, in ns. */
   readonly quietSince: number;
@@ -48,11 +48,14 @@ export function replicasOf(
   const reads: number[] = [];
   let kind: Kind | undefined;
   let returnsNumbers = false;
+  let lastFailed = -1;
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i];
     const name = history.names[history.f[row]];
-    if (history.outcome[row] === FAIL) continue;
-    if (name === 'read' && history.outcome[row] === OK) {
+    if (history.outcome[row] === FAIL) {
+      // A register that was never written may hold an initial value that the history does not name.
+      if (Object.hasOwn(UPDATES, name) && UPDATES[name] !== 'register') lastFailed = row;
+    } else if (name === 'read' && history.outcome[row] === OK) {
       reads.push(row);
       returnsNumbers ||= typeof decode(history.output[row], history.values) === 'number';
     } else if (Object.hasOwn(UPDATES, name)) {
@@ -62,11 +65,15 @@ export function replicasOf(
       if ((kind === 'register') !== (UPDATES[name] === 'register')) return 'mixed';
     }
   }
+  if (lastFailed >= 0) kind ??= UPDATES[history.names[history.f[lastFailed]]];
   if (kind === undefined) return undefined;
   if (kind === 'set' && returnsNumbers) kind = 'counter';
   const endOf = (row: number): number =>
     history.outcome[row] === OK ? history.return[row] : history.call[row];
-  const lastUpdate = updates.reduce((last, row) => (endOf(row) > endOf(last) ? row : last));
+  const lastUpdate = updates.reduce(
+    (last, row) => (endOf(row) > endOf(last) ? row : last),
+    updates[0] ?? lastFailed,
+  );
   const quietSince = (history.outcome[lastUpdate] === OK ? history.returnTime : history.callTime)[lastUpdate];
   const readsAfter = reads.filter((row) => history.call[row] > endOf(lastUpdate));
   const finalReads = new Map<string, number>();
