@@ -5,6 +5,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
  * start them last.
  */
 const LONG = [
+  'test/catalog/catalog.slow.test.ts',
   'docker/protocols/seeded-bugs.slow.test.ts',
   'docker/products/products.local.test.ts',
   'docker/products/products.docker.test.ts',

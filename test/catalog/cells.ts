@@ -18,9 +18,9 @@ export interface Cell {
 }
 
 const SYSTEM = `./${relative(process.cwd(), `${import.meta.dirname}/store/system.ts`)}`;
-const LOAD = { ms: 4000, rate: 75, clients: 6 } as const;
+export const LOAD = { ms: 4000, rate: 75, clients: 6 } as const;
 /** The variants that are correct only in the rows that name them. */
-const WEAK_VARIANTS: readonly Variant[] = ['drops-token', 'slow'];
+export const WEAK_VARIANTS: readonly Variant[] = ['drops-token', 'slow'];
 
 export const keysOf = <Key extends string>(record: Readonly<Record<Key, unknown>>): Key[] =>
   Object.keys(record) as Key[];
@@ -58,25 +58,30 @@ export function cellsOf(row: Row): Cell[] {
 }
 
 /**
- * The number of seeds that a cell may use. A single short test can miss a mistake, for example if the lost write is overwritten
- * before any read, and it can lack the evidence for a pass. Thirty of these tests have as many operations as one with the default
- * options.
+ * The number of seeds with which a cell may try to find its mistake, or to pass. A single short test can miss a mistake, for example
+ * if the lost write is overwritten before any read, and it can lack the evidence for a pass.
  */
-function seedsFor({ expected, timing }: Cell): number {
-  if (expected === 'allowed' || expected === 'no pass') return 1;
-  return expected === 'found' && timing !== 'always' ? 30 : 10;
+export const MAX_SEEDS = { frequent: 20, rare: 100 } as const;
+
+/** A cell runs at least and at most this many tests. */
+function seedsFor({ expected, timing }: Cell): readonly [least: number, most: number] {
+  if (expected === 'allowed' || expected === 'no pass') return [1, 1];
+  if (expected === 'correct') return [2, MAX_SEEDS.frequent];
+  return [1, timing === 'rarely' || timing === 'near-end' ? MAX_SEEDS.rare : MAX_SEEDS.frequent];
 }
 
-/** Run the tests of a cell. Returns nothing if they have the expected result, and otherwise the run that shows the difference. */
-export async function disagreementOf(cell: Cell, firstSeed = 1): Promise<Run | undefined> {
-  let run;
-  for (let seed = firstSeed; seed < firstSeed + seedsFor(cell); seed++) {
-    run = await runCell(cell, seed);
+/** Run the tests of a cell. Returns nothing if they have the expected result, and otherwise a run that shows the difference. */
+export async function disagreementOf(cell: Cell, firstSeed: number): Promise<Run | undefined> {
+  const [least, most] = seedsFor(cell);
+  let hasAgreed = false;
+  for (let tests = 1; ; tests++) {
+    const run = await runCell(cell, firstSeed + tests - 1);
     const { verdict } = run.result;
-    if (ACCEPTED[cell.expected].includes(verdict)) return undefined;
-    if (verdict === 'violation') break;
+    if (ACCEPTED[cell.expected].includes(verdict)) hasAgreed = true;
+    else if (verdict === 'violation') return run;
+    if (hasAgreed && tests >= least) return undefined;
+    if (tests === most) return run;
   }
-  return run;
 }
 
 const ACCEPTED: Readonly<Record<Cell['expected'], readonly string[]>> = {
@@ -98,7 +103,7 @@ async function prepareCell(cell: Cell, seed: number): Promise<PreparedTest> {
   const options: GivenOptions = {
     workload: row.workload,
     model: row.model,
-    with: row.with,
+    with: { ...row.cheaper, ...row.with },
     options: { mistakes: mistakes.join(','), timing, variant, loadMs: LOAD.ms },
     runtime: 'sim',
     time: `${LOAD.ms}ms`,

@@ -28,6 +28,8 @@ export interface Row {
   readonly workload: string;
   readonly model?: ModelName;
   readonly with?: Pairs;
+  /** Options that only shorten the history of each key, because the checker takes long to explain a violation in a long one. */
+  readonly cheaper?: Pairs;
   /** What the workload and the model require, with its source. */
   readonly definition: string;
   readonly mistakes: Readonly<Record<Mistake, Expectation>>;
@@ -227,6 +229,14 @@ export const ROWS: readonly Row[] = [
     alsoCorrect: ['slow'],
   },
   {
+    workload: 'set',
+    model: 'causal',
+    definition:
+      'A read returns every element whose addition precedes it causally, and only elements that were added (Burckhardt, 2014).',
+    mistakes: SETS,
+    alsoCorrect: ['drops-token'],
+  },
+  {
     workload: 'broadcast',
     definition:
       'Every node eventually has every message that was broadcast, and no other (Hadzilacos and Toueg, 1994).',
@@ -247,7 +257,16 @@ export const ROWS: readonly Row[] = [
     alsoCorrect: ['slow'],
   },
   {
+    workload: 'counter',
+    model: 'read-your-writes',
+    definition:
+      'A read returns the sum of some additions that took effect, which include the earlier ones of its session (Terry and others, 1994).',
+    mistakes: STRICT,
+    alsoCorrect: ['drops-token'],
+  },
+  {
     workload: 'log',
+    cheaper: { logs: 12, read: 0.15 },
     definition: 'Each log is a linearizable list that grows at its end (Herlihy and Wing, 1990).',
     mistakes: LOGS,
   },
@@ -366,6 +385,7 @@ export const ROWS: readonly Row[] = [
   {
     workload: 'predicates',
     model: 'serializable',
+    cheaper: { perKey: 10 },
     definition:
       'The transactions have a serial order, in which each select returns all matching rows (PL-3 in Adya, 1999).',
     mistakes: { ...TABLES, stale: oldSnapshot },

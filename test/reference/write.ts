@@ -3,11 +3,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { allFaults } from '../../harness/plan/fault-support.ts';
 import { allRuntimes } from '../../harness/plan/select-runtime.ts';
+import { catalogPage } from '../catalog/page.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
 import { recordedRuns, sessionsPage } from './sessions-page.ts';
 
 const pages = {
+  'catalog.md': catalogPage(),
   'faults.md': page(await allFaults(), await allRuntimes(), measured),
   'errors.md': errorsPage(errorRuns),
   'session-guarantees.md': sessionsPage(recordedRuns()),

@@ -69,6 +69,8 @@ export interface TransactionContext {
 export class Transaction {
   readonly #context: TransactionContext;
   readonly #changes = new Map<string, Change>();
+  /** Whether the mistake `half` has occurred. It then lasts until the transaction ends. */
+  #seesHalf = false;
 
   constructor(context: TransactionContext) {
     this.#context = context;
@@ -146,7 +148,8 @@ export class Transaction {
     if (!isReadOnly || latest === undefined || now - latest.time > HALF_VISIBLE_MS) return fields;
     const secondHalf = latest.changes.slice(Math.ceil(latest.changes.length / 2));
     const hidden = secondHalf.filter((change) => change.key === key);
-    if (hidden.length === 0 || !mistakes.occurs('half')) return fields;
+    this.#seesHalf ||= hidden.length > 0 && mistakes.occurs('half');
+    if (!this.#seesHalf) return fields;
     return hidden.reduce((shown, { field, before }) => setField(shown, field, before), new Map(fields));
   }
 }

@@ -1,0 +1,133 @@
+/** Generates docs/reference/catalog.md from the expectations, which catalog.slow.test.ts compares with real runs. */
+import { cellsOf, expectedOf, keysOf, LOAD, MAX_SEEDS, titleOf, WEAK_VARIANTS } from './cells.ts';
+import { ROWS, WITHOUT_ROWS, type Expected, type Row } from './expectations.ts';
+import { GAPS, isGap } from './gaps.ts';
+import { MISTAKES, TIMINGS, VARIANTS, type Mistake } from './store/mistakes.ts';
+
+const LETTERS: Readonly<Record<Expected, string>> = {
+  found: 'F',
+  'no pass': 'N',
+  allowed: 'A',
+  'not applicable': '–',
+};
+
+/** These mistakes apply to few workloads, so they have a small table of their own. */
+const OF_EVENTS: readonly Mistake[] = ['skip', 'repeat', 'swap'];
+const OF_DATA = keysOf(MISTAKES).filter((mistake) => !OF_EVENTS.includes(mistake));
+
+const code = (text: string): string => `\`${text}\``;
+const tableRow = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+const bullets = (record: Readonly<Record<string, string>>): string =>
+  Object.entries(record)
+    .map(([name, text]) => `- ${code(name)}: ${text}`)
+    .join('\n');
+
+/** One letter, or one for each timing if they differ. */
+function lettersOf(row: Row, mistake: Mistake): string {
+  const letters = keysOf(TIMINGS).map((timing) =>
+    isGap(titleOf(row), `${mistake}, ${timing}`) ? '!' : LETTERS[expectedOf(row, mistake, timing)],
+  );
+  return new Set(letters).size === 1 ? (letters[0] as string) : letters.join('');
+}
+
+/** The table of some mistakes, without the rows to which none of them applies. */
+function table(mistakes: readonly Mistake[]): string {
+  const rows = ROWS.filter((row) => mistakes.some((one) => row.mistakes[one].result !== 'not applicable'));
+  const shortTitle = (row: Row): string => titleOf(row).replaceAll(/ --(model|with) /g, ', ');
+  return [
+    tableRow(['workload', ...mistakes]),
+    `|---|${':-:|'.repeat(mistakes.length)}`,
+    ...rows.map((row) => tableRow([shortTitle(row), ...mistakes.map((one) => lettersOf(row, one))])),
+  ].join('\n');
+}
+
+/** The definition of a row, and the reasons for what it allows. */
+function reasonsOf(row: Row): string {
+  const reasons = keysOf(MISTAKES).flatMap((mistake) => {
+    const { result, reason } = row.mistakes[mistake];
+    const isPlain = reason === undefined || result === 'not applicable' || mistake === 'damage';
+    return isPlain ? [] : [`  - ${code(mistake)}: ${reason}`];
+  });
+  const variants = row.alsoCorrect ? [`  - Also correct: ${row.alsoCorrect.map(code).join(', ')}.`] : [];
+  return [`- **${code(titleOf(row))}**. ${row.definition}`, ...reasons, ...variants].join('\n');
+}
+
+function knownGaps(): string {
+  if (GAPS.length === 0) return 'There are none: every cell has its expected result.';
+  return GAPS.map(
+    ({ rows, cells, reason }) =>
+      `- ${rows.map(code).join(', ')} with ${cells.map(code).join(', ')}: ${reason}`,
+  ).join('\n');
+}
+
+export function catalogPage(): string {
+  const cells = ROWS.flatMap(cellsOf).length.toLocaleString('en-US');
+  return `# Which workload finds which mistake
+
+<!-- \`npm run docs\` writes this page from test/catalog/. -->
+
+A pass means little unless the same test would have failed on a broken system. So every workload that stores something runs against a small
+[reference store](../../test/catalog/store/node.ts) in the simulation. The store has a primary and two backups. It is correct, and each of the
+generic mistakes below is a switch on it. The expected result of each cell was written down from the definition of the model before the cell was run.
+CI runs all ${cells} cells through the same engine as \`labrys test\`.
+
+## Results
+
+- **F**, found: the test ends with a violation.
+- **N**, no pass: the history may be legal, but the test does not pass, because it has no evidence of a working store.
+- **A**, allowed: the model allows the mistake, and the test does not report a violation. Choose another row if your system must not make it.
+- **–**, not applicable: the workload gives the store no opportunity for the mistake.
+- **!**: a [known gap](#known-gaps).
+
+If the result depends on when the mistake occurs, a cell has four letters, in the order of the [timings](#timings).
+
+${table(OF_DATA)}
+
+Three mistakes apply only to answers that are sequences of events:
+
+${table(OF_EVENTS)}
+
+## Mistakes
+
+${bullets(MISTAKES)}
+
+A refusal violates no model. But a key that cannot be read in the end may have lost its data, so no workload passes with \`damage\`.
+
+## Timings
+
+${bullets(TIMINGS)}
+
+## Correct stores
+
+These variants of the store are tested under kills, partitions and pauses. They must never be accused, and must be able to pass in every row.
+${WEAK_VARIANTS.map(code).join(' and ')} are correct only under weak models, so they run in [the rows that name them](#definitions-and-reasons).
+
+${bullets(VARIANTS)}
+
+## Known gaps
+
+${knownGaps()}
+
+## How a cell is run
+
+Each test simulates ${LOAD.ms / 1000} seconds with ${LOAD.clients} clients and ${LOAD.rate} operations per second, which is a thirtieth of the operations of a test with the default options.
+Such a short test can miss a mistake, for example if a lost write is overwritten before any read. So a mistake counts as found if one of
+${MAX_SEEDS.frequent} consecutive seeds finds it, or one of ${MAX_SEEDS.rare} if it occurs rarely or only near the end. Most are found with the first seed.
+If a cell fails, the test prints the command that repeats it. You can also try any combination in a clone:
+
+\`\`\`sh
+npx labrys test ./test/catalog/store/system.ts --runtime sim -w sessions --model monotonic-reads --option mistakes=stale --option timing=rarely
+\`\`\`
+
+## Definitions and reasons
+
+A mistake is found if it contradicts the definition of its row. The other results have their reasons below it.
+[The expectations](../../test/catalog/expectations.ts) also say why a mistake is not applicable.
+
+${ROWS.map(reasonsOf).join('\n')}
+
+These workloads have no rows:
+
+${bullets(WITHOUT_ROWS)}
+`;
+}
