@@ -53,12 +53,13 @@ const workload: Workload<PredicateOps, PredicateOptions> = {
     updates: numberFrom({ below: 1 }),
   },
   main: (options, random) => new RowTransactions(options, random),
-  final: (options, _, main) =>
-    spread(main instanceof RowTransactions ? main.tables : FINAL_TABLES, FINAL_TABLES).map((table) => ({
-      f: 'txn',
-      key: keyName(table),
-      value: finalSteps(table, options),
-    })),
+  *final(options, _, main) {
+    const tables = main instanceof RowTransactions ? main.tables : FINAL_TABLES;
+    const sample = spread(tables, FINAL_TABLES);
+    for (const table of sample) yield { f: 'txn', key: keyName(table), value: finalSteps(table, options) };
+    for (const table of sample)
+      yield { f: 'txn', key: keyName(table), value: finalInserts(tables * options.perKey + table + 1) };
+  },
   models: { refutes: LEVEL_MODELS, usual: ['serializable'] },
   checkers: ({ updates }, models) =>
     checkersOf(models, {
@@ -99,7 +100,7 @@ const SELECT_ALL = Array.from({ length: DIVISOR }, (_, remainder) => select(rema
 const rowName = (transaction: number): string => `r${transaction}`;
 
 /**
- * The last transaction on a table selects all rows and reads them by name, twice. Every level allows a select to miss a row that is
+ * The first transaction of the final phase on a table selects all rows and reads them by name, twice. Every level allows a select to miss a row that is
  * just being changed, but none allows the two ways of finding a row to disagree both times.
  */
 function finalSteps(table: number, { perKey, updates }: PredicateOptions): readonly PredicateStep[] {
@@ -110,6 +111,18 @@ function finalSteps(table: number, { perKey, updates }: PredicateOptions): reado
     null,
   ]);
   return [...SELECT_ALL, ...reads, ...SELECT_ALL, ...reads];
+}
+
+/**
+ * A transaction that only reads may be serialized before all others, so it cannot prove that a table has lost its rows. This one also
+ * inserts rows that the earlier selects did not return, so it must come after them. `transaction` is a number that no other one has.
+ */
+function finalInserts(transaction: number): readonly PredicateStep[] {
+  const inserts = Array.from({ length: DIVISOR }, (_, remainder): PredicateStep => {
+    const value = DIVISOR * transaction + remainder;
+    return ['insert', rowName(value), value];
+  });
+  return [...SELECT_ALL, ...inserts];
 }
 
 /**
