@@ -1,8 +1,8 @@
 import { checkersOf, convergence, counterBounds, SESSION_MODELS } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
-import type { Invocation, Workload } from '../harness/workload.ts';
+import type { Invocation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { keyName } from './shared/rotating-keys.ts';
-import { finalReads } from './shared/final-reads.ts';
+import { dividedFinalReads, finalReads } from './shared/final-reads.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { readAfterAdd } from './shared/read-after-add.ts';
 import { needMovingSessions, sessionsMoved } from './shared/session-evidence.ts';
@@ -13,7 +13,7 @@ export type CounterOps = {
 };
 
 export interface CounterOptions {
-  /** Number of counters. */
+  /** Number of counters. Under a model of sessions, it is the number in use at a time, unless it is 1. */
   readonly counters: number;
   /** The share of operations that read. */
   readonly read: number;
@@ -27,6 +27,10 @@ export interface CounterOptions {
 
 /** Number of reads per counter in the final phase. */
 const FINAL_READS = 10;
+/** In a run with sessions, a new counter replaces one that has had this many additions. */
+const ADDITIONS_PER_COUNTER = 5;
+/** The share of a session's reads that go to any earlier counter, since an addition may be lost long after it was seen. */
+const REVISIT_SHARE = 0.2;
 
 const counter: Workload<CounterOps, CounterOptions> = {
   name: 'counter',
@@ -38,14 +42,13 @@ const counter: Workload<CounterOps, CounterOptions> = {
     read: numberFrom({ above: 0, below: 1 }),
     within: milliseconds(),
   },
-  main: additions,
-  final: ({ counters, mayBeStale, within }) =>
-    mayBeStale
-      ? finalReads(
-          Array.from({ length: counters }, (_, i) => keyName(i)),
-          within,
-        )
-      : readAll(counters),
+  main: (options, random) => new Additions(options, random),
+  final({ counters, mayBeStale, within }, _, main) {
+    const length = main instanceof Additions ? main.created : counters;
+    const keys = Array.from({ length }, (__, i) => keyName(i));
+    if (length > counters) return dividedFinalReads(keys, mayBeStale ? within : 0);
+    return mayBeStale ? finalReads(keys, within) : readAll(counters);
+  },
   finalWaitMs: ({ mayBeStale, within }) => (mayBeStale ? within : 0),
   models: { refutes: SESSION_MODELS, usual: [] },
   sessions: (_, models) => (needMovingSessions(models) ? 'move' : undefined),
@@ -65,14 +68,55 @@ function* readAll(counters: number): Iterable<Invocation<CounterOps>> {
   for (let i = 0; i < FINAL_READS * counters; i++) yield { f: 'read', key: keyName(i % counters) };
 }
 
-function* additions(
-  { counters, read, lowers }: CounterOptions,
-  random: Random,
-): Iterable<Invocation<CounterOps>> {
-  for (;;) {
-    const key = keyName(random.below(counters));
-    const amount = 1 + random.below(5);
-    if (random.fraction() < read) yield { f: 'read', key };
-    else yield { f: 'add', key, value: lowers && random.fraction() < 0.5 ? -amount : amount };
+class Additions implements OperationGenerator<CounterOps> {
+  readonly #options: CounterOptions;
+  readonly #random: Random;
+  /** The counters in use, each with the number of its additions. */
+  readonly #slots: { readonly key: string; additions: number }[];
+  /** For each session, the counter of its last operation. */
+  readonly #lastKeys = new Map<number, string>();
+  /** The number of counters so far. */
+  created: number;
+
+  constructor(options: CounterOptions, random: Random) {
+    this.#options = options;
+    this.#random = random;
+    this.#slots = Array.from({ length: options.counters }, (_, i) => ({ key: keyName(i), additions: 0 }));
+    this.created = options.counters;
+  }
+
+  next({ session }: Turn): Invocation<CounterOps> {
+    const { counters, read } = this.#options;
+    // A system that is tested with one counter may have no keys.
+    if (session !== undefined && counters > 1) return this.#nextOfSession(session);
+    const key = keyName(this.#random.below(counters));
+    const amount = 1 + this.#random.below(5);
+    return this.#random.fraction() < read ? { f: 'read', key } : this.#add(key, amount);
+  }
+
+  /**
+   * A weak model lets a read miss the additions of other sessions, so in a large sum those can stand in for an addition that the read must
+   * not miss. Therefore a counter gets only a few additions, each larger than all earlier ones together, and a session mostly reads the
+   * counter that it has just used.
+   */
+  #nextOfSession(session: number): Invocation<CounterOps> {
+    const random = this.#random;
+    if (random.fraction() < this.#options.read) {
+      const lastKey = random.fraction() < REVISIT_SHARE ? undefined : this.#lastKeys.get(session);
+      const key = lastKey ?? keyName(random.below(this.created));
+      this.#lastKeys.set(session, key);
+      return { f: 'read', key };
+    }
+    const index = random.below(this.#slots.length);
+    if (this.#slots[index]?.additions === ADDITIONS_PER_COUNTER)
+      this.#slots[index] = { key: keyName(this.created++), additions: 0 };
+    const slot = this.#slots[index]!;
+    this.#lastKeys.set(session, slot.key);
+    return this.#add(slot.key, 2 ** slot.additions++);
+  }
+
+  #add(key: string, amount: number): Invocation<CounterOps> {
+    const isNegative = this.#options.lowers && this.#random.fraction() < 0.5;
+    return { f: 'add', key, value: isNegative ? -amount : amount };
   }
 }

@@ -5,6 +5,7 @@ import type { PromisedEvents, WatchEvent } from './rules/watches/watchers.ts';
 import { finalReads } from './shared/final-reads.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
+import { hasFixedNodes, isOneNode } from './shared/session-evidence.ts';
 
 export type { WatchEvent };
 
@@ -170,16 +171,23 @@ class CatchUp implements OperationGenerator<WatchOps> {
   }
 }
 
+/** If one node answers all clients, as a primary may, any write counts. */
 function receivedFromOtherNode(history: History<WatchOps>): boolean {
   const writtenAt = new Map<unknown, string | undefined>();
+  const isAlone = isOneNode(history);
   for (const { f, input, node } of history) if (f === 'write') writtenAt.set(input, node);
   return hasAnswer(history, (events, node) =>
-    events.some(([, value]) => writtenAt.has(value) && writtenAt.get(value) !== node),
+    events.some(([, value]) => writtenAt.has(value) && (isAlone || writtenAt.get(value) !== node)),
   );
 }
 
+/** If one node answers all watches, there is nowhere else to resume. */
 function resumedElsewhere(history: History<WatchOps>): boolean {
-  return hasAnswer(history, (events, node, nodeBefore) => events.length > 0 && node !== nodeBefore);
+  const mustStay = hasFixedNodes(history);
+  return hasAnswer(
+    history,
+    (events, node, nodeBefore) => events.length > 0 && (mustStay || node !== nodeBefore),
+  );
 }
 
 /** Whether a watch other than the first of its session had such an answer. */

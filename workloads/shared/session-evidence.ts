@@ -25,12 +25,12 @@ export function sessionsMet<Ops extends Operations>({ nodes, clients }: RunSize)
 }
 
 /** One node answered all clients, such as a leader. The system has acted as a single node. */
-function isOneNode({ node, outcome }: Pick<History, 'node' | 'outcome'>): boolean {
+export function isOneNode({ node, outcome }: Pick<History, 'node' | 'outcome'>): boolean {
   return new Set(node.filter((_, id) => outcome[id] === OK)).size <= 1;
 }
 
 /** All operations of one name were answered by one node, such as writes by the primary and reads by its replica. There was nowhere to move. */
-function hasFixedNodes({ f, node, outcome }: Pick<History, 'f' | 'node' | 'outcome'>): boolean {
+export function hasFixedNodes({ f, node, outcome }: Pick<History, 'f' | 'node' | 'outcome'>): boolean {
   const nodes = new Map<unknown, number>();
   return node.every((at, id) => {
     if (outcome[id] === OK && !nodes.has(f[id])) nodes.set(f[id], at);
