@@ -100,10 +100,11 @@ export async function runCell(cell: Cell, seed: number): Promise<Run> {
 
 async function prepareCell(cell: Cell, seed: number): Promise<PreparedTest> {
   const { row, mistakes, timing, variant } = cell;
+  const isSlowOrder = variant === 'slow' && row.workload === 'orders';
   const options: GivenOptions = {
     workload: row.workload,
     model: row.model,
-    with: { ...row.cheaper, ...row.with },
+    with: { ...row.cheaper, ...row.with, ...(isSlowOrder && { within: 40_000 }) },
     options: { mistakes: mistakes.join(','), timing, variant, loadMs: LOAD.ms },
     runtime: 'sim',
     time: `${LOAD.ms}ms`,

@@ -39,7 +39,7 @@ export const VARIANTS = {
   'late-replies': 'One reply in fifty arrives after the client’s deadline.',
   'drops-token':
     'Backups lag unless the session’s token shows newer data. Sometimes a node refuses a token, and the client drops it and asks again within the same call.',
-  slow: 'Work settles slowly: backups lag by three seconds, and an order is pending for six.',
+  slow: 'Work settles slowly: backups lag by three seconds, and an order is pending for thirty, which its test allows with the option `within`.',
 } as const;
 
 export type Variant = keyof typeof VARIANTS;

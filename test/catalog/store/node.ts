@@ -35,6 +35,7 @@ export const TOKEN_REFUSED = 'the token is no longer valid';
 /** How long a mistake lasts or is delayed, and how far the backups of a store with tokens lag. */
 const DELAY_MS = 300;
 const SLOW_LAG_MS = 3000;
+const SLOW_ORDER_MS = 30_000;
 const LATE_REPLY_MS = 4000;
 /** A second primary begins with data. Two stores that never had any in common can be two correct queues. */
 const MIN_ENTRIES_AT_SPLIT = 10;
@@ -148,7 +149,7 @@ class StoreNode {
     const context = { copy, mistakes: this.#mistakes, now: this.#now, isReadOnly: isReadOnly(call) };
     const tx = new Transaction(context);
     const session = { token };
-    const pendingMs = this.#variant === 'slow' ? 2 * SLOW_LAG_MS : 50;
+    const pendingMs = this.#variant === 'slow' ? SLOW_ORDER_MS : 50;
     const request = { key, session, node, nodes: this.#nodes, pendingMs };
     const output = operationOf(call).run(tx, request, input as never);
     return { output, token: session.token, changes: tx.changes };
