@@ -241,7 +241,7 @@ class StoreNode {
     if (isPrimary && variant === 'only-backups-read' && isReadOnly(call))
       throw new NotApplied('the primary answers no reads', peers[random.below(peers.length)]);
     if (variant === 'retries' && random.below(5) === 0) throw new NotApplied(`${id} is busy`);
-    if (variant === 'drops-token' && call.token !== undefined && isReadOnly(call) && random.below(20) === 0)
+    if (variant === 'drops-token' && call.token !== undefined && isReadOnly(call) && random.below(5) === 0)
       throw new NotApplied(TOKEN_REFUSED);
   }
 }
