@@ -92,7 +92,7 @@ const ACCEPTED: Readonly<Record<Cell['expected'], readonly string[]>> = {
   correct: ['pass'],
 };
 
-export async function runCell(cell: Cell, seed: number): Promise<Run> {
+async function runCell(cell: Cell, seed: number): Promise<Run> {
   const run = await runTest(await prepareCell(cell, seed), { needsMap: false });
   if (run.failure) throw run.failure;
   return run;

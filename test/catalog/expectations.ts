@@ -16,7 +16,7 @@ import type { Mistake, Timing, Variant } from './store/mistakes.ts';
  */
 export type Expected = 'found' | 'no pass' | 'allowed' | 'not applicable';
 
-export interface Expectation {
+interface Expectation {
   readonly result: Expected;
   /** The timings that have another result. */
   readonly except?: Partial<Record<Timing, Expected>>;

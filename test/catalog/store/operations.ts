@@ -7,7 +7,7 @@ import type { PredicateStep } from 'labrys/workloads/predicates';
 import { VALUE, type Transaction } from './storage.ts';
 
 /** What an operation knows of its request, besides the input. */
-export interface Request {
+interface Request {
   readonly key: Key;
   readonly session: Session;
   /** The node that the client has asked, and all nodes. */
