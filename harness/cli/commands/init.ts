@@ -8,7 +8,7 @@ import { isComposeFile, systemNameOf } from '../../plan/compose/compose-file.ts'
 import { availableNames } from '../../plan/plugin-options.ts';
 import { root } from '../../plan/plugins.ts';
 import { printOut } from '../../support/output.ts';
-import { command } from '../../support/hints.ts';
+import { command, docs } from '../../support/hints.ts';
 
 interface Template {
   readonly about: string;
@@ -88,7 +88,7 @@ Then ${template.next}.
 
 /** Write a system for the services of a compose file. */
 async function initCompose(file: string, to: string, json: boolean): Promise<number> {
-  const { client, nodes, clients, port } = await (
+  const { client, nodes, clients, port, application } = await (
     await import('../../plan/compose/with-compose.ts')
   ).guessRoles(file);
   const literal = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
@@ -98,18 +98,26 @@ async function initCompose(file: string, to: string, json: boolean): Promise<num
     "'nodes'": nodes.map(literal).join(', '),
     "'clients'": clients.map(literal).join(', '),
     '8080': String(port ?? 8080),
+    "'http://api:8080'": literal(`http://${application?.service}:${application?.port}`),
   };
-  const files = writeTemplate(['harness/cli/templates/compose/system.ts'], to, (text) =>
-    text.replace(/'[\w.-]+'|8080/g, (word) => values[word] ?? word),
+  const files = writeTemplate(
+    [`harness/cli/templates/${application ? 'application' : 'compose'}/system.ts`],
+    to,
+    (text) => text.replace(/'[\w.:/-]+'|8080/g, (word) => values[word] ?? word),
   );
   const [system = ''] = files;
   const faults = ['--nemesis', nodes.length > 1 ? 'partition,kill,pause' : 'kill,pause'];
   const test = command('test', isAbsolute(system) ? system : `./${system}`, ...faults);
-  const withoutCode = client && command('test', file, '--client', client, ...faults);
+  // An included client would test the database of an application, and not the application.
+  const withoutCode =
+    client && !application ? command('test', file, '--client', client, ...faults) : undefined;
+  const next = application
+    ? `Write your own actions and invariants in it, as ${docs('how-to/an-application.md')} explains`
+    : 'Check its services, and send your own requests in `clients`';
   printOut(
     json
       ? `${JSON.stringify({ files, test, withoutCode })}\n`
-      : `Wrote ${system}. Check its services, and send your own requests in \`clients\`. Then:
+      : `Wrote ${system}. ${next}. Then:
   ${test}
 ${withoutCode ? `\nThe included client of ${client} needs no such file:\n  ${withoutCode}\n` : ''}`,
   );

@@ -92,6 +92,31 @@ const SERVER_NAMES: Readonly<Record<string, RegExp>> = {
   s3: /minio|garage|seaweed/,
 };
 
+/** The images of tools that only show or administer a database. */
+const DASHBOARD = /admin|express|commander|insight|grafana|prometheus|exporter|console|[-_/]ui\b/;
+
+/**
+ * The service and port at which users reach an application, if the file has one: an entry point that is neither a database nor a
+ * dashboard, beside a service with another image. Otherwise the file is taken for the replicas of a store.
+ */
+export function applicationIn(
+  model: Model,
+  databasePorts: readonly number[],
+): { readonly service: string; readonly port: number } | undefined {
+  const at = (name: string): Service => model.services[name] as Service;
+  const servers = serversOf(model).filter((name) => at(name).build || !DASHBOARD.test(at(name).image ?? ''));
+  // The published ones first.
+  for (const service of entryPoints(model, servers).toSorted(
+    (a, b) => Number(!at(a).ports) - Number(!at(b).ports),
+  )) {
+    const ports = listensAt(at(service));
+    const [port] = ports;
+    if (port === undefined || ports.some((one) => databasePorts.includes(one))) continue;
+    if (servers.some((other) => imageOf(at(other)) !== imageOf(at(service)))) return { service, port };
+  }
+  return undefined;
+}
+
 const imageOf = ({ image, build }: Service): string => image ?? JSON.stringify(build);
 
 /** Whether a service looks like one that ends by itself, as a migration does. */

@@ -20,6 +20,7 @@ import { parseClient } from '../select-client.ts';
 import type { TestOptions } from '../test-options.ts';
 import { settingsOf, withAccountCheck } from './account.ts';
 import {
+  applicationIn,
   entryPoints,
   isJob,
   isOnlyPublished,
@@ -256,7 +257,9 @@ export async function guessRoles(file: string) {
   const ports = [...services.filter((one) => one.ports), ...services].flatMap(listensAt);
   const known = await usualPorts();
   const port = ports.find((one) => !known.has(one)) ?? ports[0];
-  return { client: await likelyClient(model), port, clients: usualClients(model, nodes, port), nodes };
+  const clients = usualClients(model, nodes, port);
+  const application = applicationIn(model, [...known.keys()]);
+  return { client: await likelyClient(model), port, clients, nodes, application };
 }
 
 const noClient = async (file: string, model: Model): Promise<UsageError> =>

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { defineComposeSystem } from 'labrys';
+import { application } from 'labrys/application';
+
+/** In the URLs below, the host is the name of a service, and the port is the one inside its container. */
+const api = 'http://api:8080';
+
+export default defineComposeSystem({
+  name: 'my-services',
+  compose: {
+    file: join(import.meta.dirname, 'compose.yml'),
+    /** The services that faults affect. The others are started, and left alone. */
+    nodes: ['nodes'],
+  },
+  clients: [
+    application({
+      /** What your users do. Each call gets a new key, such as `k17`, to use as the id of what it creates. */
+      actions: {
+        async create({ key, fetch }) {
+          const reply = await fetch(`${api}/things/${key}`, { method: 'PUT' });
+          if (!reply.ok) throw new Error(`status ${reply.status}`);
+        },
+      },
+      /** What must hold, in your own words. Besides `fetch`, they can use `address('db')` and `exec('db', [...])`. */
+      invariants: {
+        'what was confirmed is not lost': {
+          forEachKey: true,
+          within: '5s',
+          async eventually({ key, fetch, acknowledged }) {
+            // An action without an answer may or may not have taken effect.
+            if (acknowledged) assert.equal((await fetch(`${api}/things/${key}`)).status, 200);
+          },
+        },
+      },
+    }),
+  ],
+});

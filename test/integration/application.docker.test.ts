@@ -1,0 +1,124 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { findCompose } from '../../harness/provision/docker/compose/program.ts';
+import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import type { Result } from '../../harness/record/result.ts';
+import { labrysInProcess, scratch, start, unless } from './labrys.ts';
+
+const { engine } = await findTestEnvironment();
+const missing = engine
+  ? await findCompose().then(
+      () => undefined,
+      () => 'Compose is not installed',
+    )
+  : 'no docker engine responds';
+
+const SHOP = join(import.meta.dirname, '../../examples/shop');
+
+async function resultOf(
+  words: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<Result> {
+  using folder = scratch();
+  const run = await start(['test', ...words, '--seed', '1', '--json', '--results', folder.path], env)
+    .finished;
+  expect(run.code, run.stdout + run.stderr).toBeLessThan(3);
+  return JSON.parse(run.stdout) as Result;
+}
+
+const assertion = (message: string, condition: boolean): string =>
+  JSON.stringify({ antithesis_assert: { message, assert_type: 'always', hit: true, condition } });
+
+/** The first process fails an assertion and ends. The next one, which the engine starts by itself, truncates the file. */
+const SERVER = `exec 3> "$ANTITHESIS_SDK_LOCAL_OUTPUT"
+if mkdir /tmp/started; then echo '${assertion('the first start works', false)}' >&3; sleep 1; exit 1; fi
+echo '{"antithesis_setup":{"status":"complete"}}' >> "$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"
+exec sleep infinity`;
+
+/** It passes an assertion to the library as an SDK does, by loading the library and calling its function. */
+const USES_LIBRARY = `#!/usr/bin/env python3
+import ctypes
+line = b'${assertion('the library works', true)}'
+ctypes.CDLL("/usr/lib/libvoidstar.so").fuzz_json_data(line, ctypes.c_size_t(len(line)))`;
+
+describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { timeout: 900_000 }, () => {
+  test('the example shop passes, and one command finds each of its bugs', async () => {
+    const command = [join(SHOP, 'system.ts'), '--nemesis', 'kill:@worker', '--time', '6s'];
+    // Alone, because it builds the images.
+    const correct = await resultOf(command);
+    expect(correct.verdict, correct.sentence).toBe('pass');
+    const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
+    const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
+    expect(results.map(({ sentence }) => sentence)).toEqual(
+      [2, 0, 2].map(
+        (charges) =>
+          expect.stringMatching(
+            `^“each order is charged exactly once” did not hold .* expected 1, but got ${charges}`,
+          ) as string,
+      ),
+    );
+  });
+
+  test('`init` recognizes the shop as an application', async () => {
+    using folder = scratch();
+    const { stdout } = await labrysInProcess(
+      'init',
+      join(SHOP, 'compose.yml'),
+      '--to',
+      folder.path,
+      '--json',
+    );
+    const { files, withoutCode } = JSON.parse(stdout) as { files: string[]; withoutCode?: string };
+    expect(readFileSync(files[0] ?? '', 'utf8')).toMatch(
+      /'http:\/\/api:8080'[^]*'db', 'payments', 'queue', 'worker'[^]*invariants/,
+    );
+    expect(withoutCode).toBeUndefined();
+  });
+
+  test('a test template in a container runs without an option, and no assertion is lost', async () => {
+    using folder = scratch();
+    const services = {
+      server: {
+        image: 'debian:bookworm-slim',
+        command: 'sh /server.sh',
+        restart: 'always',
+        user: '1000',
+        volumes: ['./server.sh:/server.sh:ro'],
+      },
+      client: {
+        build: SHOP,
+        entrypoint: 'sleep infinity',
+        depends_on: ['server'],
+        volumes: ['./main:/opt/antithesis/test/v1/main:ro'],
+      },
+    };
+    const files = {
+      'compose.yml': JSON.stringify({ services }),
+      'server.sh': SERVER,
+      'main/first_prepare': '#!/bin/sh\nmkdir /tmp/keys',
+      'main/parallel_driver_load': `#!/bin/sh\necho '${assertion('each execution counts', true)}' > "$ANTITHESIS_SDK_LOCAL_OUTPUT"`,
+      'main/finally_library': USES_LIBRARY,
+      'main/finally_prepared': '#!/bin/sh\ntest -d /tmp/keys',
+      'main/eventually_no_interpreter': '#!/no/such/shell\n',
+      'main/helper_never': '#!/bin/sh\nexit 1',
+    };
+    for (const [path, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder.path, path)), { recursive: true });
+      writeFileSync(join(folder.path, path), text, { mode: 0o755 });
+    }
+    const result = await resultOf([join(folder.path, 'compose.yml'), '--time', '3s']);
+    expect(result.sentence).toMatch(/^“the first start works” failed in server/);
+    const found = new Map(result.properties?.map((property) => [property.name, property]));
+    expect(Object.fromEntries([...found].map(([name, { outcome }]) => [name, outcome]))).toEqual({
+      'the first start works': 'violated',
+      'each execution counts': 'held',
+      'the library works': 'held',
+      finally_library: 'held',
+      finally_prepared: 'held',
+      eventually_no_interpreter: 'undecided',
+    });
+    // All operations but the three checks are executions of the driver.
+    expect(found.get('each execution counts')?.evaluations).toBe(result.metrics.operations - 3);
+  });
+});
