@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, statSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Time } from '../time.ts';
 
@@ -11,9 +11,13 @@ const intervalMs = 50;
  * the cost does not depend on the amount of output.
  */
 export function followLogs(folder: string, nodes: readonly string[], time: Time): Disposable {
-  const logs = nodes.map((node) => new FollowedLog(join(folder, 'nodes', node), time));
+  const logs = new Map<string, FollowedLog>();
   const recordAll = (): void => {
-    for (const log of logs) log.recordGrowth();
+    for (const name of [...nodes, ...otherServicesIn(folder, nodes)]) {
+      const log = logs.get(name) ?? new FollowedLog(join(folder, 'nodes', name), time);
+      logs.set(name, log);
+      log.recordGrowth();
+    }
   };
   const timer = setInterval(recordAll, intervalMs);
   timer.unref();
@@ -23,6 +27,17 @@ export function followLogs(folder: string, nodes: readonly string[], time: Time)
       recordAll();
     },
   };
+}
+
+/** The services of a compose file that are not nodes, as far as they have a folder for their output in a run's folder. */
+export function otherServicesIn(folder: string, nodes: readonly string[]): readonly string[] {
+  try {
+    const entries = readdirSync(join(folder, 'nodes'), { withFileTypes: true });
+    return entries.flatMap((entry) => (entry.isDirectory() && !nodes.includes(entry.name) ? entry.name : []));
+  } catch {
+    // Nothing has been started yet.
+    return [];
+  }
 }
 
 class FollowedLog {

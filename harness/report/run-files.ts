@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { readJsonl, type History } from 'knossos-js';
 import { parseJson } from 'knossos-js/results';
 import { piecesOf } from 'knossos-js/cli';
+import { otherServicesIn } from '../record/log-times.ts';
 import { readPlan, readValid } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
 import { Result } from '../record/result.ts';
@@ -22,6 +23,8 @@ export interface RunFiles {
   readonly marks: readonly Mark[];
   /** The lines of the nodes' logs. */
   readonly logs?: readonly LogEntry[];
+  /** The lines of the services that are not nodes. They are read only for the story of a violation. */
+  readonly otherLogs?: readonly LogEntry[];
   readonly messages?: readonly Message[];
   readonly states?: readonly NodeState[];
   /** The history file that was checked, if another tool recorded it. Then `plan` has only what the file tells. */
@@ -54,6 +57,9 @@ export async function readRun(folder: string, read?: ReadHistory): Promise<RunFi
       history,
       marks,
       logs,
+      ...(result.counterexample?.story && {
+        otherLogs: await readNodeLogs(folder, otherServicesIn(folder, plan.nodes)),
+      }),
       ...readTrace(folder),
       ...(historyProblem !== undefined && { historyProblem }),
     };

@@ -17,10 +17,11 @@ import { scroll } from './scroll.ts';
 import { stepList } from './steps.ts';
 
 /** The operations on the key of a violation, their faults, and the services' log lines from that time. */
-export function storySection({ result, history, logs = [] }: RunFiles): Html | '' {
+export function storySection({ result, history, logs = [], otherLogs = [] }: RunFiles): Html | '' {
   const story = result.counterexample?.story;
   if (story === undefined) return '';
-  const lines = [...storyLines(result), ...storyLogLines(story, logs, history?.keys ?? [])];
+  const allLogs = [...logs, ...otherLogs].toSorted((a, b) => a.at - b.at);
+  const lines = [...storyLines(result), ...storyLogLines(story, allLogs, history?.keys ?? [])];
   const { lastLines = [] } = story;
   return html`<section class="card" id="story">
     <h2>${storyTitle(story)} <small>times are in seconds since the run began</small></h2>
