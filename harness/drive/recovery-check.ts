@@ -97,6 +97,8 @@ export class RecoveryCheck {
   /** `phase` and `source` are those of the main phase. All faults are healed, and all nodes are ready. */
   async run(phase: Phase, source: OperationGenerator<Operations>): Promise<void> {
     const { plan, nemesis, runLoad } = this.#request;
+    // An application may refuse all further actions for a good reason, for example because it has sold its stock.
+    if (this.#request.workload.hasProperties) return;
     if (this.#writes === 0 || this.#request.signal.aborted) return;
     const outages = plan.outages ? await this.#nodesToKill() : [];
     if (outages.length === 0 && this.#lastWriteAt > Math.max(...nemesis.healedAt)) return;

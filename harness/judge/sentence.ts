@@ -101,7 +101,8 @@ function propertiesSentence(
   const total = held.reduce((sum, { evaluations }) => sum + evaluations, 0);
   const late = held.reduce((sum, { afterFaults = 0 }) => sum + afterFaults, 0);
   const subject = held.length === 1 ? `“${held[0]?.name}”` : plural(held.length, 'property', 'properties');
-  const afterFaults = metrics.faults > 0 ? `, ${count(late)} of them after the faults had ended` : '';
+  const share = late === total ? '' : `, ${count(late)} of them`;
+  const afterFaults = metrics.faults > 0 ? `${share} after the faults had ended` : '';
   return `${subject} held in ${plural(total, 'evaluation')}${afterFaults}.`;
 }
 

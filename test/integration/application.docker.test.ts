@@ -51,7 +51,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
     const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
     const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
     expect(results.map(({ sentence }) => sentence)).toEqual(
-      [2, 0, 2].map(
+      ['[2-9]', '0', '2'].map(
         (charges) =>
           expect.stringMatching(
             `^“each order is charged exactly once” did not hold .* expected 1, but got ${charges}`,

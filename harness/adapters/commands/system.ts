@@ -66,7 +66,10 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
       executions.loadEnd = run.time.now() + run.loadMs * 1e6;
       return (drivers = new Drivers(selection, options.parallel, executions.loadEnd));
     },
-    final: () => finalCommands(selection, () => drivers.nextKey()),
+    final() {
+      executions.isFinalPhase = true;
+      return finalCommands(selection, () => drivers.nextKey());
+    },
     open: async ({ node }) =>
       Object.fromEntries(
         names.map((name) => [name, (call: Call) => executions.operation(name, node.name, call)]),
@@ -93,6 +96,7 @@ async function untilSetUp(
 class Executions implements AsyncDisposable {
   /** When the load ends, in nanoseconds of the run. */
   loadEnd = 0;
+  isFinalPhase = false;
   readonly #run: CommandsRun;
   readonly #template: Template;
   readonly #waitMs: number;
@@ -131,8 +135,7 @@ class Executions implements AsyncDisposable {
     if (outcome === 'ok') return isDriver(name) ? undefined : true;
     if (outcome === 'failed' && !isDriver(name)) return { violated: `it ${what}`, lastLines };
     // Drivers are expected to fail during faults. The first failure of each kind is kept in case the verdict is about it.
-    const isExpected =
-      this.#run.hadFaults() && /^(ended|could not reach)/.test(what) && this.#run.time.now() < this.loadEnd;
+    const isExpected = this.#run.hadFaults() && /^(ended|could not reach)/.test(what) && !this.isFinalPhase;
     if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
       this.#reported.add(name);
       this.#run.recordFailure(`${name} ${what.replace(/: .*/s, '')}`, lastLines);
@@ -148,7 +151,8 @@ class Executions implements AsyncDisposable {
   async #execute(name: string, call: { node?: string; key?: string }, signal: AbortSignal) {
     const { time, random, clientLog } = this.#run;
     const began = time.now();
-    const loadMs = Math.max(0, this.loadEnd - began) / 1e6;
+    // A singleton may end the load early.
+    const loadMs = this.isFinalPhase ? 0 : Math.max(0, this.loadEnd - began) / 1e6;
     const start = random.pick(this.#template.get(name) ?? []);
     const running = start(call).then((program) =>
       untilEnded(program, loadMs + this.#waitMs, time, AbortSignal.any([signal, this.#ended.signal])),

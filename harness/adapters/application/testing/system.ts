@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { defineSystem } from 'labrys';
+import { defineSystem, NotApplied } from 'labrys';
 import { application, type Application } from 'labrys/application';
 
 const actions: Application['actions'] = {
@@ -58,6 +58,23 @@ const blind = application({
   },
 });
 
+const STOCK = 60;
+
+const soldOut = application({
+  name: 'sold-out',
+  actions: {
+    async order({ key, fetch }) {
+      if (Number(key.slice(1)) >= STOCK) throw new NotApplied('sold out');
+      await fetch(`http://api/${key}`, { method: 'POST' });
+    },
+  },
+  invariants: {
+    'nothing is oversold': {
+      always: async ({ fetch }) => ((await (await fetch('http://payments/')).json()) as number) <= STOCK,
+    },
+  },
+});
+
 export default defineSystem({
   name: 'till',
   size: 2,
@@ -81,5 +98,5 @@ export default defineSystem({
   }),
   ready: async (node, { signal }) => void (await fetch(`http://${node.address('http')}/`, { signal })),
   serves: ({ name }) => name === 'api',
-  clients: [chargedOnce, careless, blind],
+  clients: [chargedOnce, careless, blind, soldOut],
 });
