@@ -281,7 +281,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       db({ command: 'sh -c "echo mode ${MODE:-usual}; exit 7"' }),
       ['--option', 'MODE=strict'],
       3,
-      /--option MODE=strict[^]*mode strict/,
+      /mode strict[^]*--option MODE=strict/,
     ],
     [
       'a health check that keeps failing',
@@ -300,7 +300,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       }),
       ['--option', 'readySeconds=2'],
       3,
-      /health check still fails after \d+ s: 10\.231\.77\.2[^]*no licence[^]*--option readySeconds/,
+      /health check still fails after \d+ s: [\d. ]*10\.231\.77\.2[^]*no licence[^]*--option readySeconds/,
     ],
     [
       'a service that ends',
