@@ -49,7 +49,16 @@ export type {
 export { seeded, type Random } from './random.ts';
 
 // Faults
-export type { Evidence, Fault, FaultContext, Injection, Members, Step } from './fault.ts';
+export type {
+  Evidence,
+  Fault,
+  FaultContext,
+  Injection,
+  Members,
+  PlannedCluster,
+  Step,
+  SwarmWeight,
+} from './fault.ts';
 export { CLIENTS } from './runtime.ts';
 export type { Capability, Cluster, Link, Network, Shaping } from './runtime.ts';
 export { majorityOf } from './quorum.ts';

@@ -1,5 +1,5 @@
 import { logUniform } from '../harness/random.ts';
-import type { Fault, FaultContext, Injection } from '../harness/fault.ts';
+import { whyNoNodeToSpare, type Fault, type FaultContext, type Injection } from '../harness/fault.ts';
 import {
   correctClock,
   keepOffset,
@@ -33,6 +33,7 @@ const clock: Fault = {
   swarmWeight: OCCASIONAL,
   variants,
   wallClockVariants,
+  whySkipped: (_, cluster) => whyNoNodeToSpare(cluster),
   async inject(context, variant): Promise<Injection> {
     const { clock, skew, says } = randomSkew(variant as Variant, context.random.fork('skew'));
     const target = context.random.pick(targetVariants);

@@ -1,6 +1,6 @@
 import type { Evidence, Fault, FaultContext, Injection } from '../harness/fault.ts';
 import type { Link } from '../harness/runtime.ts';
-import { chooseShape } from './shared/choose-shape.ts';
+import { chooseShape, whyNoShape } from './shared/choose-shape.ts';
 import { baseline, confirmed, evidenceOfLinks, indeterminate, probed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import { repeat } from './shared/repeat.ts';
@@ -26,6 +26,7 @@ const flaky: Fault = {
   swarmWeight: RARE,
   variants,
   namedVariants: ['link'],
+  whySkipped: whyNoShape,
   async inject(context, variant): Promise<Injection> {
     const pace = context.random.fork('pace');
     const [downMs, upMs] = [150 + pace.below(500), 50 + pace.below(500)];

@@ -1,4 +1,11 @@
-import type { Evidence, Fault, FaultContext, Injection, Members } from '../harness/fault.ts';
+import {
+  whyNoNodeToSpare,
+  type Evidence,
+  type Fault,
+  type FaultContext,
+  type Injection,
+  type Members,
+} from '../harness/fault.ts';
 import type { Node } from '../harness/runtime.ts';
 import type { ClusterMember } from '../harness/system.ts';
 import { confirmed, indeterminate, messageOf, namesIn, probed } from './shared/evidence.ts';
@@ -34,6 +41,7 @@ const membership: Fault = {
   swarmWeight: OCCASIONAL,
   needsFeatures: ['membership'],
   variants: ['one', 'minority', 'leader', 'replace', 'learner'],
+  whySkipped: (_, { nodes }) => whyNoNodeToSpare({ nodes, keepsMajority: true }),
   async inject(context, variant): Promise<Injection> {
     const { members } = context.features;
     if (members === undefined) return nothing('this system does not support membership changes');

@@ -1,5 +1,5 @@
 import type { Fault, Injection } from '../harness/fault.ts';
-import { chooseShape } from './shared/choose-shape.ts';
+import { chooseShape, whyNoShape } from './shared/choose-shape.ts';
 import { baseline, evidenceOfCut, evidenceOfLinks, probed } from './shared/evidence.ts';
 import { nothing, once } from './shared/heal.ts';
 import type { ShapeName } from './shared/shapes.ts';
@@ -26,6 +26,7 @@ const partition: Fault = {
   needs: ['cut'],
   variants,
   namedVariants: ['link'],
+  whySkipped: whyNoShape,
   async inject(context, variant): Promise<Injection> {
     const shape = await chooseShape(context, variant);
     if ('none' in shape) return nothing(shape.none);

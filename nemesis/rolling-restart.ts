@@ -10,6 +10,7 @@ import { RARE } from './shared/swarm-weights.ts';
 
 /** Upper limit, for very long faults. */
 const restarts = 200;
+const TOO_EAGER = 'a majority must stay up, and an eager restart does not ensure it';
 
 /**
  * Restarts one node after the other, as an upgrade does. With `patient`, at most one node is down at a time.
@@ -24,10 +25,10 @@ const rollingRestart: Fault = {
   swarmWeight: RARE,
   leaves: 'restarted',
   variants: ['patient', 'eager'],
+  whySkipped: (variant, { keepsMajority }) => (variant === 'eager' && keepsMajority ? TOO_EAGER : undefined),
   async inject(context, variant): Promise<Injection> {
     const keepsMajority = context.quorum === 'never';
-    if (variant === 'eager' && keepsMajority)
-      return nothing('a majority must stay up, and an eager restart does not ensure it');
+    if (variant === 'eager' && keepsMajority) return nothing(TOO_EAGER);
     const order = context.random.shuffle(context.nodes).filter(({ name }) => !context.impaired.has(name));
     const [first] = order;
     if (first === undefined) return nothing('every node is impaired already');

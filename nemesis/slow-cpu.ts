@@ -1,4 +1,4 @@
-import type { Evidence, Fault, Injection } from '../harness/fault.ts';
+import { whyNoNodeToSpare, type Evidence, type Fault, type Injection } from '../harness/fault.ts';
 import type { Node } from '../harness/runtime.ts';
 import { confirmed, indeterminate, namesIn, probed } from './shared/evidence.ts';
 import { forEachNode } from './shared/for-each-node.ts';
@@ -23,6 +23,7 @@ const slowCpu: Fault = {
   needs: ['group'],
   swarmWeight: RARE,
   variants: targetVariants,
+  whySkipped: (_, cluster) => whyNoNodeToSpare(cluster),
   async inject(context, variant): Promise<Injection> {
     const share = context.random.fork('share').pick([0.05, 0.1, 0.2]);
     const targets = await randomTargets(context, variant);

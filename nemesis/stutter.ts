@@ -1,4 +1,10 @@
-import type { Evidence, Fault, FaultContext, Injection } from '../harness/fault.ts';
+import {
+  whyNoNodeToSpare,
+  type Evidence,
+  type Fault,
+  type FaultContext,
+  type Injection,
+} from '../harness/fault.ts';
 import type { Node } from '../harness/runtime.ts';
 import { confirmed, evidenceOfState, indeterminate, namesIn, probed } from './shared/evidence.ts';
 import { forEachNode } from './shared/for-each-node.ts';
@@ -25,6 +31,7 @@ const stutter: Fault = {
   needs: ['pause'],
   swarmWeight: RARE,
   variants: targetVariants,
+  whySkipped: (_, cluster) => whyNoNodeToSpare(cluster),
   async inject(context, variant): Promise<Injection> {
     const random = context.random.fork('pace');
     const [runningMs, pausedMs] = [10 + random.below(30), 40 + random.below(200)];

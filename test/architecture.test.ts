@@ -129,6 +129,35 @@ test('the driver and the judge ask for the traits of a runtime, and never which 
   expect(asking).toEqual([]);
 });
 
+test('the engine names no fault', () => {
+  // These faults share their names with capabilities, features of systems, or terms of other programs.
+  const ambiguous = [
+    'kill',
+    'pause',
+    'clock',
+    'upgrade',
+    'membership',
+    'admin',
+    'reset',
+    'restart',
+    'duplicate',
+  ];
+  const names = globSync('nemesis/{,scenarios/}*.ts', { cwd: root })
+    .filter(isShipped)
+    .map((file) => basename(file, '.ts'))
+    .filter((name) => !ambiguous.includes(name));
+  const engine = /^harness\/(drive|judge|plan|run|report|nightly|simulation)\//;
+  const found = sources
+    .filter((file) => engine.test(file))
+    .flatMap((file) => {
+      const code = codeOf(file);
+      return names.filter((name) => code.includes(`'${name}'`)).map((name) => `${file}: ${name}`);
+    });
+  expect(names).toContain('power-failure');
+  // In the report, `partition` is the name of a color.
+  expect(found.filter((line) => !/^harness\/report\/.*: partition$/.test(line))).toEqual([]);
+});
+
 test('the systems under test import `labrys` by name, as a user’s file does', () => {
   // A catalog of bugs is a table for the tests, and not part of its system.
   const own = imports.filter(({ file }) => file.startsWith('docker/') && !file.endsWith('/seeded-bugs.ts'));

@@ -9,7 +9,7 @@ import {
   roleIn,
   type ScenarioContext,
 } from '../fault.ts';
-import type { Plan, ScheduledFault } from '../record/plan.ts';
+import { keepsMajority, randomOf, type Plan, type ScheduledFault } from '../record/plan.ts';
 import { sharedCuts, sharedShaping } from './links.ts';
 import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
@@ -309,7 +309,7 @@ export class Nemesis {
 
   async #execute(scheduled: ScheduledFault, signal: AbortSignal, earlier: Promise<unknown>): Promise<void> {
     const { time, plan } = this.#request;
-    const { number, atMs, durationMs, exclusive } = scheduled;
+    const { atMs, durationMs, exclusive } = scheduled;
     try {
       await time.sleep(atMs, signal);
       if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
@@ -317,12 +317,10 @@ export class Nemesis {
       this.#counts.missed++;
       return;
     }
-    const random = seeded(plan.seed).fork(`strike ${number}`);
-    const keepsMajority =
-      plan.quorum === 'mix' ? random.fork('quorum').fraction() < 0.5 : plan.quorum === 'never';
-    const due: DueFault = { ...scheduled, random, quorum: keepsMajority ? 'never' : 'always' };
+    const quorum = keepsMajority(plan, scheduled) ? 'never' : 'always';
+    const due: DueFault = { ...scheduled, random: randomOf(plan, scheduled), quorum };
     // Otherwise a fault that directly follows a heal would be skipped.
-    const readyBy = keepsMajority && exclusive ? time.now() + exclusiveWaitMs * 1e6 : 0;
+    const readyBy = quorum === 'never' && exclusive ? time.now() + exclusiveWaitMs * 1e6 : 0;
     while (this.#returning.notReady.length > 0 && time.now() < readyBy && !signal.aborted)
       await time.sleep(retryMs, signal).catch(() => {});
     const fault = await this.#injectOrRetry(scheduled.aimed ? await this.#aim(due, signal) : due, signal);
@@ -456,6 +454,7 @@ export class Nemesis {
       cuts,
       finished,
       leaves: fault.leaves,
+      needs: fault.needs,
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
     if (finished) this.#checkNodesAfter(injection);

@@ -213,8 +213,17 @@ export function faultsOf(
   return { faults: drawn.map(intervalOf), ...(others.length > 0 && { otherFaults: others.map(intervalOf) }) };
 }
 
-export function intervalOf({ name, what, nodes, from, to, steady, leaves }: RecordedFault): FaultInterval {
+export function intervalOf({
+  name,
+  what,
+  nodes,
+  from,
+  to,
+  steady,
+  leaves,
+  needs,
+}: RecordedFault): FaultInterval {
   // Dead nodes are restarted when the heal begins.
   const restart = steady && leaves === 'dead' && { restart: steady[1] };
-  return { name, what, nodes, from, to, ...restart };
+  return { name, what, nodes, from, to, ...(needs && { needs }), ...restart };
 }

@@ -228,7 +228,7 @@ test('a stale read is a violation, reported with its operations and the active f
   expect(result.map?.filter(({ reason }) => reason === 'it was not judged')).toEqual([]);
   expect(result.map?.[0]).toMatchObject({ promise: 'linearizable', proof: 'refuted' });
   expect(result.counterexample?.faults).toEqual([
-    { name: 'partition', what: 'n1 | n2 n3', nodes: ['n1'], from: 0, to: 1000 },
+    { name: 'partition', what: 'n1 | n2 n3', nodes: ['n1'], from: 0, to: 1000, needs: ['cut'] },
   ]);
   const shown = result.counterexample?.operations ?? [];
   const alone = tabulate(eventsOf(shown) as Iterable<HistoryEvent<CasRegisterOps>>).history;

@@ -138,8 +138,8 @@ export function survey<Options>(
 
 /** See {@link RunSize.kills}. A node that is asked to stop can save what it would forget at a kill. */
 function killsOf(faults: readonly RecordedFault[]): NonNullable<RunSize['kills']> {
-  return faults.flatMap(({ name, leaves, evidence, from, to, steady, nodes }) => {
-    const isKill = (leaves === 'dead' || leaves === 'restarted') && !name.endsWith('restart');
+  return faults.flatMap(({ leaves, needs, evidence, from, to, steady, nodes }) => {
+    const isKill = (leaves === 'dead' || leaves === 'restarted') && !needs?.includes('stop');
     const after = (leaves === 'dead' ? steady?.[0] : undefined) ?? to;
     return isKill && evidence.outcome === 'confirmed' && after !== undefined
       ? [[from * 1e9, after * 1e9, nodes] as const]

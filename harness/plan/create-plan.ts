@@ -1,4 +1,6 @@
 import { UsageError } from '../errors.ts';
+import { linkIn } from '../fault.ts';
+import { CLIENTS } from '../runtime.ts';
 import { seeded } from '../random.ts';
 import { scheduleOneByOne } from './schedule-one-by-one.ts';
 import type { Phase, Plan, Requirements, ScheduledFault } from '../record/plan.ts';
@@ -99,7 +101,9 @@ export function createPlan(request: PlanRequest): Plan {
 /** No system can answer at a node that is down, or that clients cannot reach. So availability is only required in partitions between nodes. */
 function betweenNodes(fault: PossibleFault): PossibleFault {
   const { name, variant, variants, onlyCuts } = fault;
-  if (!onlyCuts || variant === 'clients')
+  // The variant `link` may choose a link of the clients.
+  const cutsClients = variant === CLIENTS || variant === 'link' || linkIn(variant ?? '')?.from === CLIENTS;
+  if (!onlyCuts || cutsClients)
     throw new UsageError(`--availability cannot be required under ${name}${variant ? `:${variant}` : ''}`, {
       hint: 'It is about nodes that run, and that their clients can reach. Use --nemesis partition.',
     });

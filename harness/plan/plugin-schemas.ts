@@ -3,7 +3,7 @@
  * it.
  */
 import * as v from 'valibot';
-import { list, mapOf, parse, record, string, type Schema } from '../support/schema.ts';
+import { list, mapOf, parse, positive, record, string, type Schema } from '../support/schema.ts';
 
 const func = v.function('a function');
 const object = record({});
@@ -64,6 +64,12 @@ export const problemsOfFault = defaultExport('a Fault', {
   about: string,
   needs: anyList,
   variants: anyList,
+  leaves: v.optional(v.picklist(['dead', 'paused', 'restarted'], "'dead', 'paused' or 'restarted'")),
+  wallClockVariants: v.optional(list(string)),
+  swarmWeight: v.optional(
+    v.message(v.union([positive, func]), 'a number above 0, or a function that returns one'),
+  ),
+  whySkipped: v.optional(func),
   inject: func,
 });
 

@@ -111,8 +111,14 @@ const pairs: Kind<Pairs> = {
 /** The default of `--time`, and that of a simulated swarm: 240 tests, or fewer if they are expensive. */
 export const TIME_MS = { test: 30_000, swarm: 3_600_000 } as const;
 
-/** The defaults of `labrys errors`, in milliseconds. */
-export const ERRORS_DEFAULTS = { time: 90_000, deadline: 10_000, wait: 30_000 } as const;
+/** The defaults of `labrys errors`. Durations are in milliseconds. */
+export const ERRORS_DEFAULTS = {
+  time: 90_000,
+  deadline: 10_000,
+  wait: 30_000,
+  // A leader that does not hear the others for long causes errors that short faults do not.
+  nemesis: 'partition,kill,pause,deaf-leader',
+} as const;
 
 export interface OptionRow<Given = unknown, Value = unknown> {
   /** As in the help: `-w, --workload <name>`. */
@@ -156,7 +162,7 @@ export const OPTIONS = {
   nemesis: row(
     '--nemesis <faults>',
     text,
-    'faults to inject: partition,kill:leader; aimed at a service or a link: kill:@db,lost-reply:api..db; swarm: a random selection; all: each one by itself, then mixed; none (default: none)',
+    'faults to inject: partition,kill:leader; aimed at a service or a link: kill:@db,lost-reply:api..db; swarm: a random selection, to which swarm,./my-fault.ts adds a fault; all: each one by itself, then mixed; none (default: none)',
   ),
   nemesisInterval: row(
     '--nemesis-interval <duration>',

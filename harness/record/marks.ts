@@ -58,6 +58,8 @@ const ofInjection = {
   finished: v.optional(flag),
   /** What the fault did to the processes of its nodes. */
   leaves: v.optional(oneOf('dead', 'paused', 'restarted')),
+  /** The capabilities of the runtime that the fault uses, such as `cut`. With `stop`, the nodes were asked to stop. */
+  needs: v.optional(list(string)),
 };
 
 const ofOutput = {
@@ -246,8 +248,17 @@ export const MARK_NAMES: ReadonlySet<string> = new Set(
   anyMark.options.map(({ entries }) => entries.name.literal),
 );
 
+/** What some faults needed in the versions that did not record it. Verdicts and the colors of reports depend on these. */
+const FORMER_NEEDS = new Map([
+  ['partition', ['cut']],
+  ['pause', ['pause']],
+  ['kill', ['kill']],
+  ['clock', ['clock']],
+  ['restart', ['stop', 'kill']],
+]);
+
 /**
- * Earlier versions did not record the `effect` of a fault, but began `what` with the name of the fault. The earliest ones used that
+ * Earlier versions did not record the `effect` and the `needs` of a fault, but began `what` with the name of the fault. The earliest ones used that
  * name as the name of the mark.
  */
 function withCurrentNames(recorded: knossos.Mark): knossos.Mark {
@@ -257,5 +268,6 @@ function withCurrentNames(recorded: knossos.Mark): knossos.Mark {
   if (!isFault || details?.['effect'] !== undefined) return recorded;
   const fault = typeof details?.['fault'] === 'string' ? details['fault'] : name;
   const effect = what.startsWith(`${fault} `) ? what.slice(fault.length + 1) : what;
-  return { ...recorded, name: 'fault', details: { ...details, fault, effect } };
+  const needs = FORMER_NEEDS.get(fault);
+  return { ...recorded, name: 'fault', details: { ...(needs && { needs }), ...details, fault, effect } };
 }

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { seeded, type Random } from '../random.ts';
 import {
   command,
   flag,
@@ -195,6 +196,14 @@ export const Plan = record({
   versions: mapOf(text),
 });
 export type Plan = TypeOf<typeof Plan>;
+
+/** The random stream of a scheduled fault. It depends on the seed and on the fault's number alone. */
+export const randomOf = (plan: Pick<Plan, 'seed'>, { number }: ScheduledFault): Random =>
+  seeded(plan.seed).fork(`strike ${number}`);
+
+/** Whether a scheduled fault must leave a majority of the nodes up and connected. With `--quorum mix`, the seed decides. */
+export const keepsMajority = (plan: Pick<Plan, 'seed' | 'quorum'>, fault: ScheduledFault): boolean =>
+  plan.quorum === 'mix' ? randomOf(plan, fault).fork('quorum').fraction() < 0.5 : plan.quorum === 'never';
 
 /** A plan, or everything that makes this value an invalid one. */
 export function parsePlan(value: unknown): Parsed<Plan> {

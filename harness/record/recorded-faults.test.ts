@@ -22,6 +22,7 @@ test('a fault lasts from the start of its injection until its first heal', () =>
   expect(recordedFaults(marks)).toEqual([
     {
       name: 'kill',
+      needs: ['kill'],
       what: 'n1',
       nodes: ['n1'],
       from: 2,

@@ -32,6 +32,7 @@ export function recordedFaults(marks: readonly Mark[]): RecordedFault[] {
       cuts,
       finished,
       leaves,
+      needs,
     } = details;
     if (evidence === undefined) return [];
     const tookEffect = mark.name === 'fault';
@@ -51,6 +52,7 @@ export function recordedFaults(marks: readonly Mark[]): RecordedFault[] {
           healSince !== undefined && { steady: [time / 1e9, healSince / 1e9] as const }),
         ...(finished === true && { isScenario: true }),
         ...(leaves && { leaves }),
+        ...(needs && { needs }),
         ...(cuts && { cuts }),
       },
     ];

@@ -53,6 +53,8 @@ export const FaultInterval = record({
   nodes: list(string),
   from: number,
   to: v.optional(number),
+  /** The capabilities of the runtime that it uses, such as `cut`. Absent in old results. */
+  needs: v.optional(list(string)),
   /** For a fault that ends processes until its heal: when they were started again. They were ready at `to`. */
   restart: v.optional(number),
 });

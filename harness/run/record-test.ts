@@ -11,6 +11,7 @@ import { interrupts } from '../support/interrupt.ts';
 import { ResultFiles } from './folder-store.ts';
 import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
 import { hasSameHistory, runAgain, type TriedRun } from './thread-policy.ts';
+import { warningIfAllSkipped } from '../plan/skipped-faults.ts';
 
 /** A run with a folder. */
 export type RecordedRun = Run & { readonly folder: string };
@@ -32,6 +33,8 @@ export async function recordTest(
       `${run}: ${plural(nodes.length, 'node')} on ${runtime}, ${plural(faults.length, 'fault')}, seed ${seed}`,
     );
     for (const line of prepared.unavailableFaults) print(`unavailable: ${line}`);
+    const warning = warningIfAllSkipped(plan, prepared.faults);
+    if (warning !== undefined) print(`warning: ${warning}`);
     print(`to repeat it: ${localCommand(reproduce)}`);
   };
   const options = { results, keepData, ...more, observer: { ...observer, onStart }, interrupts: interrupted };

@@ -5,7 +5,7 @@ import { adviceOn, surveyWrites } from '../judge/write-errors.ts';
 import { reproduceCommand, type Test } from '../plan/command-line.ts';
 import { defaultNodes } from '../plan/create-plan.ts';
 import { systemOptions } from '../plan/plugin-options.ts';
-import { printDuration } from '../plan/parse.ts';
+import { parseNemesis, printDuration } from '../plan/parse.ts';
 import { loadFault } from '../plan/plugins.ts';
 import { selectSystem } from '../plan/select-system.ts';
 import { prepare } from '../plan/prepare.ts';
@@ -28,8 +28,6 @@ const WORKLOADS: Readonly<Partial<Record<string, Pairs>>> = {
   register: { keys: 1000, zipf: 0, perKey: 1, read: 0, write: 1, cas: 0 },
   queue: { enqueue: 0.9999, promise: 'total' },
 };
-/** A leader that does not hear the others for long causes errors that short faults do not. */
-const DEFAULT_FAULTS = ['partition', 'kill', 'pause', 'deaf-leader'];
 
 /**
  * Write unique values while faults are injected, read everything at the end, and count for each error how many of its writes took
@@ -109,12 +107,12 @@ function defaultWorkload({ name, clients }: System): string {
   });
 }
 
-/** Of {@link DEFAULT_FAULTS}, those that the system is made for. The runtime is checked later. */
+/** Of the default value of `--nemesis`, the faults that the system is made for. The runtime is checked later. */
 async function defaultFaults(
   system: System,
   { runtime = 'local', nodes, options }: TestOptions,
 ): Promise<string> {
-  const faults = await Promise.all(DEFAULT_FAULTS.map(loadFault));
+  const faults = await Promise.all(parseNemesis(ERRORS_DEFAULTS.nemesis).map(({ name }) => loadFault(name)));
   const capabilities = new Set(faults.flatMap(({ needs }) => needs));
   const { supported } = await supportedFaults(
     faults,

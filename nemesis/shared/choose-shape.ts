@@ -1,11 +1,23 @@
-import { type FaultContext, roleIn } from '../../harness/fault.ts';
+import { type FaultContext, type PlannedCluster, roleIn, whyNoNodeToSpare } from '../../harness/fault.ts';
 import { CLIENTS } from '../../harness/runtime.ts';
 import { chooseLinks, endsOf, nodesOn, repliesTo, targetsLinks } from './link-targets.ts';
-import { randomShape, type Shape, type ShapeName } from './shapes.ts';
+import { minNodesFor, randomShape, type Shape, type ShapeName } from './shapes.ts';
 import { already, inRole, leaves } from './targets.ts';
 
 /** Attempts to find a random shape that leaves a majority. */
 const ATTEMPTS = 30;
+
+/** {@link Fault.whySkipped} for a fault that cuts links in the shape that its variant names. */
+export function whyNoShape(variant: string, cluster: PlannedCluster): string | undefined {
+  // Such a variant may cut the links of clients alone, which needs no second node and leaves the majority connected.
+  if (targetsLinks(variant)) return undefined;
+  const least = minNodesFor(variant);
+  if (cluster.nodes < least) return `it needs at least ${least} nodes`;
+  // In a ring of three, no two nodes reach each other in both directions.
+  if (variant === 'majorities-ring' && cluster.nodes === 3 && cluster.keepsMajority)
+    return 'a majority must stay connected, which a ring of three nodes does not allow';
+  return whyNoNodeToSpare(cluster);
+}
 
 /** Choose a random shape that the cluster's current state allows, or return why there is none. */
 export async function chooseShape(

@@ -1,4 +1,10 @@
-import type { Evidence, Fault, FaultContext, Injection } from '../../harness/fault.ts';
+import {
+  whyNoNodeToSpare,
+  type Evidence,
+  type Fault,
+  type FaultContext,
+  type Injection,
+} from '../../harness/fault.ts';
 import type { DiskOperation, DiskFault, Node } from '../../harness/runtime.ts';
 import { confirmed, indeterminate, namesIn, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
@@ -43,6 +49,7 @@ export function diskFault(
     ...about,
     ...(about.needs.includes('kill') && { mayEndPrograms: true }),
     variants: targetVariants,
+    whySkipped: (_, cluster) => whyNoNodeToSpare(cluster),
     async inject(context, variant): Promise<Injection> {
       const { operation, trouble, says } = draw(context.random.fork('trouble'));
       const targets = await randomTargets(context, variant);

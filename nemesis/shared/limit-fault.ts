@@ -1,4 +1,10 @@
-import type { Evidence, Fault, FaultContext, Injection } from '../../harness/fault.ts';
+import {
+  whyNoNodeToSpare,
+  type Evidence,
+  type Fault,
+  type FaultContext,
+  type Injection,
+} from '../../harness/fault.ts';
 import type { ResourceUsage, Node, ResourceRequest, Resource } from '../../harness/runtime.ts';
 import { confirmed, indeterminate, namesIn, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
@@ -31,6 +37,7 @@ export function limitFault({ name, about, resource, beyond, spare, says }: Limit
     swarmWeight: RARE,
     mayEndPrograms: true,
     variants: targetVariants,
+    whySkipped: (_, cluster) => whyNoNodeToSpare(cluster),
     async inject(context, variant): Promise<Injection> {
       const left = spare(context.random.fork('spare'));
       const targets = await randomTargets(context, variant);

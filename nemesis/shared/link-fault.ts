@@ -27,6 +27,8 @@ export interface LinkState {
   readonly saw: string;
 }
 
+const NO_LINKS = 'a single node has no links to others';
+
 /** How most kinds are confirmed. */
 const packetTrains = 'packet trains over some of its links, before and during the fault';
 
@@ -56,6 +58,7 @@ export function linkFault({
     swarmWeight,
     variants: targetVariants,
     namedVariants: ['link', CLIENTS],
+    whySkipped: (variant, { nodes }) => (nodes === 1 && !targetsLinks(variant) ? NO_LINKS : undefined),
     async inject(context, variant): Promise<Injection> {
       const { shaping, says, look } = draw(context.random.fork('how'));
       const targets = await (targetsLinks(variant) ? repliesOnLinks : linksOfNodes)(context, variant);
@@ -113,7 +116,7 @@ async function linksOfNodes(context: FaultContext, variant: string): Promise<Aff
   const links = allLinks(context.nodes.map(({ name }) => name)).filter(
     ({ from, to }) => (sends && names.includes(from)) || (hears && names.includes(to)),
   );
-  if (links.length === 0) return { none: 'a single node has no links to others' };
+  if (links.length === 0) return { none: NO_LINKS };
   return { links, names, traffic: `${direction[ways]} ${names.join(' ')}` };
 }
 

@@ -38,6 +38,10 @@ export type ShapeName =
   | 'one-way'
   | 'clients';
 
+/** The least number of nodes with which a shape, or the isolation of a node with some role, is possible. */
+export const minNodesFor = (variant: string): number =>
+  ['majority', 'majorities-ring', 'bridge'].includes(variant) ? 3 : variant === 'clients' ? 1 : 2;
+
 /**
  * Choose a random shape. Returns `undefined` if there are too few nodes for it.
  *
@@ -51,19 +55,19 @@ export function randomShape(
 ): Shape | undefined {
   const n = nodes.length;
   const shuffled = random.shuffle(nodes);
-  if (n < 2 && name !== 'clients') return undefined;
+  if (n < minNodesFor(name)) return undefined;
   switch (name) {
     case 'halves':
       return split(shuffled, Math.floor(n / 2));
     case 'majority':
-      return n < 3 ? undefined : split(shuffled, 1 + random.below(n - majorityOf(n)));
+      return split(shuffled, 1 + random.below(n - majorityOf(n)));
     case 'one':
     case 'leader':
       return split([single, ...nodes.filter((node) => node !== single)], 1);
     case 'majorities-ring':
-      return n < 3 ? undefined : majoritiesRing(shuffled);
+      return majoritiesRing(shuffled);
     case 'bridge':
-      return n < 3 ? undefined : bridge(shuffled);
+      return bridge(shuffled);
     case 'one-way':
       return oneWay(shuffled, 1 + random.below(Math.floor(n / 2)), random.pick(['deaf', 'mute']));
     case 'clients':

@@ -153,7 +153,7 @@ function manifestOf(
       .filter(({ tookEffect }) => tookEffect)
       .map((fault) => ({
         what: formatFault(fault),
-        token: faultToken(formatFault(fault)),
+        token: faultToken(fault),
         from: fault.from,
         to: fault.to ?? seconds,
       })),

@@ -1,4 +1,5 @@
 import type { NodeInterval } from '../nodes/intervals.ts';
+import type { FaultInterval } from '../../record/result.ts';
 
 /** The colours of the page by purpose, for the light and the dark theme. */
 const tokens = {
@@ -53,11 +54,16 @@ export function hex(token: Token, theme: 'light' | 'dark'): string {
   return tokens[token][theme === 'light' ? 0 : 1];
 }
 
-const faultTokens: readonly Token[] = ['partition', 'pause', 'kill', 'clock'];
+const tokenOfCapability: ReadonlyMap<string, Token> = new Map([
+  ['cut', 'partition'],
+  ['pause', 'pause'],
+  ['kill', 'kill'],
+  ['clock', 'clock'],
+]);
 
-/** Faults without a colour of their own are grey. */
-export function faultToken(what: string): Token {
-  return faultTokens.find((token) => what.toLowerCase().startsWith(token)) ?? 'fault';
+/** A fault that only cuts links, pauses nodes, kills them or changes their clocks has the colour for that. All others are grey. */
+export function faultToken({ needs = [] }: Pick<FaultInterval, 'needs'>): Token {
+  return tokenOfCapability.get(needs.join()) ?? 'fault';
 }
 
 export function operationToken(f: string): Token {

@@ -76,6 +76,7 @@ const faults: readonly PlannedFault[] = [
 const faultInterval = ({ name, what, nodes: on, from, to }: PlannedFault): FaultInterval => ({
   name: 'fault',
   what: `${name} ${what}`,
+  needs: [name === 'partition' ? 'cut' : name],
   nodes: on,
   from,
   to,

@@ -19,7 +19,7 @@ export function band(fault: FaultInterval, row: number, proof: Proof, frame: Fra
   const x = Math.max(left, Math.min(from, right - width));
   const y = 8 + row * FAULT;
   const height = bottom - y - 6;
-  const fill = colour(faultToken(formatFault(fault)));
+  const fill = colour(faultToken(fault));
   return element(
     'g',
     { class: 'fault' },
