@@ -1,7 +1,8 @@
 import type { Evidence, Fault, Injection } from '../../harness/fault.ts';
 import { evidenceOfState, indeterminate, messageOf } from './evidence.ts';
 import { nothing } from './heal.ts';
-import { openScenarioCluster, ScenarioAborted, type ScenarioCluster } from './scenario-cluster.ts';
+import { ScenarioAborted, type ScenarioCluster } from './scenario-cluster.ts';
+import { openScenarioCluster } from './steps/open.ts';
 import { already } from './targets.ts';
 
 export type { ScenarioCluster, Undo } from './scenario-cluster.ts';

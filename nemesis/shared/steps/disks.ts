@@ -1,0 +1,68 @@
+import type { DiskFault, DiskOperation, Node } from '../../../harness/runtime.ts';
+import { diskOf } from '../disk-fault.ts';
+import { orGiveUp, type ScenarioCluster } from '../scenario-cluster.ts';
+import { noteStep, type ScenarioState } from './state.ts';
+import { sleep, until } from './waiting.ts';
+
+/** A log of short records needs a new block only every few seconds. */
+const FAILED_CALL_MS = 2500;
+const FAILED_READ_MS = 200;
+/** The shares of reads that fail. With a small one, a late read of the recovery fails first. */
+const FAILING_READS = [0.1, 0.3, 0.5] as const;
+
+/** The steps that make the disks of simulated nodes fail or hang. Each has ended when its promise resolves. */
+export function diskSteps(
+  state: ScenarioState,
+): Pick<ScenarioCluster, 'failDisk' | 'failRecovery' | 'stallSyncs'> {
+  const { random } = state.context;
+  return {
+    failDisk(node, ms) {
+      const [operation, trouble] = random.pick([
+        ['allocate', { error: 'ENOSPC', freePages: random.pick([0, 0, 0, 1]) }],
+        [random.pick(['write', 'sync', 'sync'] as const), { error: 'EIO', share: 0.5 }],
+      ] as const);
+      return failDisk(state, node, operation, trouble, ms);
+    },
+    failRecovery: (node, ms) =>
+      failDisk(state, node, 'read', { error: 'EIO', share: random.pick(FAILING_READS) }, ms),
+    stallSyncs: (nodes, ms) => stallSyncs(state, nodes, ms),
+  };
+}
+
+async function failDisk(
+  state: ScenarioState,
+  node: Node,
+  operation: DiskOperation,
+  trouble: DiskFault,
+  ms: number,
+): Promise<void> {
+  const disk = diskOf(node);
+  await disk.setFault(operation, trouble);
+  if (operation === 'allocate') noteStep(state, 'disk-full', [node], 'disk-full');
+  else noteStep(state, `disk-error in ${operation}s of`, [node], 'disk-error');
+  try {
+    if (operation === 'read') {
+      await node.start();
+      noteStep(state, 'start', [node]);
+    }
+    const hasFailed = async () => (await disk.faultHits(operation)) > 0 || undefined;
+    const withinMs = operation === 'read' ? FAILED_READ_MS : FAILED_CALL_MS;
+    if (await until(state, 'a failed call', hasFailed, withinMs).catch(orGiveUp)) await sleep(state, ms);
+  } finally {
+    await disk.setFault(operation, {});
+    noteStep(state, 'repair the disk of', [node]);
+  }
+}
+
+async function stallSyncs(state: ScenarioState, nodes: readonly Node[], ms: number): Promise<void> {
+  const { context, effects } = state;
+  const { delays, tolerated } = context.scenario;
+  if (nodes.length === 0 || !tolerated.has('pause')) return;
+  for (const { name } of nodes) delays?.stallSyncs(name, ms + 1);
+  noteStep(state, `let syncs hang for ${Math.round(ms)} ms on`, nodes, 'slow-disk');
+  // A sync cannot be hurried. If the time for faults is over, the scenario waits for it before it ends.
+  const ended = context.time.sleep(ms);
+  effects.set(ended, () => ended);
+  await sleep(state, ms);
+  effects.delete(ended);
+}

@@ -1,0 +1,87 @@
+import { CLIENTS, type Link } from '../../../harness/runtime.ts';
+import { drawLateMessages, type LateKinds } from '../late-messages.ts';
+import type { ScenarioCluster, Undo } from '../scenario-cluster.ts';
+import { markAffected, type ScenarioState } from './state.ts';
+
+type LinkSteps = Pick<ScenarioCluster, 'cut' | 'hold' | 'delay' | 'delayMessages' | 'probe'>;
+
+/** The steps that block or delay the messages between nodes. */
+export function linkSteps(state: ScenarioState): LinkSteps {
+  const { context } = state;
+  return {
+    cut(links) {
+      const ends = context.nodes.filter(({ name }) =>
+        links.every(({ from, to }) => from === name || to === name),
+      );
+      // Like a partition, cutting one node off from several others affects that node. Cutting one link
+      // affects neither end.
+      if (ends.length === 1) markAffected(state, ends);
+      return block(state, 'cut', links, () => context.cut(links));
+    },
+    hold: (links) =>
+      block(state, 'hold', links, () => context.shape(links.map((link) => ({ ...link, hold: true })))),
+    delay: (links, ms) => delay(state, links, ms),
+    delayMessages: (which) => delayMessages(state, which),
+    probe: (links) => context.network.probe(links),
+  };
+}
+
+/** Block links until the result is called. Meanwhile a probe checks that nothing arrives. */
+async function block(
+  { context, effects, observations, unblocks }: ScenarioState,
+  verb: 'cut' | 'hold',
+  links: readonly Link[],
+  apply: () => Promise<Undo>,
+): Promise<Undo> {
+  if (links.length === 0) return async () => {};
+  const undo = await apply();
+  const names = links.map(({ from, to }) => `${from}→${to}`).join(' ');
+  const ends = [...new Set(links.flatMap(({ from, to }) => [from, to]))].filter((end) => end !== CLIENTS);
+  let isUnblocked = false;
+  const unblock = async (): Promise<void> => {
+    if (!effects.has(unblock)) return;
+    isUnblocked = true;
+    await undo();
+    effects.delete(unblock);
+    context.note(`let ${names} pass`, ends);
+  };
+  effects.set(unblock, unblock);
+  unblocks.push(unblock);
+  context.note(`${verb} ${names}`, ends, { actsAs: verb === 'cut' ? 'partition' : 'slow' });
+  observations.inBackground(context.network.probe(links), (arrives) => {
+    if (isUnblocked) observations.cameTooLate();
+    else if (arrives.includes(true)) observations.missed(`${names} still let something through`);
+    else observations.saw(`${names} blocked`);
+  });
+  return unblock;
+}
+
+async function delay(
+  { context, effects, affected }: ScenarioState,
+  links: readonly Link[],
+  delayMs: number,
+): Promise<Undo> {
+  const restore = await context.shape(links.map((link) => ({ ...link, delayMs })));
+  const undo = async (): Promise<void> => {
+    if (effects.has(undo)) await restore();
+    effects.delete(undo);
+  };
+  effects.set(undo, undo);
+  const senders = [...new Set(links.map(({ from }) => from))];
+  for (const sender of senders) affected.add(sender);
+  context.note(`delay all messages by ${delayMs} ms`, senders, { actsAs: 'slow' });
+  return undo;
+}
+
+function delayMessages({ context, effects }: ScenarioState, which: LateKinds | undefined): () => void {
+  const { delays, tolerated } = context.scenario;
+  if (!delays?.kinds.length || context.quorum === 'never' || !tolerated.has('cut') || !tolerated.has('shape'))
+    return () => {};
+  const names = context.nodes.map(({ name }) => name);
+  const { late, what, node } = drawLateMessages(delays.kinds, names, context.random, which);
+  const end = (): void => void (delays.late = undefined);
+  delays.late = late;
+  effects.set(delays, async () => end());
+  context.note(`delay ${what}`, node === undefined ? [] : [node], { actsAs: 'slow' });
+  return end;
+}

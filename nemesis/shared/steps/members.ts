@@ -1,0 +1,72 @@
+import type { Members } from '../../../harness/fault.ts';
+import type { Node } from '../../../harness/runtime.ts';
+import type { MemberRole } from '../../../harness/system.ts';
+import { messageOf } from '../evidence.ts';
+import { markAffected, type ScenarioState } from './state.ts';
+
+/** The nodes that a scenario has asked to remove. They are not on the stack of effects, because they can rejoin only a healed cluster. */
+export class RemovedMembers {
+  readonly #state: ScenarioState;
+  /** For each node, a promise that resolves when all requests about it so far have ended. */
+  readonly #requests = new Map<Node, Promise<void>>();
+
+  constructor(state: ScenarioState) {
+    this.#state = state;
+  }
+
+  /** See {@link ScenarioCluster.removeMember}. */
+  remove(node: Node, at: Node): Promise<void> {
+    const asked = this.#members()
+      .remove(node, at)
+      .catch(() => {});
+    this.#requests.set(
+      node,
+      Promise.all([this.#requests.get(node), asked]).then(() => {}),
+    );
+    markAffected(this.#state, [node]);
+    this.#state.context.note(`ask ${at.name} to remove ${node.name}`, [at.name, node.name], {
+      actsAs: 'membership',
+    });
+    return asked;
+  }
+
+  /** See {@link ScenarioCluster.returnMember}. */
+  return(node: Node, as: MemberRole): Promise<void> {
+    const joined = this.#rejoin(this.#members(), node, as).catch(() => {});
+    this.#requests.set(node, joined);
+    return joined;
+  }
+
+  /** Let all nodes rejoin as voters. Returns the messages of the failures. Another call tries those nodes again. */
+  async returnAll(): Promise<readonly string[]> {
+    const failures: string[] = [];
+    for (const [node, requests] of this.#requests) {
+      try {
+        await requests;
+        await this.#members().join(node, 'voter', this.#state.context.note);
+        this.#requests.delete(node);
+      } catch (error) {
+        failures.push(messageOf(error));
+      }
+    }
+    return failures;
+  }
+
+  async #rejoin(members: Members, node: Node, as: MemberRole): Promise<void> {
+    const { nodes, note } = this.#state.context;
+    await this.#requests.get(node);
+    const others = nodes.filter((other) => other !== node);
+    const [at, listed] = await Promise.any(
+      others.map(async (one) => [one, await members.list(one)] as const),
+    );
+    // A member has a vote, or may get one at any moment. To join as a learner, it would be killed while the others need it.
+    if (as === 'learner' && listed.some((member) => member.node === node.name)) return;
+    await members.join(node, members.learners ? as : 'voter', note, at);
+  }
+
+  #members(): Members {
+    const { members } = this.#state.context.features;
+    if (members === undefined) throw new Error('this system does not support membership changes');
+    return members;
+  }
+}

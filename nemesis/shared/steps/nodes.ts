@@ -1,0 +1,113 @@
+import type { Node, NodeState } from '../../../harness/runtime.ts';
+import { evidenceOfState } from '../evidence.ts';
+import { losePower } from '../power-loss.ts';
+import type { Crash, ScenarioCluster } from '../scenario-cluster.ts';
+import { actOn, markAffected, noteStep, type ScenarioState } from './state.ts';
+
+/** If a restart takes this long, the scenario's cuts and holds end, because the node may need those links. */
+const BLOCKED_RESTART_MS = 10_000;
+/** Each injection draws the share of its kills that are power failures. After a plain kill, a node reads data that is not yet durable. */
+const POWER_SHARES = [0.3, 0.6, 0.6, 1] as const;
+/** This share of the restarts is interrupted by another crash, at a write of the recovery or after about `ms`. */
+const SECOND_CRASH = { share: 0.2, ms: 10 } as const;
+const POWER_LOSSES = ['power-failure', 'power-failure', 'torn-writes', 'lost-names'] as const;
+
+type NodeSteps = Pick<
+  ScenarioCluster,
+  'pause' | 'resume' | 'kill' | 'crash' | 'killWhileSending' | 'restart'
+>;
+
+/** The steps that stop the processes of nodes, and bring them back. */
+export function nodeSteps(state: ScenarioState): NodeSteps {
+  const { context } = state;
+  const { random, scenario, time } = context;
+  const crashes = scenario.tolerated.has('disk') ? random.fork('crashes') : undefined;
+  const powerShare = crashes?.pick(POWER_SHARES) ?? 0;
+  const drawCrash = (): Crash =>
+    crashes && crashes.fraction() < powerShare ? crashes.pick(POWER_LOSSES) : 'kill';
+  const crash = (node: Node, how: Crash): Promise<void> =>
+    how === 'kill' ? node.kill() : losePower(node, how, random);
+  const kill = (nodes: readonly Node[], how: Crash): Promise<void> =>
+    takeDown(state, nodes, { verb: how, leaves: 'dead', apply: (node) => crash(node, how), undo: restart });
+
+  async function restart(node: Node): Promise<void> {
+    if (crashes && crashes.fraction() < SECOND_CRASH.share && !context.signal.aborted) {
+      await node.start();
+      noteStep(state, 'start', [node]);
+      await scenario.next('any', SECOND_CRASH.ms, 'write');
+      const how = drawCrash();
+      await crash(node, how);
+      noteStep(state, how, [node], how);
+    }
+    // A link that cannot be unblocked stays on the stack of effects, which reports it at the end.
+    const timer = time.after(
+      BLOCKED_RESTART_MS,
+      () => void Promise.allSettled(state.unblocks.map((one) => one())),
+    );
+    await context.restart(node).finally(() => timer.cancel());
+  }
+
+  return {
+    pause: (...nodes) => takeDown(state, nodes, PAUSE),
+    resume: (...nodes) => bringBack(state, 'resume', nodes),
+    kill: (...nodes) => kill(nodes, drawCrash()),
+    crash: (node, how = random.pick(POWER_LOSSES)) => kill([node], how),
+    async killWhileSending(node, peers, ms) {
+      if (node.mute && peers.length > 0) {
+        node.mute(peers.map(({ name }) => name));
+        noteStep(state, `lose the last messages of ${node.name} to`, peers);
+        await time.sleep(ms);
+      }
+      await kill([node], drawCrash());
+    },
+    restart: (...nodes) => bringBack(state, 'restart', nodes),
+  };
+}
+
+/** A way to stop the processes of a node. */
+interface Stop {
+  readonly verb: string;
+  readonly leaves: NodeState;
+  apply(node: Node): Promise<void>;
+  undo(node: Node): Promise<void>;
+}
+
+const PAUSE: Stop = {
+  verb: 'pause',
+  leaves: 'paused',
+  apply: (node) => node.pause(),
+  undo: (node) => node.resume(),
+};
+
+/** Pause or kill nodes, and confirm it with the operating system. */
+async function takeDown(
+  state: ScenarioState,
+  nodes: readonly Node[],
+  { verb, leaves, apply, undo }: Stop,
+): Promise<void> {
+  if (nodes.length === 0) return;
+  const { context, down, effects, observations } = state;
+  for (const node of nodes) {
+    down.add(node);
+    effects.set(node, async () => {
+      await undo(node);
+      down.delete(node);
+    });
+  }
+  markAffected(state, nodes);
+  await actOn(verb, nodes, apply);
+  noteStep(state, verb, nodes, verb);
+  const evidence = await evidenceOfState(context.time, nodes, leaves);
+  if (evidence.outcome === 'confirmed') observations.saw(...nodes.map(({ name }) => `${name} ${leaves}`));
+  else observations.missed(evidence.reason);
+}
+
+/** Undo {@link takeDown} for those of the nodes that are down. */
+async function bringBack(state: ScenarioState, verb: string, nodes: readonly Node[]): Promise<void> {
+  const down = nodes.filter((node) => state.down.has(node));
+  await actOn(verb, down, async (node) => {
+    await state.effects.get(node)?.();
+    state.effects.delete(node);
+  });
+  if (down.length > 0) noteStep(state, verb, down, verb);
+}

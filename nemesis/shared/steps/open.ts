@@ -1,0 +1,94 @@
+/**
+ * The implementation of {@link ScenarioCluster}. Each file of this folder has the steps of one kind. A step changes something, puts the
+ * function that undoes it on the {@link UndoStack}, records itself in the history, and adds what its probe sees to the {@link Observations}.
+ */
+import type { ClientControl, Evidence, FaultContext } from '../../../harness/fault.ts';
+import type { Capability } from '../../../harness/runtime.ts';
+import type { ScenarioCluster } from '../scenario-cluster.ts';
+import { allLinks } from '../shapes.ts';
+import { skewClock } from './clocks.ts';
+import { diskSteps } from './disks.ts';
+import { linkSteps } from './links.ts';
+import { RemovedMembers } from './members.ts';
+import { nodeSteps } from './nodes.ts';
+import { Observations } from './observations.ts';
+import type { ScenarioState } from './state.ts';
+import { UndoStack } from './undo-stack.ts';
+import { waitingSteps } from './waiting.ts';
+
+/** The cluster for one injection of a scenario, and what the scenario has done to it. */
+export interface OpenScenarioCluster {
+  readonly cluster: ScenarioCluster;
+  /** The names of the nodes that the steps have affected so far. */
+  readonly affected: ReadonlySet<string>;
+  /** What the probes have observed so far. */
+  readonly evidence: () => Evidence;
+  /** Undo everything that is still in effect. Returns the messages of the failures, which another call tries again. */
+  readonly undoAll: () => Promise<readonly string[]>;
+}
+
+export async function openScenarioCluster(
+  context: FaultContext,
+  needs: readonly Capability[],
+): Promise<OpenScenarioCluster> {
+  const { nodes, random, time, scenario } = context;
+  // Start the shaper now, so that the first step that uses it is not late.
+  if (needs.includes('shape')) await (await context.shape(allLinks(nodes.map(({ name }) => name))))();
+  const state: ScenarioState = {
+    context,
+    healthy: nodes.filter(({ name }) => !context.impaired.has(name)),
+    effects: new UndoStack(),
+    observations: new Observations(),
+    affected: new Set(),
+    down: new Set(),
+    unblocks: [],
+  };
+  const members = new RemovedMembers(state);
+  return {
+    cluster: {
+      nodes: state.healthy,
+      random,
+      time,
+      successorMs: scenario.successorMs,
+      tolerated: scenario.tolerated,
+      hasElections: scenario.hasElections,
+      keepsMajority: context.quorum === 'never',
+      clients: undoneAtEnd(context.clients, state.effects),
+      burst: () => context.clients.fullSpeed()(),
+      ...nodeSteps(state),
+      ...linkSteps(state),
+      ...diskSteps(state),
+      ...waitingSteps(state),
+      skewClock: (clock, skew, ...on) => skewClock(state, clock, skew, on),
+      removeMember: (node, at) => members.remove(node, at),
+      returnMember: (node, as) => members.return(node, as),
+    },
+    affected: state.affected,
+    evidence: () => state.observations.evidence(context.signal.aborted),
+    async undoAll() {
+      const failures = await state.effects.undoAll();
+      await state.observations.settled();
+      return [...failures, ...(await members.returnAll())];
+    },
+  };
+}
+
+/** The same control of the clients, but each setting is undone when the scenario ends, unless the scenario has undone it before. */
+function undoneAtEnd(clients: ClientControl, effects: UndoStack): ClientControl {
+  const registered = (undo: () => void): (() => void) => {
+    const end = (): void => {
+      undo();
+      effects.delete(end);
+    };
+    effects.set(end, async () => end());
+    return end;
+  };
+  return {
+    pause: (nodes) => registered(clients.pause(nodes)),
+    readOnly: (nodes) => registered(clients.readOnly(nodes)),
+    redirect: (nodes) => registered(clients.redirect(nodes)),
+    limitRate: (perSecond) => registered(clients.limitRate(perSecond)),
+    fullSpeed: () => registered(clients.fullSpeed()),
+    allowBlockedWrites: () => registered(clients.allowBlockedWrites()),
+  };
+}
