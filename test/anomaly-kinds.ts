@@ -150,7 +150,12 @@ function kindsGiven(
     }),
   );
   const kind = fields.get('kind');
-  const explains = ['explanation', 'operations', 'transactions'].some((field) => fields.has(field));
+  const spreads = (node['properties'] as Tree[]).flatMap(
+    ({ argument }) => (argument as Tree | undefined) ?? [],
+  );
+  const explains =
+    ['explanation', 'operations', 'transactions'].some((field) => fields.has(field)) ||
+    spreads.some((spread) => spread.type === 'CallExpression' && calleeOf(spread) === 'explained');
   return kind !== undefined && explains ? [kind] : [];
 }
 

@@ -9,6 +9,7 @@ import {
   type Extent,
   type Checker,
   type History,
+  type Verdict,
 } from '../checkers/src/index.ts';
 import { bank } from '../checkers/src/invariants/bank/bank.ts';
 import { historyFromPicture } from '../checkers/src/testing/history-from-picture.ts';
@@ -63,10 +64,20 @@ export function picturesOf(page: string): Picture[] {
   );
 }
 
-export async function describePicture({ checker, options, drawing }: Picture): Promise<DescribedAnomaly> {
+export function historyOf({ options, drawing }: Picture): History {
   const history = historyFromPicture(drawing);
   scaleTimes(history, Number(options['column'] ?? 1));
-  const verdict = await checkerFor(checker, options).check(history, contextOf(options));
+  return history;
+}
+
+/** What the checker of a picture says about a history. */
+export const verdictOn = async ({ checker, options }: Picture, history: History): Promise<Verdict> =>
+  checkerFor(checker, options).check(history, contextOf(options));
+
+export async function describePicture(picture: Picture): Promise<DescribedAnomaly> {
+  const { checker, options, drawing } = picture;
+  const history = historyOf(picture);
+  const verdict = await verdictOn(picture, history);
   const anomaly = [...verdict.anomalies, ...(verdict.allowed ?? [])][Number(options['number'] ?? 0)];
   if (anomaly === undefined) throw new Error(`${checker} finds nothing in\n${drawing}`);
   const { operations } = operationsOf(anomaly, history);
@@ -74,7 +85,7 @@ export async function describePicture({ checker, options, drawing }: Picture): P
     history,
     anomaly,
     operations,
-    sentence: anomalySentence(anomaly, operations),
+    sentence: anomalySentence(anomaly, operations).text,
     isViolation: verdict.valid === false,
     extents: verdict.extents ?? [],
   };
@@ -94,7 +105,7 @@ export function folderOf(checker: string, kind: string): string {
 function contextOf({ nodes }: Picture['options']): CheckContext {
   return {
     deadline: Infinity,
-    now: () => performance.now(),
+    now: () => 0,
     memoryBytes: 2 ** 31,
     ...(nodes && { nodes: nodes.split(',') }),
   };

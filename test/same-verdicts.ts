@@ -170,6 +170,7 @@ function decisions(
   verdict: Pick<Verdict, 'valid' | 'reason'> & { readonly levels?: object },
 ): Record<string, unknown> {
   // Nothing follows from an answer that does not fit its request.
+  // Earlier commits have no `reasonKind`.
   if (verdict.reason?.includes('has an unknown meaning')) return { valid: 'malformed' };
   return { valid: verdict.valid, ...verdict.levels };
 }

@@ -85,9 +85,8 @@ function withStepsHint(checker: Checker): Checker {
     ...checker,
     async check(history, context) {
       const verdict = await checker.check(history, context);
-      const { reason } = verdict;
-      return reason?.includes('unknown meaning')
-        ? { ...verdict, reason: `${reason}. ${STEPS_HINT}` }
+      return verdict.reasonKind === 'malformed operation'
+        ? { ...verdict, reason: `${verdict.reason}. ${STEPS_HINT}` }
         : verdict;
     },
   };

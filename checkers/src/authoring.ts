@@ -6,6 +6,7 @@ export { rowsByKey } from './history/table.ts';
 export { canonical, decode } from './history/values.ts';
 export { print } from './linearizable/models/print.ts';
 export { withPossibleStates, withRegisterStates } from './linearizable/possible-states.ts';
+export * from './phrase.ts';
 export * from './phrases.ts';
 export { having, type CheckerDescription } from './checker-description.ts';
 export { defineChecker, descriptionOf, type CheckerDefinition } from './define-checker.ts';

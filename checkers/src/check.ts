@@ -46,6 +46,7 @@ async function understood(history: History, checker: Checker, context: CheckCont
   return unlike
     ? verdictFrom(verdict.checker, {
         reason: whyMalformed(unlike, id),
+        reasonKind: 'malformed operation',
         facts: { operations: history.length },
       })
     : verdict;

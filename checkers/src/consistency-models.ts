@@ -4,13 +4,13 @@ import type { Checker } from './checker.ts';
 import { convergence } from './invariants/convergence/convergence.ts';
 import { linearizable, type LinearizableOptions } from './linearizable/linearizable.ts';
 import { casRegister } from './linearizable/models/register.ts';
-import { withWeaker, type RegisterPromise } from './registers/map/inferred.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from './registers/regular/regular.ts';
 import { staleness, type StalenessOptions } from './registers/staleness/staleness.ts';
 import { sequential } from './sequential/sequential.ts';
 import { sessions, type Guarantee } from './sessions/sessions.ts';
-import { implies, levelNamed, LEVELS, plainName, requirementOf, type Level } from './transactions/levels.ts';
+import { levelNamed, LEVELS, plainName, requirementOf, type Level } from './transactions/levels.ts';
 import { rwRegister } from './transactions/registers/rw-register.ts';
+import { isSessionGuarantee, titleImplies, type RegisterPromise } from './model-order.ts';
 
 export interface ModelOptions extends LinearizableOptions, Pick<StalenessOptions, 'k' | 'deltaMs'> {
   /** The checker of an isolation level, which depends on what transactions do. Default: `rwRegister`. */
@@ -118,12 +118,9 @@ export type ModelName = RowName | Hyphenated<Level>;
 /** The isolation levels of transactions. */
 export const LEVEL_MODELS: readonly ModelName[] = LEVELS.map(nameOfLevel);
 
-export const SESSION_GUARANTEES: readonly ModelName[] = [
-  'read-your-writes',
-  'monotonic-reads',
-  'monotonic-writes',
-  'writes-follow-reads',
-];
+export const SESSION_GUARANTEES: readonly ModelName[] = (Object.keys(ROWS) as RowName[]).filter((name) =>
+  isSessionGuarantee(ROWS[name].title),
+);
 
 /** The models that order the operations of each session, and ignore real time. They apply to registers, lists and transactions. */
 export const SESSION_MODELS: readonly ModelName[] = [
@@ -180,11 +177,7 @@ export function isAboutSessions(model: ModelName): boolean {
 
 /** Whether a system that keeps `strong` also keeps `weak`. No model of single operations implies a level of transactions. */
 export function modelImplies(strong: ModelName, weak: ModelName): boolean {
-  const [strongLevel, weakLevel] = [levelNamed(strong), levelNamed(weak)];
-  if (weakLevel) return strongLevel !== undefined && implies(strongLevel, weakLevel);
-  if (!strongLevel) return withWeaker(rowOf(strong).title).has(rowOf(weak).title);
-  if (strong === 'strict-serializable') return modelImplies('linearizable', weak);
-  return strong === 'strong-session-serializable' && modelImplies('sequential', weak);
+  return titleImplies(titleOf(strong), titleOf(weak));
 }
 
 /** The checkers of models, for histories of registers, lists or transactions. The session guarantees and PRAM share the last one. */

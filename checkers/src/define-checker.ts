@@ -39,12 +39,14 @@ export function defineChecker(definition: CheckerDefinition): Checker {
       verdictFrom(name, { reason, facts: { operations: history.length } });
     const limit = tooLarge(bytesPerOperation * history.length, context);
     if (limit !== undefined)
-      return unknown(whyUnknown({ limit, after: `0 of ${history.length} operations` }));
+      return unknown(whyUnknown({ limit, resource: 'memory', after: `0 of ${history.length} operations` }));
     const problem = findMisunderstood(history, description);
     if (!problem) return check(history, context);
     const { part, rows } = unaffected(history, problem.rows, description);
     const verdict = part.length > 0 ? check(part, context) : undefined;
-    return verdict?.valid === false ? withOriginalIds(verdict, rows) : unknown(problem.reason);
+    return verdict?.valid === false
+      ? withOriginalIds(verdict, rows)
+      : { ...unknown(problem.reason), reasonKind: problem.reasonKind };
   };
   const couldRefute = (history: History): boolean =>
     history.outcome.some((outcome, row) => outcome === OK && !isUpdate(history, row, description));

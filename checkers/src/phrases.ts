@@ -3,6 +3,8 @@
  * alike.
  */
 import type { Operation } from './history.ts';
+import { print } from './linearizable/models/print.ts';
+import { phrase, asKey, asValue, type Words, type Phrase } from './phrase.ts';
 
 type HasProcess = Pick<Operation, 'process'>;
 
@@ -17,17 +19,19 @@ export function clientName({ process }: HasProcess): string {
 }
 
 /** The operation's key: ` x`, or ` on x` with a preposition. Empty without a key. */
-export function keyPhrase(
-  { key }: Pick<Operation, 'key'>,
-  preposition?: 'on' | 'in' | 'of' | 'from',
-): string {
-  return key === undefined ? '' : preposition ? ` ${preposition} ${key}` : ` ${key}`;
+export function keyPhrase({ key }: Pick<Operation, 'key'>, preposition?: 'on' | 'in' | 'of' | 'from'): Words {
+  return key === undefined ? '' : phrase`${preposition ? ` ${preposition}` : ''} ${asKey(key)}`;
+}
+
+/** A value as `print` writes it, for an explanation. */
+export function printed(value: unknown): Phrase {
+  return asValue(print(value));
 }
 
 /** An update by the value that it wrote: `write of 15`, `compare-and-set to 15`. */
-export function writeOf({ f }: Pick<Operation, 'f'>, value: string | undefined): string {
+export function writeOf({ f }: Pick<Operation, 'f'>, value: string | undefined): Words {
   if (f === 'delete') return f;
-  return f === 'cas' ? `compare-and-set to ${value}` : `${f} of ${value}`;
+  return f === 'cas' ? phrase`compare-and-set to ${asValue(value)}` : phrase`${f} of ${asValue(value)}`;
 }
 
 /** ` at 1.250 s`. Empty if the history has no times. */

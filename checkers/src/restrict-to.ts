@@ -1,6 +1,7 @@
 import type { Anomaly, Checker, Verdict } from './checker.ts';
 import type { History, Operations, UntypedOperations } from './history.ts';
 import { select } from './history/table.ts';
+import { asTransaction, withMentions } from './phrase.ts';
 
 /**
  * Apply a checker only to the operations with the given names, for example to reads and writes of a larger
@@ -26,7 +27,7 @@ export function restrictTo<Ops extends Operations = UntypedOperations>(
 /** A verdict on some rows of a history, with the ids of the whole history. */
 export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verdict {
   const id = (row: number): number => rows[row];
-  const original = (found: Anomaly): Anomaly => ({
+  const renumbered = (found: Anomaly): Anomaly => ({
     ...found,
     operations: [...new Set(found.operations.map(id))],
     ...(found.impossible !== undefined && { impossible: id(found.impossible) }),
@@ -42,6 +43,10 @@ export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verd
       cycle: found.cycle.map((step) => ({ ...step, from: id(step.from), to: id(step.to) })),
     }),
   });
+  const original = (found: Anomaly): Anomaly =>
+    withMentions(renumbered(found), (mention) =>
+      mention.operation === undefined ? mention : asTransaction(id(mention.operation)),
+    );
   return {
     ...verdict,
     anomalies: verdict.anomalies.map(original),

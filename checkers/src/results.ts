@@ -10,3 +10,17 @@ export { withDecisiveAppends } from './linearizable/decisive-appends.ts';
 export { mapMsAfter, processorTime } from './tools/budget.ts';
 export { partsOfState } from './linearizable/state-text.ts';
 export { FAIL, INFO, OK } from './history/outcome-codes.ts';
+export {
+  asQuote,
+  asTransaction,
+  briefOf,
+  explained,
+  explanationOf,
+  joinPhrases,
+  phrase,
+  Phrase,
+  reasonOf,
+  type Explained,
+} from './phrase.ts';
+export { adjectiveOf, isSessionGuarantee, nounOf, titleImplies } from './model-order.ts';
+export { SESSION_GUARANTEES as GUARANTEE_TITLES } from './sessions/guarantees.ts';

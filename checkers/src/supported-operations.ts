@@ -11,6 +11,7 @@ import type { History, Operation } from './history.ts';
 import { FAIL, OK } from './history/outcome-codes.ts';
 import { decode } from './history/values.ts';
 import { print } from './linearizable/models/print.ts';
+import type { Verdict } from './checker.ts';
 
 /** The number of names in a reason. */
 const NAMED_MAX = 5;
@@ -19,7 +20,7 @@ const NAMED_MAX = 5;
 export function findMisunderstood(
   history: History,
   checker: CheckerDescription,
-): { readonly rows: readonly number[]; readonly reason: string } | undefined {
+): ({ readonly rows: readonly number[] } & Required<Pick<Verdict, 'reason' | 'reasonKind'>>) | undefined {
   const names = unsupportedOperations(history, checker);
   const rows: number[] = [];
   let malformed: MalformedOperation | undefined;
@@ -31,9 +32,11 @@ export function findMisunderstood(
     const unsupported = new Set(names.map((name) => history.names.indexOf(name)));
     for (let id = 0; id < history.length; id++)
       if (history.outcome[id] !== FAIL && unsupported.has(history.f[id])) rows.push(id);
-    return { rows, reason: whyUnsupported(names, checker) };
+    return { rows, reason: whyUnsupported(names, checker), reasonKind: 'unsupported operation' };
   }
-  return malformed && { rows, reason: whyMalformed(malformed, checker.id) };
+  return (
+    malformed && { rows, reason: whyMalformed(malformed, checker.id), reasonKind: 'malformed operation' }
+  );
 }
 
 export function whyMalformed({ id, expected, found }: MalformedOperation, model: string): string {

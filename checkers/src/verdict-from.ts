@@ -1,6 +1,7 @@
 import type { Anomaly, Verdict } from './checker.ts';
 import type { Key, Operation } from './history.ts';
 import { groupBy } from './tools/groups.ts';
+import { explained, type Words } from './phrase.ts';
 
 /** The number of anomalies that are explained per kind, so that one kind does not crowd out the others. All are counted. */
 export const EXPLAINED_PER_KIND = 8;
@@ -43,12 +44,12 @@ export function examplesOf(anomalies: readonly Anomaly[]): Anomaly[] {
 }
 
 /** An anomaly shown by these operations, which must all have the same key. Its operation ids are sorted and unique. */
-export function anomaly(kind: string, operations: readonly Operation[], explanation: string): Anomaly {
+export function anomaly(kind: string, operations: readonly Operation[], explanation: Words): Anomaly {
   const [first] = operations;
   return {
     kind,
     ...(first?.key !== undefined && { key: first.key satisfies Key }),
     operations: [...new Set(operations.map(({ id }) => id))].toSorted((a, b) => a - b),
-    explanation,
+    ...explained(explanation),
   };
 }

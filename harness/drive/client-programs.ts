@@ -1,5 +1,5 @@
 import type { Operations } from 'knossos-js';
-import type { Client, ClientBinding, Connection } from '../client.ts';
+import type { Client, ClientBinding, Connection, ProgramMonitor } from '../client.ts';
 import { ClientError } from '../errors.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Log } from '../record/run-log.ts';
@@ -14,6 +14,8 @@ import type { MarkArguments } from '../record/marks.ts';
 const START_MS = 15_000;
 /** The most kinds of failures that the history records. `clients.log` has all failures. */
 const MAX_KINDS = 5;
+/** The kind of failure of a process that is late. */
+const NO_ANSWER = 'no answer';
 
 interface Request {
   readonly plan: { readonly clients: number };
@@ -28,7 +30,7 @@ export class ClientPrograms {
   /** How long a process may take to answer `init`. */
   readonly startMs: number;
   readonly #request: Request;
-  readonly #reporters = new WeakMap<object, (what: string) => void>();
+  readonly #reporters = new WeakMap<object, ProgramMonitor['failed']>();
   readonly #reported = new Set<string>();
   /** The workers whose first process has answered `init`, or has failed. */
   readonly #started = new Set<object>();
@@ -56,15 +58,15 @@ export class ClientPrograms {
       keep(`: ${line}`);
       if (line.trim() !== '' && lastLines.push(printableLine(line)) > SEARCHED_LINES) lastLines.shift();
     };
-    const failed = (what: string): void => {
+    const failed = (what: string, kind = what): void => {
       keep(` ${what}`);
       this.#failedAt = time.now();
-      this.#report(name, what, excerptOf(lastLines));
+      this.#report(name, what, kind, excerptOf(lastLines));
     };
     const began = time.now();
     const onAbort = (): void => {
       if ((time.now() - began) / 1e6 >= this.startMs - 1)
-        failed(`gave no answer to init in ${this.startMs} ms`);
+        failed(`gave no answer to init in ${this.startMs} ms`, NO_ANSWER);
     };
     signal.addEventListener('abort', onAbort, { once: true });
     const client = await binding.open({ ...connection, monitor: { signal, output, failed } });
@@ -74,7 +76,7 @@ export class ClientPrograms {
 
   /** The process of this client is late. `what` completes the words "the client". If a fault is the likely reason, the user is not told. */
   hangs(client: object | undefined, what: string, mayBeFault: boolean): void {
-    if (!mayBeFault) return client && this.#reporters.get(client)?.(what);
+    if (!mayBeFault) return client && this.#reporters.get(client)?.(what, NO_ANSWER);
     if (this.#failedAt === -Infinity) this.#mark('client late', `a client ${what}`);
     this.#failedAt = this.#request.time.now();
   }
@@ -101,9 +103,7 @@ export class ClientPrograms {
     });
   }
 
-  #report(name: string, failure: string, lastLines: readonly string[]): void {
-    // Without the quoted reply, the operation and the numbers.
-    const kind = failure.replace(/:.*| to \w+/gs, '').replace(/\d+/g, '0');
+  #report(name: string, failure: string, kind: string, lastLines: readonly string[]): void {
     if (this.#reported.has(kind) || this.#reported.size >= MAX_KINDS) return;
     this.#reported.add(kind);
     const { log } = this.#request;

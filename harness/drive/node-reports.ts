@@ -5,6 +5,7 @@ import type { Level, NodeReport } from '../system.ts';
 import { collectBatches } from './collect-batches.ts';
 import type { Readiness } from './ready.ts';
 import { messageOf } from './timeout.ts';
+import { asQuote, explained, phrase, type Explained } from 'knossos-js/results';
 
 /** More would not tell more. */
 const MAX_PER_KIND = 3;
@@ -13,7 +14,7 @@ const MAX_ERROR_LENGTH = 2000;
 const MAX_POSITIONS = 100_000;
 
 /** Something that cannot be true of a correct system, according to its own nodes. */
-export interface Contradiction {
+export interface Contradiction extends Explained {
   readonly kind:
     | 'different entries'
     | 'two decisions'
@@ -21,7 +22,6 @@ export interface Contradiction {
     | 'two leaders'
     | 'broken rule'
     | 'node error';
-  readonly explanation: string;
   readonly nodes: readonly string[];
   readonly details?: string;
 }
@@ -48,7 +48,7 @@ export class NodeReports {
     this.#errors.add(first);
     return {
       kind: 'node error',
-      explanation: `${node} threw an error: ${first}`,
+      ...explained(phrase`${node} threw an error: ${asQuote(first)}`),
       nodes: [node],
       details: report.error.slice(0, MAX_ERROR_LENGTH),
     };
@@ -64,11 +64,12 @@ export class NodeReports {
     const first = this.#applied.get(position);
     if (first === undefined) remember(this.#applied, position, { entry, node });
     if (first === undefined || first.entry === entry) return undefined;
+    const where = asQuote(String(position));
     const explanation =
       first.node === node
-        ? `${node} applied ${first.entry} at position ${position}, and later ${entry}`
-        : `${first.node} applied ${first.entry} at position ${position}, and ${node} applied ${entry} there`;
-    return { kind: 'different entries', explanation, nodes: [...new Set([first.node, node])] };
+        ? phrase`${node} applied ${asQuote(first.entry)} at position ${where}, and later ${asQuote(entry)}`
+        : phrase`${first.node} applied ${asQuote(first.entry)} at position ${where}, and ${node} applied ${asQuote(entry)} there`;
+    return { kind: 'different entries', ...explained(explanation), nodes: [...new Set([first.node, node])] };
   }
 
   #onDecided(node: string, subject: string, value: string): Contradiction | undefined {
@@ -77,9 +78,9 @@ export class NodeReports {
     if (first === undefined || first.value === value) return undefined;
     const explanation =
       first.node === node
-        ? `${node} reported ${first.value} as ${subject}, and later ${value}`
-        : `${first.node} reported ${first.value} as ${subject}, and ${node} reported ${value}`;
-    return { kind: 'two decisions', explanation, nodes: [...new Set([first.node, node])] };
+        ? phrase`${node} reported ${asQuote(first.value)} as ${asQuote(subject)}, and later ${asQuote(value)}`
+        : phrase`${first.node} reported ${asQuote(first.value)} as ${asQuote(subject)}, and ${node} reported ${asQuote(value)}`;
+    return { kind: 'two decisions', ...explained(explanation), nodes: [...new Set([first.node, node])] };
   }
 
   #onReached(node: string, subject: string, value: Level): Contradiction | undefined {
@@ -89,14 +90,14 @@ export class NodeReports {
       remember(this.#reached, key, value);
       return undefined;
     }
-    const explanation = `${node} had told others that its ${subject} was ${JSON.stringify(before)}, and later it was ${JSON.stringify(value)}`;
-    return { kind: 'went back', explanation, nodes: [node] };
+    const explanation = phrase`${node} had told others that its ${asQuote(subject)} was ${JSON.stringify(before)}, and later it was ${JSON.stringify(value)}`;
+    return { kind: 'went back', ...explained(explanation), nodes: [node] };
   }
 
   #onBroken(node: string, rule: string): Contradiction | undefined {
     if (this.#broken.size >= MAX_PER_KIND || this.#broken.has(rule)) return undefined;
     this.#broken.add(rule);
-    return { kind: 'broken rule', explanation: `${node} ${rule}`, nodes: [node] };
+    return { kind: 'broken rule', ...explained(phrase`${node} ${asQuote(rule)}`), nodes: [node] };
   }
 
   #onLeader(node: string, term: number): Contradiction | undefined {
@@ -136,13 +137,13 @@ export function contradictionRecorder(
   check: string,
 ): (contradiction: Contradiction, since: number) => void {
   const counts = new Map<string, number>();
-  return ({ kind, explanation, nodes, details }, since) => {
+  return ({ kind, explanation, explanationParts: parts = [explanation], nodes, details }, since) => {
     const count = (counts.get(kind) ?? 0) + 1;
     counts.set(kind, count);
     if (count > MAX_PER_KIND) return;
     recorder.mark('violation', explanation, {
       nodes,
-      details: { check, kind, since: Math.round(since), details },
+      details: { check, kind, since: Math.round(since), parts, details },
     });
   };
 }

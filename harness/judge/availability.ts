@@ -43,6 +43,7 @@ export function availabilityFindings({ requires }: Plan, survey: Surveyed, isCut
   const enough = share >= least;
   return [
     {
+      kind: 'availability',
       what: 'availability',
       required: least === 1 ? 'total' : `≥ ${percent(least)}`,
       seen: percent(share),

@@ -70,7 +70,7 @@ export async function firstViolation(
     if (isSafety !== true) continue;
     const { verdict, shown } = await check(subject, checker, soFar, budget);
     if (verdict.valid === false)
-      return shown ? anomalySentence(shown.anomaly, shown.operations) : `The history is not ${name}.`;
+      return shown ? anomalySentence(shown.anomaly, shown.operations).text : `The history is not ${name}.`;
   }
   return undefined;
 }

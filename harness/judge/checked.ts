@@ -4,7 +4,8 @@ import type { Counterexample } from '../record/result.ts';
 import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
 import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
-import type { Mark } from '../record/marks.ts';
+import { marksNamed, type Mark } from '../record/marks.ts';
+import { quotesIn, reportOf } from '../record/node-reports-check.ts';
 
 /**
  * A checker's verdict, with the operations of the anomaly to show, so that the caller does not need the
@@ -23,7 +24,7 @@ const MAX_ANOMALIES = 100;
 /** A verdict with the operations to show, and without the parts that are as long as the history. */
 export function checkedOf(found: Verdict, history: History, marks: readonly Mark[]): Checked {
   const [verdict, loss] = withLostWrites(found, history, marks);
-  const reported = marks.flatMap(({ name, what }) => (name === 'violation' ? what : []));
+  const reported = marksNamed(marks, 'violation').flatMap((mark) => quotesIn(reportOf(mark)));
   const chosen =
     verdict.valid === false
       ? (loss ?? mostTelling(verdict, history, recordedFaults(marks), reported))
@@ -37,17 +38,23 @@ export function checkedOf(found: Verdict, history: History, marks: readonly Mark
     anomalies,
     ...rest
   } = verdict as Verdict & { readonly order?: unknown };
-  const kept = anomalies.slice(0, MAX_ANOMALIES).map(({ longestOrder: ___, canBe: ____, ...brief }) => brief);
+  const kept = anomalies.slice(0, MAX_ANOMALIES).map(inBrief);
   return {
     verdict: {
       ...rest,
       anomalies: kept,
-      ...(rest.allowed && { allowed: rest.allowed.slice(0, MAX_ANOMALIES) }),
+      ...(rest.allowed && { allowed: rest.allowed.slice(0, MAX_ANOMALIES).map(inBrief) }),
       ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
     ...(isMapDeferred && verdict.valid === true && { isMapDeferred }),
     ...(anomaly && { shown: shownOf(anomaly, history) }),
   };
+}
+
+/** An anomaly without what only the counterexample needs. */
+function inBrief(anomaly: Anomaly): Anomaly {
+  const { longestOrder: _, canBe: __, explanationParts: ___, summaryParts: ____, cycle, ...brief } = anomaly;
+  return { ...brief, ...(cycle && { cycle: cycle.map(({ reasonParts: _parts, ...edge }) => edge) }) };
 }
 
 /**

@@ -26,7 +26,7 @@ export function mostTelling(
   faults: readonly RecordedFault[],
   reported: readonly string[] = [],
 ): Anomaly | undefined {
-  const named = keysIn(reported.join(' '));
+  const named = keysIn(reported);
   const counted = extents.find((extent) => describeExtent(extent) !== undefined)?.kinds ?? [];
   const injected = injectedFaults(faults);
   const rank = ({ kind, key, operations }: Anomaly): readonly number[] => {

@@ -7,6 +7,7 @@ import type { CutShort, RecordedCrash, Survey } from './survey.ts';
 import type { Finding } from './finding.ts';
 import { limitFindings } from './limits.ts';
 import { commonestError, count, moment, plural } from './operation-phrases.ts';
+import { withFullStop } from '../support/full-stop.ts';
 
 /**
  * Check whether the run was conclusive. A system that answers nothing violates nothing, and a fault that was
@@ -225,14 +226,14 @@ function endFindings(
   { crashes, coarse }: Survey,
   cutShort: CutShort | undefined,
 ): Finding[] {
-  const reason = cutShort?.message.replace(/\.$/, '') ?? '';
+  const reason = cutShort?.message ?? '';
   return [
     {
       what: 'the run completed',
       required: 'yes',
       seen: cutShort === undefined ? 'yes' : `no: ${reason}`,
       enough: cutShort === undefined,
-      shortfall: `the run was cut short: ${reason}.`,
+      shortfall: withFullStop(`the run was cut short: ${reason}`),
     },
     ...crashes.map((crash) => crashFinding(crash, requires.allowCrashes === true)),
     // For information only: imprecise timestamps can hide a violation but not create one.
@@ -244,6 +245,7 @@ function endFindings(
 function crashFinding({ what, output }: RecordedCrash, allowed: boolean): Finding {
   const seen = `${what}${output === undefined ? '' : `. Its last output was “${output}”`}`;
   return {
+    kind: 'crash',
     what: 'unexpected crashes',
     required: allowed ? 'allowed' : 'none',
     seen,

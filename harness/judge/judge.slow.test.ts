@@ -126,7 +126,7 @@ test('a violation that was found during the run decides the verdict, although th
     time: 5e6,
     name: 'violation',
     what: 'n1 and n2 both led in term 3',
-    details: { check: 'reports of the nodes', kind: 'two leaders' },
+    details: { check: 'reports of the nodes', kind: 'two leaders', since: 5e6 },
   } as const;
   const result = await judged([mark, ...load()]);
   expect(result).toMatchObject({

@@ -1,5 +1,15 @@
 import type { Anomaly, History, Operation } from 'knossos-js';
-import { atTime, clientName, keyPhrase, print, rowsByKey, writeOf } from 'knossos-js/authoring';
+import {
+  atTime,
+  clientName,
+  keyPhrase,
+  print,
+  rowsByKey,
+  writeOf,
+  phrase,
+  asAnswer,
+  explained,
+} from 'knossos-js/authoring';
 import { OK } from 'knossos-js/results';
 import { plural } from './operation-phrases.ts';
 import { phaseMark, type Mark } from '../record/marks.ts';
@@ -123,6 +133,8 @@ function exampleOf(lost: Operation, reads: readonly Operation[], writes: readonl
     kind: 'lost write',
     key: lost.key,
     operations: [...shown].map(({ id }) => id).toSorted((a, b) => a - b),
-    explanation: `The ${writeOf(lost, valueOf(lost))}${keyPhrase(lost, 'on')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${print(read.output ?? null)}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
+    ...explained(
+      phrase`The ${writeOf(lost, valueOf(lost))}${keyPhrase(lost, 'on')} was acknowledged${atTime(lost.returnTime)}, but ${clientName(read)} got ${asAnswer(print(read.output ?? null))}${atTime(read.callTime)}, and ${later}. In the end no node returned it or anything newer.`,
+    ),
   };
 }

@@ -82,6 +82,7 @@ export function checkProperties(
   const story = storyOf(anomaly, history, marks, {
     at: failure.time,
     isCheck: (f) => run.isCheck(f),
+    texts: [tallies[0]?.name ?? '', failure.seen || ''],
     lastLines: failure.lastLines,
   });
   const shown = { anomaly, ...operationsOf(anomaly, history), property: tallies[0]?.name, story };

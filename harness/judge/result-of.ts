@@ -109,8 +109,8 @@ function requestedRateOf({ phases: [main], workload }: Plan, { phases }: Survey)
 const exceededLimits = (evidence: readonly Finding[]): Survey['violations'] =>
   evidence
     .filter(({ isViolation }) => isViolation)
-    .map(({ what, shortfall }) => ({
-      check: what === 'availability' ? what : 'limits of the system',
+    .map(({ kind, what, shortfall }) => ({
+      check: kind === 'availability' ? kind : 'limits of the system',
       kind: what,
       explanation: capitalised(shortfall),
     }));
@@ -118,7 +118,7 @@ const exceededLimits = (evidence: readonly Finding[]): Survey['violations'] =>
 /** The checks that failed and are not about the order of operations. They have none to show. */
 function otherChecks(violations: Survey['violations']): Checked[] {
   return [...Map.groupBy(violations, ({ check }) => check)].map(([checker, found]) => {
-    const anomalies = found.map(({ kind, explanation }): Anomaly => ({ kind, explanation, operations: [] }));
+    const anomalies = found.map(({ check: _check, ...anomaly }): Anomaly => ({ ...anomaly, operations: [] }));
     return {
       verdict: { checker, valid: false, anomalies, facts: {} },
       shown: { anomaly: anomalies[0] as Anomaly, operations: [] },

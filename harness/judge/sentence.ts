@@ -1,18 +1,22 @@
 import type { Anomaly, Extent, Verdict } from 'knossos-js';
-import { describeExtent } from 'knossos-js/results';
+import { describeExtent, nounOf, Phrase } from 'knossos-js/results';
 import type { SwarmTotals } from '../record/plan.ts';
-import { PROPERTIES, type PropertyResult, type ShownOperation, type RunVerdict } from '../record/result.ts';
+import {
+  PROPERTIES,
+  type PropertyResult,
+  type ShownOperation,
+  type RunVerdict,
+  type Result,
+} from '../record/result.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import type { Finding } from './finding.ts';
 import type { CutShort, Survey } from './survey.ts';
 import { count, plural } from './operation-phrases.ts';
+import { NO_PROOF } from '../record/statement.ts';
+import { withFullStop } from '../support/full-stop.ts';
 
 /** The result of a run in one sentence, and the reason if there is no verdict. */
-export interface Summary {
-  readonly sentence: string;
-  readonly extent?: string;
-  readonly reason?: string;
-}
+export type Summary = Pick<Result, 'sentence' | 'statement' | 'extent' | 'reason' | 'reasonKind'>;
 
 export interface SummaryInput {
   readonly verdict: RunVerdict;
@@ -37,35 +41,39 @@ export interface SummaryInput {
     | undefined;
 }
 
-/** A run covers only some of the possible interleavings. */
-const CAVEAT = 'This run found no violation. It does not prove that none exists.';
-
 export function summarize(input: SummaryInput): Summary {
   switch (input.verdict) {
     case 'violation':
       return violationSummary(input);
     case 'could-not-run': {
       const reason = input.cutShort?.message ?? 'nothing was recorded';
-      return { sentence: withFullStop(capitalised(reason)), reason };
+      return { ...stating(withFullStop(capitalised(reason))), reason, reasonKind: 'run failed' };
     }
     case 'undecided':
       return undecided(input);
     case 'pass':
-      if (input.swarm) return { sentence: `${swarmSentences(input.swarm)}${crashSentences(input)}` };
-      return {
-        sentence: `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${endStateSentence(input)}${rateSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)} ${CAVEAT}`,
-      };
+      if (input.swarm) return stating(`${swarmSentences(input.swarm)}${crashSentences(input)}`);
+      return stating(
+        `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${endStateSentence(input)}${rateSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)}`,
+        NO_PROOF,
+      );
   }
 }
 
+/** The fields for a statement that mentions no key or value. */
+const stating = (statement: string, caveat?: string): Summary => ({
+  sentence: caveat === undefined ? statement : `${statement} ${caveat}`,
+  statement: [statement],
+});
+
 /** How much the violation affects, then an example. */
 function violationSummary({ violation, checks, extents }: SummaryInput): Summary {
-  const example =
-    (violation && anomalySentence(violation.anomaly, violation.operations)) || violationCount(checks);
+  const described = violation && anomalySentence(violation.anomaly, violation.operations);
+  const { text, parts: statement } = described?.text ? described : new Phrase([violationCount(checks)]);
   const extent = extents.map(describeExtent).find((phrase) => phrase !== undefined);
   return extent === undefined
-    ? { sentence: example }
-    : { sentence: `${extent[0]?.toUpperCase()}${extent.slice(1)}. ${example}`, extent };
+    ? { sentence: text, statement }
+    : { sentence: `${extent[0]?.toUpperCase()}${extent.slice(1)}. ${text}`, statement, extent };
 }
 
 function swarmSentences({ tests, undecided: open, operations, ok, faults }: SwarmTotals): string {
@@ -117,18 +125,17 @@ function modelsSentence({ checks, survey, areFaultsKnown = true }: SummaryInput)
       : ', with no fault injected';
   if (checks.some(({ checker }) => checker === 'linearizable'))
     return `${subject} are linearizable${underFaults}.`;
-  const models = checks.flatMap(({ checker }) => checker.split(', ')).map((name) => NOUNS.get(name) ?? name);
+  const models = checks.flatMap(namesOf).map((name) => (name === 'echo' ? 'the echo check' : nounOf(name)));
   return `${subject} satisfy ${new Intl.ListFormat('en-GB').format(models)}${underFaults}.`;
 }
 
-/** The models whose names are adjectives or abbreviations. */
-const NOUNS: ReadonlyMap<string, string> = new Map([
-  ['echo', 'the echo check'],
-  ['sequential', 'sequential consistency'],
-  ['causal', 'causal consistency'],
-  ['weak causal', 'weak causal consistency'],
-  ['PRAM', 'PRAM (each session’s writes are seen in order)'],
-]);
+/** The name of a check. One that is named after several of its parts, such as two session guarantees, stands for these. */
+function namesOf({ checker, parts = [] }: Verdict): readonly string[] {
+  const names = parts.map((part) => part.checker);
+  const counts = names.map((_, i) => i + 1);
+  const listed = counts.find((n) => names.slice(0, n).join(', ') === checker);
+  return listed === undefined ? [checker] : names.slice(0, listed);
+}
 
 /** What makes a pass of sessions mean something. */
 function sessionSentence({ survey: { metrics } }: SummaryInput): string {
@@ -174,7 +181,9 @@ function skippedSentence({ survey: { faults } }: SummaryInput): string {
 }
 
 const missingSentence = ({ missing }: SummaryInput): string =>
-  missing ? ` The evidence is weak: ${missing.reason ?? missing.shortfall.split(/\.(?: |$)/)[0]}.` : '';
+  missing
+    ? ` The evidence is weak: ${missing.reason === undefined ? missing.shortfall : `${missing.reason}.`}`
+    : '';
 
 function crashSentences({ survey }: SummaryInput): string {
   return survey.crashes.map(({ what }) => ` ${withFullStop(what)}`).join('');
@@ -186,22 +195,27 @@ function crashSentences({ survey }: SummaryInput): string {
  */
 function undecided({ checks, findings, survey, cutShort }: SummaryInput): Summary {
   // A run ends early when all nodes have crashed. That explains whatever else is missing.
-  const crash = cutShort && findings.find(({ what, enough }) => what === 'unexpected crashes' && !enough);
+  const crash = cutShort && findings.find(({ kind, enough }) => kind === 'crash' && !enough);
   // The findings say why a property is undecided.
   const unknown = checks.find(({ checker, valid }) => valid === 'unknown' && checker !== PROPERTIES);
   if (unknown !== undefined && !crash) {
     const reason = unknown.reason ?? 'it gave no reason';
-    return { sentence: withFullStop(`The ${unknown.checker} check gave no result: ${reason}`), reason };
+    const sentence = withFullStop(`The ${unknown.checker} check gave no result: ${reason}`);
+    return { ...stating(sentence), reason, reasonKind: 'check undecided' };
   }
   const missing = crash ?? findings.find(({ enough }) => !enough);
   if (survey.metrics.operations === 0)
     return {
-      sentence: withFullStop(`Nothing was tested: ${cutShort?.message ?? 'the history has no operations'}`),
+      ...stating(withFullStop(`Nothing was tested: ${cutShort?.message ?? 'the history has no operations'}`)),
       reason: 'not enough evidence',
+      reasonKind: 'too little happened',
     };
   return {
-    sentence: `No violation was found, but the run is inconclusive: ${missing?.shortfall ?? 'nothing was checked.'}`,
+    ...stating(
+      `No violation was found, but the run is inconclusive: ${missing?.shortfall ?? 'nothing was checked.'}`,
+    ),
     reason: missing?.reason ?? 'not enough evidence',
+    reasonKind: missing?.reason === undefined ? 'too little happened' : 'missing evidence',
   };
 }
 
@@ -215,7 +229,3 @@ const anomalies = (verdict: Verdict | undefined): number => verdict?.anomalies.l
 /** Names, as in `n2: the disk is full`, stay as they are. */
 export const capitalised = (text: string): string =>
   text.replace(/^(a|an|each|it|no|the) /, (word) => `${word[0]?.toUpperCase()}${word.slice(1)}`);
-
-function withFullStop(text: string): string {
-  return /[.!?]$/.test(text) ? text : `${text}.`;
-}

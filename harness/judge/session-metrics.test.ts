@@ -1,4 +1,4 @@
-import { tabulate } from 'knossos-js';
+import { tabulate, combine, type Verdict } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { eventsOf } from '../report/testing/chain.ts';
 import { sessionMetrics } from './session-metrics.ts';
@@ -14,12 +14,9 @@ const events = eventsOf([
 ]);
 
 test('a pass names its models, and says how often sessions moved and read the writes of others at other nodes', () => {
-  const checks = ['causal', 'read your writes, monotonic reads'].map((checker) => ({
-    checker,
-    valid: true,
-    anomalies: [],
-    facts: {},
-  }));
+  const passed = (checker: string): Verdict => ({ checker, valid: true, anomalies: [], facts: {} });
+  const guarantees = ['read your writes', 'monotonic reads'];
+  const checks = [passed('causal'), combine(guarantees.join(', '), guarantees.map(passed))];
   const survey = surveyFile(tabulate(events).history, []);
   const { sentence } = summarize({
     verdict: 'pass',

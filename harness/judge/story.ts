@@ -17,20 +17,22 @@ export interface StoryOptions {
   readonly at: number;
   /** Whether the operations of this name only evaluate a property. Of those, the story has only the one that failed. */
   readonly isCheck?: (f: string) => boolean;
+  /** What the user's own code says about the violation, such as the name of a property and its message. */
+  readonly texts?: readonly string[];
   readonly lastLines?: readonly string[] | undefined;
 }
 
 /**
  * Collects what led to a violation: all operations on its key until it was seen, and the faults that overlapped those operations or
- * followed them. An anomaly without a key is taken to be about the first key that its explanation or `lastLines` mentions.
+ * followed them. An anomaly without a key is taken to be about the first key that `texts` or `lastLines` mention.
  */
 export function storyOf(
   anomaly: Anomaly,
   history: History,
   marks: readonly Mark[],
-  { at, isCheck = () => false, lastLines }: StoryOptions,
+  { at, isCheck = () => false, texts = [], lastLines }: StoryOptions,
 ): Story {
-  const key = anomaly.key ?? mentionedKey([anomaly.explanation, ...(lastLines ?? [])].join(' '), history);
+  const key = anomaly.key ?? mentionedKey([...texts, ...(lastLines ?? [])].join(' '), history);
   const index = key === undefined ? NaN : history.keys.indexOf(key);
   const ids: number[] = [];
   for (let id = 0; id < history.length && (history.callTime[id] as number) <= at; id++) {

@@ -1,7 +1,7 @@
 import type { History, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../support/inspect-error.ts';
 import type { ModelName } from 'knossos-js';
-import { FAIL, OK } from 'knossos-js/results';
+import { FAIL, OK, explained, explanationOf, phrase, type Explained } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
@@ -16,6 +16,7 @@ import { recordedFaults, injectedFaults, type RecordedFault } from '../record/re
 import { recordedVersions } from '../record/recorded-versions.ts';
 import { moment } from './operation-phrases.ts';
 import { marksNamed, phaseMark, type Mark, type MarkNamed } from '../record/marks.ts';
+import { reportOf } from '../record/node-reports-check.ts';
 
 /** Facts about a run that do not depend on a consistency model. */
 export interface Survey {
@@ -73,11 +74,10 @@ export interface RecordedCrash {
   readonly output?: string;
 }
 
-interface RecordedViolation {
+interface RecordedViolation extends Explained {
   /** What was checked: `reports of the nodes`. */
   readonly check: string;
   readonly kind: string;
-  readonly explanation: string;
 }
 
 /** Why a run did not complete. A `failed` run has no verdict; an `interrupted` one has less evidence. */
@@ -220,13 +220,16 @@ function lastOutputOf(marks: readonly Mark[]): Result['lastOutput'] {
   return first.length === 0 ? undefined : first.map(({ what, lines }) => ({ what, lines }));
 }
 
-function recordedViolation({ what, time, details = {} }: MarkNamed<'violation'>): RecordedViolation {
-  const { check = 'violation', kind = 'violation', since = time } = details;
-  return {
-    check,
-    kind,
-    explanation: `${what}, at ${moment(since / 1e9)}.`,
-  };
+function recordedViolation(mark: MarkNamed<'violation'>): RecordedViolation {
+  const { check = 'violation', kind = 'violation', since, isSentence } = mark.details ?? {};
+  const [what, time] = [explanationOf(reportOf(mark)), moment((since ?? mark.time) / 1e9)];
+  // A violation without a time of its own was found by waiting, and its clause may end with another time.
+  const sentence = isSentence
+    ? phrase`${what} This happened at ${time}.`
+    : since === undefined
+      ? phrase`At ${time}, ${what}.`
+      : phrase`${what}, at ${time}.`;
+  return { check, kind, ...explained(sentence) };
 }
 
 function recordedCheck({ what, details: { valid, reason, facts } = {} }: MarkNamed<'checked'>): Verdict {

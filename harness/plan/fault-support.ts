@@ -6,6 +6,8 @@ import { loadAll } from './plugins.ts';
 export interface Support {
   readonly works: boolean;
   readonly detail: string;
+  /** The `what` of the machine's diagnosis that is the reason. */
+  readonly lacks?: string;
 }
 
 /** Kept, because a swarm asks for each of its tests. */
@@ -43,7 +45,11 @@ export function supportOf(
   );
   if (failed) {
     const { what, detail, hint } = failed;
-    return { works: false, detail: `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}` };
+    return {
+      works: false,
+      lacks: what,
+      detail: `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}`,
+    };
   }
   const used = [...new Set(needs.flatMap((need) => mechanisms[need] ?? []))];
   return { works: true, detail: needs.length === 0 ? 'requests to the system itself' : used.join('; ') };

@@ -9,6 +9,7 @@ import type * as knossos from 'knossos-js';
 import * as v from 'valibot';
 import type { Evidence } from '../fault.ts';
 import { figure, flag, list, mapOf, number, oneOf, record, string, type Schema } from '../support/schema.ts';
+import { Part } from './verdict.ts';
 
 const evidence: Schema<Evidence> = v.union([
   record({ outcome: oneOf('confirmed'), how: string }),
@@ -138,6 +139,10 @@ const anyMark = v.variant('name', [
       kind: v.optional(string),
       /** When it happened, in nanoseconds, if that was before the time of the mark. */
       since: v.optional(number),
+      /** `what`, divided into the words of Labrys and the texts of the tested system. */
+      parts: v.optional(list(Part)),
+      /** `what` consists of complete sentences. Otherwise it is a clause. */
+      isSentence: v.optional(flag),
       /** What a node added to its report, such as a stack trace. */
       details: v.optional(string),
     }),

@@ -1,3 +1,6 @@
+import { explanationOf, type Explained } from 'knossos-js/results';
+import type { MarkNamed } from './marks.ts';
+
 /** The name of the check that compares what the nodes report about themselves. */
 export const NODE_REPORTS = 'reports of the nodes';
 /** The same for the reports in their output. */
@@ -7,5 +10,18 @@ export const PRINTED_REPORTS = 'printed reports';
 export const isCheckOfNodes = (name: unknown): boolean =>
   name === NODE_REPORTS || name === PRINTED_REPORTS || String(name).startsWith('specification ');
 
-/** All that may be the name of a key in a node's report. Unlike an anomaly, a report is free text from the tested system. */
-export const keysIn = (report: string): ReadonlySet<unknown> => new Set(report.split(/[\s,"]/));
+/** What the mark of a violation says, without its time. */
+export const reportOf = ({ what, details }: MarkNamed<'violation'>): Explained => ({
+  explanation: what,
+  explanationParts: details?.parts,
+});
+
+/** The texts of the tested system in a report. A report without parts, as earlier versions wrote it, counts as one such text. */
+export function quotesIn(report: Explained): string[] {
+  if (report.explanationParts === undefined) return [report.explanation];
+  return explanationOf(report).parts.flatMap((part) => (typeof part === 'string' ? [] : part.text));
+}
+
+/** All that may be the name of a key in a text of the tested system, which has no form that Labrys knows. */
+export const keysIn = (quotes: readonly string[]): ReadonlySet<unknown> =>
+  new Set(quotes.flatMap((quote) => quote.split(/[\s,"]/)));

@@ -12,7 +12,7 @@ import {
   string,
   type TypeOf,
 } from '../support/schema.ts';
-import { Anomaly, Key, MapLine, Verdict } from './verdict.ts';
+import { Anomaly, Key, MapLine, Part, Verdict } from './verdict.ts';
 
 /**
  * `violation`: a check found one. `pass`: all checks succeeded, and all evidence is present. `undecided`:
@@ -186,6 +186,11 @@ export const Result = record({
   verdict: RunVerdict,
   /** The result in one sentence, with the relevant names and numbers. After a violation, {@link extent} comes first. */
   sentence: string,
+  /**
+   * The sentence without the extent of a violation and without the caveat of a pass, divided into words and the transactions, keys and
+   * values that it mentions. Absent in the results of earlier versions.
+   */
+  statement: v.optional(list(Part)),
   /** Why the seed of a simulated run does not repeat it, with the first event that differs. The verdict still holds. */
   unrepeatable: v.optional(string),
   /** Present while the verdict is preliminary, and says why. It stays if Labrys is stopped before the confirmation. */
@@ -194,6 +199,11 @@ export const Result = record({
   extent: v.optional(string),
   /** Why the verdict is `undecided` or `could-not-run`. */
   reason: v.optional(string),
+  /**
+   * The kind of the reason: the run has failed, a check gave no result, a particular piece of evidence is missing, or too little has
+   * happened in general. Except for the last kind, the sentence includes the reason. Absent in the results of earlier versions.
+   */
+  reasonKind: v.optional(oneOf('run failed', 'check undecided', 'missing evidence', 'too little happened')),
   /** The anomaly to show, with its complete operations, so that it can be drawn without the history. */
   counterexample: v.optional(Counterexample),
   checks: list(Verdict),

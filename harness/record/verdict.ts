@@ -16,11 +16,25 @@ import {
 
 export const Key: Schema<knossos.Key> = v.union([string, number], 'text or a number');
 
+/** A part of a sentence: ordinary words, or something that it mentions. */
+export const Part: Schema<knossos.Part> = v.union(
+  [
+    string,
+    recordOf<knossos.Mention>({
+      kind: oneOf('transaction', 'key', 'value', 'answer', 'model', 'quote'),
+      text: string,
+      operation: v.optional(number),
+    }),
+  ],
+  'text or a mention',
+);
+
 export const Precedence = recordOf<knossos.Precedence>({
   from: number,
   to: number,
   kind: string,
   reason: string,
+  reasonParts: v.optional(list(Part)),
 });
 
 const PossibleStates = recordOf<knossos.PossibleStates>({
@@ -48,7 +62,9 @@ export const Anomaly = recordOf<knossos.Anomaly>({
     }),
   ),
   explanation: string,
+  explanationParts: v.optional(list(Part)),
   summary: v.optional(string),
+  summaryParts: v.optional(list(Part)),
   cycle: v.optional(list(Precedence)),
   chain: v.optional(
     list(
@@ -60,6 +76,7 @@ export const Anomaly = recordOf<knossos.Anomaly>({
       }),
     ),
   ),
+  rule: v.optional(string),
   forbiddenBy: v.optional(string),
 });
 
@@ -85,6 +102,7 @@ export const Verdict: Schema<knossos.Verdict> = recordOf<knossos.Verdict>({
   checker: string,
   valid: v.union([flag, v.literal('unknown')], 'true, false or unknown'),
   reason: v.optional(string),
+  reasonKind: v.optional(oneOf('malformed operation', 'unsupported operation')),
   disproves: v.optional(list(string)),
   anomalies: list(Anomaly),
   allowed: v.optional(list(Anomaly)),
@@ -101,5 +119,7 @@ export const MapLine = recordOf<knossos.MapLine>({
   promise: string,
   proof: oneOf('proven', 'refuted', 'unknown'),
   by: string,
+  k: v.optional(number),
+  deltaMs: v.optional(number),
   reason: v.optional(string),
 });

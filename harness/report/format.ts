@@ -62,21 +62,38 @@ export function formatValue(content: unknown, limit = 40): string {
 }
 
 /** Formats a list that was read from `key`, in about `limit` characters. */
-export type FormatList = (items: readonly unknown[], limit: number, key?: unknown) => string;
+export type FormatList = (
+  items: readonly unknown[],
+  limit: number,
+  key?: unknown,
+  hasCount?: boolean,
+) => string;
 
-const fromStart: FormatList = (items, limit) => formatList(items, limit);
+const fromStart: FormatList = (items, limit, _, hasCount) => formatList(items, limit, 0, hasCount);
 
 /** `[1 2 3]`, `[1 2 3 …] 1,204 in all`, and beginning at position `from`, `[… 16 17 18 …] 1,204 in all`. */
-export function formatList(items: readonly unknown[], limit: number, from: number = 0): string {
-  const shown: string[] = from > 0 ? ['…'] : [];
-  let length = 2 + 2 * shown.length;
+export function formatList(items: readonly unknown[], limit: number, from = 0, hasCount = true): string {
+  const fitting = fittingItems(items, limit, from);
+  const shown = [
+    ...(from > 0 ? ['…'] : []),
+    ...fitting,
+    ...(from + fitting.length < items.length ? ['…'] : []),
+  ];
+  const isWhole = from === 0 && fitting.length === items.length;
+  return `[${shown.join(' ')}]${isWhole || !hasCount ? '' : ` ${formatCount(items.length)} in all`}`;
+}
+
+/** The formatted items from position `from` on, as far as {@link formatList} has room for them. */
+export function fittingItems(items: readonly unknown[], limit: number, from = 0): string[] {
+  const fitting: string[] = [];
+  let length = from > 0 ? 4 : 2;
   for (const item of items.slice(from)) {
     const text = formatValue(item, limit);
     length += text.length + 1;
-    if (length > limit) return `[${[...shown, '…'].join(' ')}] ${formatCount(items.length)} in all`;
-    shown.push(text);
+    if (length > limit) break;
+    fitting.push(text);
   }
-  return from > 0 ? `[${shown.join(' ')}] ${formatCount(items.length)} in all` : `[${shown.join(' ')}]`;
+  return fitting;
 }
 
 /** Truncates to `limit` characters, the last of which is `…`. Empty if that would leave only the `…`. */
@@ -144,26 +161,55 @@ export function formatResponse(
   list: FormatList = fromStart,
   named: ReadonlySet<string> = new Set(),
 ): string {
-  const { f, key, outcome, output } = operation;
-  if (outcome === 'fail') return 'failed';
-  if (outcome === 'info') return 'no answer';
-  if (!revealsState(operation)) return 'ok';
+  const { f, key, output } = operation;
+  const status = statusOf(operation);
+  if (status !== undefined) return status;
   if (f === 'watch' && Array.isArray(output)) return formatEvents(output, Math.max(limit, 40), named);
-  const results =
-    logStepsOf(output)?.flatMap((step) => logResults(step, limit, named)) ??
-    microOperationsOf(output)?.flatMap((step) =>
-      step[0] === 'r' ? readOf(step, list) : step[0] === 'rp' ? formatValue(step[2], limit) : [],
-    );
+  const results = resultsOfSteps(output, limit, list, named);
   if (results !== undefined) {
     const room = Math.max(limit, 60);
-    const isNamed = (result: string): boolean => named.has(result.split(' = ')[0] as string);
-    const isLong = results.join(', ').length > room && results.some(isNamed);
-    return truncate((isLong ? elide(results, isNamed) : results).join(', ') || 'ok', room);
+    const texts = results.map(({ text }) => text);
+    const isNamed = (_: unknown, i: number): boolean => results[i]?.isNamed === true;
+    const isLong = texts.join(', ').length > room && texts.some(isNamed);
+    return truncate((isLong ? elide(texts, isNamed) : texts).join(', '), room);
   }
-  if (typeof output === 'boolean' && MAY_BE_REFUSED.has(f)) return output ? 'ok' : 'refused';
   if (typeof output === 'number' && (f === 'grant' || f === 'renew')) return `${output} ms`;
   if (!Array.isArray(output)) return formatValue(output, limit);
   return namedFields(f, output, limit) ?? list(output, limit, key);
+}
+
+/** The word for a response that has no value to show. */
+export function statusOf(operation: Completion): 'ok' | 'refused' | 'failed' | 'no answer' | undefined {
+  const { f, outcome, output } = operation;
+  if (outcome === 'fail') return 'failed';
+  if (outcome === 'info') return 'no answer';
+  if (typeof output === 'boolean' && MAY_BE_REFUSED.has(f)) return output ? 'ok' : 'refused';
+  const hasNoToken = f === 'acquire' && Array.isArray(output) && output.length === 2 && output[0] === null;
+  const hasNoResults = f !== 'watch' && resultsOfSteps(output, 0, () => '', new Set())?.length === 0;
+  return !revealsState(operation) || hasNoToken || hasNoResults ? 'ok' : undefined;
+}
+
+/** What a step of a transaction returned. It is named if its key is one of those to keep. */
+interface StepResult {
+  readonly text: string;
+  readonly isNamed?: boolean;
+}
+
+/** The results of a transaction's steps. `undefined` if the output is not that of a transaction. */
+function resultsOfSteps(
+  output: unknown,
+  limit: number,
+  list: FormatList,
+  named: ReadonlySet<string>,
+): readonly StepResult[] | undefined {
+  return (
+    logStepsOf(output)?.flatMap((step) => logResults(step, limit, named)) ??
+    microOperationsOf(output)?.flatMap((step) => {
+      if (step[0] === 'r')
+        return { text: readOf(step, list), isNamed: named.has(formatKey(step[1] as string)) };
+      return step[0] === 'rp' ? { text: formatValue(step[2], limit) } : [];
+    })
+  );
 }
 
 /** The events of a watch: `x = 1, y deleted`. Of many, those are kept whose text or key is in `named`. */
@@ -190,7 +236,7 @@ const MAY_BE_REFUSED: ReadonlySet<string> = new Set(['cas', 'acquire', 'use', 'r
 /** A response whose parts have names: `token 319`, `confirmed, 2 paid, 6 shipped`, `commit 5`. */
 function namedFields(f: string, output: readonly unknown[], limit: number): string | undefined {
   const [first, ...rest] = output.map((part) => formatValue(part, limit));
-  if (f === 'acquire' && output.length === 2) return output[0] === null ? 'ok' : `token ${first}`;
+  if (f === 'acquire' && output.length === 2) return `token ${first}`;
   if (f === 'owned' && Array.isArray(output[2]))
     return `${plural(output[2].length, 'key')} in epoch ${first}`;
   if (f === 'resize' && output.length === 4) return `${rest[0]} members, ${rest[1]} of ${rest[2]} keys moved`;
@@ -219,11 +265,11 @@ function logResults(
   [f, first, second]: LogStep,
   limit: number,
   named: ReadonlySet<string>,
-): readonly string[] {
+): readonly StepResult[] {
   if (f === 'send')
-    return Array.isArray(second) && second.length === 2 ? [`at ${formatValue(second[0], 12)}`] : [];
+    return Array.isArray(second) && second.length === 2 ? [{ text: `at ${formatValue(second[0], 12)}` }] : [];
   const polled = typeof first === 'object' && first !== null ? Object.entries(first) : [];
-  if (polled.length === 0) return ['nothing'];
+  if (polled.length === 0) return [{ text: 'nothing' }];
   return polled.map(([key, entries]) => {
     const pairs = Array.isArray(entries) ? (entries as readonly unknown[]) : [];
     const shown = pairs.map((pair) =>
@@ -232,9 +278,10 @@ function logResults(
         .map((part) => formatValue(part, 12))
         .join(':'),
     );
-    const keep = (pair: string, i: number): boolean =>
-      i === 0 || i === shown.length - 1 || named.has(pair.split(':')[0] as string);
-    return `${formatKey(key)} = [${(shown.join(' ').length > limit ? elide(shown, keep) : shown).join(' ')}]`;
+    const keep = (_: string, i: number): boolean =>
+      i === 0 || i === shown.length - 1 || named.has(formatValue([pairs[i]].flat()[0], 12));
+    const text = `${formatKey(key)} = [${(shown.join(' ').length > limit ? elide(shown, keep) : shown).join(' ')}]`;
+    return { text, isNamed: named.has(formatKey(key)) };
   });
 }
 

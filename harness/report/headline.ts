@@ -1,10 +1,11 @@
 import type { Verdict } from 'knossos-js';
-import { describeExtent } from 'knossos-js/results';
+import { describeExtent, adjectiveOf, GUARANTEE_TITLES } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { strongestSatisfied } from './consistency/satisfied.ts';
 import { formatCount, formatKey, formatName, joinWords, plural, nameOfSystem, systemName } from './format.ts';
+import { consistencyModels, strongestOf } from './consistency/models.ts';
 
 /** The verdict in a few words, for page titles, lists and the terminal. */
 export interface Headline {
@@ -15,6 +16,8 @@ export interface Headline {
   readonly subject: string;
   /** With the result: `toykv · register is linearizable`, `toykv · set: 20 % of acknowledged writes were lost (…)`. */
   readonly title: string;
+  /** The words that must follow a title which says that the system keeps a model. */
+  readonly limitation?: string;
 }
 
 export type Tone = 'good' | 'bad' | 'warn';
@@ -43,13 +46,14 @@ export function headline(plan: Plan, result: Result): Headline {
       // A user may give a property the name of a model.
       if (plan.requires?.hasProperties)
         return { glyph, subject, chip: 'All properties held', title: `${subject} passed all checks` };
-      const model = strongest(result);
-      if (model !== undefined)
+      const adjective = strongestAdjective(result);
+      if (adjective !== undefined)
         return {
           glyph,
           subject,
-          chip: capitalise(adjectiveOf(model)),
-          title: `${subject} is ${adjectiveOf(model)}`,
+          chip: capitalise(adjective),
+          title: `${subject} is ${adjective}`,
+          limitation: 'in everything this run observed',
         };
       const kept = keptBySessions(result);
       const title =
@@ -66,8 +70,9 @@ export function headline(plan: Plan, result: Result): Headline {
           title: `${subject}: “${formatName(property, 200)}” is violated`,
         };
       const check = formatName(result.counterexample?.checker ?? failedCheck(result) ?? 'unknown check', 60);
-      const [chip, verb] = isModel(check)
-        ? [`Not ${adjectiveOf(check)}`, `is not ${adjectiveOf(check)}`]
+      const adjective = adjectiveOf(check);
+      const [chip, verb] = adjective
+        ? [`Not ${adjective}`, `is not ${adjective}`]
         : [`Violation: ${check}`, `failed the check “${check}”`];
       const { extent } = result;
       return {
@@ -103,51 +108,52 @@ export function checkOutcomes(result: Result): CheckOutcome[] {
 }
 
 /** How widespread a violation is: `71 of 2,911 reads`, `at least 3 of 40 clients`, `2 anomalies`. Empty for other verdicts. */
-export function violationExtent({ valid, facts, anomalies, extents = [] }: Verdict): string {
-  if (valid !== false) return '';
-  const worst = extents.find((extent) => describeExtent(extent) !== undefined);
+export function violationExtent(verdict: Verdict): string {
+  if (verdict.valid !== false) return '';
+  const worst = verdict.extents?.find((extent) => describeExtent(extent) !== undefined);
   if (worst !== undefined)
     return `${worst.atLeast ? 'at least ' : ''}${formatCount(worst.affected)} of ${formatCount(worst.total)} ${formatName(worst.of, 40)}`;
+  const { count, text } = countAnomalies(verdict);
+  return count === 0 ? '' : text;
+}
+
+/** The number of keys with an anomaly if there are several keys, and otherwise the number of anomalies. */
+export function countAnomalies({ facts, anomalies }: Verdict): {
+  readonly count: number;
+  readonly of: 'keys' | 'anomalies';
+  /** `3 of 40 keys`, `2 anomalies`. */
+  readonly text: string;
+} {
   // A checker explains the anomalies of the first few keys only, but counts all keys.
   const explained = new Set(anomalies.flatMap(({ key }) => (key === undefined ? [] : [formatKey(key)])));
   const violated = facts['keys violated'] ?? explained.size;
   const total = facts['keys'];
   if (typeof violated === 'number' && violated > 0 && typeof total === 'number' && total > 1)
-    return `${formatCount(violated)} of ${plural(total, 'key')}`;
-  const n = typeof facts['anomalies'] === 'number' ? facts['anomalies'] : anomalies.length;
-  return n === 0 ? '' : plural(n, 'anomaly', 'anomalies');
+    return { count: violated, of: 'keys', text: `${formatCount(violated)} of ${plural(total, 'key')}` };
+  const count = typeof facts['anomalies'] === 'number' ? facts['anomalies'] : anomalies.length;
+  return { count, of: 'anomalies', text: plural(count, 'anomaly', 'anomalies') };
 }
 
 export function glyphOf(valid: boolean | 'unknown'): '✓' | '✗' | '?' {
   return valid === 'unknown' ? '?' : valid ? '✓' : '✗';
 }
 
-/** Consistency models that are adjectives (`is linearizable`), strongest first. Other checks have nouns as names. */
-const MODELS = ['strict serializable', 'linearizable', 'serializable', 'sequential', 'causal', 'weak causal'];
-
-const adjectiveOf = (model: string): string =>
-  model === 'causal' ? 'causally consistent' : model === 'weak causal' ? 'weakly causal' : model;
-
-function isModel(check: string): boolean {
-  return MODELS.includes(check) || /(able|sequential|causal|atomic)( consistent)?$/.test(check);
-}
-
-function strongest(result: Result): string | undefined {
-  const satisfied = new Set(
-    checkOutcomes(result).flatMap((check) => (check.valid === true ? [check.name] : [])),
+/** The adjective of the strongest satisfied model that has one: `linearizable`, `causally consistent`. */
+function strongestAdjective(result: Result): string | undefined {
+  const satisfied = checkOutcomes(result).flatMap(({ name, valid }) =>
+    valid === true && consistencyModels.has(name) && adjectiveOf(name) !== undefined ? name : [],
   );
-  return MODELS.find((model) => satisfied.has(model));
+  const [model] = strongestOf(satisfied);
+  return model && adjectiveOf(model);
 }
-
-const GUARANTEES = ['read your writes', 'monotonic reads', 'monotonic writes', 'writes follow reads'];
 
 /** The checked models of sessions whose names are nouns. */
 function keptBySessions({ checks }: Result): string[] {
   const checked = new Set(leaves(checks).map(({ checker }) => checker));
-  const guarantees = GUARANTEES.filter((name) => checked.has(name));
+  const guarantees = GUARANTEE_TITLES.filter((name) => checked.has(name));
   return [
     ...['causal memory', 'PRAM'].filter((name) => checked.has(name)),
-    ...(guarantees.length === GUARANTEES.length ? ['the four session guarantees'] : guarantees),
+    ...(guarantees.length === GUARANTEE_TITLES.length ? ['the four session guarantees'] : guarantees),
   ];
 }
 

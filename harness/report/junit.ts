@@ -139,8 +139,9 @@ export function caseName(command: string): string {
 function figure({ counterexample }: Result): Content {
   const proof = counterexample && proofOf(counterexample);
   const drawn = proof ? textFigure(proof, 110).map((line) => line.map(({ text }) => text).join('')) : [];
+  const steps = proof ? chainSentences(proof.counterexample) : [];
   const story = storyLines({ counterexample }).map(({ at, text }) => `${at.toFixed(3)} s  ${text}`);
-  return [...drawn, ...(proof ? chainSentences(proof.counterexample) : []), ...story].map((line) => [
+  return [...drawn, ...steps.map(({ label, text }) => `${label}${text}`), ...story].map((line) => [
     trusted('\n'),
     line,
   ]);

@@ -29,8 +29,8 @@ import { reportPage } from './page.ts';
 import { verdictBlock } from './terminal.ts';
 import { renderRun } from './report.ts';
 import { readRun } from './run-files.ts';
-import { NO_PROOF } from './verdict-sentence.ts';
 import { knownMark } from '../record/marks.ts';
+import { NO_PROOF } from '../record/statement.ts';
 
 const pages = new Map<SampleName, Promise<string>>();
 

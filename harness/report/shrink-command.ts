@@ -1,5 +1,6 @@
 import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
+import { argumentsOf, withCommand } from '../support/shell-words.ts';
 
 /**
  * The command that reduces a simulated violation to a few operations and faults. `undefined` for other runs, and for those
@@ -8,7 +9,7 @@ import type { Result } from '../record/result.ts';
 export function shrinkCommand({ runtime, reproduce }: Plan, result: Result): string | undefined {
   const canShrink =
     runtime === 'sim' && result.verdict === 'violation' && result.counterexample !== undefined;
-  if (!canShrink || !reproduce.includes('labrys test ') || reproduce.includes(' --only-operations'))
-    return undefined;
-  return result.recheck.replace('labrys check ', 'labrys shrink ');
+  const [, , command, ...words] = argumentsOf(reproduce);
+  if (!canShrink || command !== 'test' || words.includes('--only-operations')) return undefined;
+  return withCommand(result.recheck, 'shrink');
 }

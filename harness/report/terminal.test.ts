@@ -48,7 +48,10 @@ test('if a read returned a rejected write, a possible bug in the client is menti
   const { counterexample } = run.result;
   const explanation = 'Client 5 read x246 at 12.343 s and got 14, but the write of 14 was rejected (503).';
   const anomaly = { ...counterexample!.anomaly, kind: 'aborted read', explanation };
-  const result = { ...run.result, counterexample: { ...counterexample!, anomaly } };
+  const operations = counterexample!.operations.map((one) =>
+    one.f === 'write' ? { ...one, outcome: 'fail' as const } : one,
+  );
+  const result = { ...run.result, counterexample: { ...counterexample!, anomaly, operations } };
   expect(plain({ ...run, result }, 200)).toContain(advice);
 });
 

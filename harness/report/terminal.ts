@@ -28,6 +28,7 @@ import {
 } from './format.ts';
 import { localCommand } from '../support/hints.ts';
 import { lastOutputLines } from '../support/last-output.ts';
+import { NO_PROOF } from '../record/statement.ts';
 
 export interface BlockOptions {
   readonly colour: boolean;
@@ -69,7 +70,7 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
     ...[result.unconfirmed, result.unrepeatable].map((notice) =>
       notice === undefined ? [] : wrapped([{ text: escapeControls(notice), kind: 'plain' }], paint, width),
     ),
-    sentence(result, paint, width),
+    sentence(plan, result, paint, width),
     lastOutput(result),
     reports(result, paint, width),
     figure(result, paint, width),
@@ -100,14 +101,9 @@ const titleStyles: Record<Result['verdict'], Style> = {
 };
 
 function title(plan: Plan, result: Result, paint: Paint, width: number): string[] {
-  const { glyph, subject, title: text } = headline(plan, result);
+  const { glyph, title: text, limitation = '' } = headline(plan, result);
   const left = `${glyph} ${text}`;
-  const reason =
-    result.verdict !== 'pass'
-      ? (result.reason ?? '')
-      : text.startsWith(`${subject} is `)
-        ? 'in everything this run observed'
-        : '';
+  const reason = result.verdict === 'pass' ? limitation : (result.reason ?? '');
   const duration = result.metrics.seconds > 0 ? formatDuration(result.metrics.seconds) : '';
   const right = left.length + duration.length + 2 > width ? '' : duration;
   const room = width - left.length - right.length - 6;
@@ -120,13 +116,12 @@ function title(plan: Plan, result: Result, paint: Paint, width: number): string[
   ];
 }
 
-function sentence(result: Result, paint: Paint, width: number): string[] {
+function sentence(plan: Plan, result: Result, paint: Paint, width: number): string[] {
   const facts = furtherFacts(result, result.counterexample && proofOf(result.counterexample));
-  const parts = [
-    ...sentenceParts(result),
-    ...(facts.length > 0 ? [{ text: ` ${facts.join(' ')}`, kind: 'plain' } as const] : []),
-  ];
-  return wrapped(parts, paint, width);
+  // The sentence of a swarm has a caveat of its own.
+  const rest = result.verdict === 'pass' && plan.swarm === undefined ? [NO_PROOF] : facts;
+  const parts = rest.map((text): SentencePart => ({ text: ` ${text}`, kind: 'plain' }));
+  return wrapped([...sentenceParts(result), ...parts], paint, width);
 }
 
 /** Not wrapped, so that a stack trace keeps its form. */
@@ -190,10 +185,10 @@ function longestOrder({ counterexample }: Result, paint: Paint, width: number): 
 
 /** The steps of a causal chain in words, and what the model requires. */
 function chain({ counterexample }: Result, paint: Paint, width: number): string[] {
-  return (counterexample ? chainSentences(counterexample) : []).flatMap((text) => {
-    const indent = ' '.repeat(/^\d+\. /.exec(text)?.[0].length ?? 0);
-    return wrapped([{ text, kind: 'plain' }], paint, width - indent.length).map((line, i) =>
-      i === 0 ? line : `${indent}${line}`,
+  return (counterexample ? chainSentences(counterexample) : []).flatMap(({ label, text }) => {
+    const indent = ' '.repeat(label.length);
+    return wrapped([{ text: `${label}${text}`, kind: 'plain' }], paint, width - indent.length).map(
+      (line, i) => (i === 0 ? line : `${indent}${line}`),
     );
   });
 }
@@ -232,7 +227,7 @@ function story(result: Result, paint: Paint, width: number): string[] {
 const MOST_PROPERTIES = 20;
 
 function properties(
-  { properties: all = [], metrics, sentence: said }: Result,
+  { properties: all = [], metrics, counterexample }: Result,
   paint: Paint,
   width: number,
 ): string[] {
@@ -240,7 +235,7 @@ function properties(
   const lines = all.slice(0, MOST_PROPERTIES).flatMap((property) => {
     const { name, outcome, explanation } = property;
     const counts = propertyCounts(property, metrics.faults > 0);
-    const isNews = explanation !== undefined && !said.includes(explanation);
+    const isNews = explanation !== undefined && explanation !== counterexample?.anomaly.explanation;
     return [
       `  ${paint(styleOf[outcome], propertyGlyph(property))} ${formatName(name, 200)}: ${counts}`,
       ...(isNews
@@ -293,11 +288,13 @@ function versionLine({ versions: { system } }: Plan, { versions }: Result): stri
   return system === undefined ? [] : [`  The nodes ran version ${formatName(system, 80)}.`];
 }
 
+/** These names do not tell which variant of causal consistency they stand for. */
+const UNCLEAR_NAMES: ReadonlySet<string> = new Set(['causal', 'causal memory', 'weak causal', 'PRAM']);
+
 /** The weaker consistency models that hold after a violation. They tell lag from loss. */
 function stillSatisfied({ verdict, map = [] }: Result, paint: Paint, width: number): string[] {
-  // The name of a causal model does not tell which variant it is.
   const models = strongestSatisfied(map).map((model) =>
-    /causal|PRAM/.test(model) ? `${model} (${consistencyModels.get(model)?.meaning})` : model,
+    UNCLEAR_NAMES.has(model) ? `${model} (${consistencyModels.get(model)?.meaning})` : model,
   );
   if (verdict !== 'violation' || models.length === 0 || map.every(({ proof }) => proof === 'proven'))
     return [];

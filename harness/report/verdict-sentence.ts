@@ -1,10 +1,11 @@
-import type { Verdict } from 'knossos-js';
+import type { Verdict, Mention } from 'knossos-js';
 import { describeExtent, escapeControls } from 'knossos-js/results';
 import type { FaultInterval, Result } from '../record/result.ts';
-import { linkOf, proofOf, type Proof } from './counterexample/proof.ts';
+import { linkOf, type Proof } from './counterexample/proof.ts';
 import { leaves } from '../record/leaves.ts';
-import { capitalise, violationExtent } from './headline.ts';
-import { formatKey, formatName, formatDuration, formatValue, plural } from './format.ts';
+import { capitalise, countAnomalies } from './headline.ts';
+import { formatName, formatDuration, plural } from './format.ts';
+import { statementOf } from '../record/statement.ts';
 
 /** A part of the verdict sentence. All parts joined are the sentence. */
 export interface SentencePart {
@@ -13,48 +14,22 @@ export interface SentencePart {
   readonly kind: 'plain' | 'name' | 'wrong';
 }
 
-/** The end of the sentence of every pass. The page shows it separately, below the sentence. */
-export const NO_PROOF = 'This run found no violation. It does not prove that none exists.';
+const KINDS: Readonly<Record<Mention['kind'], SentencePart['kind']>> = {
+  key: 'name',
+  value: 'name',
+  answer: 'wrong',
+  transaction: 'plain',
+  model: 'plain',
+  quote: 'plain',
+};
 
-/** The verdict sentence without the extent. */
-function exampleOf({ sentence, extent }: Result): string {
-  return extent !== undefined && sentence.toLowerCase().startsWith(`${extent.toLowerCase()}. `)
-    ? sentence.slice(extent.length + 2)
-    : sentence;
-}
-
-/**
- * Splits the verdict sentence so that its keys and values can be highlighted. Without the extent of a violation, which
- * a title shows.
- */
+/** The statement of a result, with its keys and values to be highlighted. A title shows the extent of a violation. */
 export function sentenceParts(result: Result): SentencePart[] {
-  const sentence = escapeControls(exampleOf(result));
-  const proof = result.counterexample && proofOf(result.counterexample);
-  if (proof === undefined) return [{ text: sentence, kind: 'plain' }];
-  const wrong = formatValue(proof.impossible.output);
-  const names = new Set([
-    ...proof.operations.flatMap(({ key, input, output }) => [
-      formatKey(key),
-      formatValue(input),
-      formatValue(output),
-    ]),
-    wrong,
-  ]);
-  names.delete('');
-  names.delete('nothing');
-  const parts: SentencePart[] = [];
-  // Only after these words: the 5 in "got 5" is a value, the 5 in "client 5" is not.
-  for (const part of sentence.split(
-    /(?<=\b(?:got|of|read|returned|wrote|write|written|writing|value|key|add|added|element) )(\S+?)(?=[.,;:]?(?: |$))/,
-  )) {
-    const kind = !names.has(part)
-      ? 'plain'
-      : part === wrong && /(got|returned) $/.test(parts.at(-1)?.text ?? '')
-        ? 'wrong'
-        : 'name';
-    if (part !== '') parts.push({ text: part, kind });
-  }
-  return parts;
+  return statementOf(result).parts.map((part) =>
+    typeof part === 'string'
+      ? { text: escapeControls(part), kind: 'plain' }
+      : { text: escapeControls(part.text), kind: KINDS[part.kind] },
+  );
 }
 
 /** More would hide the example. */
@@ -98,7 +73,7 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
   const verdict = leaves(result.checks).find((one) => one.checker === checker && one.valid === false);
   sentences.push(...(verdict === undefined ? [] : otherExtents(verdict, result.extent)));
   // A client that reports an unknown outcome as a failure makes a correct system look wrong. It is the most common client bug.
-  if (/\b(rejected|failed)\b/.test(proof.counterexample.anomaly.explanation.replace(/ is unknown \(.*/s, '')))
+  if (proof.operations.some(({ outcome }) => outcome === 'fail'))
     sentences.push(
       'If the operation may have taken effect after all, the client must not throw NotApplied for it.',
     );
@@ -132,9 +107,9 @@ function otherExtents(verdict: Verdict, shown: string | undefined): string[] {
       .filter((phrase) => phrase !== shown)
       .slice(0, MOST_EXTENTS)
       .map((phrase) => `${capitalise(escapeControls(phrase))}.`);
-  const anomalies = violationExtent(verdict);
-  if (/^(1 |$)/.test(anomalies)) return [];
-  return [anomalies.includes('key') ? `${anomalies} show an anomaly.` : `${anomalies} in total.`];
+  const { count, of, text } = countAnomalies(verdict);
+  if (count < 2) return [];
+  return [of === 'keys' ? `${text} show an anomaly.` : `${text} in total.`];
 }
 
 /** `partition n1 | n2 n3`. Adds the fault's name unless its description begins with it. */

@@ -67,9 +67,9 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     const [first] = anomalies;
     if (first === undefined) return { valid, facts, reason };
     const { at, event } = logged[first.operations.at(-1) as number] as (typeof logged)[number];
-    recorder.mark('violation', first.explanation.replace(/\.$/, ''), {
+    recorder.mark('violation', first.explanation, {
       nodes: [event.node],
-      details: { check, kind: first.kind, since: Math.round(at * 1e9) },
+      details: { check, kind: first.kind, since: Math.round(at * 1e9), isSentence: true },
     });
     return undefined;
   });

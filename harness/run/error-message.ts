@@ -1,6 +1,7 @@
 import { LabrysError, NodeError } from '../errors.ts';
 import { errorLine } from '../support/inspect-error.ts';
 import { locatedMessage } from '../support/source-location.ts';
+import { withFullStop } from '../support/full-stop.ts';
 
 /** Format an error as sentences: the message, the relevant line of the node's output, and the hint. */
 export function errorMessage(error: Error): string {
@@ -17,8 +18,7 @@ export function errorMessage(error: Error): string {
 }
 
 function sentence(text: string): string {
-  const trimmed = text.trim();
-  return trimmed === '' || /[.!?]$/.test(trimmed) ? trimmed : `${trimmed}.`;
+  return withFullStop(text.trim());
 }
 
 const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

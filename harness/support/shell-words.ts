@@ -7,3 +7,9 @@ export const argumentsOf = (line: string): readonly string[] =>
   [...line.matchAll(/(?:[^\s'"\\]+|'[^']*'|"[^"]*"|\\.)+/gs)].map(([word]) =>
     word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/gs, '$1$2$3'),
   );
+
+/** A command line `npx labrys COMMAND …` with another command and the same arguments. An empty line stays empty. */
+export const withCommand = (line: string, command: string): string =>
+  argumentsOf(line)
+    .map((word, i) => (i === 2 ? command : quoted(word)))
+    .join(' ');

@@ -39,6 +39,7 @@ test('a failed diagnosis disables only the faults that need the capability', () 
   ] as const;
   expect(supportOf(slow, local, diagnoses)).toEqual({
     works: false,
+    lacks: 'shaping links',
     detail: 'shaping links: no C compiler. Install one',
   });
   expect(supportOf(kill, local, diagnoses).works).toBe(true);

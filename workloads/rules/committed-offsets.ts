@@ -7,6 +7,8 @@ import {
   subject,
   verdictFrom,
   defineChecker,
+  phrase,
+  printed,
 } from 'knossos-js/authoring';
 import type { Anomaly, Checker, Verdict, History, Operation, Operations } from 'knossos-js';
 
@@ -117,7 +119,7 @@ function skipped(
   const found = anomaly(
     'skipped entry',
     [...(commit ? [commit] : []), resume, read],
-    `${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${print(entries[to])} first, not ${print(entries[from])}, although ${known}.`,
+    phrase`${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${printed(entries[to])} first, not ${printed(entries[from])}, although ${known}.`,
   );
   return { ...found, impossible: resume.id };
 }

@@ -19,6 +19,9 @@ import {
   print,
   rowsByKey,
   withPossibleStates,
+  phrase,
+  asKey,
+  explained,
 } from 'knossos-js/authoring';
 import { verdictOn } from './verdict-on.ts';
 
@@ -115,7 +118,9 @@ function agreement({ key, decisions }: Instance, history: History): Anomaly | un
     kind: 'disagreement',
     key,
     operations: [first.id, other.id].toSorted((a, b) => a - b),
-    explanation: `Two values were decided for ${key}: ${describeDecision(first, history)}, and ${describeDecision(other, history)}.`,
+    ...explained(
+      phrase`Two values were decided for ${asKey(key)}: ${describeDecision(first, history)}, and ${describeDecision(other, history)}.`,
+    ),
   };
 }
 
@@ -136,7 +141,7 @@ function validity({ key, proposed, rejected, decisions }: Instance, history: His
       kind: 'decision without a proposal',
       key,
       operations: [...(proposalId === undefined ? [] : [proposalId]), decision.id].toSorted((a, b) => a - b),
-      explanation: `For ${key}, ${describeDecision(decision, history)}, ${reason}.`,
+      ...explained(phrase`For ${asKey(key)}, ${describeDecision(decision, history)}, ${reason}.`),
     };
   }
   return undefined;
@@ -154,7 +159,9 @@ function integrity({ key, decisions }: Instance, history: History): Anomaly | un
         kind: 'decided twice',
         key,
         operations: [earlier.id, decision.id],
-        explanation: `${decision.node} decided twice for ${key}: ${describeDecision(earlier, history)}, and ${describeDecision(decision, history)}.`,
+        ...explained(
+          phrase`${decision.node} decided twice for ${asKey(key)}: ${describeDecision(earlier, history)}, and ${describeDecision(decision, history)}.`,
+        ),
       };
   }
   return undefined;

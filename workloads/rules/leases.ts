@@ -8,6 +8,7 @@ import {
   subject,
   verdictFrom,
   defineChecker,
+  phrase,
 } from 'knossos-js/authoring';
 import type { Anomaly, Checker, Verdict, History, Key, Operation, Operations } from 'knossos-js';
 
@@ -80,7 +81,7 @@ function check(history: History, withinMs: number): Verdict {
       anomaly(
         kind,
         [...new Set([grant, renewal, operation])],
-        `${subject(renewal)} ${renewal === grant ? 'received' : 'renewed'} the lease of${keyPhrase(grant)} for ${duration(1e6 * (renewal.output as number))}${atTime(renewal.callTime)}, but ${how}${atTime(operation.returnTime)}.`,
+        phrase`${subject(renewal)} ${renewal === grant ? 'received' : 'renewed'} the lease of${keyPhrase(grant)} for ${duration(1e6 * (renewal.output as number))}${atTime(renewal.callTime)}, but ${how}${atTime(operation.returnTime)}.`,
       ),
     );
   };

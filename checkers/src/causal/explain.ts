@@ -8,6 +8,7 @@ import { stepsOf } from './chain/steps.ts';
 import { summaryOf } from './chain/summary.ts';
 import { type CausalStep, type OrderConstraints, findEdge } from './commit-order.ts';
 import type { WeakViolation } from './weak.ts';
+import { phrase, explanationOf, explained } from '../phrase.ts';
 
 const CAUSAL_RULE =
   'Causal consistency requires that a session sees every write that led to what it has read or written, or a newer one.';
@@ -142,15 +143,17 @@ function missedWrites(
 
 /** An anomaly that is no chain, such as a read of a value that was never written, without the names of transactions. */
 export function withSessionNames(txns: Transactions, anomaly: Anomaly): Anomaly {
-  const named = anomaly.operations.reduce(
-    (text, id) =>
-      text.replaceAll(
-        new RegExp(`(?<=^|\\s)T${id}(?=[ :])`, 'g'),
-        `operation ${id} of session ${txns.processes[txns.process[txns.operation.indexOf(id)]]}`,
-      ),
-    anomaly.explanation.replace('no transaction wrote', 'no operation wrote'),
-  );
-  return { ...anomaly, explanation: named.replaceAll(/(?<=^|\. )operation/g, 'Operation') };
+  const explanation = explanationOf(anomaly);
+  const named = explanation.withMentions((mention, index) => {
+    const { kind, operation: id } = mention;
+    if (kind !== 'transaction') return mention;
+    if (id === undefined) return 'no operation';
+    const session = txns.processes[txns.process[txns.operation.indexOf(id)]];
+    const before = explanation.parts[index - 1] ?? '. ';
+    const startsSentence = typeof before === 'string' && before.endsWith('. ');
+    return `${startsSentence ? 'Operation' : 'operation'} ${id} of session ${session}`;
+  });
+  return { ...anomaly, ...explained(named) };
 }
 
 const isCausalModel = (model: ChainModel): boolean => model === 'CC' || model === 'CCv' || model === 'CM';
@@ -172,8 +175,8 @@ function anomalyOf(base: CausalBase, model: ChainModel, contradiction: Contradic
     ...(last && missed.length === 1 && { key: txns.keys[txns.key[last.micro]] }),
     operations: chain.map(({ operation }) => operation),
     impossible: txns.operation[last ? readerOf(last) : earlier[0]],
-    explanation: `${summary} ${rule}`,
-    summary,
+    ...explained(phrase`${summary} ${rule}`, summary),
+    rule,
     chain,
   };
 }

@@ -12,6 +12,8 @@ import { behaviourOf } from './models/named.ts';
 import { fromOlderValue } from './possible-states.ts';
 import { deadEnd, refutationOf, type DeadEnd, type Refutation } from './refutation.ts';
 import type { Moment } from './sweep.ts';
+import { keyPhrase } from '../phrases.ts';
+import { phrase, joinPhrases, withRemark, explained } from '../phrase.ts';
 
 /** What an explanation may cost. */
 interface Effort {
@@ -46,12 +48,18 @@ export function anomalyOf<Ops extends Operations>(
     ...common,
     operations,
     ...(impossible !== undefined && { impossible }),
-    explanation:
-      (impossible === undefined
-        ? ''
-        : `${operationPhrase(history.operation(impossible))}, which is impossible. `) +
-      `No order of ${operations.length === 1 ? 'this operation' : `these ${operations.length} operations`}${key < 0 ? '' : ` on ${common.key}`} ` +
-      'is legal and respects real time. Time ran out before the set could be minimised.',
+    ...explained(
+      joinPhrases(
+        [
+          impossible === undefined
+            ? ''
+            : phrase`${operationPhrase(history.operation(impossible))}, which is impossible. `,
+          phrase`No order of ${operations.length === 1 ? 'this operation' : `these ${operations.length} operations`}${keyPhrase({ key: common.key }, 'on')} `,
+          'is legal and respects real time. Time ran out before the set could be minimised.',
+        ],
+        '',
+      ),
+    ),
   });
   // Closed evidence is illegal on its own, and smaller than the key's history.
   const ids = closed ? evidence : rows;
@@ -79,8 +87,7 @@ export function anomalyOf<Ops extends Operations>(
     if (!shown) return unminimised(evidence, blockedAt);
     return {
       ...common,
-      ...shown,
-      ...(!refutation.isMinimal && { explanation: `${shown.explanation} Fewer operations may suffice.` }),
+      ...(refutation.isMinimal ? shown : withRemark(shown, 'Fewer operations may suffice.')),
       since: found.sweep.edges[refutation.since].at,
       longestOrder: longestOrder(found, rows),
     };
@@ -128,5 +135,5 @@ function described<Ops extends Operations>(
   const others = operations.filter((id) => id !== impossible).map((id) => history.operation(id));
   const [state] = sweep.states.members((moments.get(end) as Moment).configurations[0].state);
   const explanation = explainAnswer(history.operation(impossible), others, model, state, canBe);
-  return { operations, impossible, explanation, canBe };
+  return { operations, impossible, ...explained(explanation), canBe };
 }

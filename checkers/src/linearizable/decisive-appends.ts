@@ -3,6 +3,7 @@ import type { History, Operation } from '../history.ts';
 import { atTime, clientName, keyPhrase, subject, timeApart } from '../phrases.ts';
 import { groupBy } from '../tools/groups.ts';
 import { print } from './models/print.ts';
+import { phrase, explanationOf, explained, type Words, type Explained } from '../phrase.ts';
 
 /** A read of a list, with its entries as text. */
 interface ListRead {
@@ -13,9 +14,8 @@ interface ListRead {
 /** The appends of each entry. */
 type Appends = ReadonlyMap<string, readonly Operation[]>;
 
-interface Contradiction {
+interface Contradiction extends Explained {
   readonly operations: readonly Operation[];
-  readonly explanation: string;
 }
 
 /**
@@ -40,13 +40,13 @@ export function withDecisiveAppends(anomaly: Anomaly, history: History): Anomaly
     ...reads.flatMap((one) => againstRealTime(one, appends) ?? []),
   ];
   if (found === undefined || found.operations.length >= operations.length) return anomaly;
-  const { summary: _, impossible: __, canBe: ___, ...rest } = anomaly;
+  const { summary: _, summaryParts: __, impossible: ___, canBe: ____, ...rest } = anomaly;
   const ids = found.operations.map(({ id }) => id).toSorted((a, b) => a - b);
-  return { ...rest, operations: ids, explanation: found.explanation };
+  return { ...rest, operations: ids, ...explained(explanationOf(found)) };
 }
 
-const readPhrase = (read: Operation): string =>
-  `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)}`;
+const readPhrase = (read: Operation): Words =>
+  phrase`${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)}`;
 
 function repeatedEntry({ read, entries }: ListRead, appends: Appends): Contradiction | undefined {
   const positions = new Map<string, number>();
@@ -55,7 +55,9 @@ function repeatedEntry({ read, entries }: ListRead, appends: Appends): Contradic
     if (positions.has(entry) && own.length === 1)
       return {
         operations: [...own, read],
-        explanation: `${readPhrase(read)} and found ${entry} twice, at positions ${positions.get(entry)} and ${position}, although it was appended once.`,
+        ...explained(
+          phrase`${readPhrase(read)} and found ${entry} twice, at positions ${positions.get(entry)} and ${position}, although it was appended once.`,
+        ),
       };
     positions.set(entry, position);
   }
@@ -71,7 +73,9 @@ function disagreement(one: ListRead, other: ListRead, appends: Appends): Contrad
   const what = found === undefined ? `no entry` : found;
   return {
     operations: [one.read, other.read, ...[had, found].flatMap((entry) => appends.get(entry ?? '') ?? [])],
-    explanation: `${readPhrase(other.read)} and found ${what} at position ${position}, where ${clientName(one.read)} found ${had}${atTime(one.read.callTime)}.`,
+    ...explained(
+      phrase`${readPhrase(other.read)} and found ${what} at position ${position}, where ${clientName(one.read)} found ${had}${atTime(one.read.callTime)}.`,
+    ),
   };
 }
 
@@ -85,7 +89,9 @@ function againstRealTime({ read, entries }: ListRead, appends: Appends): Contrad
   if (missing)
     return {
       operations: [missing.append, read],
-      explanation: `${readPhrase(read)} without ${missing.entry}, although ${clientName(missing.append)} had appended it ${timeApart(read.callTime - missing.append.returnTime, 'earlier')}.`,
+      ...explained(
+        phrase`${readPhrase(read)} without ${missing.entry}, although ${clientName(missing.append)} had appended it ${timeApart(read.callTime - missing.append.returnTime, 'earlier')}.`,
+      ),
     };
   // From the end of the list: of the entries after this one, and those that the read lacks, the one that was acknowledged first.
   let first: (typeof once)[number] | undefined;
@@ -93,7 +99,9 @@ function againstRealTime({ read, entries }: ListRead, appends: Appends): Contrad
     if (first && later.position < Infinity && first.append.return < later.append.call)
       return {
         operations: [first.append, later.append, read],
-        explanation: `${readPhrase(read)} and found ${later.entry} ${first.position < Infinity ? 'before' : 'without'} ${first.entry}, although the append of ${first.entry} had completed before that of ${later.entry} began.`,
+        ...explained(
+          phrase`${readPhrase(read)} and found ${later.entry} ${first.position < Infinity ? 'before' : 'without'} ${first.entry}, although the append of ${first.entry} had completed before that of ${later.entry} began.`,
+        ),
       };
     if (first === undefined || later.append.return < first.append.return) first = later;
   }

@@ -5,9 +5,10 @@ import type { Explanation } from './judgement.ts';
 import { behaviourOf } from './models/named.ts';
 import { print } from './models/print.ts';
 import { anyHistory } from '../history/table.ts';
-import { timeApart, atTime, keyPhrase, clientName, subject, writeOf } from '../phrases.ts';
+import { timeApart, atTime, keyPhrase, clientName, subject, writeOf, printed } from '../phrases.ts';
 import { READ, registerSteps, CAS_OK, CAS_UNKNOWN, WRITE } from './register/steps.ts';
 import { explainContainer } from './container/explain-container.ts';
+import { phrase, joinPhrases, asValue, asAnswer, explained, type Words } from '../phrase.ts';
 
 /**
  * Names and describes the violation that a counterexample shows. The description states only observations:
@@ -42,7 +43,9 @@ function explainStaleList(set: readonly Operation[]): Explanation | undefined {
       return {
         kind: 'not linearizable',
         impossible: read.id,
-        explanation: `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} without ${print(missing.input)}, although ${missing.process === read.process ? 'it' : clientName(missing)} had appended it ${timeApart(read.callTime - missing.returnTime, 'earlier')}.`,
+        ...explained(
+          phrase`${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} without ${printed(missing.input)}, although ${missing.process === read.process ? 'it' : clientName(missing)} had appended it ${timeApart(read.callTime - missing.returnTime, 'earlier')}.`,
+        ),
       };
   }
   return undefined;
@@ -64,7 +67,7 @@ export function explainAnswer<Ops extends Operations, State>(
   model: Model<Ops, State>,
   state: State,
   canBe: readonly PossibleStates[],
-): string {
+): Words {
   const { states, count: possible } = canBe[canBe.length - 2];
   const listed = shortened(possible <= 3 ? states.join(' or ') : states[0]);
   // Beside the result of a read, the state says enough.
@@ -72,16 +75,16 @@ export function explainAnswer<Ops extends Operations, State>(
     model.explain && !(op.f === 'read' && model.describe)
       ? `: ${model.explain(state, op)}${possible > 1 ? `, and none of the ${possible} possible states allows it` : ''}`
       : `, which is impossible in ${possible <= 3 ? 'the state' : `all ${possible} possible states, such as`} ${listed}`;
-  const answer = `${operationPhrase(op)}${why}.`;
+  const answer = phrase`${operationPhrase(op)}${why}.`;
   if (others.length === 0) return answer;
-  if (others.length > 1) return `${answer} No order of these ${others.length + 1} operations is legal.`;
+  if (others.length > 1) return phrase`${answer} No order of these ${others.length + 1} operations is legal.`;
   const [other] = others;
   const when =
     other.return < op.call
       ? `had completed ${timeApart(op.callTime - other.returnTime, 'earlier')}`
       : 'overlapped it';
   const change = canBe.findLast(({ operation }) => operation === other.id)?.change;
-  return `${answer} ${subject(other)}’s ${shortened(callAndAnswer(other))} ${when}${change === undefined ? '' : ` (${shortened(change)})`}.`;
+  return phrase`${answer} ${subject(other)}’s ${shortened(callAndAnswer(other))} ${when}${change === undefined ? '' : ` (${shortened(change)})`}.`;
 }
 
 function shortened(text: string): string {
@@ -112,7 +115,9 @@ function explainRegister(
       return {
         kind: 'read from the future',
         impossible: op.id,
-        explanation: `${readPhrase(op, read)}, which had not been written yet: the ${writeOf(first.op, read)} began ${timeApart(first.op.callTime - op.returnTime, 'later')}.`,
+        ...explained(
+          phrase`${readPhrase(op, read)}, which had not been written yet: the ${writeOf(first.op, read)} began ${timeApart(first.op.callTime - op.returnTime, 'later')}.`,
+        ),
       };
   }
   if (accesses.some(({ op }) => op.f === 'acquire'))
@@ -128,7 +133,9 @@ function explainRegister(
       return {
         kind: 'lost update',
         impossible: (first.op.return > other.op.return ? first : other).op.id,
-        explanation: `${subject(first.op)} and ${clientName(other.op)} both replaced ${first.read}${keyPhrase(first.op, 'on')}, by ${first.written} and ${other.written}, although it was written only once.`,
+        ...explained(
+          phrase`${subject(first.op)} and ${clientName(other.op)} both replaced ${asValue(first.read)}${keyPhrase(first.op, 'on')}, by ${asValue(first.written)} and ${asValue(other.written)}, although it was written only once.`,
+        ),
       };
   }
   // In a large set, no two operations are the cause.
@@ -165,13 +172,17 @@ function describeUnwritten(
     return {
       kind: 'aborted read',
       impossible: op.id,
-      explanation: `${readPhrase(op, read)}, but the ${writeOf(other, read)} was ${refused ? 'refused' : 'rejected'}${why}.`,
+      ...explained(
+        phrase`${readPhrase(op, read)}, but the ${writeOf(other, read)} was ${refused ? 'refused' : 'rejected'}${why}.`,
+      ),
     };
   }
   return {
     kind: 'never written',
     impossible: op.id,
-    explanation: `${readPhrase(op, read)}, which was never written: this history contains no write of ${read}.`,
+    ...explained(
+      phrase`${readPhrase(op, read)}, which was never written: this history contains no write of ${asValue(read)}.`,
+    ),
   };
 }
 
@@ -202,24 +213,31 @@ function describeStaleRead(
   if (!newer) return undefined;
   const value = newer.written ?? newer.read;
   const timeBefore = timeApart(op.callTime - newer.op.returnTime, 'earlier');
-  const observation = read === start ? `${readPhrase(op, read)}, the initial value` : readPhrase(op, read);
+  const observation =
+    read === start ? phrase`${readPhrase(op, read)}, the initial value` : readPhrase(op, read);
   if (newer.written === undefined)
     return {
       kind: 'stale read',
       impossible: op.id,
-      explanation: `${observation}, although ${timeBefore} ${newer.op.process === op.process ? 'it' : clientName(newer.op)} had already read ${value}.`,
+      ...explained(
+        phrase`${observation}, although ${timeBefore} ${newer.op.process === op.process ? 'it' : clientName(newer.op)} had already read ${asValue(value)}.`,
+      ),
     };
   const readsWithoutIt = readsMissing(newer.op, history, actions, initial);
   if (readsWithoutIt > 1)
     return {
       kind: 'lost write',
       impossible: op.id,
-      explanation: `The ${writeOf(newer.op, value)} was acknowledged${atTime(newer.op.returnTime)}; none of the ${readsWithoutIt} later reads${keyPhrase(op, 'of')} ever returned ${value} or anything newer.`,
+      ...explained(
+        phrase`The ${writeOf(newer.op, value)} was acknowledged${atTime(newer.op.returnTime)}; none of the ${readsWithoutIt} later reads${keyPhrase(op, 'of')} ever returned ${asValue(value)} or anything newer.`,
+      ),
     };
   return {
     kind: 'stale read',
     impossible: op.id,
-    explanation: `${observation}, although ${clientName(newer.op)}’s ${writeOf(newer.op, value)} had completed ${timeBefore}.`,
+    ...explained(
+      phrase`${observation}, although ${clientName(newer.op)}’s ${writeOf(newer.op, value)} had completed ${timeBefore}.`,
+    ),
   };
 }
 
@@ -257,25 +275,31 @@ function describeLockViolation(accesses: readonly Access[]): Explanation {
     return {
       kind: 'released twice',
       impossible: (last ?? before ?? accesses[0].op).id,
-      explanation:
+      ...explained(
         before && last
-          ? `${subject(last)} released${keyPhrase(last)}${atTime(last.returnTime)}, although ${before.process === last.process ? 'it' : clientName(before)} had released it${atTime(before.returnTime)} and it had not been acquired since.`
-          : `A release succeeded although nothing was held: ${accesses.map(({ op }) => operationPhrase(op)).join('; ')}.`,
+          ? phrase`${subject(last)} released${keyPhrase(last)}${atTime(last.returnTime)}, although ${before.process === last.process ? 'it' : clientName(before)} had released it${atTime(before.returnTime)} and it had not been acquired since.`
+          : phrase`A release succeeded although nothing was held: ${joinPhrases(
+              accesses.map(({ op }) => operationPhrase(op)),
+              '; ',
+            )}.`,
+      ),
     };
   }
   return {
     kind: 'mutual exclusion',
     impossible: second.id,
-    explanation: `${subject(second)} acquired${keyPhrase(second)}${atTime(second.returnTime)} although ${clientName(first)}, which had acquired it${atTime(first.returnTime)}, had not released it.`,
+    ...explained(
+      phrase`${subject(second)} acquired${keyPhrase(second)}${atTime(second.returnTime)} although ${clientName(first)}, which had acquired it${atTime(first.returnTime)}, had not released it.`,
+    ),
   };
 }
 
-function readPhrase(op: Operation, read: string): string {
+function readPhrase(op: Operation, read: string): Words {
   const verb =
     op.output === false || op.f === 'read'
-      ? `read${keyPhrase(op)}${atTime(op.callTime)} and got ${read}`
-      : `did ${op.f} ${print(op.input)}${keyPhrase(op, 'on')}${atTime(op.callTime)} and found ${read}`;
-  return `${subject(op)} ${verb}`;
+      ? phrase`read${keyPhrase(op)}${atTime(op.callTime)} and got ${asAnswer(read)}`
+      : phrase`did ${op.f} ${printed(op.input)}${keyPhrase(op, 'on')}${atTime(op.callTime)} and found ${asAnswer(read)}`;
+  return phrase`${subject(op)} ${verb}`;
 }
 
 /** `reserve 3 → true` */
@@ -284,9 +308,9 @@ function callAndAnswer({ f, input, output, outcome }: Operation): string {
 }
 
 /** `Client 1 did reserve 3 → true on x at 1.250 s` */
-export function operationPhrase(op: Operation): string {
+export function operationPhrase(op: Operation): Words {
   const done = callAndAnswer(op);
   return op.f === 'read' && op.input === undefined
-    ? `${subject(op)} read${keyPhrase(op)}${atTime(op.callTime)}${op.outcome === 'ok' ? ` and got ${print(op.output)}` : ''}`
-    : `${subject(op)} did ${done}${done === op.f ? keyPhrase(op) : keyPhrase(op, 'on')}${atTime(op.callTime)}`;
+    ? phrase`${subject(op)} read${keyPhrase(op)}${atTime(op.callTime)}${op.outcome === 'ok' ? phrase` and got ${asAnswer(print(op.output))}` : ''}`
+    : phrase`${subject(op)} did ${done}${done === op.f ? keyPhrase(op) : keyPhrase(op, 'on')}${atTime(op.callTime)}`;
 }

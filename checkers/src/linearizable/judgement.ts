@@ -1,5 +1,6 @@
 import type { History, Operations } from '../history.ts';
 import type { SearchResult } from './search.ts';
+import type { Explained } from '../phrase.ts';
 
 /** The result for one object. Rows are those of its history. */
 export type Judgement = {
@@ -43,9 +44,8 @@ export function judgementOf<Ops extends Operations>(
 }
 
 /** The name of a violation in the literature, and its description in a sentence. */
-export interface Explanation {
+export interface Explanation extends Explained {
   readonly kind: string;
-  readonly explanation: string;
   /** The id of the operation that the sentence calls wrong. */
   readonly impossible: number;
 }

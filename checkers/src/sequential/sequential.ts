@@ -17,6 +17,7 @@ import { mayHaveOpenReads } from '../sources/judge-sources.ts';
 import { bySources } from './by-sources.ts';
 import { searchFrontiers, withoutInterleaving } from './frontiers.ts';
 import { OF_SESSIONS } from '../transactions/supported-steps.ts';
+import { phrase, explained, withMentions } from '../phrase.ts';
 
 /**
  * Checks reads, writes and compare-and-sets of registers for sequential consistency (Lamport, 1979): some
@@ -102,7 +103,9 @@ function byFrontiers(
     {
       kind: 'not sequential',
       operations: members.map((t) => txns.operation[t]),
-      explanation: `${members.length <= DESCRIBED_MAX ? `${describeAll(txns, members)}. ` : ''}In every interleaving of the processes, some read returns a different value.`,
+      ...explained(
+        phrase`${members.length <= DESCRIBED_MAX ? phrase`${describeAll(txns, members)}. ` : ''}In every interleaving of the processes, some read returns a different value.`,
+      ),
     },
   ];
   return verdictFrom('sequential', {
@@ -112,17 +115,14 @@ function byFrontiers(
 }
 
 function withSequentialWording(anomaly: Anomaly, { processes }: Transactions): Anomaly {
-  const reworded = (text: string): string =>
-    text.replace('strong session serializable', 'sequentially consistent');
   return {
-    ...anomaly,
-    explanation: reworded(anomaly.explanation),
-    ...(anomaly.summary !== undefined && { summary: reworded(anomaly.summary) }),
+    ...withMentions(anomaly, (mention) => (mention.kind === 'model' ? 'sequentially consistent' : mention)),
     // Without a certain cycle, Adya's name says nothing.
     ...(!anomaly.cycle &&
       /^(G2|not sequential)/.test(anomaly.kind) && {
         kind: 'not sequential',
         summary: `No single order of all operations explains the reads of ${count(processes.length, 'client')}.`,
+        summaryParts: undefined,
       }),
   };
 }

@@ -13,6 +13,7 @@ import {
   type Transactions,
 } from '../transactions/columns.ts';
 import { EXPLAINED_PER_KIND } from '../verdict-from.ts';
+import { phrase, explained } from '../phrase.ts';
 
 /** How many reads show a mistake, and the anomalies of the first few. */
 export interface WrongReads {
@@ -62,15 +63,20 @@ function futureRead(txns: Transactions, read: number, write: number): Anomaly {
   const key = txns.keys[txns.key[read]];
   const [result, update] =
     txns.kind[read] === LIST
-      ? [`found ${valueName(txns, txns.value[write])} in ${keyName(txns, txns.key[read])}`, 'appended it']
+      ? [
+          phrase`found ${valueName(txns, txns.value[write])} in ${keyName(txns, txns.key[read])}`,
+          'appended it',
+        ]
       : [readPhrase(txns, read), writePhrase(txns, write)];
-  const summary = `Session ${sessionOf(reader)} ${result}, but the operation in which session ${sessionOf(writer)} ${update} began only after that read had ended.`;
+  const summary = phrase`Session ${sessionOf(reader)} ${result}, but the operation in which session ${sessionOf(writer)} ${update} began only after that read had ended.`;
   return {
     kind: 'future read',
     key: txns.listParts?.get(key)?.list ?? key,
     operations: [txns.operation[reader], txns.operation[writer]],
     impossible: txns.operation[reader],
-    summary,
-    explanation: `${summary} If the times in this history come from clocks that disagree, check it without them.`,
+    ...explained(
+      phrase`${summary} If the times in this history come from clocks that disagree, check it without them.`,
+      summary,
+    ),
   };
 }

@@ -21,6 +21,7 @@ import { INITIAL, nodeOf, READ, WRITE, type Transactions } from '../transactions
 import { precedesLaterOnes } from '../transactions/graph/order-edges.ts';
 import type { WrongReads } from './future-reads.ts';
 import { REQUIREMENTS } from './guarantees.ts';
+import { phrase, explained } from '../phrase.ts';
 
 /** The guarantees that require a session to know a write of the key that it reads. */
 export type KnowingGuarantee = 'read your writes' | 'monotonic reads';
@@ -186,7 +187,7 @@ function replacedRead(
     source === INITIAL
       ? ''
       : `, and ${node} accepted that update after it had ${shownBy === undefined ? 'acknowledged' : 'returned the result of'} the one in which session ${sessionOf(source)} ${writePhrase(txns, source)}`;
-  const summary = `Session ${sessionOf(read)} ${readPhrase(txns, read, 'the older value ')}, although ${knowledge}${order}.`;
+  const summary = phrase`Session ${sessionOf(read)} ${readPhrase(txns, read, 'the older value ')}, although ${knowledge}${order}.`;
   const steps = replacements
     .slice(0, MOST_SOURCES)
     .flatMap((each) => [each.source, each.shownBy ?? INITIAL, each.by.write, each.by.through]);
@@ -196,7 +197,6 @@ function replacedRead(
     key: txns.listParts?.get(key)?.list ?? key,
     operations: [...new Set([...steps.filter((m) => m >= 0), read].map(idOf))].toSorted((a, b) => a - b),
     impossible: idOf(read),
-    summary,
-    explanation: `${summary} ${REQUIREMENTS[guarantee]}`,
+    ...explained(phrase`${summary} ${REQUIREMENTS[guarantee]}`, summary),
   };
 }

@@ -22,6 +22,7 @@ import { checkSessionModel } from './session-model.ts';
 import { withRollbacks } from './rollbacks.ts';
 import { Suspects } from './suspects.ts';
 import { findViolation } from './violation.ts';
+import { withRemark } from '../phrase.ts';
 
 export type Guarantee = SessionGuarantee | 'PRAM';
 
@@ -198,7 +199,7 @@ function checkTogether(suspects: Suspects, guarantees: readonly SessionGuarantee
     if (others.length > 0 && find(shown, others)) needed = others;
   }
   const broken = `The store cannot have kept ${needed.length === 2 ? 'both' : 'all of'} ${joinNames(needed.map((each) => `“${each}”`))}.`;
-  const anomalies = [{ ...anomaly, explanation: `${anomaly.explanation} ${broken}` }];
+  const anomalies = [withRemark(anomaly, broken)];
   return verdictFrom(TOGETHER, {
     anomalies,
     disproves: ['causal', 'causal memory'],

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { causal } from '../causal/causal.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
-import { withWeaker, type RegisterPromise } from '../registers/map/inferred.ts';
 import { sequential } from '../sequential/sequential.ts';
 import { SESSION_GUARANTEES, type SessionGuarantee } from '../sessions/guarantees.ts';
 import { sessions } from '../sessions/sessions.ts';
@@ -26,6 +25,7 @@ import {
   smallHistories,
   type SmallOperation,
 } from './testing/small-histories.ts';
+import { withWeaker, type RegisterPromise } from '../model-order.ts';
 
 /** A checker, and the definitions that must all hold for a pass. */
 type Model = readonly [Checker, ...Definition[]];

@@ -10,6 +10,7 @@ import { selectTransactions } from '../transactions/select.ts';
 import { hasLists } from '../transactions/verdict.ts';
 import { verdictFrom } from '../verdict-from.ts';
 import { hasFewValues, implied, type Names } from './linearizable.ts';
+import { phrase, explained } from '../phrase.ts';
 
 interface Model extends Names {
   /** Whether all sessions have the same order of writes. */
@@ -61,7 +62,9 @@ export function byInterleavings(
         kind: 'conflicting orders',
         key: txns.keys[k],
         operations: members.map((t) => register.operation[t]),
-        explanation: `No single order of the writes to ${keyName(txns, k)} explains these reads, whichever write of its value each of them returned. Causal consistency requires that all sessions see the writes to a key in one order, which respects the order of each session.`,
+        ...explained(
+          phrase`No single order of the writes to ${keyName(txns, k)} explains these reads, whichever write of its value each of them returned. Causal consistency requires that all sessions see the writes to a key in one order, which respects the order of each session.`,
+        ),
       },
     ];
     const extents = extentOfExamples(anomalies, txns.length, 'operations');

@@ -17,6 +17,7 @@ import { OpenReads, UNDECIDED } from './open-reads.ts';
 import { partOf } from './part.ts';
 import { refutation } from './refutation.ts';
 import { judgeRepeatedElements } from './repeated-elements.ts';
+import { withRemark } from '../phrase.ts';
 
 /** A model that ignores real time, and that a part of a history satisfies if the whole does. */
 export interface ModelOfUniqueValues {
@@ -72,9 +73,7 @@ function withRefusalsExplained(verdict: Verdict, txns: Transactions): Verdict {
   );
   const note = 'A compare-and-set that was refused counts as a read of another value than it expected.';
   const anomalies = verdict.anomalies.map((anomaly) =>
-    anomaly.operations.some((id) => refused.has(id))
-      ? { ...anomaly, explanation: `${anomaly.explanation} ${note}` }
-      : anomaly,
+    anomaly.operations.some((id) => refused.has(id)) ? withRemark(anomaly, note) : anomaly,
   );
   return { ...verdict, anomalies };
 }

@@ -2,7 +2,7 @@ import type { Key } from '../history.ts';
 import { grouped, membersOf } from '../tools/groups.ts';
 import type { Budget } from '../tools/budget.ts';
 import { PairMap } from '../tools/pair-map.ts';
-import { keyName, valueName } from '../transactions/anomaly-phrases.ts';
+import { valueText } from '../transactions/anomaly-phrases.ts';
 import {
   APPEND,
   INITIAL,
@@ -148,12 +148,12 @@ class Registers {
   }
 
   #name(v: number): string {
-    return valueName(this.#txns, v);
+    return valueText(this.#txns, v);
   }
 
   #key(v: number, part: string, next?: number): number {
     const list = this.#txns.versionKey[v];
-    const name = `${keyName(this.#txns, list)} (${part})`;
+    const name = `${this.#txns.keys[list]} (${part})`;
     const elements = (next === undefined ? [v] : [v, next]).map((each) => this.#name(each));
     this.listParts.set(name, { list: this.#txns.keys[list], elements });
     return this.keys.push(name) - 1;

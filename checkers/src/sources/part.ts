@@ -1,6 +1,6 @@
 import { FAIL, OK } from '../history/outcome-codes.ts';
 import { numberIn } from '../tools/groups.ts';
-import { valueName } from '../transactions/anomaly-phrases.ts';
+import { valueText } from '../transactions/anomaly-phrases.ts';
 import { densePositions } from '../transactions/builder.ts';
 import {
   INITIAL,
@@ -45,7 +45,7 @@ export function partOf(open: OpenReads, members: Int32Array, sources: Int32Array
   });
   const refusals = new Map<number, string>();
   forEachStep((step, m, i) => {
-    if (isRefusal(txns, m)) refusals.set(txns.operation[members[i]], valueName(txns, txns.value[m]));
+    if (isRefusal(txns, m)) refusals.set(txns.operation[members[i]], valueText(txns, txns.value[m]));
     const source = sources[m];
     let version = source === INITIAL ? INITIAL : versionOf.get(source);
     if (source === NO_EFFECT) outcome[i] = FAIL;

@@ -1,5 +1,6 @@
 import type { Anomaly, Verdict } from '../checker.ts';
 import { extentOfExamples } from '../extent.ts';
+import { explanationOf, briefOf, withRemark, explained } from '../phrase.ts';
 
 /** Up to this number of operations, an anomaly has those that exclude the other sources as well. */
 const MOST_SHOWN = 12;
@@ -10,11 +11,13 @@ export function refutation(proofs: readonly Verdict[], operations: number): Verd
   const verdict = proofs.find(({ anomalies }) => anomalies[0].kind !== 'G1a') ?? proofs[0];
   const [first] = verdict.anomalies;
   const all = new Set([...first.operations, ...proofs.flatMap(({ anomalies }) => anomalies[0].operations)]);
-  const anomaly: Anomaly = {
-    ...first,
-    operations: all.size <= MOST_SHOWN ? [...all] : first.operations,
-    explanation: `${first.explanation} Some of these results fit several writes, but every other choice leads to a contradiction too.`,
-    summary: first.summary ?? first.explanation,
-  };
+  const anomaly: Anomaly = withRemark(
+    {
+      ...first,
+      operations: all.size <= MOST_SHOWN ? [...all] : first.operations,
+      ...explained(explanationOf(first), briefOf(first)),
+    },
+    'Some of these results fit several writes, but every other choice leads to a contradiction too.',
+  );
   return { ...verdict, anomalies: [anomaly], extents: extentOfExamples([anomaly], operations, 'operations') };
 }

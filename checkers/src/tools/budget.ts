@@ -40,6 +40,7 @@ export class Budget {
   #nextReading = 1;
   #stepsPerReading = 1;
   #reason: string | undefined;
+  #resource: LimitReached['resource'];
 
   /** Default: no limits. */
   constructor(limits: Limits = { deadline: Infinity, now: () => 0, memoryBytes: Infinity }) {
@@ -57,9 +58,10 @@ export class Budget {
    * while one step of a user's model may cost more than everything else, so the number of steps between two readings adapts.
    */
   isExceeded(bytes = 0): boolean {
-    if (bytes > this.#limits.memoryBytes)
-      this.#reason ??= `out of memory: the search holds ${megabytes(bytes)}`;
-    else if (this.#reason === undefined && ++this.#steps >= this.#nextReading) {
+    if (bytes > this.#limits.memoryBytes && this.#reason === undefined) {
+      this.#reason = `out of memory: the search holds ${megabytes(bytes)}`;
+      this.#resource = 'memory';
+    } else if (this.#reason === undefined && ++this.#steps >= this.#nextReading) {
       const before = this.#lastReading;
       this.isOver();
       const steps = this.#stepsPerReading * (this.#lastReading - before < READING_INTERVAL_MS ? 2 : 0.5);
@@ -102,7 +104,11 @@ export class Budget {
 
   /** The limit that was reached, and the work done until then. */
   reached(): LimitReached {
-    return { limit: this.#reason ?? 'out of time', after: `${this.#steps} steps of work` };
+    return {
+      limit: this.#reason ?? 'out of time',
+      resource: this.#resource,
+      after: `${this.#steps} steps of work`,
+    };
   }
 }
 
@@ -145,6 +151,8 @@ export function tooLarge(bytes: number, { memoryBytes }: Limits): string | undef
 export interface LimitReached {
   /** The limit: `out of time`, `out of memory: the search holds 12 MB`. */
   readonly limit: string;
+  /** What has run out. Default: time. */
+  readonly resource?: 'time' | 'memory';
   /** How much had been checked: `8192 of 40000 operations`, `12 of 40 keys`. */
   readonly after: string;
   /** What has been proved regardless of the unchecked rest. Default: nothing. */
@@ -153,8 +161,14 @@ export interface LimitReached {
 }
 
 /** The reason of an `unknown` verdict after a limit was reached: how far the check got, what it proved, and what to try. */
-export function whyUnknown({ limit, after, proven = 'nothing', advice }: LimitReached): string {
-  advice ??= `more ${limit.startsWith('out of memory') ? 'memory' : 'time'}, or a shorter history`;
+export function whyUnknown({
+  limit,
+  resource = 'time',
+  after,
+  proven = 'nothing',
+  advice,
+}: LimitReached): string {
+  advice ??= `more ${resource}, or a shorter history`;
   return `${limit} after ${after}. Proven meanwhile: ${proven}. Try ${advice}.`;
 }
 

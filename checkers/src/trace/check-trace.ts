@@ -44,7 +44,7 @@ export function checkTrace<State>(
       continue;
     }
     reason = whyUnknown({
-      limit: budget.reason,
+      ...budget.reached(),
       after: `all events before ${describe(found.step)}${ofKey(found.step)}, which may be a violation`,
       advice: 'a key for each independent part, clockErrorMs, or fewer unrecorded steps',
     });

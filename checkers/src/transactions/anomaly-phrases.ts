@@ -2,18 +2,23 @@ import { printJson } from '../exact-json.ts';
 import { FAIL, OK } from '../history/outcome-codes.ts';
 import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE } from './columns.ts';
 import type { Transactions } from './columns.ts';
+import { phrase, joinPhrases, asTransaction, asKey, asValue, type Words, type Phrase } from '../phrase.ts';
 
 /** The name of a transaction in explanations: `T` and the id of its operation. */
-export function nameOf(txns: Transactions, t: number): string {
-  return `T${txns.operation[t]}`;
+export function nameOf(txns: Transactions, t: number): Phrase {
+  return asTransaction(txns.operation[t]);
 }
 
-export function keyName(txns: Transactions, k: number): string {
-  return String(txns.keys[k]);
+export function keyName(txns: Transactions, k: number): Phrase {
+  return asKey(txns.keys[k]);
+}
+
+export function valueName(txns: Transactions, version: number): Phrase {
+  return asValue(valueText(txns, version));
 }
 
 /** A version's value, as JSON. */
-export function valueName(txns: Transactions, version: number): string {
+export function valueText(txns: Transactions, version: number): string {
   const value = version === INITIAL ? null : txns.versionValue[version];
   // A symbol stands for the initial value that was written again.
   return value === null || typeof value === 'symbol' ? 'nothing' : printJson(value);
@@ -31,9 +36,13 @@ export function firstDifference({ elements }: Transactions, a: number, b: number
  * The result of a list read. Long lists are shortened in the middle, or on both sides of the position `around`, so that
  * two lists that differ there can be compared.
  */
-export function listName(txns: Transactions, m: number, around?: number): string {
+export function listName(txns: Transactions, m: number, around?: number): Phrase {
+  return asValue(listText(txns, m, around));
+}
+
+function listText(txns: Transactions, m: number, around: number | undefined): string {
   const at = txns.value[m];
-  const names = Array.from(txns.elements.subarray(at, at + txns.size[m]), (v) => valueName(txns, v));
+  const names = Array.from(txns.elements.subarray(at, at + txns.size[m]), (v) => valueText(txns, v));
   if (names.length <= 12) return `[${names.join(' ')}]`;
   if (around === undefined) return `[${names.slice(0, 4).join(' ')} … ${names.slice(-6).join(' ')}]`;
   const from = Math.max(0, around - 3);
@@ -44,12 +53,15 @@ export function listName(txns: Transactions, m: number, around?: number): string
 /**
  * Describes several transactions. Of long ones, only the steps on keys that another of them accesses as well.
  */
-export function describeAll(txns: Transactions, members: readonly number[]): string {
+export function describeAll(txns: Transactions, members: readonly number[]): Phrase {
   const accessCounts = new Map<number, number>();
   for (const t of members)
     for (const k of keysOf(txns, t)) accessCounts.set(k, (accessCounts.get(k) ?? 0) + 1);
   const shared = (k: number): boolean => (accessCounts.get(k) as number) > 1;
-  return members.map((t) => describe(txns, t, shared)).join('; ');
+  return joinPhrases(
+    members.map((t) => describe(txns, t, shared)),
+    '; ',
+  );
 }
 
 function keysOf(txns: Transactions, t: number): ReadonlySet<number> {
@@ -64,30 +76,30 @@ export function describe(
   txns: Transactions,
   t: number,
   isIncluded: (key: number) => boolean = () => true,
-): string {
-  const steps: string[] = [];
+): Words {
+  const steps: Words[] = [];
   const from = txns.start[t];
   const to = txns.start[t + 1];
   for (let m = from; m < to; m++)
     if (to - from <= MAX_STEPS || isIncluded(txns.key[m])) steps.push(stepName(txns, m));
   if (steps.length < to - from) steps.push('…');
   const suffix = txns.outcome[t] === OK ? '' : txns.outcome[t] === FAIL ? ' (failed)' : ' (outcome unknown)';
-  return `${nameOf(txns, t)}: ${steps.join(', ')}${suffix}`;
+  return phrase`${nameOf(txns, t)}: ${joinPhrases(steps, ', ')}${suffix}`;
 }
 
-function stepName(txns: Transactions, m: number): string {
+function stepName(txns: Transactions, m: number): Words {
   const key = keyName(txns, txns.key[m]);
   switch (txns.kind[m]) {
     case APPEND:
-      return `append ${key} ${valueName(txns, txns.value[m])}`;
+      return phrase`append ${key} ${valueName(txns, txns.value[m])}`;
     case WRITE:
-      return `write ${key} ${valueName(txns, txns.value[m])}`;
+      return phrase`write ${key} ${valueName(txns, txns.value[m])}`;
     case READ:
-      return `read ${key} → ${valueName(txns, txns.value[m])}`;
+      return phrase`read ${key} → ${valueName(txns, txns.value[m])}`;
     case LIST:
-      return `read ${key} → ${listName(txns, m)}`;
+      return phrase`read ${key} → ${listName(txns, m)}`;
     case UNREAD:
-      return `read ${key}`;
+      return phrase`read ${key}`;
     default:
       throw new Error(`no such kind of micro-operation: ${txns.kind[m]}`);
   }

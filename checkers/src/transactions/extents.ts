@@ -3,13 +3,14 @@ import { atLeast, extent, withExampleOfLoss } from '../extent.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, HistoryEvent } from '../history.ts';
 import { regularRegister } from '../registers/regular/regular.ts';
-import { print } from '../linearizable/models/print.ts';
 import { setFull } from '../invariants/set-full/set-full.ts';
 import { tabulate } from '../history/tabulate.ts';
 import type { Transactions } from './columns.ts';
 import type { Findings } from './findings.ts';
 import { stepsOf, type Contents } from './from-history.ts';
 import { implies, requirementOf, weakestForbidding, type Level } from './levels.ts';
+import { phrase, asTransaction, asKey, explained } from '../phrase.ts';
+import { printed } from '../phrases.ts';
 
 /** Memory for the steps of a transaction as events, in bytes. */
 const BYTES_PER_TRANSACTION = 2000;
@@ -73,8 +74,8 @@ export function withExtentsOfSteps<V extends Verdict>(
     const [append, read] = [operations[0], operations.at(-1) as number].map((id) => steps.operation(id));
     if (kind !== 'lost' || append.f !== 'append' || read.f !== 'read') return [];
     const [from, to] = [append, read].map(({ process }) => transactions[process]);
-    const explanation = `T${from} appended ${print(append.input)} to ${String(append.key)}, but T${to}, the last to read that list, did not find it.`;
-    return from === to ? [] : [{ ...found, operations: [from, to], explanation }];
+    const explanation = phrase`${asTransaction(from)} appended ${printed(append.input)} to ${asKey(append.key)}, but ${asTransaction(to)}, the last to read that list, did not find it.`;
+    return from === to ? [] : [{ ...found, operations: [from, to], ...explained(explanation) }];
   });
   return { ...verdict, extents: [...withExampleOfLoss(extents, losses), ...(verdict.extents ?? [])] };
 }

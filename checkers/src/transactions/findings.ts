@@ -1,14 +1,14 @@
 import type { Anomaly } from '../checker.ts';
 import type { Transactions } from './columns.ts';
 import { weakestForbidding, type AnomalyClass, type Requirement } from './levels.ts';
+import { explained, type Words, type Explained } from '../phrase.ts';
 
 /** An anomaly that is not a cycle. */
-export interface Finding {
+export interface Finding extends Explained {
   readonly kind: string;
   readonly class: AnomalyClass;
   readonly key: number;
   readonly transactions: readonly number[];
-  readonly explanation: string;
 }
 
 /** The number of examples that are kept of each kind and class. */
@@ -24,7 +24,7 @@ export class Findings {
   readonly affected: Map<string, Set<number>> = new Map();
   readonly #kept = new Map<string, number>();
 
-  add(finding: Omit<Finding, 'explanation'>, explain: () => string): void {
+  add(finding: Omit<Finding, keyof Explained>, explain: () => Words): void {
     this.classes.add(finding.class);
     this.counts[finding.kind] = (this.counts[finding.kind] ?? 0) + 1;
     // The transaction that a finding is about comes first, except where it responds to an earlier one.
@@ -34,7 +34,7 @@ export class Findings {
     const alike = `${finding.kind}, ${finding.class}`;
     const kept = (this.#kept.get(alike) ?? 0) + 1;
     this.#kept.set(alike, kept);
-    if (kept <= MAX_EXAMPLES) this.found.push({ ...finding, explanation: explain() });
+    if (kept <= MAX_EXAMPLES) this.found.push({ ...finding, ...explained(explain()) });
   }
 }
 
@@ -50,11 +50,11 @@ export function findingsAsAnomalies(
   txns: Transactions,
   findings: { readonly found: readonly Finding[] },
 ): Anomaly[] {
-  return findings.found.map(({ kind, class: forbidden, transactions, explanation, key }) => ({
+  return findings.found.map(({ kind, class: forbidden, transactions, key, ...sentences }) => ({
     kind,
     forbiddenBy: weakestForbidding({ family: 'data', class: forbidden }),
     key: txns.keys[key],
     operations: transactions.map((t) => txns.operation[t]),
-    explanation,
+    ...sentences,
   }));
 }

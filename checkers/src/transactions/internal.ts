@@ -4,6 +4,7 @@ import type { Transactions } from './columns.ts';
 import type { Findings } from './findings.ts';
 import type { AnomalyClass } from './levels.ts';
 import { describe, firstDifference, keyName, listName, nameOf, valueName } from './anomaly-phrases.ts';
+import { phrase, type Words } from '../phrase.ts';
 
 /**
  * Finds transactions whose reads contradict their own earlier steps, regardless of all others. Not seeing its
@@ -34,21 +35,21 @@ export function internalAnomalies(txns: Transactions, findings: Findings): void 
       findings.add(
         { kind: 'internal', class: contradiction.class, key: k, transactions: [t] },
         () =>
-          `${nameOf(txns, t)} contradicts itself on ${keyName(txns, k)}: ${contradiction.why}. ${describe(txns, t)}.`,
+          phrase`${nameOf(txns, t)} contradicts itself on ${keyName(txns, k)}: ${contradiction.why}. ${describe(txns, t)}.`,
       );
     }
   }
 }
 
-type Contradiction = { readonly class: AnomalyClass; readonly why: string } | undefined;
+type Contradiction = { readonly class: AnomalyClass; readonly why: Words } | undefined;
 
 /** `before` is the last step on the same register in the same transaction, with another value. */
 function checkRegisterRead(txns: Transactions, m: number, before: number): Contradiction {
   const now = valueName(txns, txns.value[m]);
   const then = valueName(txns, txns.value[before]);
   return txns.kind[before] === WRITE
-    ? { class: 'dirty write', why: `it wrote ${then} and then read ${now}` }
-    : { class: 'fractured', why: `it read ${then} and, without writing, later ${now}` };
+    ? { class: 'dirty write', why: phrase`it wrote ${then} and then read ${now}` }
+    : { class: 'fractured', why: phrase`it read ${then} and, without writing, later ${now}` };
 }
 
 function checkListRead(txns: Transactions, t: number, m: number, before: number): Contradiction {
@@ -73,14 +74,14 @@ function checkListRead(txns: Transactions, t: number, m: number, before: number)
     if (elements[listStart + first + i] !== own[i] || first < 0)
       return {
         class: 'dirty write',
-        why: `it appended ${valueName(txns, own[i])} and then read ${listName(txns, m)}`,
+        why: phrase`it appended ${valueName(txns, own[i])} and then read ${listName(txns, m)}`,
       };
   // Checked first, because no level allows it.
   const laterAppend = appendedLater(txns, t, m);
   if (laterAppend !== undefined)
     return {
       class: 'dirty write',
-      why: `it read ${listName(txns, m)} before it appended ${valueName(txns, laterAppend)}`,
+      why: phrase`it read ${listName(txns, m)} before it appended ${valueName(txns, laterAppend)}`,
     };
   const others = size[m] - appendsSince;
   if (
@@ -90,7 +91,7 @@ function checkListRead(txns: Transactions, t: number, m: number, before: number)
     const at = firstDifference(txns, value[previousRead], listStart, size[previousRead]);
     return {
       class: 'fractured',
-      why: `it read ${listName(txns, previousRead, at)}, and later, without appending, ${listName(txns, m, at)}`,
+      why: phrase`it read ${listName(txns, previousRead, at)}, and later, without appending, ${listName(txns, m, at)}`,
     };
   }
   return undefined;

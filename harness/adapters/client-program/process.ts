@@ -36,7 +36,7 @@ export class ClientProcess {
     ];
     void child.ended.then((status) => {
       for (const rest of unfinished) if (rest() !== '') this.#output(rest());
-      this.#fail(`ended${exitDescription(status)}`);
+      this.#fail(`ended${exitDescription(status)}`, status.signal ?? 'ended');
     });
   }
 
@@ -72,20 +72,25 @@ export class ClientProcess {
     if (reply === undefined)
       return this.#refuse('printed something on stdout that is not a message (logs belong on stderr)', quote);
     if (pending === undefined) return this.#refuse('replied without a request', quote);
-    const problem =
-      reply['in_reply_to'] === this.#lastId
-        ? this.#request.problemOf(pending.request, reply)
-        : `its in_reply_to should be ${this.#lastId}`;
+    const isAnswer = reply['in_reply_to'] === this.#lastId;
+    const problem = isAnswer
+      ? this.#request.problemOf(pending.request, reply)
+      : `its in_reply_to should be ${this.#lastId}`;
     if (problem === undefined) pending.settle(reply);
-    else this.#refuse(`gave a wrong reply to ${pending.request.type} (${problem})`, quote);
+    else
+      this.#refuse(
+        `gave a wrong reply to ${pending.request.type} (${problem})`,
+        quote,
+        isAnswer ? problem : 'wrong in_reply_to',
+      );
   }
 
   /** Fail because of a line on stdout. What was logged before it may still be in the other pipe, which is read first. */
-  #refuse(what: string, line: string): void {
+  #refuse(what: string, line: string, kind = what): void {
     this.#isRefused = true;
     setImmediate(() => {
       this.#output(line);
-      this.#fail(`${what}: ${line}`);
+      this.#fail(`${what}: ${line}`, kind);
     });
   }
 
@@ -93,9 +98,9 @@ export class ClientProcess {
     if (!this.#ended) this.#request.monitor?.output(line);
   }
 
-  #fail(what: string): void {
+  #fail(what: string, kind?: string): void {
     if (this.#ended) return;
-    this.#request.monitor?.failed(what);
+    this.#request.monitor?.failed(what, kind);
     this.#end(new ExpectedError(`the client ${what}`));
   }
 

@@ -71,31 +71,38 @@ const UNREACHABLE =
  * What an execution means: `ok` if it exited with 0, `failed` if it reported a failure by its exit code, and `error` if it did not
  * get to say anything about the system. `what` completes a sentence that begins with the name of the command.
  */
-export function meaningOf(
-  name: string,
-  ending: Ending,
-): {
-  readonly outcome: 'ok' | 'failed' | 'error';
-  readonly what: string;
-  readonly lastLines: readonly string[];
-} {
+export function meaningOf(name: string, ending: Ending): Meaning {
   const { code, isLate, lines } = ending;
   const lastLines = excerptOf(lines);
-  const saying = (line = errorLine(lastLines)): string =>
-    line === undefined ? '' : `: ${excerptOf([line])[0]}`;
+  const meaning = (kind: Meaning['kind'], brief: string, line?: string): Meaning => ({
+    kind,
+    outcome: kind === 'ok' || kind === 'failed' ? kind : 'error',
+    brief,
+    what: line === undefined ? brief : `${brief}: ${excerptOf([line])[0]}`,
+    lastLines,
+  });
   const ended = `ended${exitDescription(ending)}`;
-  const error = (what: string) => ({ outcome: 'error', what, lastLines }) as const;
-  if (isLate) return error('did not end in time, and was killed (--with wait=SECONDS gives it longer)');
-  if (code === 0) return { outcome: 'ok', what: ended, lastLines };
+  if (isLate)
+    return meaning('late', 'did not end in time, and was killed (--with wait=SECONDS gives it longer)');
+  if (code === 0) return meaning('ok', ended);
   const broken = lines.findLast((line) => BROKEN.test(line.slice(0, 1000)));
   if (broken !== undefined || code === 126 || code === 127)
-    return error(`could not be run properly, and ${ended}${saying(broken)}`);
+    return meaning('broken', `could not be run properly, and ${ended}`, broken ?? errorLine(lastLines));
   // A shell and a container engine report a signal as 128 and its number.
-  if (code === undefined || (code > 128 && code < 160)) return error(`${ended}${saying()}`);
+  if (code === undefined || (code > 128 && code < 160)) return meaning('signal', ended, errorLine(lastLines));
   // That the system can be reached again is what an `eventually_` command checks.
   const unreachable =
     roleOf(name) === 'eventually' ? undefined : lastLines.findLast((line) => UNREACHABLE.test(line));
   if (unreachable !== undefined)
-    return error(`could not reach a service, and ${ended}${saying(unreachable)}`);
-  return { outcome: 'failed', what: `${ended}${saying()}`, lastLines };
+    return meaning('unreachable', `could not reach a service, and ${ended}`, unreachable);
+  return meaning('failed', ended, errorLine(lastLines));
+}
+
+export interface Meaning {
+  readonly kind: 'ok' | 'failed' | 'late' | 'broken' | 'signal' | 'unreachable';
+  readonly outcome: 'ok' | 'failed' | 'error';
+  readonly what: string;
+  /** `what` without the line of the output that it quotes. */
+  readonly brief: string;
+  readonly lastLines: readonly string[];
 }

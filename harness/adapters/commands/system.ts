@@ -127,7 +127,7 @@ class Executions implements AsyncDisposable {
   async operation(name: string, node: string, { key, signal }: Call): Promise<Evaluation | undefined> {
     if (roleOf(name) === 'finally' && this.#killed !== undefined)
       throw new ExpectedError(`was not run, because ${this.#killed} did not end by itself`);
-    const { outcome, what, lastLines } = await this.#execute(
+    const { kind, outcome, what, brief, lastLines } = await this.#execute(
       name,
       { node, key: key as string | undefined },
       signal,
@@ -135,10 +135,10 @@ class Executions implements AsyncDisposable {
     if (outcome === 'ok') return isDriver(name) ? undefined : true;
     if (outcome === 'failed' && !isDriver(name)) return { violated: `it ${what}`, lastLines };
     // Drivers are expected to fail during faults. The first failure of each kind is kept in case the verdict is about it.
-    const isExpected = this.#run.hadFaults() && /^(ended|could not reach)/.test(what) && !this.isFinalPhase;
+    const isExpected = this.#run.hadFaults() && kind !== 'late' && kind !== 'broken' && !this.isFinalPhase;
     if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
       this.#reported.add(name);
-      this.#run.recordFailure(`${name} ${what.replace(/: .*/s, '')}`, lastLines);
+      this.#run.recordFailure(`${name} ${brief}`, lastLines);
     }
     throw new ExpectedError(what);
   }

@@ -16,7 +16,7 @@ export async function doctor(options: { json?: boolean; config?: string }): Prom
   for (const [name, lines] of Object.entries(runtimes)) {
     printOut(`${name}\n`);
     for (const line of lines) printOut(formatDiagnosis(line));
-    printOut(formatFaults(faults[name] ?? {}, lines));
+    printOut(formatFaults(faults[name] ?? {}));
   }
   for (const line of unseen) printOut(`\nCould not list ${line}\n`);
   const dead = leftovers.filter(({ inUse }) => !inUse);
@@ -28,18 +28,18 @@ export async function doctor(options: { json?: boolean; config?: string }): Prom
 }
 
 /** Format the supported faults as one line, and the others grouped by reason. Nothing for a runtime that does not work. */
-function formatFaults(faults: Faults, diagnoses: readonly Diagnosis[]): string {
+function formatFaults(faults: Faults): string {
   const byReason = Map.groupBy(Object.entries(faults), ([, { works, detail }]) => (works ? '' : detail));
   if (!byReason.has('')) return '';
   return [...byReason]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([reason, some]) => {
       const names = some.map(([name]) => name).join(', ');
-      const missing = diagnoses.find(({ what, works }) => !works && reason.startsWith(`${what}: `));
+      const missing = some[0]?.[1].lacks;
       return formatDiagnosis(
         reason === ''
           ? { what: 'faults', works: true, detail: names }
-          : { what: names, works: false, detail: missing ? `need ${missing.what}, see above` : reason },
+          : { what: names, works: false, detail: missing ? `need ${missing}, see above` : reason },
       );
     })
     .join('');

@@ -1,7 +1,6 @@
 import { formatCount, formatName, plural, startOf } from '../../report/format.ts';
 import { html, type Html } from '../../report/markup/html.ts';
 import { scroll } from '../../report/sections/scroll.ts';
-import { NO_PROOF } from '../../report/verdict-sentence.ts';
 import { detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { outcomeOf, type Campaign, type Night, type Outcome } from '../campaign/campaign.ts';
@@ -87,7 +86,7 @@ function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
     html`<td>${linkTo(line, folders, subjectOf(line))} <small>${detailOf(line)}</small></td>`,
     html`<td>
       ${[
-        formatName(line.sentence.replace(NO_PROOF, '').trim(), 240),
+        formatName(line.sentence, 240),
         signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
         !hasReport && html`<small>No report here. To repeat it:</small><code>${reproduceOf(line)}</code>`,
       ]}

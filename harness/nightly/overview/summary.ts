@@ -57,6 +57,8 @@ interface Headline {
   readonly tone: Tone;
   /** The sentence of the first violation, or a hint. */
   readonly detail?: string;
+  /** The text says that all tests had the expected result. */
+  readonly countsTests?: true;
 }
 
 /** The end of the headline if nothing needs attention. */
@@ -104,6 +106,7 @@ export function headlineOf(campaign: Campaign): Headline {
     .join('');
   return {
     text: `${good}${ran === 1 ? `The only test ${EXPECTED}` : `All ${formatCount(ran)} tests ${EXPECTED}`}`,
+    countsTests: true,
     tone: 'good',
   };
 }

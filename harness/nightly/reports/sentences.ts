@@ -1,6 +1,5 @@
 import type { KnownViolation } from '../../config.ts';
 import type { Tone } from '../../report/headline.ts';
-import { NO_PROOF } from '../../report/verdict-sentence.ts';
 import type { KnownStatus } from '../campaign/known-violations.ts';
 import type { Campaign, Night, Test } from '../campaign/campaign.ts';
 import { describeAbsence } from '../../report/trend/absence.ts';
@@ -28,7 +27,7 @@ export function sentenceOf({ change, nights, absence }: Test, { known }: Campaig
   if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
   if (change?.kind === 'not seen' && absence)
     return `An earlier violation did not appear. ${describeAbsence(absence)}`;
-  const sentence = worst.sentence.replace(NO_PROOF, '').trim();
+  const { sentence } = worst;
   const entries = known.flatMap(({ entry }) =>
     worst.signatures?.some((signature) => covers(entry, signature)) ? [entry] : [],
   );

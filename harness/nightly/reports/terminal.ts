@@ -14,7 +14,7 @@ import type { TrendLine } from '../../report/trend/trend.ts';
 /** The result of a night for people: its headline, what was simulated, and how to reproduce each new violation. */
 export function nightInTerminal({ campaign, results }: NightResult): string {
   const tonight = ranLast(campaign);
-  const { text, detail } = headlineOf(campaign);
+  const { text, detail, countsTests } = headlineOf(campaign);
   const failed = tonight.filter(({ change }) => change?.kind === 'could-not-run').length;
   const notRun = failed + campaign.missing.length;
   const lines = [
@@ -23,7 +23,7 @@ export function nightInTerminal({ campaign, results }: NightResult): string {
     ...tonight.flatMap(coverage),
     ...tonight.flatMap(absentViolation),
     ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
-    ...(text.endsWith(EXPECTED)
+    ...(countsTests
       ? []
       : [
           `  ${tonight.filter(isExpected).length} of ${plural(tonight.length + campaign.missing.length, 'test')} ${EXPECTED}${notRun > 0 ? `, ${formatCount(notRun)} did not run` : ''}`,

@@ -1,3 +1,5 @@
+import { titleImplies } from 'knossos-js/results';
+
 /** A consistency model on the map. */
 export interface ConsistencyModel {
   /** Its position. Stronger models are further left. */
@@ -9,36 +11,25 @@ export interface ConsistencyModel {
   readonly implies: readonly string[];
 }
 
-function at(column: number, row: number, meaning: string, ...implies: readonly string[]): ConsistencyModel {
-  return { column, row, meaning, implies };
-}
+type Place = Omit<ConsistencyModel, 'implies'>;
 
-export const SESSION_GUARANTEES: readonly string[] = [
-  'writes follow reads',
-  'read your writes',
-  'monotonic writes',
-  'monotonic reads',
-];
+const at = (column: number, row: number, meaning: string): Place => ({ column, row, meaning });
 
-const registers: Readonly<Record<string, ConsistencyModel>> = {
-  linearizable: at(0, 1.3, 'behaves like a single copy', 'strongly regular', 'sequential'),
-  'strongly regular': at(1, 0, 'regular, with one order of writes', 'regular'),
-  regular: at(2, 0, 'no read misses a completed write', 'safe'),
+const registers: Readonly<Record<string, Place>> = {
+  linearizable: at(0, 1.3, 'behaves like a single copy'),
+  'strongly regular': at(1, 0, 'regular, with one order of writes'),
+  regular: at(2, 0, 'no read misses a completed write'),
   safe: at(3, 0, 'correct unless a write is concurrent'),
-  sequential: at(1, 2, 'one total order, not in real time', 'causal', 'causal memory'),
-  causal: at(2, 1.4, 'causes first, and one order of writes for all', 'weak causal', ...sessions(3)),
-  'causal memory': at(2, 2.6, 'causes first, and one order for each session', 'weak causal', 'PRAM'),
-  'weak causal': at(3, 1.4, 'no effect is visible without its cause', ...sessions(0, 1, 2)),
-  PRAM: at(3, 2.6, 'each session’s writes are seen in order', ...sessions(1, 2, 3)),
+  sequential: at(1, 2, 'one total order, not in real time'),
+  causal: at(2, 1.4, 'causes first, and one order of writes for all'),
+  'causal memory': at(2, 2.6, 'causes first, and one order for each session'),
+  'weak causal': at(3, 1.4, 'no effect is visible without its cause'),
+  PRAM: at(3, 2.6, 'each session’s writes are seen in order'),
   'writes follow reads': at(4, 0.5, 'writes come after what their session read'),
   'read your writes': at(4, 1.5, 'sessions see their own writes'),
   'monotonic writes': at(4, 2.5, 'each session’s writes keep their order'),
   'monotonic reads': at(4, 3.5, 'a session never reads an older state'),
 };
-
-function sessions(...which: readonly number[]): string[] {
-  return which.map((i) => SESSION_GUARANTEES[i] as string);
-}
 
 /** The isolation levels, strongest first. */
 const levels = [
@@ -56,24 +47,26 @@ const orders = [
   ['', ''],
 ] as const;
 
-const transactions: Readonly<Record<string, ConsistencyModel>> = Object.fromEntries(
-  orders.flatMap(([, order], row) =>
-    levels.map(([, meaning], column): readonly [string, ConsistencyModel] => [
-      levelAt(column, row),
-      at(
-        column,
-        row,
-        order === '' ? meaning : `the same, ${order}`,
-        ...[levelAt(column + 1, row), levelAt(column, row + 1)].filter((name) => name !== ''),
-      ),
+const transactions: Readonly<Record<string, Place>> = Object.fromEntries(
+  orders.flatMap(([prefix, order], row) =>
+    levels.map(([level, meaning], column): readonly [string, Place] => [
+      column === 0 && row === 0 ? 'strict serializable' : `${prefix} ${level}`.trim(),
+      at(column, row, order === '' ? meaning : `the same, ${order}`),
     ]),
   ),
 );
 
-function levelAt(column: number, row: number): string {
-  const [level, order] = [levels[column]?.[0], orders[row]?.[0]];
-  if (level === undefined || order === undefined) return '';
-  return column === 0 && row === 0 ? 'strict serializable' : `${order} ${level}`.trim();
+/** Adds the edges of one map. It has no edge that two others imply. */
+function withEdges(places: Readonly<Record<string, Place>>): [string, ConsistencyModel][] {
+  return Object.entries(places).map(([model, place]) => {
+    const weaker = Object.keys(places).filter((other) => other !== model && titleImplies(model, other));
+    return [model, { ...place, implies: strongestOf(weaker) }];
+  });
+}
+
+/** Those of the models that no other of them implies. */
+export function strongestOf(models: readonly string[]): string[] {
+  return models.filter((model) => !models.some((other) => other !== model && titleImplies(other, model)));
 }
 
 /**
@@ -81,5 +74,5 @@ function levelAt(column: number, row: number): string {
  * serializable. So are the levels between read committed and parallel snapshot isolation, which few systems name.
  */
 export const consistencyModels: ReadonlyMap<string, ConsistencyModel> = new Map(
-  Object.entries({ ...registers, ...transactions }),
+  [registers, transactions].flatMap(withEdges),
 );

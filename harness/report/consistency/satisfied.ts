@@ -1,6 +1,7 @@
 import type { MapLine, Proof } from 'knossos-js';
 import { plural, formatDuration } from '../format.ts';
-import { consistencyModels, SESSION_GUARANTEES } from './models.ts';
+import { consistencyModels } from './models.ts';
+import { isSessionGuarantee } from 'knossos-js/results';
 
 /** Whether the history satisfies a model. */
 export function validOf(proof: Proof): boolean | 'unknown' {
@@ -16,19 +17,13 @@ export function strongestSatisfied(map: readonly MapLine[]): readonly string[] {
 
 /** What follows a list of satisfied models. Session guarantees that each hold may still contradict the history together. */
 export function eachAlone(models: readonly string[]): string {
-  return models.filter((model) => SESSION_GUARANTEES.includes(model)).length > 1 ? ' (each on its own)' : '';
+  return models.filter(isSessionGuarantee).length > 1 ? ' (each on its own)' : '';
 }
 
 /** The staleness of the stalest read: `47 versions, 7.79 s`. Empty if no read was stale, or if it is unknown. */
 export function largestStaleness(map: readonly MapLine[]): string {
-  const largest = (pattern: RegExp): number =>
-    Math.max(
-      0,
-      ...map.flatMap(({ promise, proof }) =>
-        proof === 'proven' ? [Number(pattern.exec(promise)?.[1] ?? 0)] : [],
-      ),
-    );
-  const [versions, ms] = [largest(/^(\d+)-atomic$/) - 1, largest(/^(\d+) ms-atomic$/)];
+  const versions = Math.max(0, ...map.map(({ k = 0 }) => k)) - 1;
+  const ms = Math.max(0, ...map.map(({ deltaMs = 0 }) => deltaMs));
   if (versions < 1) return '';
   const staleness = plural(versions, 'version');
   return ms > 0 ? `${staleness}, ${formatDuration(ms / 1000)}` : staleness;

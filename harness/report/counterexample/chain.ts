@@ -38,13 +38,13 @@ export function chainOf({ anomaly: { chain = [] }, operations }: Counterexample)
   );
 }
 
-/** The numbered steps, then the rule that they break. Empty without a chain. */
-export function chainSentences(counterexample: Counterexample): string[] {
-  const steps = chainOf(counterexample).map(({ number, text }) => `${number}. ${text}`);
-  return steps.length === 0 ? [] : [...steps, ruleOf(counterexample)];
+/** The steps with their numbers as labels, then the rule that they break. Empty without a chain. */
+export function chainSentences(counterexample: Counterexample): { label: string; text: string }[] {
+  const steps = chainOf(counterexample).map(({ number, text }) => ({ label: `${number}. `, text }));
+  return steps.length === 0 ? [] : [...steps, { label: '', text: ruleOf(counterexample) }];
 }
 
-/** What the violated model requires: the explanation without its first sentence, which is the verdict's. */
-export function ruleOf({ anomaly: { explanation, summary = '' } }: Pick<Counterexample, 'anomaly'>): string {
-  return formatName(explanation.replace(summary, '').trim(), 2000);
+/** What the violated model requires. If the anomaly does not say that separately, its whole explanation. */
+export function ruleOf({ anomaly: { rule, explanation } }: Pick<Counterexample, 'anomaly'>): string {
+  return formatName(rule ?? explanation, 2000);
 }

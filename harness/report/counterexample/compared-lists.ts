@@ -1,6 +1,13 @@
 import { printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
-import { formatCount, formatList, formatValue, microOperationsOf, type FormatList } from '../format.ts';
+import {
+  formatCount,
+  formatList,
+  formatValue,
+  microOperationsOf,
+  fittingItems,
+  type FormatList,
+} from '../format.ts';
 
 /** A list or a set that an operation returned. */
 export interface ListRead {
@@ -33,10 +40,10 @@ export function compareLists(operations: readonly ShownOperation[], checker?: st
   );
   // These do not begin at the first position.
   const resumed = new Set(operations.flatMap(({ f, output }) => (f === 'resume' ? [output] : [])));
-  return (items, limit, key) => {
-    const whole = formatList(items, limit);
-    // It ends in the number of elements if some are missing.
-    return whole.endsWith(']') || resumed.has(items) ? whole : (formats.get(key)?.(items, limit) ?? whole);
+  return (items, limit, key, hasCount) => {
+    const isWhole = fittingItems(items, limit).length === items.length;
+    const format = isWhole || resumed.has(items) ? undefined : formats.get(key);
+    return format?.(items, limit, key, hasCount) ?? formatList(items, limit, 0, hasCount);
   };
 }
 
@@ -85,7 +92,7 @@ function asLists({ reads, added }: ListsOfKey): FormatList {
   const differences = lists.filter((list) => list !== longest).map((list) => firstDifference(list, longest));
   const appended = longest.findIndex((element) => wanted.has(print(element)));
   const at = differences.length > 0 ? Math.min(...differences) : appended < 0 ? longest.length : appended;
-  return (items, limit) => formatList(items, limit, Math.max(0, at - 2));
+  return (items, limit, _, hasCount) => formatList(items, limit, Math.max(0, at - 2), hasCount);
 }
 
 function firstDifference(list: readonly unknown[], other: readonly unknown[]): number {

@@ -63,10 +63,12 @@ function chainSteps(proof: Proof, marks: readonly Mark[]): ProofStep[] {
 }
 
 /** The sentence below the steps. */
-export function conclusion({ operations, counterexample, object, chain }: Proof, sentence: string): Html {
+export function conclusion({ operations, counterexample, object, chain }: Proof): Html {
   if (chain.length > 0) return html`${ruleOf(counterexample)}`;
   const { anomaly, omitted } = counterexample;
-  const { explanation } = anomaly;
+  const { explanation, summary = explanation, cycle = [] } = anomaly;
+  // Otherwise the verdict is the explanation.
+  const saysMore = summary !== explanation || cycle.length > 0;
   const length = omitted === undefined ? operations.length : anomaly.operations.length;
   const subject = length === 1 ? 'This operation shows' : `These ${plural(length, 'operation')} show`;
   // Not every anomaly is about the order of operations: a transaction may stay in doubt, say.
@@ -76,7 +78,7 @@ export function conclusion({ operations, counterexample, object, chain }: Proof,
       : object !== undefined && length > 1
         ? `No order of these ${plural(length, 'operation')} explains all responses.`
         : `${subject} the anomaly “${formatName(anomaly.kind, 80)}”.`;
-  return html`${omitted !== undefined && `${omitted} `}${claim}${!sentence.includes(explanation) && ` ${explanation}`}`;
+  return html`${omitted !== undefined && `${omitted} `}${claim}${saysMore && ` ${explanation}`}`;
 }
 
 /** The states that follow from operations which are not shown. */

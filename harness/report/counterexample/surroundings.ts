@@ -7,6 +7,7 @@ import { versionLabel, versionsAt } from '../nodes/versions.ts';
 import type { Proof } from './proof.ts';
 import { formatFault } from '../verdict-sentence.ts';
 import type { Mark } from '../../record/marks.ts';
+import { withFullStop } from '../../support/full-stop.ts';
 
 /** One step of the textual description of a counterexample, shown beside its figure. */
 export interface ProofStep {
@@ -49,9 +50,9 @@ export function surroundings({ counterexample, operations }: Proof, marks: reado
     ...between('step').map(step('Fault')),
     ...versionsStep(marks, start),
     ...[...between('role').slice(-MOST_ROLES), ...between('crash')].map(step('Observed')),
-    ...oneOfEachKind(reports, anomaly.key).map(({ at, explanation }): ProofStep => ({
-      at,
-      text: html`<b>Reported:</b> ${formatReport(explanation)}.`,
+    ...oneOfEachKind(reports, anomaly.key).map((report): ProofStep => ({
+      at: report.at,
+      text: html`<b>Reported:</b> ${withFullStop(formatReport(report))}`,
       kind: 'report',
     })),
   ].toSorted((a, b) => a.at - b.at);

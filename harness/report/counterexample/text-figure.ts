@@ -4,7 +4,7 @@ import { actorOf, invocationOf, linkOf, replyOf, type Proof } from './proof.ts';
 import type { Link } from './chain.ts';
 import type { StateChange } from './states.ts';
 import { formatFault } from '../verdict-sentence.ts';
-import { formatTime, formatName } from '../format.ts';
+import { formatTime, formatName, statusOf } from '../format.ts';
 
 /** The style of a part of the figure. The terminal maps it to a colour. */
 export type TextStyle = 'plain' | 'quiet' | 'operation' | 'fault' | 'good' | 'bad' | 'worst';
@@ -109,7 +109,7 @@ function rowsOf(proof: Proof): Row[] {
       rows.push({
         at: operation.call,
         operation,
-        text: `${invocation} ${/^(ok|refused|failed)$/.test(reply) ? reply : `→ ${reply}`}`,
+        text: `${invocation} ${statusOf(operation) ?? `→ ${reply}`}`,
         style,
         states: statesAfter('return'),
       });
@@ -141,7 +141,7 @@ function linkRows({ number, operation, readFrom, move }: Link, proof: Proof, sty
   const isImpossible = operation === proof.impossible;
   const text = [
     `${number}. ${invocationOf(proof, operation)}`,
-    reply === 'ok' ? '' : `${operation.outcome === 'ok' ? ' →' : ','} ${reply}`,
+    statusOf(operation) === 'ok' ? '' : `${operation.outcome === 'ok' ? ' →' : ','} ${reply}`,
     sources.length > 0 ? ` (from ${sources.join(', ')}.)` : '',
     isImpossible ? '  ✗' : '',
   ].join('');
@@ -238,7 +238,7 @@ function inColumns(
     const text: StyledText = { text: row.text.padEnd(body - indent), style: row.style };
     const states = formatStates(proof, row, room);
     return [
-      [time, blank, text, { text: states, style: states.startsWith('only') ? 'good' : 'quiet' }],
+      [time, blank, text, { text: states, style: row.states?.count === 1 ? 'good' : 'quiet' }],
       ...changeLine(proof, row, time.text.length + indent, body - indent + room),
     ];
   });

@@ -67,7 +67,7 @@ export function embed(
   let totals: Html | undefined;
   for (let most = Math.min(length, MOST_OPERATIONS); ;) {
     const rows = rowsOf(windowsOf(length, violations, others, most));
-    const { columns, ...lists } = columnsOf(run.history, rows, seconds);
+    const { columns, ...lists } = columnsOf(run.history, rows, seconds, (run.states?.length ?? 0) > 0);
     const manifest: Manifest = {
       ...manifestOf(run, rows, faults, seconds),
       ...lists,
@@ -136,7 +136,7 @@ function manifestOf(
   rows: Int32Array,
   faults: readonly RecordedFault[],
   seconds: number,
-): Omit<Manifest, 'context' | 'keys' | 'errors' | 'words'> {
+): Omit<Manifest, 'context' | 'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'> {
   const { plan, history, marks } = run;
   const rowOf = (id: number): number => lowerBound(0, rows.length, (row) => (rows[row] as number) < id);
   return {
@@ -161,6 +161,7 @@ function manifestOf(
       ...interval,
       node: formatName(interval.node),
       label: formatName(interval.label),
+      role: interval.role && formatName(interval.role),
     })),
     anomalies: anomaliesOf(run).map((anomaly) => ({
       kind: formatName(anomaly.kind, 80),
@@ -181,7 +182,7 @@ function manifestOf(
     })),
     reports: reportsOf(marks)
       .slice(0, MOST_ANOMALIES)
-      .map(({ at, explanation }) => ({ at, text: formatReport(explanation) })),
+      .map((report) => ({ at: report.at, text: formatReport(report) })),
   };
 }
 
@@ -212,9 +213,13 @@ function columnsOf(
   history: History,
   rows: Int32Array,
   seconds: number,
-): { readonly columns: Numbers<OperationColumns> } & Pick<Manifest, 'keys' | 'errors' | 'words'> {
-  const dictionary = new Map<string, number>();
-  const wordCode = (text: string): number => {
+  hasStates: boolean,
+): { readonly columns: Numbers<OperationColumns> } & Pick<
+  Manifest,
+  'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'
+> {
+  const dictionary = new Map<string | null, number>();
+  const wordCode = (text: string | null): number => {
     const index = dictionary.get(text) ?? dictionary.size;
     dictionary.set(text, index);
     return WORD + index;
@@ -225,16 +230,21 @@ function columnsOf(
   // Numbers are their own codes, also in the page.
   const input = of(history.input);
   const second = new Int32Array(length).fill(NOTHING);
+  const keysOfWords: Record<number, readonly string[]> = {};
   for (const [row, code] of input.entries()) {
     if (code < WORD) continue;
     const value = values[code - WORD];
     const [first = wordCode(formatInput(value)), other = NOTHING] = pair(value);
     [input[row], second[row]] = [first, other];
+    const steps = hasStates ? microOperationsOf(value) : undefined;
+    if (steps) keysOfWords[first - WORD] = [...new Set(steps.map(([, key]) => formatKey(key as string)))];
   }
   const names = of(history.f);
-  const output = of(history.output).map((code, row) =>
-    code < WORD ? code : wordCode(formatOutput(history.names[names[row] as number], values[code - WORD])),
-  );
+  const output = of(history.output).map((code, row) => {
+    if (code < WORD) return code;
+    const value = values[code - WORD];
+    return wordCode(value === null ? null : formatOutput(history.names[names[row] as number], value));
+  });
   const microseconds = (nanoseconds: number): number =>
     Math.round(Math.min(nanoseconds, seconds * 1e9) / 1000);
   const start = new Float64Array(length).map((_, row) =>
@@ -256,7 +266,9 @@ function columnsOf(
     columns: { start, end, process, session, f, outcome, key, node, error, input, output, second },
     keys: keys.map((each) => formatKey(each)),
     errors: errors.map((each) => formatName(each, 200)),
-    words: [...dictionary.keys()],
+    words: [...dictionary.keys()].map((text) => text ?? formatValue(null)),
+    nullCode: dictionary.has(null) ? wordCode(null) : undefined,
+    keysOfWords,
   };
 }
 

@@ -20,6 +20,10 @@ export interface Manifest {
   readonly nodes: readonly string[];
   readonly errors: readonly string[];
   readonly words: readonly string[];
+  /** The code of the output `null`. A text may have the same word, `nothing`, but has another code. */
+  readonly nullCode?: number | undefined;
+  /** The keys of each word that is a transaction, by its index. Empty unless nodes have reported their states. */
+  readonly keysOfWords: Readonly<Record<number, readonly string[]>>;
   /** The colour of each operation, in the order of `names`. */
   readonly tokens: readonly Token[];
   readonly faults: readonly ShownFault[];
@@ -62,7 +66,9 @@ export interface ExplorerContext {
   /** The nodes that logs and messages refer to by index. */
   readonly nodes: readonly string[];
   readonly messageNames: readonly string[];
-  /** Those of them that only messages from and to clients have. */
+  /** For each of these names: that of the request if it is the name of a reply between nodes, and otherwise the same name. */
+  readonly requestNames: readonly string[];
+  /** The names that only messages from and to clients have. */
   readonly clientNames: readonly string[];
   /** The number of messages. */
   readonly messageCount: number;

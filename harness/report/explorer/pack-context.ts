@@ -67,6 +67,12 @@ export function packContext(
   );
   const ofNodes = new Set(messages.filter(({ client }) => client === undefined).map(({ name }) => name));
   const indexOf = new Map(messages.map(({ id }, i) => [id, i]));
+  const requestNames = new Map<string, string>();
+  for (const { name, replyTo, client } of messages) {
+    const request =
+      replyTo === undefined || client !== undefined ? undefined : messages[indexOf.get(replyTo) ?? -1];
+    if (request) requestNames.set(name, request.name);
+  }
   const earlier = (link: 'cause' | 'replyTo') =>
     Int32Array.from(messages, (message, i) => {
       const index = message[link] === undefined ? i : (indexOf.get(message[link]) ?? i);
@@ -76,6 +82,7 @@ export function packContext(
     context: {
       nodes: nodes.map((node) => formatName(node)),
       messageNames: [...names.map((one) => formatName(one, 40)), '…'],
+      requestNames: [...names.map((one) => formatName(requestNames.get(one) ?? one, 40)), '…'],
       clientNames: names.filter((name) => !ofNodes.has(name)).map((name) => formatName(name, 40)),
       messageCount: messages.length,
       logsTruncated: lines.length < logs.length,

@@ -12,6 +12,9 @@ export interface NodeInterval {
   readonly kind: 'leader' | 'deposed' | 'role' | 'down' | 'paused' | 'died';
   /** `leader · term 4`. */
   readonly label: string;
+  /** The role and the term that the node reported. */
+  readonly role?: string | undefined;
+  readonly term?: number | undefined;
   readonly from: number;
   readonly to: number;
 }
@@ -53,17 +56,13 @@ export function nodeIntervals(
 }
 
 /** The label and its shorter forms, longest first: `leader · term 4`, `term 4`, `4`. */
-export function shortLabels(label: string): readonly string[] {
-  const [term, number] = /term (\d+)$/.exec(label) ?? [];
-  return [label, ...(term !== undefined && number !== undefined ? [term, number] : [])];
-}
-
-interface Role extends NodeInterval {
-  readonly term?: number;
+export function shortLabels({ label, term }: Pick<NodeInterval, 'label' | 'term'>): readonly string[] {
+  return term === undefined ? [label] : [label, `term ${term}`, String(term)];
 }
 
 /** Splits a leader's interval at the time at which another node begins to lead in a later term. */
-function splitAtDeposition({ term, ...interval }: Role, leaders: readonly Role[]): NodeInterval[] {
+function splitAtDeposition(interval: NodeInterval, leaders: readonly NodeInterval[]): NodeInterval[] {
+  const { term } = interval;
   if (interval.kind !== 'leader' || term === undefined) return [interval];
   let since = Infinity;
   for (const other of leaders)
@@ -75,8 +74,8 @@ function splitAtDeposition({ term, ...interval }: Role, leaders: readonly Role[]
 }
 
 /** A role lasts until the node reports another one. */
-function rolesOf(marks: readonly Mark[], until: number): Role[] {
-  const intervals: Role[] = [];
+function rolesOf(marks: readonly Mark[], until: number): NodeInterval[] {
+  const intervals: NodeInterval[] = [];
   const open = new Map<string, { role: string; label: string; from: number; term?: number }>();
   const close = (node: string, to: number) => {
     const last = open.get(node);
@@ -86,6 +85,7 @@ function rolesOf(marks: readonly Mark[], until: number): Role[] {
         node,
         kind: last.role === 'leader' ? 'leader' : 'role',
         label: last.label,
+        role: last.role,
         from: last.from,
         to,
         term: last.term,

@@ -148,7 +148,7 @@ function common(kind: string): string {
   return commonName === undefined ? '' : `, ${commonName}`;
 }
 
-function operationsSection(proof: Proof, { marks, result, history }: RunFiles): Html {
+function operationsSection(proof: Proof, { marks, history }: RunFiles): Html {
   const comparison = comparisonOf(proof, history);
   return html`<section class="card" id="why">
     <h2>
@@ -166,7 +166,7 @@ function operationsSection(proof: Proof, { marks, result, history }: RunFiles): 
       </figure>
       <div class="story">
         ${stepList(proofSteps(proof, marks), proof.decimals)}
-        <p class="so">${conclusion(proof, result.sentence)} ${inHistory}</p>
+        <p class="so">${conclusion(proof)} ${inHistory}</p>
         ${longestOrder(proof)}
       </div>
     </div>

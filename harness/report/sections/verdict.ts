@@ -5,7 +5,7 @@ import { html, type Html } from '../markup/html.ts';
 import { nodeReports } from '../nodes/reports.ts';
 import type { Proof } from '../counterexample/proof.ts';
 import type { RunFiles } from '../run-files.ts';
-import { furtherFacts, NO_PROOF, sentenceParts } from '../verdict-sentence.ts';
+import { furtherFacts, sentenceParts } from '../verdict-sentence.ts';
 import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSystem } from '../format.ts';
 import { localCommand } from '../../support/hints.ts';
 import { isErrorLine } from '../../support/inspect-error.ts';
@@ -13,6 +13,7 @@ import { printableLine } from '../../support/last-output.ts';
 import { checkChip } from './check-chip.ts';
 import { replayCommand } from '../replay-command.ts';
 import { shrinkCommand } from '../shrink-command.ts';
+import { NO_PROOF, statementOf } from '../../record/statement.ts';
 
 /** The verdict: its sentence, a few facts, all checks, and the commands to reproduce it. */
 export function verdict(run: RunFiles, proof: Proof | undefined): Html {
@@ -42,10 +43,10 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
 /** The extent of a violation is the heading, and the sentence with the example follows. */
 function sentences(result: Result): Html {
   const sentence = sentenceParts(result).map(({ text, kind }) =>
-    kind === 'plain' ? text.replace(NO_PROOF, '') : html`<code class="${kind}">${text}</code>`,
+    kind === 'plain' ? text : html`<code class="${kind}">${text}</code>`,
   );
   return result.extent === undefined
-    ? html`<h1${long(result.sentence) && html` class="long"`}>${sentence}</h1>`
+    ? html`<h1${long(result) && html` class="long"`}>${sentence}</h1>`
     : html`<h1>${capitalise(result.extent)}</h1>
         <p class="example">${sentence}</p>`;
 }
@@ -95,11 +96,11 @@ function reports(result: Result): Html | false {
 }
 
 /** Long sentences get a smaller font. */
-function long(sentence: string): boolean {
-  return sentence.replace(NO_PROOF, '').length > 150;
+function long(result: Result): boolean {
+  return statementOf(result).text.length > 150;
 }
 
-function facts({ plan, result, since }: RunFiles, proof: Proof | undefined): Html[] {
+function facts({ result, since }: RunFiles, proof: Proof | undefined): Html[] {
   const { metrics } = result;
   const items = [
     ...(since === undefined ? [] : [html`<b>${since}</b>`]),
@@ -111,10 +112,10 @@ function facts({ plan, result, since }: RunFiles, proof: Proof | undefined): Htm
         <b>${formatCount(proof.counterexample.anomaly.operations.length || proof.operations.length)}</b> of
         ${plural(metrics.operations, 'operation')}.`,
     );
-  if (result.reason !== undefined && !result.sentence.toLowerCase().includes(result.reason.toLowerCase()))
-    items.push(
-      html`${plan.nodes.some((node) => result.reason?.startsWith(`${node} `)) ? result.reason : capitalise(result.reason)}`,
-    );
+  // The sentence includes the reasons of the other kinds.
+  if (result.reasonKind === 'too little happened') items.push(html`Not enough evidence`);
+  if (result.reasonKind === undefined && result.reason !== undefined)
+    items.push(html`Reason: ${result.reason}`);
   if (metrics.operations === 0) return items;
   if (proof === undefined && metrics.faults > 0)
     items.push(

@@ -28,6 +28,7 @@ import {
 } from '../../support/schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
+import { statementOf } from '../../record/statement.ts';
 
 export const Replays = record({ violations: number, of: number });
 export type Replays = TypeOf<typeof Replays>;
@@ -137,7 +138,8 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     seed: plan.night?.seed ?? plan.seed,
     ...((plan.night?.seed ?? plan.seed) !== plan.seed && { derivedSeed: plan.seed }),
     verdict: result.verdict,
-    sentence: result.sentence,
+    // Lists of runs do not repeat the caveat of a pass in each line.
+    sentence: result.verdict === 'pass' ? statementOf(result).text : result.sentence,
     signatures: signaturesOf(plan, result),
     ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
     ...(plan.runtime === 'sim' && { simulatedTests: plan.night?.tests ?? 1 }),

@@ -50,14 +50,14 @@ export function validity(transaction: TransactionRecord): Anomaly | undefined {
       'decision without a request',
       transaction,
       [commit],
-      `${describeReport(commit)} for ${key}, which no client had requested.`,
+      `${describeReport(commit, 'Client')} for ${key}, which no client had requested.`,
     );
   if (requestId < 0)
     return anomaly(
       'commit of a failed request',
       transaction,
       [commit],
-      `${describeReport(commit)} for ${key}, although its request had failed.`,
+      `${describeReport(commit, 'Client')} for ${key}, although its request had failed.`,
       rejectedId,
     );
   if (noVoter === null) return undefined;
@@ -65,7 +65,7 @@ export function validity(transaction: TransactionRecord): Anomaly | undefined {
     'commit against a no vote',
     transaction,
     [commit],
-    `${describeReport(commit)} for ${key}, although the ${ordinal(noVoter)} node votes no.`,
+    `${describeReport(commit, 'Client')} for ${key}, although the ${ordinal(noVoter)} node votes no.`,
     requestId,
   );
 }
@@ -79,7 +79,7 @@ export function effects(transaction: TransactionRecord): Anomaly | undefined {
       'lost effect',
       transaction,
       [lost],
-      `${describeReport(lost)} for ${key}, but does not have the value that ${key} writes.`,
+      `${describeReport(lost, 'Client')} for ${key}, but does not have the value that ${key} writes.`,
       transaction.requestId,
     );
   const wrong = reports.find(
@@ -102,7 +102,7 @@ export function effects(transaction: TransactionRecord): Anomaly | undefined {
       'effect of an aborted transaction',
       transaction,
       [kept],
-      `${describeReport(kept)} for ${key}, but still has its value ${kept.value}.`,
+      `${describeReport(kept, 'Client')} for ${key}, but still has its value ${kept.value}.`,
       transaction.requestId,
     );
   return withValue.state === 'commit'
@@ -169,16 +169,16 @@ function anomaly(
     kind,
     key,
     operations: [...new Set(ids)].toSorted((a, b) => a - b),
-    explanation: explanation.replace(/^client/, 'Client'),
+    explanation,
   };
 }
 
-/** `n2 reported abort to client 7 at 1.500 s`, or `client 3 received commit at 1.203 s`. */
-function describeReport(report: StateReport): string {
+/** `n2 reported abort to client 7 at 1.500 s`, or `client 3 received commit at 1.203 s`. `Client` is for the start of a sentence. */
+function describeReport(report: StateReport, client: 'client' | 'Client' = 'client'): string {
   if (report.state !== 'commit' && report.state !== 'abort')
     return `${report.node} reported the value ${report.value} to client ${report.process}${when(report)}`;
   return report.node === undefined
-    ? `client ${report.process} received ${report.state}${when(report)}`
+    ? `${client} ${report.process} received ${report.state}${when(report)}`
     : `${report.node} reported ${report.state} to client ${report.process}${when(report)}`;
 }
 

@@ -8,6 +8,7 @@ import {
   clientName,
   subject,
   defineChecker,
+  phrase,
 } from 'knossos-js/authoring';
 import {
   combine,
@@ -128,7 +129,7 @@ function exclusionAnomalies({ holds }: Lock): Anomaly[] {
     anomaly(
       'two holders',
       [first.acquire, second.acquire, firstUse, secondUse],
-      `${subject(first.acquire)} and ${clientName(second.acquire)} both held${keyPhrase(first.acquire)}: ${describeHold(first.acquire, firstUse)}, ${describeHold(second.acquire, secondUse)}.`,
+      phrase`${subject(first.acquire)} and ${clientName(second.acquire)} both held${keyPhrase(first.acquire)}: ${describeHold(first.acquire, firstUse)}, ${describeHold(second.acquire, secondUse)}.`,
     ),
   );
 }
@@ -159,7 +160,7 @@ function fencingAnomalies(lock: Lock): Anomaly[] {
         'stale token accepted',
         // The acquires show the tokens.
         [before.acquire, after.acquire, before.operation, after.operation],
-        `${subject(after.operation)} used${keyPhrase(after.operation)} with token ${after.token}${atTime(after.operation.callTime)} and was accepted, although ${clientName(before.operation)} had used it with the newer token ${before.token}${atTime(before.operation.returnTime)}.`,
+        phrase`${subject(after.operation)} used${keyPhrase(after.operation)} with token ${after.token}${atTime(after.operation.callTime)} and was accepted, although ${clientName(before.operation)} had used it with the newer token ${before.token}${atTime(before.operation.returnTime)}.`,
       ),
     ),
     ...duplicateTokens(granted),
@@ -167,7 +168,7 @@ function fencingAnomalies(lock: Lock): Anomaly[] {
       anomaly(
         'valid token rejected',
         [acquire, use],
-        `${subject(use)} used${keyPhrase(use)} with token ${token}${atTime(use.callTime)} and was rejected, although its lease, granted${atTime(acquire.returnTime)}, had not expired and no client had used a newer token.`,
+        phrase`${subject(use)} used${keyPhrase(use)} with token ${token}${atTime(use.callTime)} and was rejected, although its lease, granted${atTime(acquire.returnTime)}, had not expired and no client had used a newer token.`,
       ),
     ),
   ];
@@ -212,7 +213,7 @@ function recoveryAnomalies(lock: Lock, recoveryMs: number): Anomaly[] {
     anomaly(
       'lost lock',
       [hold?.acquire, lateUse, refused].filter((operation) => operation !== undefined),
-      `${subject(refused)} was refused${keyPhrase(refused)}${atTime(refused.returnTime)}, although ${reason}.${cause}`,
+      phrase`${subject(refused)} was refused${keyPhrase(refused)}${atTime(refused.returnTime)}, although ${reason}.${cause}`,
     ),
   ];
 }

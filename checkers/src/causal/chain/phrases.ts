@@ -1,5 +1,6 @@
-import { valueName } from '../../transactions/anomaly-phrases.ts';
+import { valueText } from '../../transactions/anomaly-phrases.ts';
 import { INITIAL, transactionOf, type ListPart, type Transactions } from '../../transactions/columns.ts';
+import { phrase, asKey, asValue, type Words, type Phrase } from '../../phrase.ts';
 
 /** Longer values are cut off. */
 const LONGEST_VALUE = 60;
@@ -17,16 +18,16 @@ export function pairOf(txns: Transactions, m: number): readonly string[] | undef
 }
 
 /** The key or list of a micro-operation: `x`, or `key 5`, which could be mistaken for a value. */
-export function keyOf(txns: Transactions, m: number): string {
-  const name = String(listPartOf(txns, m)?.list ?? txns.keys[txns.key[m]]);
-  return /^-?\d/.test(name) ? `key ${name}` : name;
+export function keyOf(txns: Transactions, m: number): Phrase {
+  const key = asKey(listPartOf(txns, m)?.list ?? txns.keys[txns.key[m]]);
+  return /^-?\d/.test(key.text) ? phrase`key ${key}` : key;
 }
 
-const valueOf = (txns: Transactions, m: number): string => shortened(valueName(txns, txns.value[m]));
+const valueOf = (txns: Transactions, m: number): Phrase => asValue(shortened(valueText(txns, txns.value[m])));
 
 /** Whether a write is a delete, or a read found nothing. */
 export function isNothing(txns: Transactions, m: number): boolean {
-  return valueName(txns, txns.value[m]) === valueName(txns, INITIAL);
+  return valueText(txns, txns.value[m]) === valueText(txns, INITIAL);
 }
 
 type Form = 'wrote' | 'written' | 'writing';
@@ -44,24 +45,24 @@ export function verbOf(txns: Transactions, m: number, form: Form): string {
 }
 
 /** `wrote 1 to x`, `appended 1 to x`, `deleted x`, `removed 1 from x`. */
-export function writePhrase(txns: Transactions, m: number, form: Form = 'wrote'): string {
+export function writePhrase(txns: Transactions, m: number, form: Form = 'wrote'): Words {
   const part = listPartOf(txns, m);
   if (part?.isSet && isNothing(txns, m))
-    return `${verbOf(txns, m, form)} ${shortened(part.elements[0])} from ${keyOf(txns, m)}`;
-  return `${verbOf(txns, m, form)} ${isNothing(txns, m) ? '' : `${valueOf(txns, m)} to `}${keyOf(txns, m)}`;
+    return phrase`${verbOf(txns, m, form)} ${shortened(part.elements[0])} from ${keyOf(txns, m)}`;
+  return phrase`${verbOf(txns, m, form)} ${isNothing(txns, m) ? '' : phrase`${valueOf(txns, m)} to `}${keyOf(txns, m)}`;
 }
 
 /**
  * `read 1 from x`, `found nothing in x`, `found 1 after 2 in x`. All of them can also follow `had`. `article` goes before a plain
  * value.
  */
-export function readPhrase(txns: Transactions, m: number, article = ''): string {
+export function readPhrase(txns: Transactions, m: number, article = ''): Words {
   const [key, value] = [keyOf(txns, m), valueOf(txns, m)];
   const [pair, part] = [pairOf(txns, m), listPartOf(txns, m)];
-  if (pair) return `found ${pair[1]} after ${pair[0]} in ${key}`;
-  if (part) return `found ${isNothing(txns, m) ? 'no ' : ''}${shortened(part.elements[0])} in ${key}`;
+  if (pair) return phrase`found ${asValue(pair[1])} after ${asValue(pair[0])} in ${key}`;
+  if (part) return phrase`found ${isNothing(txns, m) ? 'no ' : ''}${shortened(part.elements[0])} in ${key}`;
   const expected = txns.refusals?.get(txns.operation[transactionOf(txns, m)]);
   if (expected !== undefined)
-    return `found its compare-and-set from ${shortened(expected)} refused, as if ${key} held ${value}`;
-  return isNothing(txns, m) ? `found nothing in ${key}` : `read ${article}${value} from ${key}`;
+    return phrase`found its compare-and-set from ${shortened(expected)} refused, as if ${key} held ${value}`;
+  return isNothing(txns, m) ? phrase`found nothing in ${key}` : phrase`read ${article}${value} from ${key}`;
 }

@@ -88,8 +88,8 @@ function stepOf(chain: Chain, t: number, micros: readonly number[]): ChainStep {
 /** `wrote 1 to x`, `read 1 from x (written in step 2)`. */
 function clause(chain: Chain, m: number): string {
   const { txns, source } = chain.base;
-  if (txns.kind[m] === WRITE) return writePhrase(txns, m);
-  if (source[m] < 0) return readPhrase(txns, m);
+  if (txns.kind[m] === WRITE) return String(writePhrase(txns, m));
+  if (source[m] < 0) return String(readPhrase(txns, m));
   return `${readPhrase(txns, m)} (${verbOf(txns, m, 'written')} in ${steps(chain, [source[m]])})`;
 }
 
@@ -99,7 +99,7 @@ function consequence(chain: Chain, each: MissedWrite, micros: readonly number[])
   const { micro, path } = each;
   const skipped = steps(chain, [path[0]]);
   const isOwn = path.length === 2 && isLaterInSession(base, path[0], path[1]);
-  const it = micros.some((m) => keyOf(base.txns, m) !== keyOf(base.txns, micro))
+  const it = micros.some((m) => keyOf(base.txns, m).text !== keyOf(base.txns, micro).text)
     ? `for ${keyOf(base.txns, micro)}, it`
     : 'it';
   const knew = `${it} knew of ${skipped}${isOwn ? ' (its own)' : through(chain, path)}`;

@@ -12,36 +12,37 @@ import {
 } from './contradiction.ts';
 import { isLaterInSession } from './paths.ts';
 import { isNothing, pairOf, readPhrase, verbOf, writePhrase } from './phrases.ts';
+import { phrase, joinPhrases, type Words } from '../../phrase.ts';
 
 /** The number of reads that a summary names. */
 const MOST_READS = 3;
 
 /** A contradiction in one sentence. */
-export function summaryOf(base: CausalBase, { missed, earlier }: Contradiction): string {
+export function summaryOf(base: CausalBase, { missed, earlier }: Contradiction): Words {
   const { txns } = base;
   const [first] = missed;
   if (first === undefined) {
     const [reader, writer] = [earlier[0], earlier.at(-1) as number];
     const m = readFrom(base, writer, reader);
-    return `Session ${sessionOf(base, reader)} ${readPhrase(txns, m)}, but session ${sessionOf(base, writer)} ${verbOf(txns, m, 'wrote')} it only after that read.`;
+    return phrase`Session ${sessionOf(base, reader)} ${readPhrase(txns, m)}, but session ${sessionOf(base, writer)} ${verbOf(txns, m, 'wrote')} it only after that read.`;
   }
   if (missed.length === 1) {
     const read = readPhrase(txns, first.micro, 'the older value ');
     const pair = pairOf(txns, first.micro);
     const reason = pair ? `${pair[0]} was appended after ${pair[1]}` : knowledge(base, first);
-    return `Session ${sessionOf(base, readerOf(first))} ${read}, although ${reason}.`;
+    return phrase`Session ${sessionOf(base, readerOf(first))} ${read}, although ${reason}.`;
   }
   const sorted = missed.toSorted((a, b) => a.micro - b.micro);
   if (sorted.length === 2 && cameBack(base, sorted[0], sorted[1]))
-    return `A ${isNothing(txns, sorted[0].micro) ? 'deleted' : 'replaced'} value came back: session ${sessionOf(base, readerOf(first))} ${readPhrase(txns, sorted[0].micro)} when ${knowledge(base, sorted[0])}, and then ${readPhrase(txns, sorted[1].micro)}.`;
-  const reads = sorted
+    return phrase`A ${isNothing(txns, sorted[0].micro) ? 'deleted' : 'replaced'} value came back: session ${sessionOf(base, readerOf(first))} ${readPhrase(txns, sorted[0].micro)} when ${knowledge(base, sorted[0])}, and then ${readPhrase(txns, sorted[1].micro)}.`;
+  const reads: Words[] = sorted
     .slice(0, MOST_READS)
     .map(
       (each) =>
-        `session ${sessionOf(base, readerOf(each))} ${readPhrase(txns, each.micro)}, although ${knowledge(base, each)}`,
+        phrase`session ${sessionOf(base, readerOf(each))} ${readPhrase(txns, each.micro)}, although ${knowledge(base, each)}`,
     );
-  if (missed.length > MOST_READS) reads.push(`and ${count(missed.length - MOST_READS, 'more read')}`);
-  return `No single order of the writes explains these reads: ${reads.join('; ')}.`;
+  if (missed.length > MOST_READS) reads.push(phrase`and ${count(missed.length - MOST_READS, 'more read')}`);
+  return phrase`No single order of the writes explains these reads: ${joinPhrases(reads, '; ')}.`;
 }
 
 /** Whether a session read a value of a register that it had skipped in an earlier operation. */
@@ -59,31 +60,28 @@ function cameBack(base: CausalBase, skipped: MissedWrite, again: MissedWrite): b
 }
 
 /** How a session knew of the write that it missed: `it had read 2 from y, which session 0 wrote after writing 1 to x`. */
-function knowledge(base: CausalBase, missed: MissedWrite): string {
+function knowledge(base: CausalBase, missed: MissedWrite): Words {
   const { txns } = base;
   const { micro, path } = missed;
   const [writer, reader] = [path[0], readerOf(missed)];
   const write = lastWriteTo(txns, writer, txns.key[micro]);
   const isOwn = (t: number): boolean => sessionOf(base, t) === sessionOf(base, reader);
-  const written = `session ${sessionOf(base, writer)} ${writePhrase(txns, write)}`;
+  const written = phrase`session ${sessionOf(base, writer)} ${writePhrase(txns, write)}`;
   const reads = linksOf(path).map(([from, to]) => readFrom(base, from, to));
   const isCausal = linksOf(path).every(([from, to], i) => reads[i] >= 0 || isLaterInSession(base, from, to));
-  if (!isCausal) return `its other reads show that ${written} before`;
+  if (!isCausal) return phrase`its other reads show that ${written} before`;
   const seen = reads.findLast((m) => m >= 0);
-  if (seen === undefined) return `it had ${writePhrase(txns, write, 'written')}`;
+  if (seen === undefined) return phrase`it had ${writePhrase(txns, write, 'written')}`;
   const [through, seenBy] = [base.source[seen], transactionOf(txns, seen)];
-  const had = `it ${seenBy === reader ? 'also' : 'had already'} ${readPhrase(txns, seen)}`;
+  const had = phrase`it ${seenBy === reader ? 'also' : 'had already'} ${readPhrase(txns, seen)}`;
   if (through === writer && txns.key[seen] === txns.key[micro])
-    return isNothing(txns, seen) ? `it had already seen that ${written}` : had;
-  const which = `${had}, which ${isOwn(through) ? 'it' : `session ${sessionOf(base, through)}`} ${verbOf(txns, seen, 'wrote')}`;
+    return isNothing(txns, seen) ? phrase`it had already seen that ${written}` : had;
+  const which = phrase`${had}, which ${isOwn(through) ? 'it' : `session ${sessionOf(base, through)}`} ${verbOf(txns, seen, 'wrote')}`;
+  const lastWriteOf = (key: number): string => String(writePhrase(txns, lastWriteTo(txns, writer, key)));
   // The append of an element writes several registers.
-  if (
-    through === writer &&
-    writePhrase(txns, lastWriteTo(txns, writer, txns.key[seen])) === writePhrase(txns, write)
-  )
-    return had;
-  if (through === writer) return `${which} while ${writePhrase(txns, write, 'writing')}`;
+  if (through === writer && lastWriteOf(txns.key[seen]) === lastWriteOf(txns.key[micro])) return had;
+  if (through === writer) return phrase`${which} while ${writePhrase(txns, write, 'writing')}`;
   return sessionOf(base, through) === sessionOf(base, writer)
-    ? `${which} after ${writePhrase(txns, write, 'writing')}`
-    : `${which} after learning that ${written}`;
+    ? phrase`${which} after ${writePhrase(txns, write, 'writing')}`
+    : phrase`${which} after learning that ${written}`;
 }

@@ -17,6 +17,7 @@ import { having } from '../../checker-description.ts';
 import { UPDATE } from '../../forms.ts';
 import { FAIL, OK } from '../../history/outcome-codes.ts';
 import { malformedTransactions } from '../../transactions/supported-steps.ts';
+import { phrase, type Words } from '../../phrase.ts';
 
 export interface BankOptions {
   /** Expected sum of all balances. Default: the most frequent sum among reads of all accounts. */
@@ -262,7 +263,7 @@ function invalidBalance(
       : kind === 'missing balance'
         ? `${print(balance)} for the balance of ${account}`
         : `a balance of ${print(balance)} on ${account}`;
-  return anomaly(kind, operations, `${describeRead(operations[0])} ${what}.`);
+  return anomaly(kind, operations, phrase`${describeRead(operations[0])} ${what}.`);
 }
 
 function missingAccounts(
@@ -305,10 +306,10 @@ function wrongTotal(
   return anomaly(
     'wrong total',
     [read, ...(reference ? [history.operation(reference.row)] : [])],
-    `${describeRead(read)} a total of ${sum}${reference === undefined ? '' : ','} ${expected}; ${laterReads}.`,
+    phrase`${describeRead(read)} a total of ${sum}${reference === undefined ? '' : ','} ${expected}; ${laterReads}.`,
   );
 }
 
-function describeRead(read: Operation): string {
-  return `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and found`;
+function describeRead(read: Operation): Words {
+  return phrase`${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and found`;
 }

@@ -13,6 +13,7 @@ import { anomaly, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts'
 import { defineChecker } from '../../define-checker.ts';
 import { UPDATE, orNone } from '../../forms.ts';
 import { FAIL, OK } from '../../history/outcome-codes.ts';
+import { phrase, asAnswer, type Words } from '../../phrase.ts';
 
 /**
  * Every read of a counter returns at least the sum that had certainly been added when it began, and at most
@@ -198,7 +199,7 @@ function tooLow(history: History, amounts: Float64Array, { row, low, high }: Bou
   return anomaly(
     'lost update',
     [read, ...[...lowering, ...needed].map((other) => history.operation(other))],
-    `${describeRead(read)}, although the additions by then sum to at least ${low}${low === high ? '' : ` (and at most ${high})`}.`,
+    phrase`${describeRead(read)}, although the additions by then sum to at least ${low}${low === high ? '' : ` (and at most ${high})`}.`,
   );
 }
 
@@ -220,12 +221,12 @@ function tooHigh(history: History, amounts: Float64Array, { row, low, high }: Bo
   return anomaly(
     'surplus update',
     [read, ...[...raising, ...needed].map((other) => history.operation(other))],
-    `${describeRead(read)}, although the additions by then sum to at most ${high}${low === high ? '' : ` (and at least ${low})`}.`,
+    phrase`${describeRead(read)}, although the additions by then sum to at most ${high}${low === high ? '' : ` (and at least ${low})`}.`,
   );
 }
 
-function describeRead(read: Operation): string {
-  return `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and got ${print(read.output)}`;
+function describeRead(read: Operation): Words {
+  return phrase`${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and got ${asAnswer(print(read.output))}`;
 }
 
 /** Additions to the same counter that returned before the read was called, and those that overlap with it. */

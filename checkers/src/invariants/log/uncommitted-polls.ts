@@ -1,13 +1,13 @@
 import type { Anomaly, Precedence } from '../../checker.ts';
 import type { History, Operation } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
-import { print } from '../../linearizable/models/print.ts';
-import { subject } from '../../phrases.ts';
+import { subject, printed } from '../../phrases.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { components } from '../../transactions/graph/components.ts';
 import { addEdge, emptyEdges, graphOf, WR } from '../../transactions/graph/graph.ts';
 import { shortestCycle, createSearch } from '../../transactions/graph/shortest-cycle.ts';
 import type { Entry } from './log-steps.ts';
+import { phrase, joinPhrases, asTransaction, asKey, explained, because, reasonOf } from '../../phrase.ts';
 
 interface OnLog {
   readonly op: Operation;
@@ -54,12 +54,16 @@ export function uncommittedPolls(
       kind: 'dirty read',
       key,
       operations: [to],
-      explanation: `${subject(history.operation(to))} polled ${print(value)} from log ${key} in the transaction that sent it, before that had committed.`,
+      ...explained(
+        phrase`${subject(history.operation(to))} polled ${printed(value)} from log ${asKey(key)} in the transaction that sent it, before that had committed.`,
+      ),
     })),
     ...cyclesOf(history.length, deliveries).map((cycle) => ({
       kind: 'G1c',
       operations: cycle.map(({ from }) => from).toSorted((a, b) => a - b),
-      explanation: `Each of these transactions must have committed before itself: ${cycle.map(({ reason }) => reason).join('; ')}.`,
+      ...explained(
+        phrase`Each of these transactions must have committed before itself: ${joinPhrases(cycle.map(reasonOf), '; ')}.`,
+      ),
       cycle,
     })),
   ];
@@ -84,7 +88,9 @@ function cyclesOf(operations: number, deliveries: readonly Delivery[]): Preceden
         from,
         to,
         kind: 'wr',
-        reason: `T${to} polled ${print(value)} from log ${key}, which T${from} sent`,
+        ...because(
+          phrase`${asTransaction(to)} polled ${printed(value)} from log ${asKey(key)}, which ${asTransaction(from)} sent`,
+        ),
       };
     });
   });

@@ -6,6 +6,7 @@ import { withElementStates } from '../../linearizable/possible-states.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { NONE, type ElementRecords } from './element-records.ts';
 import { anomaly } from '../../verdict-from.ts';
+import { phrase, type Words } from '../../phrase.ts';
 
 export type Kind = 'lost' | 'stale' | 'duplicated' | 'unexpected';
 
@@ -41,7 +42,7 @@ function describe(history: History, records: ElementRecords, element: number, ki
       return anomaly(
         'lost',
         [known, found, missed],
-        `${value} was ${found.key === undefined ? 'there' : `in${keyPhrase(found)}`}${atTime(found.callTime)}, when ${clientName(found)} read it; ${reads} it.${ofAdd}`,
+        phrase`${value} was ${found.key === undefined ? 'there' : phrase`in${keyPhrase(found)}`}${atTime(found.callTime)}, when ${clientName(found)} read it; ${reads} it.${ofAdd}`,
       );
     }
     case 'stale': {
@@ -51,7 +52,7 @@ function describe(history: History, records: ElementRecords, element: number, ki
       return anomaly(
         'stale',
         [known, missed, operation(records.lastFound)],
-        `${subject(missed)} read${keyPhrase(missed)}${atTime(missed.callTime)} and did not find ${value}, although ${clientName(known)}’s ${describeEvidence(known, value)} had completed ${ago}.${ofAdd}`,
+        phrase`${subject(missed)} read${keyPhrase(missed)}${atTime(missed.callTime)} and did not find ${value}, although ${clientName(known)}’s ${describeEvidence(known, value)} had completed ${ago}.${ofAdd}`,
       );
     }
     case 'duplicated': {
@@ -60,20 +61,24 @@ function describe(history: History, records: ElementRecords, element: number, ki
       return anomaly(
         'duplicated',
         [...adds, twice],
-        `${describeRead(twice)} ${row(records.copies)} copies of ${value}.`,
+        phrase`${describeRead(twice)} ${row(records.copies)} copies of ${value}.`,
       );
     }
     case 'unexpected': {
       const first = operation(records.known);
       if (row(records.add) === NONE)
-        return anomaly('unexpected', [first], `${describeRead(first)} ${value}, which no client had added.`);
+        return anomaly(
+          'unexpected',
+          [first],
+          phrase`${describeRead(first)} ${value}, which no client had added.`,
+        );
       const add = operation(records.add);
       const error = add.error === undefined ? '' : ` (${add.error})`;
       const why =
         add.outcome === 'fail'
           ? `although its add was rejected${error}`
           : `which was added only later${atTime(add.callTime)}`;
-      return anomaly('unexpected', [add, first], `${describeRead(first)} ${value}, ${why}.`);
+      return anomaly('unexpected', [add, first], phrase`${describeRead(first)} ${value}, ${why}.`);
     }
   }
 }
@@ -93,6 +98,6 @@ function describeAdd({ f, outcome, error, returnTime }: Operation): string {
     : ` Its ${f} was never acknowledged: the outcome is unknown${reason}.`;
 }
 
-function describeRead(read: Operation): string {
-  return `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and found`;
+function describeRead(read: Operation): Words {
+  return phrase`${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and found`;
 }

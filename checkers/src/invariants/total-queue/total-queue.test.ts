@@ -75,7 +75,7 @@ describe('a picture of each anomaly:', () => {
   ])('$title', ({ picture, kind, operations, explanation }) => {
     const { valid, anomalies } = checkWithCounterexamples(totalQueue(), historyFromPicture(picture));
     expect(valid).toBe(false);
-    expect(anomalies).toEqual([{ kind, operations, explanation }]);
+    expect(anomalies).toMatchObject([{ kind, operations, explanation }]);
   });
 });
 

@@ -3,7 +3,7 @@ import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
-import { timeApart, atTime, count, keyPhrase, clientName, subject } from '../../phrases.ts';
+import { timeApart, atTime, count, keyPhrase, clientName, subject, printed } from '../../phrases.ts';
 import { queueContents, type Element } from './queue-contents.ts';
 import { losses, type Losses, type Missing } from './losses.ts';
 import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
@@ -11,6 +11,7 @@ import { defineChecker } from '../../define-checker.ts';
 import { having, type Form } from '../../checker-description.ts';
 import { isMissing, LIST, meansNothing, PUT } from '../../forms.ts';
 import { OK } from '../../history/outcome-codes.ts';
+import { phrase, type Words } from '../../phrase.ts';
 
 export interface TotalQueueOptions {
   /**
@@ -185,7 +186,7 @@ function explainDuplicate(
   return anomaly(
     'duplicated',
     operations,
-    `${subject(last)} took ${print(value)} out${ofQueue(last)}${atTime(last.callTime)}, after ${[...new Set(clients)].join(', ') || 'the same drain'} had, although it had been enqueued ${before.length === 1 ? 'once' : `${before.length} times`}.`,
+    phrase`${subject(last)} took ${printed(value)} out${ofQueue(last)}${atTime(last.callTime)}, after ${[...new Set(clients)].join(', ') || 'the same drain'} had, although it had been enqueued ${before.length === 1 ? 'once' : `${before.length} times`}.`,
   );
 }
 
@@ -201,7 +202,7 @@ function explainLost(history: History, missing: Missing): Anomaly {
   return anomaly(
     'lost',
     relatedOperations(history, missing),
-    `${subject(put)}’s enqueue of ${print(missing.element.value)}${keyPhrase(put, 'in')} was acknowledged${atTime(put.returnTime)} and never dequeued, but ${clientName(empty)} found the queue empty${atTime(empty.callTime)}.`,
+    phrase`${subject(put)}’s enqueue of ${printed(missing.element.value)}${keyPhrase(put, 'in')} was acknowledged${atTime(put.returnTime)} and never dequeued, but ${clientName(empty)} found the queue empty${atTime(empty.callTime)}.`,
   );
 }
 
@@ -220,6 +221,6 @@ function explainLostTogether(
   );
 }
 
-function ofQueue(operation: Operation): string {
+function ofQueue(operation: Operation): Words {
   return keyPhrase(operation, 'of');
 }

@@ -2,12 +2,13 @@ import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { atTime, clientName, keyPhrase, subject, timeApart } from '../../phrases.ts';
+import { atTime, clientName, keyPhrase, subject, timeApart, printed } from '../../phrases.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import type { Form } from '../../checker-description.ts';
 import { isNumber } from '../../forms.ts';
+import { phrase } from '../../phrase.ts';
 
 const TIMESTAMP: Form = {
   matches: (value) => [value].flat().length > 0 && [value].flat().every(isNumber),
@@ -52,7 +53,7 @@ function check(history: History): Verdict {
         );
       else if (earliest.return < op.call) {
         const before = timeApart(op.callTime - earliest.returnTime, 'earlier');
-        const explanation = `${got(op)}, although ${clientName(earliest)}’s request had returned ${print(earliest.output)}, ${before}.`;
+        const explanation = phrase`${got(op)}, although ${clientName(earliest)}’s request had returned ${printed(earliest.output)}, ${before}.`;
         anomalies.push(anomaly('timestamp went back', [earliest, op], explanation));
       }
       if (op.return < earliest.return) earliest = op;

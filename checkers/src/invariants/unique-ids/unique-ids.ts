@@ -1,9 +1,8 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
 import type { History } from '../../history.ts';
-import { print } from '../../linearizable/models/print.ts';
 import { NOTHING, NULL, sameCodes } from '../../history/values.ts';
-import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
+import { timeApart, atTime, keyPhrase, clientName, subject, printed } from '../../phrases.ts';
 import { inBatches } from './batches.ts';
 import { anomaly, verdictFrom } from '../../verdict-from.ts';
 import { withOriginalIds } from '../../restrict-to.ts';
@@ -11,6 +10,7 @@ import { defineChecker } from '../../define-checker.ts';
 import { isStatus, SUCCESS } from '../../forms.ts';
 import { having, type Form } from '../../checker-description.ts';
 import { OK } from '../../history/outcome-codes.ts';
+import { phrase } from '../../phrase.ts';
 
 /**
  * No two operations return the same id.
@@ -105,6 +105,6 @@ function duplicate(history: History, firstRow: number, row: number): Anomaly {
   return anomaly(
     'duplicate id',
     [first, second],
-    `${subject(second)} requested an id${keyPhrase(second, 'of')}${atTime(second.callTime)} and received ${print(second.output)}, the same as ${clientName(first)} for a request ${ago}.`,
+    phrase`${subject(second)} requested an id${keyPhrase(second, 'of')}${atTime(second.callTime)} and received ${printed(second.output)}, the same as ${clientName(first)} for a request ${ago}.`,
   );
 }

@@ -1,8 +1,9 @@
 import type { History, Operation } from '../../history.ts';
 import type { ContainerOperations } from '../../model.ts';
 import { print } from '../models/print.ts';
-import { timeApart, atTime, keyPhrase, clientName, subject } from '../../phrases.ts';
+import { timeApart, atTime, keyPhrase, clientName, subject, printed } from '../../phrases.ts';
 import type { Explanation } from '../judgement.ts';
+import { phrase, explained, type Words } from '../../phrase.ts';
 
 /**
  * Names and describes the violation that a few operations of a container show, if it has a name. For queues
@@ -24,7 +25,9 @@ export function explainContainer(
       return {
         kind: 'taken twice',
         impossible: take.id,
-        explanation: `${takePhrase(take)}, although ${clientName(duplicate)} had already got it and it was put in only once.`,
+        ...explained(
+          phrase`${takePhrase(take)}, although ${clientName(duplicate)} had already got it and it was put in only once.`,
+        ),
       };
     const put = puts.find(({ input }) => print(input) === element);
     if (!put) return describeUnknownElement(take, element, history, operations);
@@ -32,7 +35,9 @@ export function explainContainer(
       return {
         kind: 'taken before it was put in',
         impossible: take.id,
-        explanation: `${takePhrase(take)} before it was put in: the ${put.f} of ${element} began ${timeApart(put.callTime - take.returnTime, 'later')}.`,
+        ...explained(
+          phrase`${takePhrase(take)} before it was put in: the ${put.f} of ${element} began ${timeApart(put.callTime - take.returnTime, 'later')}.`,
+        ),
       };
   }
   const emptyTake = takes.find(({ output }) => print(output) === print(null));
@@ -52,13 +57,15 @@ function describeUnknownElement(
     return {
       kind: 'rejected, and taken',
       impossible: take.id,
-      explanation: `${takePhrase(take)}, but the ${put} of ${element} was rejected${why}.`,
+      ...explained(phrase`${takePhrase(take)}, but the ${put} of ${element} was rejected${why}.`),
     };
   }
   return {
     kind: 'never put in',
     impossible: take.id,
-    explanation: `${takePhrase(take)}, which was never put in: this history contains no ${put} of ${element}.`,
+    ...explained(
+      phrase`${takePhrase(take)}, which was never put in: this history contains no ${put} of ${element}.`,
+    ),
   };
 }
 
@@ -73,14 +80,18 @@ function describeNotEmpty(
     return {
       kind: 'not empty',
       impossible: emptyTake.id,
-      explanation: `${observation}, although at every moment at least one of ${puts.map(({ input }) => print(input)).join(', ')} was certainly inside.`,
+      ...explained(
+        `${observation}, although at every moment at least one of ${puts.map(({ input }) => print(input)).join(', ')} was certainly inside.`,
+      ),
     };
   const element = print(put.input);
   const taken = takes.some(({ output }) => print(output) === element);
   return {
     kind: taken ? 'not empty' : 'lost',
     impossible: emptyTake.id,
-    explanation: `${observation}, although ${clientName(put)}’s ${put.f} of ${element} had completed ${timeApart(emptyTake.callTime - put.returnTime, 'earlier')} and ${element} was ${taken ? 'taken out only later' : 'never taken out'}.`,
+    ...explained(
+      `${observation}, although ${clientName(put)}’s ${put.f} of ${element} had completed ${timeApart(emptyTake.callTime - put.returnTime, 'earlier')} and ${element} was ${taken ? 'taken out only later' : 'never taken out'}.`,
+    ),
   };
 }
 
@@ -103,10 +114,12 @@ function describeOrder(
   return {
     kind: second ? 'out of order' : 'lost',
     impossible: first.id,
-    explanation: `${takePhrase(first)}, although ${print(other.input)}, put in by ${clientName(other)}, ${PRECEDENCE[order]}; it ${then}.`,
+    ...explained(
+      phrase`${takePhrase(first)}, although ${printed(other.input)}, put in by ${clientName(other)}, ${PRECEDENCE[order]}; it ${then}.`,
+    ),
   };
 }
 
-function takePhrase(take: Operation): string {
-  return `${subject(take)} got ${print(take.output)} by ${take.f}${keyPhrase(take, 'from')}${atTime(take.callTime)}`;
+function takePhrase(take: Operation): Words {
+  return phrase`${subject(take)} got ${printed(take.output)} by ${take.f}${keyPhrase(take, 'from')}${atTime(take.callTime)}`;
 }

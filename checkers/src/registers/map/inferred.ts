@@ -1,5 +1,7 @@
 import type { Verdict } from '../../checker.ts';
 import type { Proof } from '../../transactions/levels.ts';
+import { isRegisterModel, REGISTER_MODELS, withWeaker, type RegisterPromise } from '../../model-order.ts';
+import { SESSION_GUARANTEES } from '../../sessions/guarantees.ts';
 
 /** Whether a history satisfies one consistency model. */
 export interface MapLine {
@@ -14,44 +16,14 @@ export interface MapLine {
    * (`refuted`).
    */
   readonly by: string;
+  /** For a proven bound on staleness: the number of versions `k` in `3-atomic`, or the milliseconds in `42 ms-atomic`. */
+  readonly k?: number;
+  readonly deltaMs?: number;
   /** The violation, or why the result is unknown. Absent if `proven`. */
   readonly reason?: string;
 }
 
-/**
- * For each consistency model of registers, the next weaker ones. The strongest is first.
- *
- * ```
- *  linearizable ─┬─ strongly regular ── regular ── safe
- *                ├─ staleness (k-atomic, Δ-atomic), convergence
- *                └─ sequential ─┬─ causal ─┬─ weak causal ── read your writes, monotonic writes, writes follow reads
- *                               │          └─ monotonic reads
- *                               └─ causal memory ─┬─ weak causal
- *                                                 └─ PRAM ── read your writes, monotonic reads, monotonic writes
- * ```
- */
-const WEAKER_MODELS = {
-  linearizable: ['strongly regular', 'staleness', 'sequential', 'convergence'],
-  'strongly regular': ['regular'],
-  regular: ['safe'],
-  safe: [],
-  staleness: [],
-  sequential: ['causal', 'causal memory'],
-  causal: ['weak causal', 'monotonic reads'],
-  'causal memory': ['weak causal', 'PRAM'],
-  'weak causal': ['read your writes', 'monotonic writes', 'writes follow reads'],
-  PRAM: ['read your writes', 'monotonic reads', 'monotonic writes'],
-  'read your writes': [],
-  'monotonic reads': [],
-  'monotonic writes': [],
-  'writes follow reads': [],
-  convergence: [],
-} as const;
-
-export type RegisterPromise = keyof typeof WEAKER_MODELS;
-
-const MODELS = Object.keys(WEAKER_MODELS) as readonly RegisterPromise[];
-const GUARANTEES: readonly string[] = MODELS.slice(MODELS.indexOf('PRAM'), -1);
+const GUARANTEES: readonly string[] = ['PRAM', ...SESSION_GUARANTEES];
 
 /**
  * Derives from verdicts on registers whether the history satisfies each other model, without reading the
@@ -85,7 +57,7 @@ export class Conclusions {
       const explanation = anomaly?.summary ?? anomaly?.explanation;
       // A read of a value that was never written violates every session guarantee.
       const violated = by === 'reads of what was written' ? GUARANTEES : [by, ...disproves];
-      for (const promise of MODELS)
+      for (const promise of REGISTER_MODELS)
         if (violated.some((violatedModel) => withWeaker(promise).has(violatedModel)))
           this.#record(promise, {
             proof: 'refuted',
@@ -106,7 +78,7 @@ export class Conclusions {
 
   /** The results. `reason` is that of all models without any result. */
   lines(reason = 'it was not checked'): readonly MapLine[] {
-    return MODELS.flatMap((promise) => {
+    return REGISTER_MODELS.flatMap((promise) => {
       const result = this.#results.get(promise) ?? { proof: 'unknown', by: promise, reason };
       return promise === 'staleness' ? withMeasurement(result, this.#measured) : { promise, ...result };
     });
@@ -121,12 +93,13 @@ export class Conclusions {
 /** The smallest k and the smallest Δ, in whole milliseconds, that the history satisfies. */
 function withMeasurement(result: Omit<MapLine, 'promise'>, measured: Verdict['facts']): MapLine[] {
   const bounds = [
-    ['k', '', measured['k']],
-    ['Δ', ' ms', measured['Δ, ms']],
+    ['k', '', 'k', measured['k']],
+    ['Δ', ' ms', 'deltaMs', measured['Δ, ms']],
   ] as const;
-  return bounds.map(([name, unit, bound]) => {
+  return bounds.map(([name, unit, field, bound]) => {
     if (result.proof !== 'proven') return { promise: `${name}-atomic`, ...result };
-    if (typeof bound === 'number') return { promise: `${Math.ceil(bound)}${unit}-atomic`, ...result };
+    if (typeof bound === 'number')
+      return { promise: `${Math.ceil(bound)}${unit}-atomic`, [field]: Math.ceil(bound), ...result };
     const reason = bound === undefined ? 'the history has no times' : `${name} is ${bound}${unit}`;
     return { promise: `${name}-atomic`, proof: 'unknown', by: result.by, reason };
   });
@@ -137,15 +110,4 @@ function isAboutRegisters(verdict: Verdict): boolean {
   if (name === 'linearizable') return /^(cas-)?register$/.test(String(verdict.facts['model']));
   // Convergence is also checked for sets and lists.
   return (isRegisterModel(name) && name !== 'convergence') || (verdict.parts ?? []).some(isAboutRegisters);
-}
-
-function isRegisterModel(name: string): name is RegisterPromise {
-  return Object.hasOwn(WEAKER_MODELS, name);
-}
-
-/** A model and all weaker ones. */
-export function withWeaker(promise: RegisterPromise): ReadonlySet<RegisterPromise> & ReadonlySet<string> {
-  const models = new Set<RegisterPromise>([promise]);
-  for (const model of models) for (const weaker of WEAKER_MODELS[model]) models.add(weaker);
-  return models;
 }

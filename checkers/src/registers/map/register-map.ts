@@ -13,9 +13,10 @@ import { SESSION_GUARANTEES } from '../../sessions/guarantees.ts';
 import { sessions } from '../../sessions/sessions.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { unsupportedOperations } from '../../supported-operations.ts';
-import { Conclusions, type MapLine, type RegisterPromise } from './inferred.ts';
+import { Conclusions, type MapLine } from './inferred.ts';
 import { whyUnknown } from '../../tools/budget.ts';
 import { descriptionOf } from '../../define-checker.ts';
+import type { RegisterPromise } from '../../model-order.ts';
 
 /**
  * The checkers and the models that each decides, in the order in which they run: first those that are fast

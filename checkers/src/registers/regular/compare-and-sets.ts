@@ -10,9 +10,10 @@ import { extent } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { print } from '../../linearizable/models/print.ts';
-import { atTime, clientName, keyPhrase, subject, writeOf } from '../../phrases.ts';
+import { atTime, clientName, keyPhrase, subject, writeOf, printed } from '../../phrases.ts';
 import { anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { valueWrittenBy, VisibleWrites, type Look, type Tolerance } from './visible-writes.ts';
+import { phrase } from '../../phrase.ts';
 
 /** What a compare-and-set shows of its register. */
 export interface Comparison extends Look {
@@ -123,10 +124,10 @@ function explain(writes: VisibleWrites, comparison: Comparison): Anomaly {
     return anomaly(
       'never written',
       [operation, ...shownBy],
-      `${found} no write of ${print(expected)} had begun.`,
+      phrase`${found} no write of ${printed(expected)} had begun.`,
     );
   const evidence = [operation, ...shownBy, ...hiding, ...writers];
-  return anomaly('stale read', evidence, `${found} ${wrote} had overwritten ${print(expected)}.`);
+  return anomaly('stale read', evidence, phrase`${found} ${wrote} had overwritten ${printed(expected)}.`);
 }
 
 /** `Client 1 did cas [1,2] on x at 0.037 s, which was refused`, for the beginning of a sentence. */

@@ -10,6 +10,7 @@ import { withOriginalIds } from '../../restrict-to.ts';
 import { whyUnknown } from '../../tools/budget.ts';
 import { anomaly, verdictFrom } from '../../verdict-from.ts';
 import { describeComparison, otherValues, type Comparison, type Register } from './compare-and-sets.ts';
+import { withRemark } from '../../phrase.ts';
 
 /** A checker that takes a successful compare-and-set for a write, and ignores a refused one. */
 type Judge = (history: History) => Verdict;
@@ -126,8 +127,8 @@ function judgeWith(operations: readonly Operation[], found: Found, judge: Judge)
     const shown = each.operations.flatMap((id) => comparisons.get(id) ?? []);
     if (shown.length === 0) return each;
     const ids = new Set([...each.operations, ...shown.flatMap(({ shownBy }) => shownBy.map(({ id }) => id))]);
-    const explanation = `${each.explanation} A compare-and-set reads the value that it replaces.`;
-    return { ...each, operations: [...ids].toSorted((a, b) => a - b), explanation };
+    const remark = 'A compare-and-set reads the value that it replaces.';
+    return { ...withRemark(each, remark), operations: [...ids].toSorted((a, b) => a - b) };
   };
   return { ...verdict, anomalies: verdict.anomalies.map(complete) };
 }

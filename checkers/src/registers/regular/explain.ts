@@ -7,6 +7,7 @@ import { print } from '../../linearizable/models/print.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject, writeOf } from '../../phrases.ts';
 import type { JudgedReads } from './judge-reads.ts';
 import type { WriteOrderConflict } from './write-order.ts';
+import { phrase, asAnswer, explained, type Words } from '../../phrase.ts';
 
 /** A minimal set of operations that proves that a read returned an impossible value, and the explanation. */
 export function explainRead(
@@ -29,7 +30,9 @@ export function explainRead(
     kind: 'stale read',
     ...keyOf(read),
     operations: [row, newer.id, ...writers].toSorted((a, b) => a - b),
-    explanation: `${describeRead(read)}, ${qualifier}although ${clientName(newer)}’s ${writeOf(newer, writtenValue(newer))}${began} had completed ${ago}.`,
+    ...explained(
+      phrase`${describeRead(read)}, ${qualifier}although ${clientName(newer)}’s ${writeOf(newer, writtenValue(newer))}${began} had completed ${ago}.`,
+    ),
   };
 }
 
@@ -49,7 +52,9 @@ export function explainConflict({ steps: { history } }: JudgedReads, { rows }: W
     kind: 'write order disagreement',
     ...keyOf(a),
     operations: rows.toSorted((x, y) => x - y),
-    explanation: `Reads disagree on the order of two writes${keyPhrase(a, 'of')}: ${after(a, b)}; ${after(b, a)}.`,
+    ...explained(
+      phrase`Reads disagree on the order of two writes${keyPhrase(a, 'of')}: ${after(a, b)}; ${after(b, a)}.`,
+    ),
   };
 }
 
@@ -66,7 +71,7 @@ export function unexplainedRead(
     kind,
     ...keyOf(read),
     operations: [row, ...other].toSorted((a, b) => a - b),
-    explanation: `${describeRead(read)}, ${why}.`,
+    ...explained(phrase`${describeRead(read)}, ${why}.`),
   });
   if (first !== undefined) {
     const write = steps.history.operation(first);
@@ -112,8 +117,8 @@ export function writersOf({ kind, value, length, history }: RegisterSteps, read:
 }
 
 /** `Client 1 read x at 0.037 s and got 1`, for the beginning of a sentence. */
-export function describeRead(read: Operation): string {
-  return `${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and got ${print(read.output)}`;
+export function describeRead(read: Operation): Words {
+  return phrase`${subject(read)} read${keyPhrase(read)}${atTime(read.callTime)} and got ${asAnswer(print(read.output))}`;
 }
 
 export function writtenValue(write: Operation): string {

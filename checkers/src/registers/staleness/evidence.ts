@@ -7,6 +7,7 @@ import { firstCalledAfter } from './ages.ts';
 import type { Measurements } from './measure.ts';
 import type { Conflict } from './conflicts.ts';
 import { INITIAL } from './versions.ts';
+import { phrase, explained } from '../../phrase.ts';
 
 /** Maximum number of values named in an explanation. */
 const MAX_NAMED = 4;
@@ -51,7 +52,9 @@ export class Evidence {
       kind: `not ${k}-atomic`,
       ...keyOf(shown[0]),
       operations,
-      explanation: `No order of ${count(writes, 'write')} lets each of ${count(shown.length - writes, 'read')} return one of the last ${k} values, although each read by itself has such an order.`,
+      ...explained(
+        `No order of ${count(writes, 'write')} lets each of ${count(shown.length - writes, 'read')} return one of the last ${k} values, although each read by itself has such an order.`,
+      ),
     };
   }
 
@@ -89,7 +92,9 @@ export class Evidence {
       kind: 'stale read',
       ...keyOf(read),
       operations,
-      explanation: `${describeRead(read)}${suffix}, although ${this.#missed(newer, shown.length)} certainly present by then${staleFor(ages.nanoseconds[row], newer.length)}${limit}.`,
+      ...explained(
+        phrase`${describeRead(read)}${suffix}, although ${this.#missed(newer, shown.length)} certainly present by then${staleFor(ages.nanoseconds[row], newer.length)}${limit}.`,
+      ),
     };
   }
 
@@ -117,7 +122,9 @@ export class Evidence {
       kind: 'stale read',
       ...keyOf(stale),
       operations,
-      explanation: `${describeRead(stale)}, although ${clientName(ended)}’s ${writeOf(ended, this.#name(b))} had ended${atTime(ended.returnTime)}, and ${reason}.${late}`,
+      ...explained(
+        phrase`${describeRead(stale)}, although ${clientName(ended)}’s ${writeOf(ended, this.#name(b))} had ended${atTime(ended.returnTime)}, and ${reason}.${late}`,
+      ),
     };
   }
 

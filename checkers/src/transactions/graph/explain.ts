@@ -5,34 +5,38 @@ import { RT, RW, SO, WR, WW } from './graph.ts';
 import type { ListOrder } from '../lists/list-order.ts';
 import type { Writers } from '../writers.ts';
 import { describeAll, keyName, listName, nameOf, valueName } from '../anomaly-phrases.ts';
+import { phrase, joinPhrases, because, type Words } from '../../phrase.ts';
 
 /** Explains a cycle: its transactions, and the reason for each edge. */
 export function explainCycle(
   txns: Transactions,
   anomaly: CycleAnomaly,
-  reason: (step: Step) => string,
-): string {
+  reason: (step: Step) => Words,
+): Words {
   const { steps } = anomaly;
   const members = describeAll(
     txns,
     steps.map((step) => step.from),
   );
-  const reasons = steps.map((step) => `${reason(step)} (${LABEL_NAMES[step.label]})`);
-  const cycle = [...steps.map((step) => nameOf(txns, step.from)), nameOf(txns, steps[0].from)].join(' < ');
-  return `${members}. ${reasons.join('; ')}. So ${cycle}: each must come before itself.`;
+  const reasons = steps.map((step) => phrase`${reason(step)} (${LABEL_NAMES[step.label]})`);
+  const cycle = joinPhrases(
+    [...steps, steps[0]].map((step) => nameOf(txns, step.from)),
+    ' < ',
+  );
+  return phrase`${members}. ${joinPhrases(reasons, '; ')}. So ${cycle}: each must come before itself.`;
 }
 
 /** The edges of a cycle as data, for reports. */
 export function precedences(
   txns: Transactions,
   { steps }: CycleAnomaly,
-  reason: (step: Step) => string,
+  reason: (step: Step) => Words,
 ): Precedence[] {
   return steps.map((step) => ({
     from: txns.operation[step.from],
     to: txns.operation[step.to],
     kind: LABEL_NAMES[step.label],
-    reason: reason(step),
+    ...because(reason(step)),
   }));
 }
 
@@ -45,17 +49,17 @@ const LABEL_NAMES: Readonly<Record<number, string>> = {
 };
 
 /** The reason for an edge of session order or real time. */
-function orderReason(txns: Transactions, step: Step): string | undefined {
+function orderReason(txns: Transactions, step: Step): Words | undefined {
   const from = nameOf(txns, step.from);
   const to = nameOf(txns, step.to);
   if (step.label === SO)
-    return `${from} came before ${to}, both of client ${txns.processes[txns.process[step.from]]}`;
-  if (step.label === RT) return `${from} had returned before ${to} was called`;
+    return phrase`${from} came before ${to}, both of client ${txns.processes[txns.process[step.from]]}`;
+  if (step.label === RT) return phrase`${from} had returned before ${to} was called`;
   return undefined;
 }
 
 /** Why one transaction on lists must precede another. */
-export function listReason(txns: Transactions, writers: Writers, order: ListOrder, step: Step): string {
+export function listReason(txns: Transactions, writers: Writers, order: ListOrder, step: Step): Words {
   return (
     orderReason(txns, step) ??
     (step.label === WR
@@ -66,26 +70,27 @@ export function listReason(txns: Transactions, writers: Writers, order: ListOrde
   );
 }
 
-function writeReadReason(txns: Transactions, writers: Writers, { from, to }: Step): string {
+function writeReadReason(txns: Transactions, writers: Writers, { from, to }: Step): Words {
   for (let m = txns.start[to]; m < txns.start[to + 1]; m++) {
     if (txns.kind[m] !== LIST) continue;
     for (let i = txns.size[m] - 1; i >= 0; i--) {
       const v = txns.elements[txns.value[m] + i];
       if (writers.of[v] !== from) continue;
-      return `${nameOf(txns, to)} read ${keyName(txns, txns.key[m])} with ${valueName(txns, v)}, which ${nameOf(txns, from)} appended`;
+      return phrase`${nameOf(txns, to)} read ${keyName(txns, txns.key[m])} with ${valueName(txns, v)}, which ${nameOf(txns, from)} appended`;
     }
   }
-  return `${nameOf(txns, to)} read what ${nameOf(txns, from)} wrote`;
+  return phrase`${nameOf(txns, to)} read what ${nameOf(txns, from)} wrote`;
 }
 
-function writeWriteReason(txns: Transactions, order: ListOrder, step: Step): string {
+function writeWriteReason(txns: Transactions, order: ListOrder, step: Step): Words {
   const appends = appendsInOrder(txns, order.position, step);
-  if (!appends) return `${nameOf(txns, step.from)} wrote before ${nameOf(txns, step.to)}`;
+  if (!appends) return phrase`${nameOf(txns, step.from)} wrote before ${nameOf(txns, step.to)}`;
   const k = txns.key[appends.first];
   const reader = nameOf(txns, order.longestReader[k]);
   const second = txns.value[appends.second];
-  const evidence = order.position[second] === -1 ? `which ${reader} did not see yet` : `as ${reader} read`;
-  return `${nameOf(txns, step.from)} appended ${valueName(txns, txns.value[appends.first])} to ${keyName(txns, k)} before ${nameOf(txns, step.to)} appended ${valueName(txns, second)}, ${evidence}`;
+  const evidence =
+    order.position[second] === -1 ? phrase`which ${reader} did not see yet` : phrase`as ${reader} read`;
+  return phrase`${nameOf(txns, step.from)} appended ${valueName(txns, txns.value[appends.first])} to ${keyName(txns, k)} before ${nameOf(txns, step.to)} appended ${valueName(txns, second)}, ${evidence}`;
 }
 
 /** Finds an append of each transaction that the lists show to be in this order. */
@@ -122,21 +127,21 @@ export function witnessesOf(txns: Transactions, order: ListOrder, steps: readonl
   return [...witnesses];
 }
 
-function readWriteReason(txns: Transactions, position: Int32Array, { from, to }: Step): string {
+function readWriteReason(txns: Transactions, position: Int32Array, { from, to }: Step): Words {
   for (let a = txns.start[from]; a < txns.start[from + 1]; a++) {
     if (txns.kind[a] !== LIST) continue;
     for (let b = txns.start[to]; b < txns.start[to + 1]; b++) {
       if (txns.kind[b] !== APPEND || txns.key[b] !== txns.key[a]) continue;
       const index = position[txns.value[b]];
       if (index !== -1 && index < txns.size[a]) continue;
-      return `${nameOf(txns, from)} read ${keyName(txns, txns.key[a])} as ${listName(txns, a)}, without the ${valueName(txns, txns.value[b])} that ${nameOf(txns, to)} appended`;
+      return phrase`${nameOf(txns, from)} read ${keyName(txns, txns.key[a])} as ${listName(txns, a)}, without the ${valueName(txns, txns.value[b])} that ${nameOf(txns, to)} appended`;
     }
   }
-  return `${nameOf(txns, from)} did not see what ${nameOf(txns, to)} wrote`;
+  return phrase`${nameOf(txns, from)} did not see what ${nameOf(txns, to)} wrote`;
 }
 
 /** Why one transaction on registers must precede another. */
-export function registerReason(txns: Transactions, writers: Writers, step: Step): string {
+export function registerReason(txns: Transactions, writers: Writers, step: Step): Words {
   const plain = orderReason(txns, step);
   if (plain !== undefined) return plain;
   const { from, to, label } = step;
@@ -147,19 +152,19 @@ export function registerReason(txns: Transactions, writers: Writers, step: Step)
       const key = keyName(txns, k);
       const value = valueName(txns, txns.value[a]);
       if (label === WR && txns.kind[a] === WRITE && txns.kind[b] === READ && txns.value[a] === txns.value[b])
-        return `${nameOf(txns, to)} read ${key} as ${value}, which ${nameOf(txns, from)} wrote`;
+        return phrase`${nameOf(txns, to)} read ${key} as ${value}, which ${nameOf(txns, from)} wrote`;
       if (label === WW && txns.kind[a] === WRITE && txns.kind[b] === WRITE)
-        return `${nameOf(txns, from)} wrote ${value} to ${key} before ${nameOf(txns, to)} wrote ${valueName(txns, txns.value[b])}`;
+        return phrase`${nameOf(txns, from)} wrote ${value} to ${key} before ${nameOf(txns, to)} wrote ${valueName(txns, txns.value[b])}`;
       if (
         label === RW &&
         txns.kind[a] === READ &&
         txns.kind[b] === WRITE &&
         writerOf(txns, writers, a) !== to
       )
-        return `${nameOf(txns, from)} read ${key} as ${value}, before ${nameOf(txns, to)} wrote ${valueName(txns, txns.value[b])}`;
+        return phrase`${nameOf(txns, from)} read ${key} as ${value}, before ${nameOf(txns, to)} wrote ${valueName(txns, txns.value[b])}`;
     }
   }
-  return `${nameOf(txns, from)} comes before ${nameOf(txns, to)}`;
+  return phrase`${nameOf(txns, from)} comes before ${nameOf(txns, to)}`;
 }
 
 function writerOf(txns: Transactions, writers: Writers, m: number): number {

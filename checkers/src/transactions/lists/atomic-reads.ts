@@ -8,6 +8,7 @@ import { sizeWithoutOwn } from './list-edges.ts';
 import { isPrefix } from './list-order.ts';
 import type { ListOrder } from './list-order.ts';
 import type { Writers } from '../writers.ts';
+import { phrase, explained, type Phrase } from '../../phrase.ts';
 
 export interface PartialView {
   readonly violated: Requirement;
@@ -92,7 +93,7 @@ function describeView(
   },
 ): PartialView {
   const monotonic = level === 'monotonic atomic view';
-  const of = (m: number): string => keyName(txns, txns.key[m]);
+  const of = (m: number): Phrase => keyName(txns, txns.key[m]);
   return {
     violated: { family: 'data', class: monotonic ? 'non-monotonic' : 'fractured' },
     anomaly: {
@@ -100,7 +101,9 @@ function describeView(
       forbiddenBy: level,
       key: txns.keys[txns.key[missing]],
       operations: [reader, writer].map((t) => txns.operation[t]),
-      explanation: `${nameOf(txns, reader)} read ${of(seen)} as ${listName(txns, seen)}, whose last element ${nameOf(txns, writer)} appended, and ${monotonic ? 'then ' : ''}read ${of(missing)} as ${listName(txns, missing)}, without the ${valueName(txns, txns.value[missed])} that ${nameOf(txns, writer)} had appended as well.`,
+      ...explained(
+        phrase`${nameOf(txns, reader)} read ${of(seen)} as ${listName(txns, seen)}, whose last element ${nameOf(txns, writer)} appended, and ${monotonic ? 'then ' : ''}read ${of(missing)} as ${listName(txns, missing)}, without the ${valueName(txns, txns.value[missed])} that ${nameOf(txns, writer)} had appended as well.`,
+      ),
     },
   };
 }

@@ -7,6 +7,7 @@ import { sizeWithoutOwn } from './list-edges.ts';
 import type { Findings } from '../findings.ts';
 import type { Writers } from '../writers.ts';
 import { firstDifference, keyName, listName, nameOf, valueName } from '../anomaly-phrases.ts';
+import { phrase, NO_TRANSACTION } from '../../phrase.ts';
 
 /** Finds all anomalies in list reads that are not cycles. */
 export function listAnomalies(
@@ -46,13 +47,13 @@ function checkElementOrder(txns: Transactions, writers: Writers, order: ListOrde
         findings.add(
           { kind: 'duplicate elements', class: 'dirty write', ...common },
           () =>
-            `${nameOf(txns, reader)} read ${valueName(txns, v)} in ${keyName(txns, k)} more than once, at positions ${elements.subarray(at, at + i).indexOf(v)} and ${i}, although it was appended at most once.`,
+            phrase`${nameOf(txns, reader)} read ${valueName(txns, v)} in ${keyName(txns, k)} more than once, at positions ${elements.subarray(at, at + i).indexOf(v)} and ${i}, although it was appended at most once.`,
         );
       else
         findings.add(
           { kind: 'incompatible order', class: 'dirty write', ...common },
           () =>
-            `${nameOf(txns, writers.of[v])} appended ${valueName(txns, earlier)} and then ${valueName(txns, v)} to ${keyName(txns, k)}, but ${nameOf(txns, reader)} read ${elements.subarray(at + i, at + length).includes(earlier) ? 'them in reverse order' : 'only the second'}.`,
+            phrase`${nameOf(txns, writers.of[v])} appended ${valueName(txns, earlier)} and then ${valueName(txns, v)} to ${keyName(txns, k)}, but ${nameOf(txns, reader)} read ${elements.subarray(at + i, at + length).includes(earlier) ? 'them in reverse order' : 'only the second'}.`,
         );
     }
   };
@@ -113,7 +114,7 @@ function checkFailedAppends(
         findings.add(
           { kind: 'dirty update', class: 'dirty read', key: k, transactions: [aborted, writer, reader] },
           () =>
-            `${nameOf(txns, writer)} appended ${valueName(txns, v)} to ${keyName(txns, k)} on top of ${valueName(txns, overwritten)}, which ${nameOf(txns, aborted)} appended and then failed, as ${nameOf(txns, reader)} shows.`,
+            phrase`${nameOf(txns, writer)} appended ${valueName(txns, v)} to ${keyName(txns, k)} on top of ${valueName(txns, overwritten)}, which ${nameOf(txns, aborted)} appended and then failed, as ${nameOf(txns, reader)} shows.`,
         );
         failedVersion = -1;
       }
@@ -153,7 +154,7 @@ function checkReads(
       findings.add(
         { kind: 'G1b', class: 'dirty read', key: k, transactions: [t, writer] },
         () =>
-          `${nameOf(txns, t)} read ${keyName(txns, k)} as ${listName(txns, m)}, an intermediate state of ${nameOf(txns, writer)}, which appended more after ${valueName(txns, last)}.`,
+          phrase`${nameOf(txns, t)} read ${keyName(txns, k)} as ${listName(txns, m)}, an intermediate state of ${nameOf(txns, writer)}, which appended more after ${valueName(txns, last)}.`,
       );
     }
   }
@@ -173,7 +174,7 @@ function addIncompatibleOrder(
     { kind: 'incompatible order', class: 'dirty read', key: k, transactions: distinct(t, reader) },
     () => {
       const at = firstDifference(txns, txns.value[m], order.start[k], txns.size[m]);
-      return `${nameOf(txns, t)} read ${keyName(txns, k)} as ${listName(txns, m, at)}, which is not a prefix of ${listName(longest, k, at)}, as read by ${nameOf(txns, reader)}: no single order of appends explains both reads.`;
+      return phrase`${nameOf(txns, t)} read ${keyName(txns, k)} as ${listName(txns, m, at)}, which is not a prefix of ${listName(longest, k, at)}, as read by ${nameOf(txns, reader)}: no single order of appends explains both reads.`;
     },
   );
 }
@@ -193,7 +194,7 @@ function addAbortedRead(
     findings.add(
       { kind: 'G1a', class: 'dirty read', key: k, transactions: [t, writer] },
       () =>
-        `${nameOf(txns, t)} read ${valueName(txns, v)} in ${keyName(txns, k)}, which ${nameOf(txns, writer)} appended before it failed.`,
+        phrase`${nameOf(txns, t)} read ${valueName(txns, v)} in ${keyName(txns, k)}, which ${nameOf(txns, writer)} appended before it failed.`,
     );
     return;
   }
@@ -217,7 +218,7 @@ function addThinAirRead(
     findings.add(
       { kind: 'thin-air read', class: 'dirty write', key: k, transactions: [t] },
       () =>
-        `${nameOf(txns, t)} read ${valueName(txns, v)} in ${keyName(txns, k)}, which no transaction appended.`,
+        phrase`${nameOf(txns, t)} read ${valueName(txns, v)} in ${keyName(txns, k)}, which ${NO_TRANSACTION} appended.`,
     );
     return;
   }
@@ -245,7 +246,7 @@ function checkLostUpdates(txns: Transactions, writers: Writers, order: ListOrder
       findings.add(
         { kind: 'lost update', class: 'lost update', key: k, transactions: [other, t] },
         () =>
-          `${nameOf(txns, other)} and ${nameOf(txns, t)} both read ${keyName(txns, k)} ${state === -1 ? 'while it was empty' : `when its last element was ${valueName(txns, state)}`}, and both appended to it: neither saw the other.`,
+          phrase`${nameOf(txns, other)} and ${nameOf(txns, t)} both read ${keyName(txns, k)} ${state === -1 ? 'while it was empty' : phrase`when its last element was ${valueName(txns, state)}`}, and both appended to it: neither saw the other.`,
       );
     }
   }

@@ -129,7 +129,7 @@ describe('the consistency map', () => {
 
 test('an explanation contains the reason for every edge', () => {
   const { anomalies } = checkListAppend(fromSimulation(history('| p0 a x 1, a y 1', '| p1 r x [1], r y []')));
-  expect(anomalies[0]).toEqual({
+  expect(anomalies[0]).toMatchObject({
     kind: 'G-single-item',
     forbiddenBy: 'parallel snapshot isolation',
     operations: [0, 1],

@@ -32,6 +32,7 @@ import { OK } from '../../history/outcome-codes.ts';
 import { Budget, whyUnknown, withinBudget } from '../../tools/budget.ts';
 import { readWithInput } from '../../unlike-written.ts';
 import { OF_TRANSACTIONS, strongestLevel } from '../supported-steps.ts';
+import { explained, type Words } from '../../phrase.ts';
 
 export interface TransactionOptions {
   /**
@@ -305,7 +306,7 @@ function anomaliesOf(
   report: CycleReport,
 ): Anomaly[] {
   const operations = (members: readonly number[]): number[] => members.map((t) => txns.operation[t]);
-  const reason = (step: Step): string => listReason(txns, writers, order, step);
+  const reason = (step: Step): Words => listReason(txns, writers, order, step);
   return [
     ...findingsAsAnomalies(txns, findings),
     ...report.anomalies.map((anomaly) => ({
@@ -315,7 +316,7 @@ function anomaliesOf(
         ...anomaly.steps.map((step) => step.from),
         ...witnessesOf(txns, order, anomaly.steps),
       ]),
-      explanation: explainCycle(txns, anomaly, reason),
+      ...explained(explainCycle(txns, anomaly, reason)),
       cycle: precedences(txns, anomaly, reason),
     })),
   ];

@@ -8,6 +8,7 @@ import { verdictFrom, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { malformedTransactions } from '../supported-steps.ts';
 import { REGISTER } from '../../linearizable/models/register.ts';
+import { explained } from '../../phrase.ts';
 
 /**
  * All snapshots must agree on the order of writes: if one read returned x but not y, no read may return y but
@@ -94,7 +95,9 @@ function explain(
   return {
     kind: 'long fork',
     operations: [...new Set([...writers, a.id, b.id])].toSorted((left, right) => left - right),
-    explanation: `${subject(a)} read${atTime(a.callTime)} and found ${keys[x]} written and ${keys[y]} not yet; ${clientName(b)} read${atTime(b.callTime)} and found ${keys[y]} written and ${keys[x]} not yet: they disagree on which was written first.`,
+    ...explained(
+      `${subject(a)} read${atTime(a.callTime)} and found ${keys[x]} written and ${keys[y]} not yet; ${clientName(b)} read${atTime(b.callTime)} and found ${keys[y]} written and ${keys[x]} not yet: they disagree on which was written first.`,
+    ),
   };
 }
 

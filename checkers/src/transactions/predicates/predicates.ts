@@ -1,7 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Precedence, Verdict } from '../../checker.ts';
 import { UNKNOWN_CALL_TIME } from '../../history/format/missing-calls.ts';
 import type { History } from '../../history.ts';
-import { print } from '../../linearizable/models/print.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { EXTRA_MS, extraBudget, tooLarge, whyUnknown } from '../../tools/budget.ts';
 import { groupBy } from '../../tools/groups.ts';
@@ -29,6 +28,16 @@ import {
 import { anomaliesWithinTransactions } from './within-transaction.ts';
 import { strongestLevel } from '../supported-steps.ts';
 import { decode } from '../../history/values.ts';
+import {
+  phrase,
+  joinPhrases,
+  asTransaction,
+  reasonOf,
+  explained,
+  because,
+  type Words,
+} from '../../phrase.ts';
+import { printed } from '../../phrases.ts';
 
 /**
  * Checks transactions that insert, write, delete and read rows, and select them by a predicate: see {@link RowStep}. The key of
@@ -73,7 +82,7 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
     const steps = rowStepsOf(operation);
     if (!steps && operation.outcome !== 'fail') {
       const reason = `operation ${operation.id} has an unknown meaning: ${whyNoSteps(operation)}`;
-      return verdictFrom('', { reason });
+      return verdictFrom('', { reason, reasonKind: 'malformed operation' });
     }
     all.push({ operation, steps: steps ?? [] });
   }
@@ -210,7 +219,7 @@ function wrongRows({ operation, steps }: RowTransaction): Anomaly[] {
     if (f !== 'rp') return [];
     const wrong = Object.entries(found ?? {}).find(([, value]) => !matches(predicate, value));
     if (!wrong) return [];
-    const explanation = `T${operation.id} selected ${describePredicate(predicate)} and got ${wrong[0]}, whose value is ${print(wrong[1])}.`;
+    const explanation = phrase`${asTransaction(operation.id)} selected ${describePredicate(predicate)} and got ${wrong[0]}, whose value is ${printed(wrong[1])}.`;
     return anomaly('wrong row', [operation], explanation);
   });
 }
@@ -316,27 +325,30 @@ function asRegisters(
 
 /** An anomaly of the registers that depends on a row which a select did not return, in the words of the transactions. */
 function asPhantom({ operations, cycle }: Anomaly, all: readonly RowTransaction[], level: Level): Anomaly {
-  const members = operations.map((id) => `T${id}: ${all[id].steps.map(describeStep).join(', ')}`).join('; ');
-  const steps = cycle?.map((step) => ({ ...step, reason: missedRow(step, all) ?? step.reason }));
+  const members = joinPhrases(
+    operations.map((id) => phrase`${asTransaction(id)}: ${all[id].steps.map(describeStep).join(', ')}`),
+    '; ',
+  );
+  const steps = cycle?.map((step) => ({ ...step, ...because(missedRow(step, all) ?? reasonOf(step)) }));
   const why = steps
-    ? `${steps.map(({ reason }) => reason).join('; ')}. So each must come before itself.`
+    ? phrase`${joinPhrases(steps.map(reasonOf), '; ')}. So each must come before itself.`
     : `No order of the writes explains which rows the selects returned, so this is not ${level}.`;
   const { key } = all[operations[0]].operation;
   return {
     kind: 'phantom',
     key,
     operations,
-    explanation: `${members}. ${why}`,
+    ...explained(phrase`${members}. ${why}`),
     cycle: steps,
   };
 }
 
 /** The reason for an anti-dependency, if it is that a select missed a row which only its insert can have made match. */
-function missedRow({ from, to, kind }: Precedence, all: readonly RowTransaction[]): string | undefined {
+function missedRow({ from, to, kind }: Precedence, all: readonly RowTransaction[]): Words | undefined {
   for (const [f, predicate, found] of kind === 'rw' ? all[from].steps : [])
     for (const [g, row, value] of all[to].steps)
       if (f === 'rp' && g === 'insert' && matches(predicate, value) && !Object.hasOwn(found ?? {}, row))
-        return `T${from} selected ${describePredicate(predicate)} and did not get ${row}, which T${to} inserted with ${print(value)}`;
+        return phrase`${asTransaction(from)} selected ${describePredicate(predicate)} and did not get ${row}, which ${asTransaction(to)} inserted with ${printed(value)}`;
   return undefined;
 }
 

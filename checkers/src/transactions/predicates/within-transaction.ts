@@ -17,6 +17,8 @@ import type { Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { anomaly } from '../../verdict-from.ts';
 import { describeStep, matches, type RowStep, type RowTransaction } from './steps.ts';
+import { phrase, asTransaction, asKey } from '../../phrase.ts';
+import { printed } from '../../phrases.ts';
 
 /** A write of a row. `value` is `null` for a delete. */
 interface RowWrite {
@@ -78,7 +80,7 @@ function missedOwnWrite({ operation, steps }: RowTransaction): Anomaly | undefin
         return anomaly(
           'internal',
           [operation],
-          `T${operation.id}: ${describeStep(write)}, ${describeStep(step)}. The select did not return ${row}, although its own transaction had given that row the value ${print(write[2])}.`,
+          phrase`${asTransaction(operation.id)}: ${describeStep(write)}, ${describeStep(step)}. The select did not return ${asKey(row)}, although its own transaction had given that row the value ${printed(write[2])}.`,
         );
   }
   return undefined;
@@ -94,7 +96,7 @@ function missingRow(
     ...anomaly(
       'missing row',
       [operation, source.operation],
-      `T${operation.id}: ${shown.map(describeStep).join(', ')}. The ${shown[1][0] === 'rp' ? 'select' : 'read'} did not return ${row}, although the transaction had just found that row with the value ${print(source.value)}, which T${source.operation.id} wrote, and ${reason}.`,
+      phrase`${asTransaction(operation.id)}: ${shown.map(describeStep).join(', ')}. The ${shown[1][0] === 'rp' ? 'select' : 'read'} did not return ${asKey(row)}, although the transaction had just found that row with the value ${printed(source.value)}, which ${asTransaction(source.operation.id)} wrote, and ${reason}.`,
     ),
     impossible: operation.id,
   });

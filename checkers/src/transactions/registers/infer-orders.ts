@@ -4,6 +4,7 @@ import type { Dependencies } from '../graph/cycles.ts';
 import type { RegisterAnalysis } from './register-versions.ts';
 import { keyName, nameOf, valueName } from '../anomaly-phrases.ts';
 import { chainTimesOf } from './chain-times.ts';
+import { phrase, type Words, type Phrase } from '../../phrase.ts';
 
 /** One chain of versions of a key preceded another. */
 export interface InferredOrder {
@@ -11,7 +12,7 @@ export interface InferredOrder {
   /** The chains of versions. */
   readonly first: number;
   readonly second: number;
-  readonly reason: string;
+  readonly reason: Words;
   /** Whether this follows from real time. */
   readonly isRealTime: boolean;
 }
@@ -78,7 +79,7 @@ function realTimeOrders(analysis: RegisterAnalysis): InferredOrder[] {
       const u = first;
       const v = second;
       if (firstReturn[u] === OPEN || firstReturn[u] >= lastCall[v]) return [];
-      const reason = `${nameOf(txns, firstToReturn[u])} had returned from the one before ${nameOf(txns, lastToCall[v])} accessed the other`;
+      const reason = phrase`${nameOf(txns, firstToReturn[u])} had returned from the one before ${nameOf(txns, lastToCall[v])} accessed the other`;
       return [{ key, first: u, second: v, reason, isRealTime: true }];
     }),
   );
@@ -118,8 +119,8 @@ function reachableFrom(graph: Graph, from: number): ReadonlySet<number> {
 export function describeOrder(
   { txns, versions }: RegisterAnalysis,
   { key, first, second, reason }: InferredOrder,
-): string {
+): Phrase {
   const last = valueName(txns, versions.tail[first]);
   const next = valueName(txns, versions.head[second]);
-  return `${keyName(txns, key)} held ${last} before ${next}: ${reason}`;
+  return phrase`${keyName(txns, key)} held ${last} before ${next}: ${reason}`;
 }

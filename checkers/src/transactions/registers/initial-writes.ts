@@ -6,6 +6,7 @@ import type { Transactions } from '../columns.ts';
 import { implies, LEVELS } from '../levels.ts';
 import type { Consistency, Level } from '../levels.ts';
 import { outOfTime, summary } from '../verdict.ts';
+import { withRemark } from '../../phrase.ts';
 
 /**
  * # Registers that hold their initial value again
@@ -210,9 +211,11 @@ function refutedByAll<V extends Verdict>(
   const { cycle: _, ...rest } = anomaly;
   const { parts: __, allowed: ___, disproves, ...others } = verdict;
   const combined: Anomaly = {
-    ...rest,
+    ...withRemark(
+      rest,
+      'The initial value was also written later, but no other source explains these reads either.',
+    ),
     operations: [...new Set(refuted.flatMap((each) => each.anomaly.operations))].toSorted((a, b) => a - b),
-    explanation: `${anomaly.explanation} The initial value was also written later, but no other source explains these reads either.`,
   };
   const common = disproves?.filter((model) =>
     refuted.every((each) => each.verdict.disproves?.includes(model) === true),

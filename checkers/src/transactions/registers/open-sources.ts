@@ -33,6 +33,7 @@ import { withChainWriters } from './schedule/chain-writers.ts';
 import { lastWriteTo } from './register-reads.ts';
 import { analyseRegisters } from './register-versions.ts';
 import { schedule, type Schedule } from './schedule/schedule.ts';
+import { withRemark } from '../../phrase.ts';
 
 /** Checks a history in which each version has one writer. */
 type CheckUnique = (txns: Transactions) => TransactionVerdict;
@@ -78,10 +79,9 @@ export function decideReadCommitted(
   if (verdict.valid === true)
     return withLevels(verdict, (each) => (verdict.levels[each] === 'proven' ? 'proven' : 'unknown'));
   if (verdict.valid !== false || isValid) return undefined;
-  const anomalies = verdict.anomalies.map((anomaly) => ({
-    ...anomaly,
-    explanation: `${anomaly.explanation} Some values were written more than once, but no other choice of the writes explains all reads either.`,
-  }));
+  const remark =
+    'Some values were written more than once, but no other choice of the writes explains all reads either.';
+  const anomalies = verdict.anomalies.map((anomaly) => withRemark(anomaly, remark));
   return withLevels({ ...verdict, anomalies }, (each) => (implies(each, level) ? 'refuted' : 'unknown'));
 }
 

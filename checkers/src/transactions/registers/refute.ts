@@ -10,6 +10,7 @@ import { certainDependencies } from './register-cycles.ts';
 import { analyseRegisters, type RegisterAnalysis } from './register-versions.ts';
 import { describeAll, nameOf } from '../anomaly-phrases.ts';
 import type { Budget } from '../../tools/budget.ts';
+import { phrase, joinPhrases, asModel, explained, type Words, type Explained } from '../../phrase.ts';
 
 /** The number of transactions above which no cycle is searched for, as that takes cubic time. */
 const MAX_FOR_CYCLE = 40;
@@ -36,7 +37,7 @@ export function refute(
   };
 }
 
-type Explanation = Pick<Anomaly, 'kind' | 'explanation' | 'summary' | 'cycle'>;
+type Explanation = Explained & Pick<Anomaly, 'kind' | 'cycle'>;
 
 /**
  * Explains the anomaly by the cycle that remains when all chains of versions are in their only possible
@@ -57,17 +58,23 @@ function explainByCycle(
   if (!cycle) return undefined;
   const original = (t: number): number => members[t];
   const steps = cycle.steps.map((step) => ({ ...step, from: original(step.from), to: original(step.to) }));
-  const reason = (step: Step): string => registerReason(txns, writers, step);
+  const reason = (step: Step): Words => registerReason(txns, writers, step);
   const explanation = explainCycle(txns, { ...cycle, steps }, reason);
-  const orderSentences = inferred.map((order) => `${describeOrder(subAnalysis, order)}.`);
+  const orderSentences = inferred.map((order) => phrase`${describeOrder(subAnalysis, order)}.`);
+  const names = joinPhrases(
+    steps.map(({ from }) => nameOf(txns, from)),
+    ', ',
+  );
   // An order that was inferred because the other one is impossible does not give the cycle a certain shape.
   const isCertain = inferred.every((order) => order.isRealTime) && !cycle.class.startsWith('dirty');
   return {
     kind: isCertain ? cycle.name : kindOf(requirement),
-    explanation: [explanation, ...orderSentences].join(' '),
-    ...(orderSentences.length > 0 && {
-      summary: `Each of ${steps.map(({ from }) => nameOf(txns, from)).join(', ')} would have to come before the next, and the last before the first.`,
-    }),
+    ...explained(
+      joinPhrases([explanation, ...orderSentences], ' '),
+      orderSentences.length === 0
+        ? undefined
+        : phrase`Each of ${names} would have to come before the next, and the last before the first.`,
+    ),
     ...(orderSentences.length === 0 && { cycle: precedences(txns, { ...cycle, steps }, reason) }),
   };
 }
@@ -83,7 +90,13 @@ export function explainByMembers(
   members: readonly number[],
   level: Level,
 ): Explanation {
-  const names = members.map((t) => nameOf(txns, t)).join(', ');
-  const summary = `However the writes of each key are ordered, some of ${names} would have to come before itself, so this is not ${level}.`;
-  return { kind: kindOf(requirement), explanation: `${describeAll(txns, members)}. ${summary}`, summary };
+  const names = joinPhrases(
+    members.map((t) => nameOf(txns, t)),
+    ', ',
+  );
+  const summary = phrase`However the writes of each key are ordered, some of ${names} would have to come before itself, so this is not ${asModel(level)}.`;
+  return {
+    kind: kindOf(requirement),
+    ...explained(phrase`${describeAll(txns, members)}. ${summary}`, summary),
+  };
 }

@@ -14,6 +14,7 @@ import { weakestForbidding, type Family } from '../levels.ts';
 import { sourceOf } from './register-reads.ts';
 import { addRealTimeEdges, addSessionEdges } from '../graph/order-edges.ts';
 import { type RegisterAnalysis, certainEdges } from './register-versions.ts';
+import { explained, type Words } from '../../phrase.ts';
 
 /** The dependencies that hold in every order of versions. */
 export function certainDependencies(
@@ -46,12 +47,12 @@ export function circularReads(dependencies: Dependencies): CycleReport | undefin
 }
 
 export function cycleAsAnomaly({ txns, writers }: RegisterAnalysis, cycle: CycleAnomaly): Anomaly {
-  const reason = (step: Step): string => registerReason(txns, writers, step);
+  const reason = (step: Step): Words => registerReason(txns, writers, step);
   return {
     kind: cycle.name,
     forbiddenBy: weakestForbidding(cycle),
     operations: cycle.steps.map((step) => txns.operation[step.from]),
-    explanation: explainCycle(txns, cycle, reason),
+    ...explained(explainCycle(txns, cycle, reason)),
     cycle: precedences(txns, cycle, reason),
   };
 }

@@ -3,6 +3,7 @@ import { INITIAL, READ, UNREAD, WRITE, type Transactions } from '../columns.ts';
 import type { Findings } from '../findings.ts';
 import type { Writers } from '../writers.ts';
 import { keyName, nameOf, valueName } from '../anomaly-phrases.ts';
+import { phrase, NO_TRANSACTION, type Words } from '../../phrase.ts';
 
 /**
  * The source of each read of a register. It follows directly from the value, because written values are
@@ -42,11 +43,11 @@ export function registerReads(txns: Transactions, writers: Writers, findings: Fi
   let ambiguous = 0;
   let areCoherent = true;
   /** The reader comes first, then the writer, if it is another transaction. */
-  const report = (kind: string, m: number, transactions: readonly number[], why: () => string): void =>
+  const report = (kind: string, m: number, transactions: readonly number[], why: () => Words): void =>
     findings.add(
       { kind, class: transactions.length > 1 ? 'dirty read' : 'dirty write', key: key[m], transactions },
       () =>
-        `${nameOf(txns, transactions[0])} read ${valueName(txns, value[m])} from ${keyName(txns, key[m])}${why()}.`,
+        phrase`${nameOf(txns, transactions[0])} read ${valueName(txns, value[m])} from ${keyName(txns, key[m])}${why()}.`,
     );
   for (let t = 0; t < length; t++) {
     if (outcome[t] !== OK) continue;
@@ -67,9 +68,10 @@ export function registerReads(txns: Transactions, writers: Writers, findings: Fi
       if (!external && !isReread) continue;
       const v = value[m];
       const writer = sourceOf(txns, writers, m);
-      if (v !== INITIAL && writer < 0) report('thin-air read', m, [t], () => ', which no transaction wrote');
+      if (v !== INITIAL && writer < 0)
+        report('thin-air read', m, [t], () => phrase`, which ${NO_TRANSACTION} wrote`);
       else if (writer >= 0 && outcome[writer] === FAIL)
-        report('G1a', m, [t, writer], () => `, which ${nameOf(txns, writer)} wrote before it failed`);
+        report('G1a', m, [t, writer], () => phrase`, which ${nameOf(txns, writer)} wrote before it failed`);
       // This includes values that the transaction wrote itself: it may have read another transaction's write
       // of the same value, as in a compare-and-set of 2 by 2.
       else if (writer >= 0 && writers.ambiguous[v]) ambiguous++;
@@ -78,7 +80,7 @@ export function registerReads(txns: Transactions, writers: Writers, findings: Fi
         if (isReread) rereads.push(m);
         else source[m] = writer;
         if (writer >= 0 && !writers.isFinal[v])
-          report('G1b', m, [t, writer], () => `, which ${nameOf(txns, writer)} overwrote itself`);
+          report('G1b', m, [t, writer], () => phrase`, which ${nameOf(txns, writer)} overwrote itself`);
         if (writer >= 0 && outcome[writer] === INFO) committed[writer] = 1;
       }
     }

@@ -11,6 +11,7 @@ import { type Writers, writersOf } from '../writers.ts';
 import { addEdge, emptyEdges, RW, JUNCTION, WR, WW, type Edges } from '../graph/graph.ts';
 import { keyName, nameOf, valueName } from '../anomaly-phrases.ts';
 import { grouped, type Groups, indexesBy } from '../../tools/groups.ts';
+import { phrase } from '../../phrase.ts';
 
 /**
  * # The order of a register's versions
@@ -165,7 +166,7 @@ function addLostUpdate(txns: Transactions, other: number, t: number, m: number, 
   findings.add(
     { kind: 'lost update', class: 'lost update', key: k, transactions: [other, t] },
     () =>
-      `${nameOf(txns, other)} and ${nameOf(txns, t)} both read ${keyName(txns, k)} as ${valueName(txns, txns.value[m])}, and both wrote it: neither saw the other's write.`,
+      phrase`${nameOf(txns, other)} and ${nameOf(txns, t)} both read ${keyName(txns, k)} as ${valueName(txns, txns.value[m])}, and both wrote it: neither saw the other's write.`,
   );
 }
 

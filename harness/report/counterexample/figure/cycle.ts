@@ -30,6 +30,8 @@ const MOST_CHARACTERS = 31;
 interface Box {
   readonly operation: ShownOperation;
   readonly lines: readonly string[];
+  /** For each line, whether it shows a read. */
+  readonly areReads: readonly boolean[];
   readonly x: number;
   readonly y: number;
   readonly height: number;
@@ -138,13 +140,14 @@ function transactionBox(
   y: number,
 ): Box {
   // The number of elements does not fit.
-  const list: FormatList = (items, _, key) => formatList(items, 18, key).replace(/ [\d,]+ in all$/, '');
+  const list: FormatList = (items, _, key) => formatList(items, 18, key, false);
   const shown = steps.slice(0, 6).map((step) => truncate(formatMicroOperation(step, list), MOST_CHARACTERS));
   const lines = steps.length > 6 ? [...shown, `… ${steps.length - 6} more`] : shown;
-  return { operation, lines, x, y, height: HEAD + Math.max(1, lines.length) * LINE + 6 };
+  const areReads = steps.slice(0, 6).map(([f]) => f === 'r' || f === 'read');
+  return { operation, lines, areReads, x, y, height: HEAD + Math.max(1, lines.length) * LINE + 6 };
 }
 
-function transaction({ operation, lines, x, y, height }: Box): Html {
+function transaction({ operation, lines, areReads, x, y, height }: Box): Html {
   const [left, top] = [x - WIDTH / 2, y - height / 2];
   const client = `client ${operation.process}${operation.node === undefined ? '' : ` · ${formatName(operation.node, 12)}`}`;
   return element(
@@ -162,7 +165,7 @@ function transaction({ operation, lines, x, y, height }: Box): Html {
       rect(left + 8, top + HEAD + i * LINE, WIDTH - 16, LINE - 3, { rx: 4, fill: colour('line2') }),
       text(left + 14, top + HEAD + i * LINE + 13, line, {
         'font-family': monospace,
-        fill: colour(line.startsWith('read') ? 'read' : 'write'),
+        fill: colour(areReads[i] ? 'read' : 'write'),
       }),
     ]),
   );

@@ -1,7 +1,7 @@
 import { piecewiseAxis, type WidthDemand, type PiecewiseAxis } from './piecewise-axis.ts';
 import { actorOf, invocationOf, linkOf, replyOf, type Proof } from '../proof.ts';
 import type { ShownOperation } from '../../../record/result.ts';
-import { formatName, revealsState, formatDuration } from '../../format.ts';
+import { formatName, revealsState, formatDuration, statusOf } from '../../format.ts';
 
 /**
  * `narrow` is for phones: each operation has a row, with its text above its bar. `rows` is the same for wide screens, if the texts do
@@ -215,7 +215,9 @@ export function barText(operation: ShownOperation, proof: Proof): string {
   const separator = revealsState(operation) && operation.f !== 'cas' ? ' → ' : ' ';
   const [invocation, reply] = [invocationOf(proof, operation), replyOf(proof, operation)];
   // A chain has many bars, and all of its writes took effect.
-  return proof.chain.length > 0 && reply === 'ok' ? invocation : `${invocation}${separator}${reply}`;
+  return proof.chain.length > 0 && statusOf(operation) === 'ok'
+    ? invocation
+    : `${invocation}${separator}${reply}`;
 }
 
 /** `196 ms later`, `12 ms before that write`. */

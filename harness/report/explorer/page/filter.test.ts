@@ -18,6 +18,7 @@ const run: Run = {
     keys: ['x', 'y'],
     nodes: ['n1', 'n2'],
     errors: [],
+    keysOfWords: {},
     words: [],
     tokens: ['read', 'write'],
     faults: [],
@@ -27,6 +28,7 @@ const run: Run = {
     context: {
       nodes: [],
       messageNames: [],
+      requestNames: [],
       clientNames: [],
       messageCount: 0,
       logsTruncated: false,

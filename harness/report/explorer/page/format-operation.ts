@@ -39,7 +39,8 @@ export function formatOperation(run: Run, row: number): string {
   const second = valueOf(run, run.second[row] as number);
   const input = valueOf(run, run.input[row] as number) + (second === '' ? '' : ` → ${second}`);
   const output = run.outcome[row] === OK ? valueOf(run, run.output[row] as number) : '';
-  const response = output === '' || (output === 'nothing' && input !== '') ? '' : `→ ${output}`;
+  const response =
+    output === '' || (run.output[row] === run.manifest.nullCode && input !== '') ? '' : `→ ${output}`;
   return [fOf(run, row), keyOf(run, row), input, response].filter((part) => part !== '').join(' ');
 }
 

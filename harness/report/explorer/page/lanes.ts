@@ -23,6 +23,8 @@ export interface Lanes {
   readonly names: readonly string[];
   /** The label of each lane's group, shown if lanes are too low for their own. Lanes of a group are adjacent. */
   readonly groups: readonly string[];
+  /** For the lanes of clients: what follows the number in each name, such as ` → n1`. */
+  readonly suffixes?: readonly string[] | undefined;
   /** The lane of each row, −1 if it is hidden. */
   readonly laneOf: Int32Array;
   /** All rows sorted by lane. Those of lane `l` are `rows[first[l]]` up to, but not including, `rows[first[l + 1]]`. */
@@ -62,6 +64,7 @@ export function onlyLanes(all: Lanes, visible: ReadonlySet<number>): Lanes {
     by: all.by,
     names: lanes.map((lane) => all.names[lane] as string),
     groups: lanes.map((lane) => all.groups[lane] as string),
+    suffixes: lanes.map((lane) => all.suffixes?.[lane] ?? ''),
     laneOf: all.laneOf.map((lane) => newIndex.get(lane) ?? -1),
     rows,
     first,
@@ -69,7 +72,7 @@ export function onlyLanes(all: Lanes, visible: ReadonlySet<number>): Lanes {
   };
 }
 
-type Assignment = Pick<Lanes, 'laneOf' | 'names' | 'groups'>;
+type Assignment = Pick<Lanes, 'laneOf' | 'names' | 'groups' | 'suffixes'>;
 
 function assignLanes(run: Run, by: Grouping): Assignment {
   if (by === 'client') return assignByClient(run);
@@ -117,6 +120,7 @@ function assignByClient(run: Run): Assignment {
     laneOf,
     names: clients.map((client) => `client ${client}${suffix(client)}`),
     groups: clients.map((client) => `clients${suffix(client)}`),
+    suffixes: clients.map(suffix),
   };
 }
 

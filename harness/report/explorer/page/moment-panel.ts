@@ -3,10 +3,11 @@ import { formatCount, formatDuration } from '../../format.ts';
 import { lowerBound } from '../../../support/lower-bound.ts';
 import type { LogLine } from '../manifest.ts';
 import { button, createElement } from './dom.ts';
-import { formatMicros, formatOperation, keyOf, valueOf } from './format-operation.ts';
+import { formatMicros, formatOperation, keyOf } from './format-operation.ts';
 import type { Run } from './load.ts';
 import { reportedAt, roleAt, valueAt, type Known } from './replica-state.ts';
 import type { Timeline } from './timeline.ts';
+import { WORD } from '../columns.ts';
 
 /** The most log lines of each node, messages of an operation, and nodes in the overview. */
 const [LINES, MESSAGES, NODES] = [4, 40, 7];
@@ -98,10 +99,7 @@ function keysOf(run: Run, row: number, focused = -1): readonly string[] {
   const { anomalies } = run.manifest;
   const anomaly = [anomalies[focused], ...anomalies].find((one) => one?.operations.includes(row));
   if (anomaly !== undefined && anomaly.keys.length > 0) return anomaly.keys;
-  const input = valueOf(run, run.input[row] as number);
-  return [
-    ...new Set([...input.matchAll(/(?:^|, )\w+ ([^ ,…]+)(?=[ ,]|$)/g)].map(([, key]) => key as string)),
-  ];
+  return run.manifest.keysOfWords[(run.input[row] as number) - WORD] ?? [];
 }
 
 type Facts = readonly (readonly [name: string, known: Known])[];

@@ -224,7 +224,7 @@ function processNamesOf({ run, lanes, focusedAnomaly }: Scene): ReadonlyMap<numb
   return new Map(
     rows.map((row) => {
       const lane = lanes.laneOf[row] as number;
-      return [lane, (lanes.names[lane] ?? '').replace(/\d+/, String(run.process[row]))];
+      return [lane, `client ${run.process[row]}${lanes.suffixes?.[lane] ?? ''}`];
     }),
   );
 }

@@ -15,13 +15,9 @@ const tokens: readonly Token[] = ['write', 'read', 'cas', 'partition', 'good', '
 
 /** The colour of each kind of request. Replies have the colour of their request, and dashed lines. */
 export function messageColours({ manifest }: Run): ReadonlyMap<string, Token> {
-  const { messageNames, clientNames } = manifest.context;
-  const requests = new Set(messageNames.filter((name) => !clientNames.includes(name)).map(requestOf));
+  const { requestNames, clientNames } = manifest.context;
+  const requests = new Set(requestNames.filter((name) => !clientNames.includes(name)));
   return new Map([...requests].map((name, i) => [name, tokens[i % tokens.length] as Token]));
-}
-
-function requestOf(name: string): string {
-  return name.replace(/ reply$/, '');
 }
 
 /** A space-time diagram: each message is an arrow from its sender's row to its receiver's. */
@@ -40,9 +36,7 @@ export function renderMessages(scene: Scene): void {
     const tokenOf = messageColours(run);
     const style: Style = {
       rows: run.manifest.context.nodes.map((name) => nodeNames.indexOf(name)),
-      colours: run.manifest.context.messageNames.map(
-        (name) => colours[tokenOf.get(requestOf(name)) ?? 'other'],
-      ),
+      colours: run.manifest.context.requestNames.map((name) => colours[tokenOf.get(name) ?? 'other']),
       opacity: Math.max(0.35, Math.min(1, MOST_OPAQUE / visible.length)),
     };
     // The messages of the selected operation stand out.
@@ -92,7 +86,8 @@ function renderMessage(scene: Scene, message: number, style: Style, labels: Labe
   // Messages in transit for longer than the visible range were queued, and are only a backdrop.
   const queued = sent < scene.from && arrived > scene.to;
   ctx.globalAlpha = queued ? 0.12 : lost ? 1 : style.opacity;
-  ctx.setLineDash((run.manifest.context.messageNames[name] ?? '').endsWith(' reply') ? [4, 3] : []);
+  const { messageNames, requestNames } = run.manifest.context;
+  ctx.setLineDash(messageNames[name] === requestNames[name] ? [] : [4, 3]);
   ctx.beginPath();
   ctx.moveTo(x0, y0);
   ctx.lineTo(x1, y1);

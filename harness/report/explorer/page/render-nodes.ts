@@ -18,7 +18,7 @@ export function renderNodes(scene: Scene): void {
     within(scene, top - 14, height + 14, () => {
       ctx.fillStyle = colours.line2;
       ctx.fillRect(layout.gutter, top, width, height);
-      for (const { label, kind, from, to } of run.manifest.nodeIntervals.filter(
+      for (const { label, term, kind, from, to } of run.manifest.nodeIntervals.filter(
         (interval) => interval.node === node,
       )) {
         const [a, b] = [x(scene, from * 1e6), x(scene, to * 1e6)];
@@ -29,7 +29,7 @@ export function renderNodes(scene: Scene): void {
         font(ctx, 10, 600);
         const left = Math.max(a, layout.gutter) + 5;
         const room = Math.min(b, width) - left - 2;
-        const candidates = kind === 'deposed' ? [label] : shortLabels(label);
+        const candidates = kind === 'deposed' ? [label] : shortLabels({ label, term });
         const text = candidates.find((candidate) => ctx.measureText(candidate).width <= room) ?? '';
         const needsBackground = layout.messagesShown || kind === 'deposed';
         if (needsBackground && text !== '') {

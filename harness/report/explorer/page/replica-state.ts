@@ -48,14 +48,13 @@ export function roleAt(run: Run, node: number, time: number): { readonly role: K
   const seen = intervals.find(({ kind }) => kind !== 'paused');
   if (seen === undefined || role.note !== undefined) return { role: noted(role), term };
   const note = 'from the last poll';
-  const number = /term (\d+)$/.exec(seen.label)?.[1];
   return {
     role: noted({
-      text: seen.kind === 'role' ? (seen.label.split(' · ')[0] ?? '') : 'leader',
+      text: seen.role ?? seen.label,
       note,
       inferred: true,
     }),
-    term: number === undefined ? term : { text: number, note, inferred: true },
+    term: seen.term === undefined ? term : { text: String(seen.term), note, inferred: true },
   };
 }
 

@@ -22,6 +22,7 @@ const run: Run = {
     keys: [],
     nodes: [],
     errors: [],
+    keysOfWords: {},
     words: [],
     tokens: ['read'],
     faults: [],
@@ -31,6 +32,7 @@ const run: Run = {
     context: {
       nodes: [],
       messageNames: [],
+      requestNames: [],
       clientNames: [],
       messageCount: 0,
       logsTruncated: false,

@@ -1,0 +1,106 @@
+/** Which consistency models imply which others, and how a sentence refers to each. It loads no checker, so that reports can use it. */
+import { SESSION_GUARANTEES } from './sessions/guarantees.ts';
+import { implies, LEVELS, type Level } from './transactions/levels.ts';
+
+/**
+ * For each consistency model of registers, the next weaker ones. The strongest is first.
+ *
+ * ```
+ *  linearizable ─┬─ strongly regular ── regular ── safe
+ *                ├─ staleness (k-atomic, Δ-atomic), convergence
+ *                └─ sequential ─┬─ causal ─┬─ weak causal ── read your writes, monotonic writes, writes follow reads
+ *                               │          └─ monotonic reads
+ *                               └─ causal memory ─┬─ weak causal
+ *                                                 └─ PRAM ── read your writes, monotonic reads, monotonic writes
+ * ```
+ */
+const WEAKER_MODELS = {
+  linearizable: ['strongly regular', 'staleness', 'sequential', 'convergence'],
+  'strongly regular': ['regular'],
+  regular: ['safe'],
+  safe: [],
+  staleness: [],
+  sequential: ['causal', 'causal memory'],
+  causal: ['weak causal', 'monotonic reads'],
+  'causal memory': ['weak causal', 'PRAM'],
+  'weak causal': ['read your writes', 'monotonic writes', 'writes follow reads'],
+  PRAM: ['read your writes', 'monotonic reads', 'monotonic writes'],
+  'read your writes': [],
+  'monotonic reads': [],
+  'monotonic writes': [],
+  'writes follow reads': [],
+  convergence: [],
+} as const;
+
+/** The name of a model of registers in verdicts and in the consistency map. */
+export type RegisterPromise = keyof typeof WEAKER_MODELS;
+
+/** The models of registers, the strongest first. */
+export const REGISTER_MODELS = Object.keys(WEAKER_MODELS) as readonly RegisterPromise[];
+
+export const isRegisterModel = (name: string): name is RegisterPromise => Object.hasOwn(WEAKER_MODELS, name);
+
+export const isSessionGuarantee = (name: string): boolean => SESSION_GUARANTEES.some((one) => one === name);
+
+const isLevel = (name: string): name is Level => LEVELS.some((level) => level === name);
+
+/** A model and all weaker ones. */
+export function withWeaker(promise: RegisterPromise): ReadonlySet<RegisterPromise> & ReadonlySet<string> {
+  const models = new Set<RegisterPromise>([promise]);
+  for (const model of models) for (const weaker of WEAKER_MODELS[model]) models.add(weaker);
+  return models;
+}
+
+/** What these isolation levels mean for transactions that consist of one operation. */
+const OF_SINGLE_OPERATIONS: Partial<Record<Level, RegisterPromise>> = {
+  'strict serializable': 'linearizable',
+  'strong session serializable': 'sequential',
+};
+
+/**
+ * Whether a system that keeps the model `strong` also keeps `weak`. Both are named as in verdicts. No model of single operations implies
+ * an isolation level, and a name that is no model implies nothing.
+ */
+export function titleImplies(strong: string, weak: string): boolean {
+  if (isLevel(weak)) return isLevel(strong) && implies(strong, weak);
+  const model = isLevel(strong) ? OF_SINGLE_OPERATIONS[strong] : strong;
+  return model !== undefined && isRegisterModel(model) && withWeaker(model).has(weak);
+}
+
+/** How a sentence refers to a model. */
+interface Wording {
+  /** It completes "the history is". Absent if the model has no adjective. */
+  readonly adjective?: string;
+  /** It completes "the history satisfies". Default: the name. */
+  readonly noun?: string;
+}
+
+const WORDING: Partial<Record<RegisterPromise | Level, Wording>> = {
+  linearizable: { adjective: 'linearizable' },
+  sequential: { adjective: 'sequential', noun: 'sequential consistency' },
+  causal: { adjective: 'causally consistent', noun: 'causal consistency' },
+  'weak causal': { adjective: 'weakly causal', noun: 'weak causal consistency' },
+  PRAM: { noun: 'PRAM (each session’s writes are seen in order)' },
+  'read atomic': { adjective: 'read atomic' },
+  serializable: { adjective: 'serializable' },
+  'strong session serializable': { adjective: 'strong session serializable' },
+  'strict serializable': { adjective: 'strict serializable' },
+};
+
+/** The checkers whose verdicts are named after themselves and an isolation level: `list-append serializable`. */
+const CHECKERS_OF_LEVELS = ['list-append', 'rw-register', 'predicates'];
+
+const WORDING_BY_NAME: ReadonlyMap<string, Wording> = new Map<string, Wording>([
+  ...Object.entries(WORDING),
+  ...LEVELS.filter((level) => WORDING[level]?.adjective).flatMap((level) =>
+    CHECKERS_OF_LEVELS.map(
+      (checker) => [`${checker} ${level}`, { adjective: `${checker} ${level}` }] as const,
+    ),
+  ),
+]);
+
+/** The adjective for a model or a check of this name: `causally consistent`. `undefined` if there is none, as for a user's check. */
+export const adjectiveOf = (name: string): string | undefined => WORDING_BY_NAME.get(name)?.adjective;
+
+/** The noun for a model or a check of this name: `causal consistency`. */
+export const nounOf = (name: string): string => WORDING_BY_NAME.get(name)?.noun ?? name;
