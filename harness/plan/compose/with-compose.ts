@@ -89,7 +89,7 @@ export async function withCompose(
   requireSeparable(model);
   const [givenNodes, givenClients] = [list('nodes') ?? compose.nodes, list('clients') ?? compose.clients];
   requireServices(model, file, [...(givenNodes ?? []), ...(givenClients ?? [])]);
-  const { system, servers } = await withTemplates(defined, model, given);
+  const { system, servers, withCommands = [] } = await withTemplates(defined, model, given);
   const [portName = '', port] = Object.entries((included ?? system).ports).at(0) ?? [];
   // Actions, invariants and commands name the services that they talk to.
   const isApplication = given.client === undefined && system.clients.some(({ start }) => start !== undefined);
@@ -184,7 +184,10 @@ export async function withCompose(
       readySeconds,
       portsOf: (name) =>
         port === undefined ? {} : { [portName]: ownPort(model, serviceOf({ name }), clients, port) },
-      jobs: Object.keys(model.services).filter((name) => !services.includes(name) && isJob(model, name)),
+      // A container with commands keeps running, although it may look like a job.
+      jobs: Object.keys(model.services).filter(
+        (name) => ![...services, ...withCommands].includes(name) && isJob(model, name),
+      ),
       upgrade:
         given.upgrade &&
         (await newVersionOf(given.upgrade, {
@@ -206,8 +209,12 @@ async function withTemplates(system: System, model: Model, { client, commands, w
   if (client === undefined && commands === undefined && (isWanted || system.clients.length === 0)) {
     const found = await servicesWithTemplates(model);
     if (isWanted || found.length > 0) {
-      const { withCommands } = await import('../../adapters/commands/system.ts');
-      return { system: withCommands(system), servers: nodesUnderTest(model, found) };
+      const adapter = await import('../../adapters/commands/system.ts');
+      return {
+        system: adapter.withCommands(system),
+        servers: nodesUnderTest(model, found),
+        withCommands: found,
+      };
     }
   }
   return { system, servers: serversOf(model) };
