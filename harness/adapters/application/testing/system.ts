@@ -85,7 +85,7 @@ export default defineSystem({
     'charges-later': 'the API confirms an order that is only in its memory',
     'fails-once': 'an assertion fails before the first restart, and never again',
   },
-  recipe: (self, [, payments], { bug = 'none' }) => ({
+  recipe: (self, [, payments], { bug = 'none', runtime }) => ({
     command: [
       'node',
       join(import.meta.dirname, 'till.mjs'),
@@ -94,6 +94,8 @@ export default defineSystem({
       payments?.address('http') ?? '',
       self.data,
       bug,
+      // On a busy machine, a short timeout would make requests fail without a fault.
+      runtime === 'sim' ? '300' : '10000',
     ],
   }),
   ready: async (node, { signal }) => void (await fetch(`http://${node.address('http')}/`, { signal })),

@@ -2,7 +2,7 @@
 import { appendFileSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { createServer } from 'node:http';
 
-const [name, address, payments, data, bug] = process.argv.slice(2);
+const [name, address, payments, data, bug, timeoutMs] = process.argv.slice(2);
 const journal = `${data}/journal`;
 appendFileSync(journal, '');
 const charges = new Set(readFileSync(journal, 'utf8').split('\n').filter(Boolean));
@@ -32,7 +32,10 @@ async function order(key) {
   for (let attempt = 1; ; attempt++) {
     const id = bug === 'new-id-for-retry' ? attempt : 1;
     try {
-      await fetch(`http://${payments}/${key}/${id}`, { method: 'POST', signal: AbortSignal.timeout(300) });
+      await fetch(`http://${payments}/${key}/${id}`, {
+        method: 'POST',
+        signal: AbortSignal.timeout(Number(timeoutMs)),
+      });
       return 'paid';
     } catch (error) {
       console.log(`attempt ${attempt} to charge ${key} has failed`);
