@@ -28,7 +28,7 @@ const inProcess: Attempt = async (protocol, seed, options, bug) => {
   const swarm = { runtime: 'sim', nemesis: 'swarm', time: 15_000, seed, options, bug } as const;
   const [test] = await Array.fromAsync(searchSwarm({ system: protocol, options: swarm }));
   const { user, system } = process.cpuUsage(before);
-  return [test?.result.verdict === 'violation', (user + system) / 1e6];
+  return [test?.tried.verdict === 'violation', (user + system) / 1e6];
 };
 
 const byCommand: Attempt = async (protocol, seed, options, bug) => {

@@ -14,10 +14,14 @@ import { summarizeSwarm } from './search.ts';
 import { shrinkRun } from './shrink/shrink-run.ts';
 import { testSystem } from './test-system.ts';
 import { ThreadPolicy } from './thread-policy.ts';
+import { tryOne } from './try-one.ts';
 
 const print = (): void => {};
 /** All seeds that this process tries are one search. */
 const threads = new ThreadPolicy();
+/** The policy for the tests of the parent's swarm. The parent confirms a violation. */
+const parentsThreads = new ThreadPolicy({ defersViolations: true });
+let lastTest: Promise<unknown> = Promise.resolve();
 /** While the parent may control its nodes. */
 let waiting: Cluster | undefined;
 let isTesting = false;
@@ -30,7 +34,7 @@ function interruptibly<T>(work: () => Promise<T>): Promise<T> {
 }
 
 const functions: ChildFunctions = {
-  async test({ night, needsMap, waitsForParent, ...test }) {
+  async test({ night, needsMap, processes, waitsForParent, ...test }) {
     // The parent has started this process there. If that failed, this throws the reason.
     if (await needsNamespaces(test)) enterNamespace();
     const { folder, plan, result } = await interruptibly(() =>
@@ -45,12 +49,21 @@ const functions: ChildFunctions = {
           },
           beforeLoad: waitsForParent ? waitForParent : undefined,
         },
-        { night, needsMap },
+        { night, needsMap, processes },
       ),
     );
     return { folder, plan, result };
   },
   search: ({ limitMs, ...swarm }) => summarizeSwarm(swarm, threads, limitMs),
+  tryTest({ isDistrusted, ...test }) {
+    if (isDistrusted) parentsThreads.distrust();
+    const reply = lastTest.then(async () => {
+      const { tried } = await tryOne(test, parentsThreads);
+      return { tried, isDistrusted: parentsThreads.isDistrusted };
+    });
+    lastTest = reply.catch(() => {});
+    return reply;
+  },
   check: (request) => checkRun(request, { print }),
   shrink: (request) => interruptibly(() => shrinkRun(request, print)),
   async control(name, action) {

@@ -4,16 +4,24 @@ import type { Plan } from '../record/plan.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
 import type { RunOptions } from './run-test.ts';
-import type { Tried } from './search.ts';
+import type { Tried } from './try-one.ts';
 
 export interface ChildFunctions {
   /** See {@link testSystem}. With `waitsForParent`, it calls {@link ParentFunctions.beforeLoad}. */
   test(
     request: Test &
-      Pick<RunOptions, 'needsMap'> & { readonly night?: Plan['night']; readonly waitsForParent?: boolean },
+      Pick<RunOptions, 'needsMap'> & {
+        readonly night?: Plan['night'];
+        readonly waitsForParent?: boolean;
+        readonly processes?: number;
+      },
   ): Promise<Judged>;
   /** See {@link summarizeSwarm}. */
   search(swarm: Test & { readonly limitMs?: number }): Promise<readonly Tried[]>;
+  /** Runs one test of a swarm, after those that were requested before. See {@link SwarmHelper}. */
+  tryTest(
+    request: Test & { readonly isDistrusted: boolean },
+  ): Promise<{ readonly tried: Tried; readonly isDistrusted: boolean }>;
   /** See {@link checkRun}. */
   check(request: CheckRequest): Promise<Judged>;
   /** See {@link shrinkRun}. */

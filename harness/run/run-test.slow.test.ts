@@ -125,7 +125,7 @@ test('the tests of a swarm have the time limit of --check-budget', async () => {
   const system = join(import.meta.dirname, 'testing/timed-checker.ts');
   const options = { runtime: 'sim', nemesis: 'swarm', time: 30_000, seed: 1, checkBudget: 1234 } as const;
   const runs = await Array.fromAsync(searchSwarm({ system, options }));
-  const limits = runs.map(({ result }) => Number(result.checks[0]?.facts['ms']));
+  const limits = runs.map(({ run }) => Number(run?.result.checks[0]?.facts['ms']));
   expect(limits).toHaveLength(2);
   for (const ms of limits) expect(ms).toBeLessThanOrEqual(1235);
 });

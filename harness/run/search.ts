@@ -1,61 +1,60 @@
 /** Many simulated runs in memory, of which only the one that matters is run again with a folder. */
 import type { Test } from '../plan/command-line.ts';
-import { divideSwarm, isBudgetSpent, type Outcome, type Work } from '../plan/divide-swarm.ts';
-import type { Plan } from '../record/plan.ts';
-import { prepare } from '../plan/prepare.ts';
-import type { TestOptions } from '../plan/test-options.ts';
-import { injectedFaults, recordedFaults } from '../record/recorded-faults.ts';
-import type { Result } from '../record/result.ts';
-import type { Run } from './run-test.ts';
-import { outcomeOf, ThreadPolicy, type TriedRun } from './thread-policy.ts';
-import { marksNamed, type MarkNamed } from '../record/marks.ts';
+import { divideSwarm, isBudgetSpent } from '../plan/divide-swarm.ts';
+import { inOrder, type Helper } from '../support/in-order.ts';
+import { SwarmHelper } from './searchers.ts';
+import { ThreadPolicy, type TriedRun } from './thread-policy.ts';
+import { tryOne, type SwarmTest, type Tried } from './try-one.ts';
 
-/** A test of a swarm, and its run. */
-export interface SwarmTest extends TriedRun {
-  readonly options: TestOptions;
-  /** See {@link PreparedTest.faultKinds}. */
-  readonly faultKinds: readonly string[];
+/** Helpers start only when a swarm has passed for this long after its first test. Many violations are found sooner than a process starts. */
+const ALONE_MS = 1500;
+/** A helper is worth its start only if there are this many tests left for it. */
+const TESTS_PER_HELPER = 8;
+
+export interface SearchOptions {
+  readonly threads?: ThreadPolicy;
+  /** How many processes may run tests at once, this one included. Default 1. */
+  readonly processes?: number;
 }
 
 /**
- * Run the tests of a simulated swarm one after the other, up to the first that has a violation or cannot start. Without `time`, it
- * ends when {@link isBudgetSpent}. Any other simulated test is a swarm of one.
+ * Yields the tests of a simulated swarm in their order, up to the first that has a violation or cannot start. Without `time`, it
+ * ends when {@link isBudgetSpent}. Any other simulated test is a swarm of one. The tests and their results do not depend on `processes`.
  */
 export async function* searchSwarm(
   { system, options: swarm }: Test,
-  threads = new ThreadPolicy(),
+  { threads = new ThreadPolicy(), processes = 1 }: SearchOptions = {},
 ): AsyncGenerator<SwarmTest> {
-  const done: Work[] = [];
-  for (const options of divideSwarm(swarm)) {
-    if (swarm.time === undefined && isBudgetSpent(done)) return;
-    const prepared = await prepare(system, options);
-    const run = await threads.tryTest(prepared);
-    yield { ...run, options, faultKinds: prepared.faultKinds ?? [] };
-    if (run.result.verdict === 'violation' || run.failure !== undefined) return;
-    done.push({
-      events: run.events,
-      elements: prepared.environment.elements?.() ?? 0,
-      operations: run.history.length,
-      marks: run.marks.length,
-      ofPrograms: prepared.system.simulation === undefined,
-    });
-  }
-}
+  const tests = divideSwarm(swarm).map((options): Test => ({ system, options }));
+  const helpers: SwarmHelper[] = [];
+  /** The runs of this process until they are yielded. Keeping all would keep all their histories. */
+  const runs = new Map<Tried, TriedRun>();
+  let first: { readonly endedAt: number; readonly hasFiles: boolean } | undefined;
 
-/** What remains of a run in memory. */
-export interface Tried extends Outcome {
-  /** These options repeat the test alone, also if it is part of a swarm. */
-  readonly options: TestOptions;
-  /** How long it took, in real time. */
-  readonly tookMs: number;
-  readonly violation?: { readonly plan: Plan; readonly result: Result };
-  /** Of virtual time. */
-  readonly seconds: number;
-  readonly elections: number;
-  /** The name of each injected fault. */
-  readonly faults: readonly string[];
-  /** The combinations of roles that the nodes have had, whichever node had which: `candidate,follower,leader`. */
-  readonly states: readonly string[];
+  const run = async (index: number): Promise<Tried> => {
+    const test = await tryOne(tests[index] as Test, threads);
+    runs.set(test.tried, test.run);
+    first ??= { endedAt: performance.now(), hasFiles: test.tried.hasFiles };
+    return test.tried;
+  };
+  const areEnough = (done: readonly Tried[]): boolean =>
+    done.some(({ endsSwarm }) => endsSwarm) ||
+    (swarm.time === undefined && isBudgetSpent(done.map(({ work }) => work)));
+  const recruit = (remaining: number): readonly Helper<Tried>[] => {
+    if (first === undefined || helpers.length > 0 || performance.now() < first.endedAt + ALONE_MS) return [];
+    const count = Math.min(processes - 1, Math.floor(remaining / TESTS_PER_HELPER));
+    while (helpers.length < count) helpers.push(new SwarmHelper(threads, first.hasFiles));
+    return helpers.map((helper) => (index) => helper.tryTest(tests[index] as Test));
+  };
+
+  try {
+    for await (const tried of inOrder({ count: tests.length, run, areEnough, recruit })) {
+      yield { tried, run: runs.get(tried) };
+      runs.delete(tried);
+    }
+  } finally {
+    await Promise.all(helpers.map((helper) => helper[Symbol.asyncDispose]()));
+  }
 }
 
 /**
@@ -69,34 +68,10 @@ export async function summarizeSwarm(
   limitMs = Infinity,
 ): Promise<readonly Tried[]> {
   const began = performance.now();
-  const tried: Tried[] = [];
-  let last = began;
-  for await (const test of searchSwarm(swarm, threads)) {
-    const tookMs = performance.now() - last;
-    tried.push({ ...summaryOf(test), options: test.options, tookMs });
-    last += tookMs;
-    if (last - began + tookMs > limitMs) break;
+  const all: Tried[] = [];
+  for await (const { tried } of searchSwarm(swarm, { threads })) {
+    all.push(tried);
+    if (performance.now() - began + tried.tookMs > limitMs) break;
   }
-  return tried;
-}
-
-function summaryOf(run: Run): Omit<Tried, 'options' | 'tookMs'> {
-  const { plan, result, marks } = run;
-  const roles = marksNamed(marks, 'role');
-  return {
-    ...outcomeOf(run),
-    violation: result.verdict === 'violation' ? { plan, result } : undefined,
-    seconds: result.metrics.seconds,
-    elections: roles.filter(({ details }) => details.role === 'leader').length,
-    faults: injectedFaults(recordedFaults(marks)).map(({ name }) => name),
-    states: statesOf(roles),
-  };
-}
-
-function statesOf(changes: readonly MarkNamed<'role'>[]): readonly string[] {
-  const roles = new Map<unknown, string>();
-  const states = changes.map(({ nodes, details }) =>
-    [...roles.set(nodes?.[0], details.role).values()].toSorted().join(),
-  );
-  return [...new Set(states)];
+  return all;
 }

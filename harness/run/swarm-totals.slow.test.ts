@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
 import { scratch } from '../../test/integration/labrys.ts';
+import type { Run } from './run-test.ts';
 import { searchSwarm } from './search.ts';
+import { SwarmHelper } from './searchers.ts';
 import { testSystem } from './test-system.ts';
+import { ThreadPolicy } from './thread-policy.ts';
+import { tryOne, type Tried } from './try-one.ts';
 
 test('a swarm that passes reports the totals of its tests, and the faults that never occurred', async () => {
   using folder = scratch();
   const options = { runtime: 'sim', nemesis: 'swarm', time: 30_000, seed: 1, results: folder.path } as const;
-  const tests = await Array.fromAsync(searchSwarm({ system: 'raft', options }));
+  const tests = await Array.fromAsync(searchSwarm({ system: 'raft', options }), ({ run }) => run as Run);
   const { result, plan } = await testSystem({ system: 'raft', options }, { print() {} });
 
   const operations = tests.reduce((sum, { history }) => sum + history.length, 0);
@@ -21,4 +25,19 @@ test('a swarm that passes reports the totals of its tests, and the faults that n
   });
   expect(result.sentence).toMatch(`2 tests with ${operations.toLocaleString('en-US')} operations`);
   expect(result.sentence).toMatch(new RegExp(`${kills} × kill.*Never occurred: .*throttle`));
+}, 300_000);
+
+// The tests of `inOrder` show that the rest does not depend on which process runs a test.
+test('the tests of a swarm have the same results in a helper, which is given several at once', async () => {
+  const tests = [1, 2, 3].map((seed) => ({
+    system: 'raft',
+    options: { runtime: 'sim', nemesis: 'swarm', time: 8000, seed } as const,
+  }));
+  const comparable = (tried: Tried): unknown => JSON.parse(JSON.stringify({ ...tried, tookMs: 0 }));
+  const threads = new ThreadPolicy();
+  await using helper = new SwarmHelper(threads, false);
+  const there = Promise.all(tests.map((one) => helper.tryTest(one)));
+  const here: Tried[] = [];
+  for (const one of tests) here.push((await tryOne(one, threads)).tried);
+  expect((await there).map(comparable)).toEqual(here.map(comparable));
 }, 300_000);

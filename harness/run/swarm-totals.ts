@@ -1,22 +1,35 @@
 import type { SwarmTotals } from '../record/plan.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
-import type { SwarmTest } from './search.ts';
+import type { Run } from './run-test.ts';
 import { marksNamed, type Mark } from '../record/marks.ts';
 
 export const NO_TESTS: SwarmTotals = { tests: 0, undecided: 0, operations: 0, ok: 0, faults: {} };
 
+/** What one test adds to the totals of its swarm. */
+export interface SwarmFigures extends Pick<SwarmTotals, 'undecided' | 'operations' | 'ok'> {
+  /** See {@link PreparedTest.faultKinds}. */
+  readonly faultKinds: readonly string[];
+  /** The name of each fault that has occurred. */
+  readonly faults: readonly string[];
+}
+
+export const figuresOf = ({ result, marks }: Run, faultKinds: readonly string[]): SwarmFigures => ({
+  undecided: Number(result.verdict !== 'pass'),
+  operations: result.metrics.operations,
+  ok: result.metrics.ok,
+  faultKinds,
+  faults: faultsIn(marks),
+});
+
 /** The totals with one more test. */
-export function withTest(
-  totals: SwarmTotals,
-  { result, marks, faultKinds }: Pick<SwarmTest, 'result' | 'marks' | 'faultKinds'>,
-): SwarmTotals {
-  const faults = { ...Object.fromEntries(faultKinds.map((name) => [name, 0])), ...totals.faults };
-  for (const name of faultsIn(marks)) if (Object.hasOwn(faults, name)) faults[name] = (faults[name] ?? 0) + 1;
+export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
+  const faults = { ...Object.fromEntries(test.faultKinds.map((name) => [name, 0])), ...totals.faults };
+  for (const name of test.faults) if (Object.hasOwn(faults, name)) faults[name] = (faults[name] ?? 0) + 1;
   return {
     tests: totals.tests + 1,
-    undecided: totals.undecided + Number(result.verdict !== 'pass'),
-    operations: totals.operations + result.metrics.operations,
-    ok: totals.ok + result.metrics.ok,
+    undecided: totals.undecided + test.undecided,
+    operations: totals.operations + test.operations,
+    ok: totals.ok + test.ok,
     faults,
   };
 }

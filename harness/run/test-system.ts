@@ -9,10 +9,10 @@ import type { Result, RunVerdict } from '../record/result.ts';
 import { localCommand } from '../support/hints.ts';
 import { recordConfirmed, recordTest, type RecordedRun } from './record-test.ts';
 import type { Observer, RunOptions } from './run-test.ts';
-import { searchSwarm } from './search.ts';
+import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
 import { NO_TESTS, withTest } from './swarm-totals.ts';
-import { outcomeOf, ThreadPolicy, type TriedRun } from './thread-policy.ts';
+import { ThreadPolicy, type TriedRun } from './thread-policy.ts';
 
 /**
  * Run a test, and record it in a folder. Of a simulated swarm, only the test that stands for all is recorded. On the runtime `local`,
@@ -21,14 +21,18 @@ import { outcomeOf, ThreadPolicy, type TriedRun } from './thread-policy.ts';
 export async function testSystem(
   test: Test,
   observer: Observer,
-  { night, needsMap }: Pick<Plan, 'night'> & Pick<RunOptions, 'needsMap'> = {},
+  {
+    night,
+    needsMap,
+    processes,
+  }: Pick<Plan, 'night'> & Pick<RunOptions, 'needsMap'> & Pick<SearchOptions, 'processes'> = {},
 ): Promise<RecordedRun> {
   const began = performance.now();
   const { system, options } = test;
   const seeded = { system, options: { ...options, seed: seedOf(options) } };
   const threads = new ThreadPolicy({ defersViolations: true });
   const select = async (): Promise<readonly [Selected, PreparedTest]> => {
-    const selected = await selectTest(seeded, threads, observer.print);
+    const selected = await selectTest(seeded, { threads, processes }, observer.print);
     const prepared = await prepare(system, selected.options);
     const plan = {
       ...prepared.plan,
@@ -38,7 +42,7 @@ export async function testSystem(
     return [selected, { ...prepared, plan }];
   };
   let [selected, prepared] = await select();
-  if (selected.violation !== undefined && threads.reusesThreads(prepared)) {
+  if (selected.verdict === 'violation' && threads.reusesThreads(prepared)) {
     const confirmed = await recordConfirmed(prepared, selected.violation, options, observer, {
       began,
       needsMap,
@@ -77,11 +81,11 @@ interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
   readonly sentence?: string;
   /** How many tests of the swarm have passed or shown a violation. */
   readonly decided?: number;
-  /** Its run in memory, if that has shown a violation. */
+  /** Its run in memory, if that has shown a violation in this process. */
   readonly violation?: TriedRun | undefined;
 }
 
-async function selectTest(swarm: Test, threads: ThreadPolicy, print: Print): Promise<Selected> {
+async function selectTest(swarm: Test, search: SearchOptions, print: Print): Promise<Selected> {
   const tests = divideSwarm(swarm.options);
   if (tests.length === 1) return { options: tests[0] as TestOptions };
   // Without a time, the work that the tests take decides how many there are.
@@ -89,14 +93,13 @@ async function selectTest(swarm: Test, threads: ThreadPolicy, print: Print): Pro
   const done: Required<Omit<Selected, 'swarm' | 'decided' | 'violation'>>[] = [];
   let totals = NO_TESTS;
   let violation: TriedRun | undefined;
-  for await (const test of searchSwarm(swarm, threads)) {
-    const { options, plan, result } = test;
-    const { verdict, sentence } = result;
-    done.push({ ...outcomeOf(test), options, sentence });
-    totals = withTest(totals, test);
+  for await (const { tried, run } of searchSwarm(swarm, search)) {
+    const { options, verdict, hasCrashed, sentence, reproduce } = tried;
+    done.push({ options, verdict, hasCrashed, sentence });
+    totals = withTest(totals, tried.figures);
     const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
-    if (verdict === 'violation') violation = test;
-    else print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
+    if (verdict === 'violation') violation = run;
+    else print(`${outcome} in test ${done.length}${count}: ${localCommand(reproduce)}`);
   }
   const decided = done.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation').length;
   const recorded = { ...recordedOf(done), decided, violation };

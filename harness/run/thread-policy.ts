@@ -85,6 +85,11 @@ export class ThreadPolicy {
     return environment.reuseThreads !== undefined && !this.#isDistrusted;
   }
 
+  /** Whether two histories have differed, so that only new threads are used. */
+  get isDistrusted(): boolean {
+    return this.#isDistrusted;
+  }
+
   /** Uses only new threads from now on. */
   distrust(): void {
     this.#isDistrusted = true;

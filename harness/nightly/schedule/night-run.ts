@@ -1,5 +1,4 @@
 import { existsSync, mkdirSync } from 'node:fs';
-import { availableParallelism, freemem } from 'node:os';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { readPlan } from '../../record/plan-file.ts';
@@ -16,6 +15,7 @@ import { trendLine, type Replays, type TrendLine } from '../../report/trend/tren
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { divideSwarm, recordedOf } from '../../plan/divide-swarm.ts';
+import { simulationsAtOnce } from '../../run/searchers.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { investigate } from '../origin/investigate.ts';
 import { removeRun, type KeptRuns } from '../keep/kept-runs.ts';
@@ -34,8 +34,6 @@ const REPLAYS = 3;
 const CONFIRMATION_MS = 5 * 60_000;
 /** The processors that a test with real nodes needs. */
 const PROCESSORS = 4;
-/** The memory that a simulated test needs, with its check. */
-const TEST_BYTES = 2 ** 30;
 /** How long the seeds of a simulated test are tried before it is the next test's turn. */
 const TURN_MS = 10_000;
 /** How often the progress of such a search is printed. */
@@ -96,7 +94,7 @@ export class NightRun {
   readonly #lastPass = new Map<string, TrendLine>();
   readonly #searches = new Map<NightTest, { search: Search; printedMs: number }>();
   /** How many simulated tests can run at once. */
-  readonly #room = Math.max(1, Math.min(availableParallelism(), Math.floor(freemem() / TEST_BYTES)));
+  readonly #room = simulationsAtOnce();
   /** Whether `--stop-on-violation` has ended the search. */
   #isStopped = false;
 
@@ -372,6 +370,8 @@ export class NightRun {
         ...this.#requestOf(job),
         results,
         night: { name: plan.night, test: test.test, seed },
+        // A swarm gets the processors that no other test needs.
+        processes: Math.max(1, Math.floor(this.#room / this.#tests.length)),
         onViolation: () => void this.#reports.write(),
       });
       if (ended.run !== undefined) this.#runs.add(ended.run);

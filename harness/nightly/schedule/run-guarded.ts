@@ -15,6 +15,8 @@ export interface TestRequest extends Test {
   readonly results: string;
   /** The night that the run is part of. */
   readonly night?: Plan['night'];
+  /** How many processes a simulated swarm may use. Default 1. */
+  readonly processes?: number;
   /** Called as soon as a violation is in the trend. */
   readonly onViolation?: () => void;
   readonly interrupts: Pick<Interrupts, 'stop' | 'abandon'>;
@@ -40,6 +42,7 @@ export async function runGuarded({
   options,
   results,
   night,
+  processes,
   onViolation,
   interrupts,
 }: TestRequest): Promise<Ended> {
@@ -51,7 +54,7 @@ export async function runGuarded({
       onViolation,
       onStart: (name) => (run = name),
     });
-    const { result } = await child.call.test({ system, options: { ...options, results }, night });
+    const { result } = await child.call.test({ system, options: { ...options, results }, night, processes });
     if (result.unconfirmed === undefined) return result;
     return { run: result.run, sentence: 'The test was interrupted before its violation was confirmed.' };
   } catch (error) {

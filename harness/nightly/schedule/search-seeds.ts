@@ -1,14 +1,15 @@
-import { jointVerdict, recordedOf } from '../../plan/divide-swarm.ts';
+import { jointVerdict, recordedOf, type Outcome } from '../../plan/divide-swarm.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';
 import type { Searched } from '../../report/trend/trend.ts';
 import { Child } from '../../run/child.ts';
-import type { Tried as TriedRun } from '../../run/search.ts';
+import type { Tried as TriedRun } from '../../run/try-one.ts';
 import type { NightTest } from './read-tests.ts';
 
 /** A simulated test that left no files, with the signatures of its violation. */
-export interface Tried extends Omit<TriedRun, 'violation'> {
+export interface Tried
+  extends Pick<TriedRun, 'options' | 'tookMs' | 'seconds' | 'elections' | 'faults' | 'states'>, Outcome {
   readonly signatures: readonly string[];
 }
 

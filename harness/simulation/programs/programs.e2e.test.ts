@@ -218,7 +218,10 @@ test.each([
   ['fails-at-last', /has passed, but its seed does not repeat it/],
 ])('a swarm has no verdict if its recorded run has another one: %s', async (bug, error) => {
   using folder = scratch();
-  const swarm = '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --seed 1 --bug'.split(' ');
+  const swarm =
+    '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --option tolerates=nothing --seed 1 --bug'.split(
+      ' ',
+    );
   const { code, stderr } = await start(['test', log, ...swarm, bug, '--results', folder.path]).finished;
   expect([code, stderr]).toEqual([3, expect.stringMatching(error)]);
 });

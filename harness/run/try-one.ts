@@ -1,0 +1,83 @@
+/** One simulated test of a search, in whichever process runs it. */
+import type { Test } from '../plan/command-line.ts';
+import type { Outcome, Work } from '../plan/divide-swarm.ts';
+import { prepare } from '../plan/prepare.ts';
+import type { TestOptions } from '../plan/test-options.ts';
+import { marksNamed, type MarkNamed } from '../record/marks.ts';
+import type { Plan } from '../record/plan.ts';
+import { injectedFaults, recordedFaults } from '../record/recorded-faults.ts';
+import type { Result } from '../record/result.ts';
+import { needsLogs } from './check-logs.ts';
+import { figuresOf, type SwarmFigures } from './swarm-totals.ts';
+import { outcomeOf, type ThreadPolicy, type TriedRun } from './thread-policy.ts';
+
+/** What remains of a run in memory. It can be sent to another process. */
+export interface Tried extends Required<Outcome> {
+  /** These options repeat the test alone, also if it is part of a swarm. */
+  readonly options: TestOptions;
+  readonly reproduce: string;
+  readonly sentence: string;
+  readonly violation?: { readonly plan: Plan; readonly result: Result };
+  /** Whether it has a violation or could not start, so that no further test of its swarm runs. */
+  readonly endsSwarm: boolean;
+  /** Whether its nodes wrote their output to a temporary folder. */
+  readonly hasFiles: boolean;
+  readonly work: Work;
+  readonly figures: SwarmFigures;
+  /** How long it took, in real time. */
+  readonly tookMs: number;
+  /** Of virtual time. */
+  readonly seconds: number;
+  readonly elections: number;
+  /** The name of each injected fault. */
+  readonly faults: readonly string[];
+  /** The combinations of roles that the nodes have had, whichever node had which: `candidate,follower,leader`. */
+  readonly states: readonly string[];
+}
+
+/** A test of a swarm. */
+export interface SwarmTest {
+  readonly tried: Tried;
+  /** Only if it has run in this process. */
+  readonly run?: TriedRun;
+}
+
+/** Prepares one simulated test, and runs it in memory. */
+export async function tryOne({ system, options }: Test, threads: ThreadPolicy): Promise<Required<SwarmTest>> {
+  const began = performance.now();
+  const prepared = await prepare(system, options);
+  const run = await threads.tryTest(prepared);
+  const { plan, result, marks } = run;
+  const roles = marksNamed(marks, 'role');
+  const tried: Tried = {
+    ...outcomeOf(run),
+    options,
+    reproduce: plan.reproduce,
+    sentence: result.sentence,
+    violation: result.verdict === 'violation' ? { plan, result } : undefined,
+    endsSwarm: result.verdict === 'violation' || run.failure !== undefined,
+    hasFiles: needsLogs(prepared),
+    work: {
+      events: run.events,
+      elements: prepared.environment.elements?.() ?? 0,
+      operations: run.history.length,
+      marks: marks.length,
+      ofPrograms: prepared.system.simulation === undefined,
+    },
+    figures: figuresOf(run, prepared.faultKinds ?? []),
+    tookMs: performance.now() - began,
+    seconds: result.metrics.seconds,
+    elections: roles.filter(({ details }) => details.role === 'leader').length,
+    faults: injectedFaults(recordedFaults(marks)).map(({ name }) => name),
+    states: statesOf(roles),
+  };
+  return { tried, run };
+}
+
+function statesOf(changes: readonly MarkNamed<'role'>[]): readonly string[] {
+  const roles = new Map<unknown, string>();
+  const states = changes.map(({ nodes, details }) =>
+    [...roles.set(nodes?.[0], details.role).values()].toSorted().join(),
+  );
+  return [...new Set(states)];
+}
