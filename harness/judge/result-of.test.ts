@@ -58,9 +58,9 @@ function verdictOf(given: Case): string {
 
 type Row = readonly [what: string, given: Case, verdict: string];
 const table = (name: string, rows: readonly Row[]): void =>
-  void describe(name, () =>
-    test.each(rows)('%s', (_, given, verdict) => expect(verdictOf(given)).toBe(verdict)),
-  );
+  void describe(name, () => {
+    test.each(rows)('%s', (_, given, verdict) => expect(verdictOf(given)).toBe(verdict));
+  });
 
 const UNKNOWN = { valid: 'unknown', reason: 'out of time' } as const;
 const VIOLATED = { valid: false } as const;

@@ -18,7 +18,7 @@ export interface SmallOperation {
 export type SmallMark = readonly [at: number, ...MarkArguments];
 
 /** A fault on n1, which is never healed if it has no `to`. It is confirmed by default. Times are in seconds. */
-export interface SmallFault {
+interface SmallFault {
   readonly from: number;
   readonly to?: number;
   readonly evidence?: Evidence;

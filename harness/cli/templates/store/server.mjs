@@ -38,7 +38,7 @@ createServer(async (request, response) => {
 /** Resolves with the status and the body of the primary's answer. 503 means that the request has not reached it. */
 async function forward(method, key, body) {
   try {
-    const answer = await fetch(`http://${primary}${key}`, { method, body: body || undefined });
+    const answer = await fetch(`http://${primary}${key}`, { method, ...(body && { body }) });
     return [answer.status, await answer.json()];
   } catch (error) {
     return [error.cause?.code === 'ECONNREFUSED' ? 503 : 500];
