@@ -1,7 +1,8 @@
 import { linearizable, register, setFull, tabulate, type HistoryEvent } from 'knossos-js';
 import { expect, test } from 'vitest';
 import type { AnyWorkload } from '../workload.ts';
-import { firstViolation } from './check.ts';
+import { check, firstViolation } from './check.ts';
+import { historyOfSmallRun } from './testing/small-run.ts';
 
 const operation = (at: number, f: string, value: unknown): readonly HistoryEvent[] => {
   const event = { process: 0, key: 'x', f, value };
@@ -38,3 +39,27 @@ test('an element that seems lost may reappear, so it is no violation yet', async
   for (const length of [1, 3, 5, 6])
     expect(await violationIn([setFull()], events.slice(0, length))).toBeUndefined();
 });
+
+test.each([
+  [[], -Infinity],
+  [['main', 'healing'], Infinity],
+  [['main', 'healing', 'final', 'end'], 2e9],
+] as const)(
+  'with the phases %j, a checker learns that the faults were healed at %d ns',
+  async (phases, healedAt) => {
+    const contexts: unknown[] = [];
+    const checker = {
+      check: (_: unknown, context: unknown) => (
+        contexts.push(context),
+        { valid: true, anomalies: [], facts: {} }
+      ),
+    };
+    const workload = { name: 'test', checkers: () => [checker] } as unknown as AnyWorkload;
+    const recorded = historyOfSmallRun({ marks: phases.map((phase, at) => [at, 'phase', phase]) });
+    const subject = { workload, options: {}, models: [], nodes: ['n1', 'n2'] };
+    await check(subject, 0, recorded, { deadline: Infinity, memoryBytes: 1000 });
+    expect(contexts).toMatchObject([
+      { healedAt, nodes: ['n1', 'n2'], deadline: Infinity, memoryBytes: 1000 },
+    ]);
+  },
+);
