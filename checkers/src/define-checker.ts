@@ -11,7 +11,9 @@ import { verdictFrom } from './verdict-from.ts';
 
 /** What {@link defineChecker} makes a checker of. */
 export interface CheckerDefinition
-  extends Pick<Checker, 'name' | 'isSafety'>, Omit<CheckerDescription, 'id' | 'operations'> {
+  extends
+    Pick<Checker, 'name' | 'isSafety' | 'needsCoordination'>,
+    Omit<CheckerDescription, 'id' | 'operations'> {
   /** Its name for `--model`. Default: `name`, with hyphens for spaces. */
   readonly id?: string;
   /** The operations that it understands: their names, or their forms by name. Default: all. */
@@ -27,7 +29,16 @@ export interface CheckerDefinition
  * complete before they began.
  */
 export function defineChecker(definition: CheckerDefinition): Checker {
-  const { name, isSafety, id, operations, bytesPerOperation = 0, check, ...others } = definition;
+  const {
+    name,
+    isSafety,
+    needsCoordination,
+    id,
+    operations,
+    bytesPerOperation = 0,
+    check,
+    ...others
+  } = definition;
   const description: CheckerDescription = {
     ...others,
     id: id ?? name.replaceAll(' ', '-'),
@@ -50,7 +61,7 @@ export function defineChecker(definition: CheckerDefinition): Checker {
   };
   const couldRefute = (history: History): boolean =>
     history.outcome.some((outcome, row) => outcome === OK && !isUpdate(history, row, description));
-  return { name, isSafety, description, check: judge, couldRefute };
+  return { name, isSafety, needsCoordination, description, check: judge, couldRefute };
 }
 
 /** The description of a checker. One that {@link defineChecker} did not make understands everything, and is never suggested. */

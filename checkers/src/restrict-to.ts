@@ -16,6 +16,7 @@ export function restrictTo<Ops extends Operations = UntypedOperations>(
   return {
     name: checker.name,
     isSafety: checker.isSafety === true,
+    needsCoordination: checker.needsCoordination,
     couldRefute: (history) => checker.couldRefute?.(select(history, rowsOf(history))) !== false,
     async check(history, context) {
       const rows = rowsOf(history);

@@ -12,6 +12,7 @@ import { ClientMistakes, type ClientMistakesOptions } from './client-mistakes.ts
 import { ClientNodes } from './client-nodes.ts';
 import { ClientRequests } from './client-control.ts';
 import { ClientWorker, type ClientOptions } from './client-worker.ts';
+import { noAnswerIn } from '../record/no-answer.ts';
 import { ClientCall, isNotApplied, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
@@ -131,7 +132,7 @@ export class Load {
     this.#nodesWithoutClient = nodes.slice(request.clients);
     this.#lateAnswers = new LateAnswers(request.time, (operation) => {
       const ms = request.deadlineMs + Math.round((this.#time.now() - operation.deadline) / 1e6);
-      this.#onLateEnd(operation, 'info', undefined, `no answer in ${ms} ms`);
+      this.#onLateEnd(operation, 'info', undefined, noAnswerIn(ms));
     });
     this.#pending = new PendingOperations(request.time, (operation) => this.#onDeadline(operation));
     this.#outcomes = new OutcomeRecorder(request.recorder, this.#sessions);
@@ -501,7 +502,7 @@ export class Load {
 
   /** The worker continues with a new process and client. The old client stays open for a late answer. */
   #onDeadline(operation: Operation): void {
-    const reason = `no answer in ${this.#request.deadlineMs} ms`;
+    const reason = noAnswerIn(this.#request.deadlineMs);
     this.#request.programs?.hangs(
       operation.worker.client,
       `gave no answer to ${operation.f} in ${this.#request.deadlineMs} ms`,

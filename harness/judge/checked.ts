@@ -68,7 +68,7 @@ function withLostWrites(
   marks: readonly Mark[],
 ): readonly [verdict: Verdict, example?: Anomaly | undefined] {
   const { extents = [] } = verdict;
-  const ofElements = extents.find(({ effect, kinds }) => effect === 'were lost' && kinds?.includes('lost'));
+  const ofElements = extents.find(({ kinds, comparesNodes }) => kinds?.includes('lost') && !comparesNodes);
   if (ofElements && finalReadsDiffer(history, marks)) {
     const effect = `${ofElements.effect} on some or all nodes`;
     return [

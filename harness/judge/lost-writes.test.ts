@@ -135,7 +135,14 @@ test('elements that did not reach every node are not also said to be missing on 
     })),
   );
   const extents = [
-    { affected: 2, total: 2, of: 'writes', effect: 'did not reach every node', kinds: ['lost'] },
+    {
+      affected: 2,
+      total: 2,
+      of: 'writes',
+      effect: 'did not reach every node',
+      kinds: ['lost'],
+      comparesNodes: true,
+    },
   ];
   const marks = [{ index: 3, time: 3, type: 'mark', name: 'phase', what: 'final' }] as Mark[];
   const found = { checker: 'convergence', valid: false, anomalies: [], facts: {}, extents };

@@ -341,14 +341,16 @@ const silent = (requires: Case['requires'], ...marks: SmallMark[]): Case => ({
   requires,
 });
 /** The node n1 acknowledges four writes while it is cut off. */
-const isolated = (name: string): Case => ({
+const isolated = (needsCoordination: boolean): Case => ({
   more: several(4, { at: 2.1 }),
   faults: [{ from: 2, to: 2.5, details: { cuts: ['n1 n2', 'n1 n3'] } }],
   marks: [
     [0, 'phase', 'main'],
     [3, 'phase', 'end', { details: { usedOthersSince: {} } }],
   ],
-  workload: { checkers: () => [{ name, check: () => expect.unreachable() }] },
+  workload: {
+    checkers: () => [{ name: 'linearizable', needsCoordination, check: () => expect.unreachable() }],
+  },
 });
 
 table('limits', [
@@ -372,10 +374,10 @@ table('limits', [
   ],
   [
     'an isolated node acknowledges writes that need a majority',
-    isolated('linearizable'),
+    isolated(true),
     'undecided: writes acknowledged by an isolated node',
   ],
-  ['an isolated node acknowledges writes that need none', isolated('convergence'), 'pass'],
+  ['an isolated node acknowledges writes that need none', isolated(false), 'pass'],
 ]);
 
 test('the metrics count each outcome, and the operations that overlap a fault', () => {
@@ -405,7 +407,7 @@ test.each<readonly [Case, string]>([
   ],
   [{ checks: [{}, UNKNOWN] }, 'The model check gave no result: out of time.'],
   [{ marks: [[2, 'failed', 'the disk is full']] }, 'The disk is full.'],
-  [{ marks: [[2, 'violation', 'Two leaders']] }, 'Two leaders, at 2.000 s.'],
+  [{ marks: [[2, 'violation', 'two nodes lead']] }, 'At 2.000 s, two nodes lead.'],
   [{ requires: { okOperations: 3, ...BASIC } }, 'The evidence is weak: '],
 ])('the sentence gives the reason for the verdict (%#)', (given, words) => {
   expect(judged(given).sentence).toContain(words);

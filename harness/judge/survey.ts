@@ -119,7 +119,7 @@ export function survey<Options>(
     health: healthOf(history, marks, found.faults, {
       nodes,
       reads: workload.reads,
-      needsMajority: needsMajority(workload.checkers(options, models), options),
+      needsMajority: workload.checkers(options, models).some(({ needsCoordination }) => needsCoordination),
       electionSeconds: requires.electionSeconds ?? 5,
       loadSeconds: phases?.[0]?.seconds,
     }),
@@ -145,16 +145,6 @@ function killsOf(faults: readonly RecordedFault[]): NonNullable<RunSize['kills']
       ? [[from * 1e9, after * 1e9, nodes] as const]
       : [];
   });
-}
-
-/** The models that no node can keep without the others. */
-const COORDINATED =
-  /linearizable|sequential|regular|serializable|snapshot isolation|repeatable read|bank|set-full|counter bounds/;
-
-/** Whether a node has to reach a majority before it acknowledges a change. */
-function needsMajority(checkers: readonly { readonly name: string }[], options: unknown): boolean {
-  const { mayBeStale } = options as { readonly mayBeStale?: boolean };
-  return !mayBeStale && checkers.some(({ name }) => COORDINATED.test(name));
 }
 
 /** What can be said about a file of unknown origin. Its events may be numbered with gaps. */

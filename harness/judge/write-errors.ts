@@ -10,6 +10,7 @@ import {
   type TypeOf,
 } from '../support/schema.ts';
 import { phaseMark, type Mark } from '../record/marks.ts';
+import { isNoAnswer, NO_ANSWER } from '../record/no-answer.ts';
 
 /** All writes that ended with the same error and the same outcome. */
 export const writeErrorFields = {
@@ -33,9 +34,6 @@ export const writeSurveyFields = {
   errors: list(record(writeErrorFields)),
 };
 export type WriteSurvey = ObjectWith<typeof writeSurveyFields>;
-
-/** The text of a write without an answer when the run ended. */
-const NO_ANSWER = 'no answer';
 
 /**
  * Join each write with what was read: did it take effect? Values must be unique for each key, so that a value identifies
@@ -146,7 +144,7 @@ export function adviceOn(
 ): Advice {
   if (applied > 0) return notApplied ? 'wrong' : 'no';
   // A deadline says nothing about the write, however often it was without effect.
-  if (error.startsWith(NO_ANSWER)) return 'no';
+  if (isNoAnswer(error)) return 'no';
   if (lost > MAX_LOST * acknowledged) return 'unclear';
   return absent >= ENOUGH_WRITES ? 'perhaps' : 'too few';
 }

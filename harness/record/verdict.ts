@@ -86,6 +86,7 @@ export const Extent = recordOf<knossos.Extent>({
   of: string,
   effect: string,
   atLeast: v.optional(flag),
+  comparesNodes: v.optional(flag),
   kinds: v.optional(list(string)),
   example: v.optional(Anomaly),
 });

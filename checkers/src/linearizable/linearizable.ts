@@ -61,6 +61,7 @@ export function linearizable<
   return defineChecker({
     name: 'linearizable',
     id: known?.name,
+    needsCoordination: true,
     ...known?.description,
     ...(known && model.initial !== known.initial && { initial: model.initial }),
     isSafety: true,

@@ -31,6 +31,7 @@ import { phrase, explained, withMentions } from '../phrase.ts';
 export function sequential(): Checker {
   return defineChecker({
     name: 'sequential',
+    needsCoordination: true,
     ...OF_SESSIONS,
     hasInitialValue: true,
     isSafety: true,

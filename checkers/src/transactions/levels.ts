@@ -177,6 +177,11 @@ export function implies(strong: Level, weak: Level): boolean {
   return FAMILIES.indexOf(a.family) >= FAMILIES.indexOf(b.family) && forbids(a.class, b.class);
 }
 
+/** Whether a level forbids a node that is cut off from the others to commit. See {@link Checker.needsCoordination}. */
+export function needsCoordination(level: Level): boolean {
+  return implies(level, 'parallel snapshot isolation');
+}
+
 /** A cell of the table above: the weakest requirement that forbids an anomaly. */
 export interface Requirement {
   readonly family: Family;

@@ -26,6 +26,7 @@ export function linearizableKeys(options: TransactionOptions = {}): Checker {
   return defineChecker({
     name: nameOf(options),
     id: 'linearizable-keys',
+    needsCoordination: true,
     ...OF_TRANSACTIONS,
     hasInitialValue: true,
     isSafety: true,

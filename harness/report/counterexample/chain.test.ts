@@ -106,7 +106,8 @@ const violations = fc
     }),
   )
   .map(reportOf)
-  .filter(({ proof }) => proof !== undefined);
+  // A read of a value that its node has already replaced is shown without a chain.
+  .filter(({ proof }) => proof !== undefined && proof.chain.length > 0);
 
 test('the figure has an arrow from each write to its reader and to the read that missed it, and no bars overlap', () => {
   fc.assert(

@@ -56,6 +56,7 @@ export interface BankOptions {
 export function bank(options: BankOptions = {}): Checker {
   return defineChecker({
     name: 'bank',
+    needsCoordination: true,
     operations: { transfer: UPDATE, read: { output: BALANCES }, txn: { output: BALANCES_IF_ANY } },
     findMalformed: malformedTransactions,
     suggestedBy: having(['transfer', 'read']),

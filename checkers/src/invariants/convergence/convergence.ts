@@ -149,7 +149,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
       ...Object.entries(EFFECTS_ON_KEYS).flatMap(([kind, effect]) =>
         extent(keysWith.get(kind) ?? 0, counts.keys, 'keys', effect, kind),
       ),
-    ],
+    ].map((one) => ({ ...one, comparesNodes: true })),
     facts: {
       ...counts,
       ...Object.fromEntries(kinds),

@@ -34,6 +34,7 @@ import { phrase, asAnswer, type Words } from '../../phrase.ts';
 export function counterBounds(): Checker {
   return defineChecker({
     name: 'counter bounds',
+    needsCoordination: true,
     operations: { ...counter.description.operations, add: { ...UPDATE, input: orNone(SUMMAND) } },
     bytesPerOperation: 40,
     isSafety: true,

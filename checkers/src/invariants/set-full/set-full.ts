@@ -41,6 +41,7 @@ const EXPLAINED_PER_KIND = 16;
 export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
   return defineChecker({
     name: 'set-full',
+    needsCoordination: !mayBeStale,
     operations: { add: PUT, remove: PUT, append: PUT, read: { output: orNone(LIST) } },
     excusable: 'same key',
     suggestedBy: having(['add']),

@@ -67,6 +67,7 @@ function checkerOf(name: Condition, options: RegularOptions): Checker {
   return defineChecker({
     name,
     id: `${name.replace(' ', '-')}-register`,
+    needsCoordination: name !== 'safe',
     operations: CAS_REGISTER,
     hasInitialValue: true,
     bytesPerOperation: 48,

@@ -17,6 +17,7 @@ import {
   type Requirement,
   type Level,
   LEVELS,
+  needsCoordination,
 } from '../levels.ts';
 import { requirementsOf, Findings, findingsAsAnomalies } from '../findings.ts';
 import { listAnomalies } from './list-anomalies.ts';
@@ -55,6 +56,7 @@ export function listAppend(options: TransactionOptions = {}): Checker {
   return defineChecker({
     name: `list-append ${level}`,
     id: 'list-append',
+    needsCoordination: needsCoordination(level),
     ...OF_TRANSACTIONS,
     suggestedBy: (history) => history.names.includes('txn') && contentsOf(history) === 'lists',
     findUnsuitable: readWithInput,

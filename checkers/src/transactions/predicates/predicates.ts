@@ -11,7 +11,14 @@ import { TransactionsBuilder } from '../builder.ts';
 import type { Transactions } from '../columns.ts';
 import { combineTables, provenOnly } from './by-table.ts';
 import { goneBy, likelySources, type Sources } from './likely-sources.ts';
-import { implies, LEVELS, requirementOf, type Consistency, type Level } from '../levels.ts';
+import {
+  implies,
+  LEVELS,
+  requirementOf,
+  type Consistency,
+  type Level,
+  needsCoordination,
+} from '../levels.ts';
 import type { TransactionOptions } from '../lists/list-append.ts';
 import { checkRwRegister } from '../registers/rw-register.ts';
 import { NO_READS, summary, type TransactionVerdict } from '../verdict.ts';
@@ -62,6 +69,7 @@ export function predicates({ level = 'serializable' }: TransactionOptions = {}):
   return defineChecker({
     name,
     id: 'predicates',
+    needsCoordination: needsCoordination(level),
     operations: ['init', 'txn'],
     excusable: 'all',
     suggestedBy: ({ input, values }) => input.some((code) => hasSelect(decode(code, values))),

@@ -18,6 +18,7 @@ import {
   type Level,
   type Proof,
   weakestForbidding,
+  needsCoordination,
 } from '../levels.ts';
 import { judgeRegisters, listsAsValues } from './initial-writes.ts';
 import { decideReadCommitted, decideWithDeletes } from './open-sources.ts';
@@ -65,6 +66,7 @@ export function rwRegister(options: TransactionOptions = {}): Checker {
   return defineChecker({
     name: `rw-register ${level}`,
     id: 'rw-register',
+    needsCoordination: needsCoordination(level),
     ...OF_TRANSACTIONS,
     suggestedBy: having(['txn']),
     findUnsuitable: readWithInput,
