@@ -160,7 +160,7 @@ function hasOrder(
     // The anomaly only names the operations whose sources must change.
     const operations = core.map((t) => unique.operation[t]);
     if (explains === false)
-      return verdictFrom(name, { anomalies: [{ kind: 'G2', operations, explanation: '' }] });
+      return verdictFrom(name, { anomalies: [{ kind: 'G2-item', operations, explanation: '' }] });
     if (!explains) return verdictFrom(name, { reason: 'no order was found' });
     return verdictFrom(name, {
       reason: unique.length === txns.length ? replaySnapshots(unique, order) : undefined,
