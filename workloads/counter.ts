@@ -4,6 +4,7 @@ import type { Invocation, OperationGenerator, Turn, Workload } from '../harness/
 import { keyName } from './shared/rotating-keys.ts';
 import { dividedFinalReads, finalReads } from './shared/final-reads.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
+import { writesWereKept, type WasSeen } from './shared/kept-writes.ts';
 import { readAfterAdd } from './shared/read-after-add.ts';
 import { needMovingSessions, sessionsMoved } from './shared/session-evidence.ts';
 
@@ -58,11 +59,33 @@ const counter: Workload<CounterOps, CounterOptions> = {
   ],
   sometimes: (_, size, models) => ({
     ...(needMovingSessions(models) && sessionsMoved(size)),
+    ...(models.length > 0 && writesWereKept(size, sumNeeds)),
     'a counter was read after an addition': readAfterAdd,
   }),
 };
 
 export default counter;
+
+/** Each read is compared with all additions to its counter, so only about this many reads of a counter are examined. */
+const EXAMINED_READS = 500;
+
+/** Whether a read has returned a sum that is impossible without one of the matching additions. */
+const sumNeeds: WasSeen<CounterOps> = (history, matches) =>
+  [...Map.groupBy(history, ({ key }) => key).values()].some((operations) => {
+    const additions = operations.filter(({ f, outcome }) => f === 'add' && outcome !== 'fail');
+    const reads = operations.filter(({ f, outcome }) => f === 'read' && outcome === 'ok');
+    const stride = Math.ceil(reads.length / EXAMINED_READS);
+    return reads.some((read, i) => {
+      if (i % stride !== 0) return false;
+      let [least, most] = [0, 0];
+      for (const add of additions) {
+        if (add.call > read.return || matches(add, read)) continue;
+        least += Math.min(0, Number(add.input));
+        most += Math.max(0, Number(add.input));
+      }
+      return Number(read.output) < least || Number(read.output) > most;
+    });
+  });
 
 function* readAll(counters: number): Iterable<Invocation<CounterOps>> {
   for (let i = 0; i < FINAL_READS * counters; i++) yield { f: 'read', key: keyName(i % counters) };

@@ -27,19 +27,28 @@ export interface Values<Ops extends Operations> {
   readonly seen: (operation: Operation<Ops>) => readonly unknown[];
 }
 
+/** For results that are no unique values, such as sums: whether some read must have seen a write that matches it. */
+export type WasSeen<Ops extends Operations> = (
+  history: History<Ops>,
+  matches: (write: Operation<Ops>, read: Operation<Ops>) => boolean,
+) => boolean;
+
 /** Whether all of these models allow a read to miss a write that ended long ago. */
 export function ignoreRealTime(models: readonly ModelName[]): boolean {
   return !models.some((model) => modelImplies(model, 'safe'));
 }
 
 /** A write was seen at another node, and after a kill, as far as the run has these. */
-export function writesWereKept<Ops extends Operations>(size: RunSize, values: Values<Ops>): Evidence<Ops> {
+export function writesWereKept<Ops extends Operations>(
+  size: RunSize,
+  values: Values<Ops> | WasSeen<Ops>,
+): Evidence<Ops> {
   return { ...seenAtAnotherNode(size, values), ...seenAfterKill(size, values) };
 }
 
 export function seenAtAnotherNode<Ops extends Operations>(
   { nodes }: RunSize,
-  values: Values<Ops>,
+  values: Values<Ops> | WasSeen<Ops>,
 ): Evidence<Ops> {
   if (nodes === 1) return {};
   return {
@@ -53,7 +62,7 @@ export function seenAtAnotherNode<Ops extends Operations>(
 
 export function seenAfterKill<Ops extends Operations>(
   { kills = [] }: RunSize,
-  values: Values<Ops>,
+  values: Values<Ops> | WasSeen<Ops>,
 ): Evidence<Ops> {
   if (kills.length === 0) return {};
   return {
@@ -80,9 +89,11 @@ function hasOneNodePerKey<Ops extends Operations>({ key, node, outcome }: Histor
 /** Whether a read saw a value of which all earlier writes match. Linear if values are unique. */
 function wasSeen<Ops extends Operations>(
   history: History<Ops>,
-  { written, seen }: Values<Ops>,
-  matches: (write: Operation<Ops>, read: Operation<Ops>) => boolean,
+  values: Values<Ops> | WasSeen<Ops>,
+  matches: Parameters<WasSeen<Ops>>[1],
 ): boolean {
+  if (typeof values === 'function') return values(history, matches);
+  const { written, seen } = values;
   const writers = new Map<unknown, Operation<Ops>[]>();
   for (const operation of history) {
     if (operation.outcome === 'fail') continue;
