@@ -113,8 +113,10 @@ async function simulate(
     const { source, result } = await threads.tryTest(test);
     return linesOf(String(source), result);
   }
-  if (threads.reusesThreads(test)) test.environment.reuseThreads?.();
-  return linesIn(await recordTest(test, { results }, { print: () => {} }));
+  // Earlier commits create the environment together with the plan.
+  const environment = (test as Partial<preparing.OpenTest>).environment ?? test.runtime.open(seed);
+  if (threads.reusesThreads(test)) environment.reuseThreads?.();
+  return linesIn(await recordTest(test, { results }, { print: () => {} }, { environment }));
 }
 
 function linesOf(text: string, { verdict, sentence }: Result): readonly Line[] {

@@ -6,7 +6,6 @@ import type { Fault } from '../fault.ts';
 import { parseNemesis } from '../plan/parse.ts';
 import type { Plan, ScheduledFault } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
-import { selectRuntime } from '../plan/select-runtime.ts';
 import { runTest, type Run } from '../run/run-test.ts';
 import { ThreadPolicy } from '../run/thread-policy.ts';
 import type { Invocation, OperationGenerator } from '../workload.ts';
@@ -127,7 +126,7 @@ class SimulatedSystem {
     const { workload } = this.#prepared;
     const recorded: ScenarioOperation[] = [];
     const { clients } = this.#prepared.plan;
-    const test = await this.#testOf({ seed: 1, faults: [] }, RATE, (options, random) => {
+    const test = this.#testOf({ seed: 1, faults: [] }, RATE, (options, random) => {
       const generator = generatorOf(workload.main(options, random));
       // The run may be repeated.
       recorded.length = 0;
@@ -170,25 +169,25 @@ class SimulatedSystem {
         observe: (event) => generator.replay && generator.observe?.(event),
       };
     };
-    const { result, failure } = await this.#threads.tryTest(await this.#testOf(scenario, POLL_RATE, main), {
+    const { result, failure } = await this.#threads.tryTest(this.#testOf(scenario, POLL_RATE, main), {
       needsMap: 'complete',
     });
     if (failure) throw failure;
     // A part of the operations may show nothing, such as writes without reads. Shrinking must not take that for the violation.
     if (result.verdict === 'undecided')
       throw Object.assign(new fc.PreconditionFailure(), { message: result.sentence });
-    if (result.verdict === 'violation') await this.#keep(await this.#testOf(scenario, POLL_RATE, main));
+    if (result.verdict === 'violation') await this.#keep(this.#testOf(scenario, POLL_RATE, main));
     const folder = result.verdict === 'violation' ? this.#violation?.folder : undefined;
     // fast-check prints the seed and the path that repeat the scenario.
     return { ...completedRun(result, folder), reproduce: undefined };
   }
 
-  async #testOf(
+  #testOf(
     { seed, faults }: Omit<Scenario, 'operations'>,
     perSecond: number,
     main: PreparedTest['workload']['main'],
-  ): Promise<PreparedTest> {
-    const { system, settings, workload, plan: usual } = this.#prepared;
+  ): PreparedTest {
+    const { workload, plan: usual } = this.#prepared;
     const plan: Plan = {
       ...usual,
       run: this.#violation?.plan.run ?? usual.run,
@@ -200,12 +199,11 @@ class SimulatedSystem {
       requires: { ...usual.requires, allowLittleEvidence: true },
       reproduce: 'npx vitest',
     };
-    const environment = await selectRuntime(system, plan.system, seed, settings);
     const final: typeof workload.final =
       workload.final &&
       ((options, random, source?: ScenarioSource) =>
         workload.final?.(options, random, source?.replaying) ?? []);
-    return { ...this.#prepared, plan, environment, workload: { ...workload, main, final } };
+    return { ...this.#prepared, plan, workload: { ...workload, main, final } };
   }
 
   /** Run a violation again with a folder, which replaces that of the previous one: fast-check ends with the smallest. */

@@ -40,7 +40,10 @@ export async function loadNamedFaults(
 }
 
 /** Try on this machine what the faults need. Throws an {@link EnvironmentError} if something does not work. */
-export async function requireMachineSupports(faults: Iterable<Fault>, runtime: Runtime): Promise<void> {
+export async function requireMachineSupports(
+  faults: Iterable<Fault>,
+  runtime: Pick<Runtime, 'whyUnavailable'>,
+): Promise<void> {
   const neededBy = new Map(
     [...faults].flatMap(({ name, needs }) => needs.map((need) => [need, name] as const)),
   );

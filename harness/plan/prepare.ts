@@ -13,12 +13,12 @@ import { planTest, repeatingOptions } from './plan-test.ts';
 import { resolveTest } from './resolve-test.ts';
 import { selectFaults } from './select-faults.ts';
 import { selectMachines } from './select-machines.ts';
-import { selectRuntime, type SelectedRuntime } from './select-runtime.ts';
+import { selectRuntime, type Environment, type SelectedRuntime } from './select-runtime.ts';
 import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
 import { selectWorkload } from './select-workload.ts';
 import type { TestOptions } from './test-options.ts';
 
-/** A test that is ready to start: plug-ins are loaded, options validated, and the plan is created. */
+/** A test whose plug-ins are loaded, whose options are validated, and whose plan is created. It can run any number of times. */
 export interface PreparedTest {
   readonly plan: Plan;
   /** With what a swarm has drawn. They repeat the test. */
@@ -32,9 +32,17 @@ export interface PreparedTest {
   /** With `--nemesis swarm`: the faults, other than scenarios, that it has drawn from. */
   readonly faultKinds?: readonly string[] | undefined;
   readonly settings: Settings;
-  readonly environment: SelectedRuntime;
+  readonly runtime: SelectedRuntime;
   readonly upgrade?: Blueprint['upgrade'];
 }
+
+/** A prepared test together with the environment of one of its runs. */
+export interface OpenTest extends PreparedTest {
+  readonly environment: Environment;
+}
+
+/** Creates the environment for one run of a test. */
+export const openEnvironment = ({ runtime, plan }: PreparedTest): Environment => runtime.open(plan.seed);
 
 /**
  * Load and validate everything that a test needs, and create its plan. Throws a {@link UsageError} for wrong
@@ -55,13 +63,11 @@ export async function prepare(
   const machines = await selectMachines(test);
   const nodes = options.nodes ?? machines.nodes ?? system.size ?? defaultNodes;
   const placement = { config: machines.config, project, nemesis, isGuest: test.runtime === 'vm' };
-  const environment = await selectRuntime(system, specifier, options.seed, settings, placement);
-  const { runtime, traits } = environment;
+  const runtime = await selectRuntime(system, specifier, options.seed, settings, placement);
+  const { traits } = runtime;
 
   const selected = await selectFaults(test, {
-    runtime: checkMachine
-      ? runtime
-      : { name: runtime.name, subject: runtime.subject, capabilities: runtime.capabilities },
+    runtime: checkMachine ? runtime : { ...runtime, whyUnavailable: undefined },
     traits,
     nodes,
     // With one node, the application itself must fail, as it does in a swarm of any other system.
@@ -88,7 +94,7 @@ export async function prepare(
     unavailableFaults: selected.unavailable ?? [],
     faultKinds: selected.kinds,
     settings,
-    environment,
+    runtime,
     upgrade: project
       ? undefined
       : options.upgrade && upgradedRecipes(options.upgrade, { plan, system, settings }, faults),

@@ -13,8 +13,20 @@ import { isKeyword, parseNemesis } from './parse.ts';
 import { isProgram, loadFault, systemFile } from './plugins.ts';
 import { traitsOf, type RuntimeTraits } from '../traits.ts';
 
-/** A runtime with its clock and its traits. Only the simulation has a clock of its own, and only that of Node programs has the rest. */
-export type SelectedRuntime = Simulation & Partial<ProgramSimulation> & { readonly traits: RuntimeTraits };
+/**
+ * The runtime and the clock of one run, which uses them up. Only the simulation has a clock of its own, and only that of Node programs
+ * has the optional members.
+ */
+export type Environment = Simulation & Partial<ProgramSimulation>;
+
+/** Where the nodes of a test run. It has no state, so the same test can run any number of times. */
+export interface SelectedRuntime extends Omit<Runtime, 'provision'> {
+  readonly traits: RuntimeTraits;
+  /** Whether the nodes are simulated programs, whose environments have {@link ProgramSimulation.reuseThreads}. */
+  readonly canReuseThreads?: true;
+  /** Creates the environment for one run. Starts nothing. */
+  open(seed: number): Environment;
+}
 
 /** What decides where the nodes run, besides the name of the runtime. */
 interface Placement {
@@ -28,7 +40,7 @@ interface Placement {
 }
 
 /**
- * Runtimes are loaded on demand: dockerode alone takes 300 ms.
+ * Loads the runtime of a test. Runtimes are loaded on demand, because dockerode alone takes 300 ms.
  *
  * @param specifier the name or path by which the system was loaded
  */
@@ -39,31 +51,20 @@ export async function selectRuntime(
   settings: Settings,
   placement: Placement = {},
 ): Promise<SelectedRuntime> {
-  const opened = await openRuntime(system, specifier, seed, settings, placement);
-  return { ...opened, traits: traitsOf(settings.runtime, system) };
-}
-
-async function openRuntime(
-  system: System,
-  specifier: string,
-  seed: number,
-  settings: Settings,
-  { config = {}, project, nemesis, isGuest = false }: Placement,
-): Promise<Omit<SelectedRuntime, 'traits'>> {
+  const traits = traitsOf(settings.runtime, system);
   if (settings.runtime !== 'sim') {
-    const test = { system: specifier, options: { runtime: settings.runtime, nemesis } };
-    const placed = project
-      ? (await import('../provision/docker/compose/project.ts')).composeRuntime(project)
-      : (await hasChildProcesses(test))
-        ? undefined
-        : await runtimeFor(isGuest ? 'vm' : settings.runtime, config, settings.runtime === 'docker');
-    const runtime =
-      placed && !isProgram(specifier)
-        ? placed
-        : (await import('../adapters/maelstrom/runtime.ts')).routedRuntime(settings, seed, placed);
-    return { runtime, time: realTime(), run: (main) => main(), outside: (work) => work() };
+    const runtime = await realRuntime(settings.runtime, specifier, seed, settings, placement);
+    return {
+      ...descriptionOf(runtime),
+      traits,
+      open: () => ({ runtime, time: realTime(), run: (main) => main(), outside: (work) => work() }),
+    };
   }
-  if (system.simulation !== undefined) return system.simulation(seed, settings);
+  if (system.simulation !== undefined) {
+    const open = (ofRun: number): Environment => system.simulation?.(ofRun, settings) as Simulation;
+    // Only the system's own simulation knows what it supports. Creating one also validates the system's options.
+    return { ...descriptionOf(open(seed).runtime), traits, open };
+  }
   const file = systemFile(specifier);
   if (file === undefined)
     throw new EnvironmentError(
@@ -72,7 +73,35 @@ async function openRuntime(
         hint: 'Omit --runtime.',
       },
     );
-  return (await import('../simulation/programs/runtime.ts')).simulatePrograms(system, file, seed, settings);
+  const { programRuntime, simulatePrograms } = await import('../simulation/programs/runtime.ts');
+  return {
+    ...programRuntime,
+    traits,
+    canReuseThreads: true,
+    open: (ofRun) => simulatePrograms(system, file, ofRun, settings),
+  };
+}
+
+function descriptionOf(runtime: Runtime): Omit<Runtime, 'provision'> {
+  const { name, subject, capabilities, mechanisms } = runtime;
+  return { name, subject, capabilities, mechanisms, whyUnavailable: runtime.whyUnavailable?.bind(runtime) };
+}
+
+async function realRuntime(
+  name: Exclude<RuntimeName, 'sim'>,
+  specifier: string,
+  seed: number,
+  settings: Settings,
+  { config = {}, project, nemesis, isGuest = false }: Placement,
+): Promise<Runtime> {
+  const placed = project
+    ? (await import('../provision/docker/compose/project.ts')).composeRuntime(project)
+    : (await hasChildProcesses({ system: specifier, options: { runtime: name, nemesis } }))
+      ? undefined
+      : await runtimeFor(isGuest ? 'vm' : name, config, name === 'docker');
+  return placed && !isProgram(specifier)
+    ? placed
+    : (await import('../adapters/maelstrom/runtime.ts')).routedRuntime(settings, seed, placed);
 }
 
 /** Whether the harness must be in namespaces of its own for this test. */

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { writeResult } from '../record/result-file.ts';
 import { recordVersions, writePlan } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
-import type { PreparedTest } from '../plan/prepare.ts';
+import type { OpenTest } from '../plan/prepare.ts';
 import { logLimit, shortenLogs } from '../provision/log-limit.ts';
 import { openSimulationRecorder } from '../record/recorder.ts';
 import type { Result } from '../record/result.ts';
@@ -26,14 +26,14 @@ import type { ReadHistory } from '../record/marks.ts';
  *
  * @param began when the test began, by `performance.now()`
  */
-export function folderStore(prepared: PreparedTest, results: string, print: Print, began: number): Store {
+export function folderStore(prepared: OpenTest, results: string, print: Print, began: number): Store {
   const { time } = prepared.environment;
   // An invalid one is refused before the run has a folder.
   logLimit();
   const { folder, plan: written } = writePlan(results, prepared.plan);
   let plan = written;
   const runLog = openRunLog(folder, time);
-  const simulated = plan.runtime === 'sim' ? openSimulationRecorder(folder, time) : undefined;
+  const simulated = prepared.runtime.traits.hasVirtualTime ? openSimulationRecorder(folder, time) : undefined;
   const files = new ResultFiles(folder, print);
   return {
     get plan() {

@@ -5,8 +5,7 @@ import type { DriveRequest, DriveSummary, Progress } from '../drive/request.ts';
 import { ClientError, LabrysError, NodeError } from '../errors.ts';
 import { needFailingDisks } from '../fault.ts';
 import type { CutShort } from '../judge/survey.ts';
-import type { PreparedTest } from '../plan/prepare.ts';
-import { selectRuntime } from '../plan/select-runtime.ts';
+import { openEnvironment, type OpenTest } from '../plan/prepare.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Cluster } from '../runtime.ts';
@@ -25,7 +24,7 @@ export interface LoadObserver {
   /** Called about four times per second of the load. */
   readonly update?: (now: Progress) => void;
   /** All nodes are ready. The load begins when this has resolved. The signal is aborted if the run must end. */
-  readonly beforeLoad?: (cluster: Cluster, prepared: PreparedTest, signal: AbortSignal) => Promise<void>;
+  readonly beforeLoad?: (cluster: Cluster, prepared: OpenTest, signal: AbortSignal) => Promise<void>;
 }
 
 /** The time that the last output of killed nodes gets to arrive from other machines. */
@@ -33,7 +32,7 @@ const LAST_OUTPUT_MS = 1000;
 
 /** A run whose history is being recorded. */
 export interface Running {
-  readonly prepared: PreparedTest;
+  readonly prepared: OpenTest;
   readonly store: Omit<Store, 'keepResult' | 'finish' | typeof Symbol.asyncDispose>;
   readonly teardown: ClusterTeardown;
   readonly observer: LoadObserver;
@@ -106,7 +105,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   const watch = watchHistory(prepared, recording.recorder, store);
   const { recorder } = watch ?? recording;
   let hasViolation = false;
-  const isSimulated = environment.traits.hasVirtualTime;
+  const isSimulated = prepared.runtime.traits.hasVirtualTime;
   const violation = new AbortController();
   const ended = new AbortController();
   // The simulation delivers such errors to its nodes.
@@ -180,7 +179,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   return recorded;
 }
 
-function provision(prepared: PreparedTest, folder: string, log: Log, signal: AbortSignal): Promise<Cluster> {
+function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSignal): Promise<Cluster> {
   const { plan, system, settings, faults, environment, upgrade } = prepared;
   return environment.runtime.provision(
     {
@@ -198,7 +197,7 @@ function provision(prepared: PreparedTest, folder: string, log: Log, signal: Abo
 }
 
 function driveCluster(
-  { plan, system, settings, workload, faults, environment }: PreparedTest,
+  { plan, system, settings, workload, faults, runtime, environment }: OpenTest,
   cluster: Cluster,
   { recorder, messageLog, journal, clientLog }: Recording,
   control: Pick<DriveRequest, 'log' | 'signal' | 'onReady' | 'onProgress' | 'beforeLoad'>,
@@ -211,7 +210,7 @@ function driveCluster(
     faults: [...faults.values()],
     cluster,
     time: environment.time,
-    traits: environment.traits,
+    traits: runtime.traits,
     recorder,
     messageLog,
     journal,
@@ -247,10 +246,10 @@ export async function announceViolation(
  * Run the beginning of a simulated test of Node programs again, after the test itself. Returns the first event that differs, or
  * undefined if there is none.
  */
-async function differenceOnRepeating(prepared: PreparedTest): Promise<string | undefined> {
-  const { plan, system, settings, environment: first } = prepared;
+async function differenceOnRepeating(prepared: OpenTest): Promise<string | undefined> {
+  const { environment: first } = prepared;
   if (first.trace === undefined || first.trace.isEmpty) return undefined;
-  const environment = await selectRuntime(system, plan.system, plan.seed, settings);
+  const environment = openEnvironment(prepared);
   const { trace = first.trace } = environment;
   const again = { ...prepared, environment };
   await using store = await memoryStore(again, '');

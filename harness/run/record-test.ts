@@ -10,7 +10,7 @@ import { writeFailure } from '../support/inspect-error.ts';
 import { interrupts } from '../support/interrupt.ts';
 import { ResultFiles } from './folder-store.ts';
 import { runTest, type Observer, type Run, type RunOptions } from './run-test.ts';
-import { hasSameHistory, runAgain, type TriedRun } from './thread-policy.ts';
+import { hasSameHistory, withReusedThreads, type TriedRun } from './thread-policy.ts';
 import { warningIfAllSkipped } from '../plan/skipped-faults.ts';
 
 /** A run with a folder. */
@@ -21,7 +21,7 @@ export async function recordTest(
   prepared: PreparedTest,
   { results = 'results', keepData }: TestOptions,
   observer: Observer,
-  more: Pick<RunOptions, 'began' | 'needsMap'> = {},
+  more: Pick<RunOptions, 'began' | 'needsMap' | 'environment'> = {},
 ): Promise<RecordedRun> {
   const { print } = observer;
   // Not before: a file that hangs while it is loaded must end with the first signal.
@@ -57,20 +57,19 @@ export async function recordConfirmed(
   observer: Observer,
   { began = performance.now(), needsMap }: Pick<RunOptions, 'began' | 'needsMap'> = {},
 ): Promise<RecordedRun | undefined> {
-  prepared.environment.reuseThreads?.();
   const onVerdict: Observer['onVerdict'] = (known) =>
     void (known.result.verdict === 'violation' && observer.onVerdict?.(known));
   const run = await recordTest(
     { ...prepared, plan: { ...prepared.plan, unconfirmed: true } },
     options,
     { ...observer, onVerdict },
-    { began, needsMap },
+    { began, needsMap, environment: withReusedThreads(prepared) },
   );
   if (run.interrupted) return run;
   if (run.result.verdict === 'violation') {
     observer.onUnconfirmed?.(run);
     observer.print('Confirming the violation in new threads.');
-    const fresh = found?.hasReused === false ? found : await runAgain(prepared, 'new');
+    const fresh = found?.hasReused === false ? found : await runTest(prepared, { needsMap: false });
     if (fresh.result.verdict === 'violation' && hasSameHistory(run, fresh))
       return markConfirmed(run, observer, began);
     observer.onWithdrawn?.();

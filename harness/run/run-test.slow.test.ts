@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { labrysInProcess, scratch } from '../../test/integration/labrys.ts';
 import { EnvironmentError } from '../errors.ts';
-import { prepare, type PreparedTest } from '../plan/prepare.ts';
+import { openEnvironment, prepare, type PreparedTest } from '../plan/prepare.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { localLeftovers, runsInProgress } from '../provision/run-registry.ts';
 import { exitCodes } from '../record/exit-codes.ts';
@@ -137,7 +137,8 @@ test('`labrys clean` knows the logs that a specification needs, which are gone w
     time: 1000,
     seed: 1,
   });
-  const { environment, plan } = prepared;
+  const { plan } = prepared;
+  const environment = openEnvironment(prepared);
 
   let folder = '';
   const run: typeof environment.run = async (act) => {
@@ -147,7 +148,7 @@ test('`labrys clean` knows the logs that a specification needs, which are gone w
     expect(existsSync(folder)).toBe(true);
     return environment.run(act);
   };
-  await runTest({ ...prepared, environment: { ...environment, run } });
+  await runTest(prepared, { environment: { ...environment, run } });
   expect(existsSync(folder)).toBe(false);
 });
 

@@ -6,7 +6,8 @@ import type { LabrysError } from '../errors.ts';
 import { judge, type JudgeOptions } from '../judge/judge.ts';
 import { readHistory, type HistorySource } from '../judge/read-history.ts';
 import type { Plan } from '../record/plan.ts';
-import type { PreparedTest } from '../plan/prepare.ts';
+import { openEnvironment, type PreparedTest } from '../plan/prepare.ts';
+import type { Environment } from '../plan/select-runtime.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import type { Result } from '../record/result.ts';
 import type { Interrupts } from '../support/interrupt.ts';
@@ -36,6 +37,8 @@ export interface RunOptions extends Pick<TestOptions, 'keepData'> {
   readonly results?: string;
   /** For a run in memory: see {@link memoryStore}. */
   readonly logFolder?: string;
+  /** An unused environment of the test that the caller has set up, for example to reuse threads. Default: a new one. */
+  readonly environment?: Environment | undefined;
   readonly observer?: Observer;
   readonly interrupts?: Pick<Interrupts, 'stop' | 'abandon'>;
   /** See {@link JudgeOptions.needsMap}. */
@@ -56,6 +59,8 @@ export interface Run {
   readonly source: HistorySource;
   /** See {@link DriveSummary.events}. */
   readonly events: number;
+  /** See {@link Simulation.elements}. */
+  readonly elements: number;
   /** The error that kept the cluster from starting, or that shows its client to be wrong. */
   readonly failure: LabrysError | undefined;
   readonly interrupted: boolean;
@@ -68,7 +73,9 @@ export interface Run {
  * A cluster that does not start gives the verdict `could-not-run`. Rejects with an {@link EnvironmentError} only if the plan or
  * the result cannot be written.
  */
-export async function runTest(prepared: PreparedTest, options: RunOptions = {}): Promise<Run> {
+export async function runTest(test: PreparedTest, options: RunOptions = {}): Promise<Run> {
+  const { environment = openEnvironment(test) } = options;
+  const prepared = { ...test, environment };
   const {
     results,
     observer = { print: () => {} },
@@ -117,7 +124,7 @@ export async function runTest(prepared: PreparedTest, options: RunOptions = {}):
   await stopped;
   const isDataWanted = keepData === 'always' || (keepData === 'violation' && result.verdict === 'violation');
   if (folder !== undefined && isDataWanted && !interrupts.abandon.aborted)
-    await teardown.keepData(() => prepared.environment.saveData?.(folder));
+    await teardown.keepData(() => environment.saveData?.(folder));
   await teardown.takeDown();
   await store.finish(result, read);
   const { history, marks } = read;
@@ -129,6 +136,7 @@ export async function runTest(prepared: PreparedTest, options: RunOptions = {}):
     marks,
     source,
     events,
+    elements: environment.elements?.() ?? 0,
     failure,
     interrupted: interrupts.stop.aborted,
   };

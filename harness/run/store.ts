@@ -1,7 +1,7 @@
 /** Where a run is recorded: in a folder, or in memory. The engine is the same for both. */
 import type { HistorySource } from '../judge/read-history.ts';
 import type { Plan } from '../record/plan.ts';
-import type { PreparedTest } from '../plan/prepare.ts';
+import type { OpenTest } from '../plan/prepare.ts';
 import { registerRun } from '../provision/run-registry.ts';
 import { openClientLog } from '../record/client-log.ts';
 import { openHealJournal, type HealJournal } from '../record/heal-journal.ts';
@@ -52,7 +52,7 @@ export interface Recording extends Disposable {
  * @param logFolder for the output of the nodes. Without one it is not recorded, unless a check needs it: then a temporary folder is
  * removed at the end, or by `labrys clean`.
  */
-export async function memoryStore(prepared: PreparedTest, logFolder?: string): Promise<Store> {
+export async function memoryStore(prepared: OpenTest, logFolder?: string): Promise<Store> {
   const { plan, environment } = prepared;
   const isTemporary = logFolder === undefined && needsLogs(prepared);
   const temporary = isTemporary ? await registerRun({ run: plan.run, folders: [] }) : undefined;

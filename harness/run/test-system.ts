@@ -12,7 +12,7 @@ import type { Observer, RunOptions } from './run-test.ts';
 import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
 import { NO_TESTS, withTest } from './swarm-totals.ts';
-import { ThreadPolicy, type TriedRun } from './thread-policy.ts';
+import { ThreadPolicy, withReusedThreads, type TriedRun } from './thread-policy.ts';
 
 /**
  * Run a test, and record it in a folder. Of a simulated swarm, only the test that stands for all is recorded. On the runtime `local`,
@@ -56,12 +56,17 @@ export async function testSystem(
   }
   // Only a run in new threads may accuse the system.
   const isReused = selected.verdict === 'pass' && !selected.hasCrashed && threads.reusesThreads(prepared);
-  if (isReused) prepared.environment.reuseThreads?.();
+  const environment = isReused ? withReusedThreads(prepared) : undefined;
   const isRepeated = ({ verdict }: Result): boolean =>
     isReused ? verdict !== 'violation' : !isFailure(selected.verdict) || isFailure(verdict);
   const onVerdict: Observer['onVerdict'] = (known) =>
     void (isRepeated(known.result) && observer.onVerdict?.(known));
-  const run = await recordTest(prepared, options, { ...observer, onVerdict }, { began, needsMap });
+  const run = await recordTest(
+    prepared,
+    options,
+    { ...observer, onVerdict },
+    { began, needsMap, environment },
+  );
   if (!run.interrupted && !isRepeated(run.result))
     throw new EnvironmentError(
       `a test of the swarm has ${isReused ? 'passed' : 'failed'}, but its seed does not repeat it: ${selected.sentence}`,

@@ -8,8 +8,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Outcome } from '../plan/divide-swarm.ts';
-import type { PreparedTest } from '../plan/prepare.ts';
-import { selectRuntime } from '../plan/select-runtime.ts';
+import { openEnvironment, type PreparedTest } from '../plan/prepare.ts';
+import type { Environment } from '../plan/select-runtime.ts';
 import { runTest, type Run, type RunOptions } from './run-test.ts';
 
 /** One test in this many is a sample, beginning with the first. */
@@ -81,8 +81,8 @@ export class ThreadPolicy {
   }
 
   /** Whether this test may run in reused threads. */
-  reusesThreads({ environment }: PreparedTest): boolean {
-    return environment.reuseThreads !== undefined && !this.#isDistrusted;
+  reusesThreads({ runtime }: PreparedTest): boolean {
+    return runtime.canReuseThreads === true && !this.#isDistrusted;
   }
 
   /** Whether two histories have differed, so that only new threads are used. */
@@ -102,12 +102,14 @@ export class ThreadPolicy {
   ): Promise<TriedRun> {
     const key = JSON.stringify([prepared.plan.system, prepared.settings]);
     const known = this.#known.get(key) ?? NOTHING_KNOWN;
+    const environment = openEnvironment(prepared);
     const reuse = this.#isDistrusted
       ? undefined
-      : prepared.environment.reuseThreads?.(isSample(known) ? NEW_STARTS : 0);
-    if (reuse === undefined) return { ...(await runTest(prepared, options)), hasReused: false };
+      : environment.reuseThreads?.(isSample(known) ? NEW_STARTS : 0);
+    if (reuse === undefined)
+      return { ...(await runTest(prepared, { ...options, environment })), hasReused: false };
 
-    const first = await runTest(prepared, options).catch((error: unknown) => {
+    const first = await runTest(prepared, { ...options, environment }).catch((error: unknown) => {
       if (reuse.threads === 0) throw error;
       return undefined;
     });
@@ -118,12 +120,14 @@ export class ThreadPolicy {
     if (first !== undefined && decision !== 'repeat in new threads') {
       const accepted = { ...first, hasReused: attempt.hasReused };
       if (decision === 'accept') return accepted;
-      const second = await runAgain(prepared, 'reused', options).catch(() => undefined);
+      const second = await runTest(prepared, { ...options, environment: withReusedThreads(prepared) }).catch(
+        () => undefined,
+      );
       if (hasSameHistory(first, second)) return accepted;
       this.distrust();
       if (!attempt.hasReused) return accepted;
     }
-    const fresh = await runAgain(prepared, 'new', options);
+    const fresh = await runTest(prepared, options);
     if (!hasSameHistory(fresh, first)) this.distrust();
     return { ...fresh, hasReused: false };
   }
@@ -155,16 +159,11 @@ function kindOf(run: Run | undefined): Attempt['outcome'] {
   return hasCrashed ? 'crash' : 'harmless';
 }
 
-/** Runs a test that has run before once more, in memory. */
-export async function runAgain(
-  prepared: PreparedTest,
-  threads: 'new' | 'reused',
-  options: Pick<RunOptions, 'needsMap'> = { needsMap: false },
-): Promise<Run> {
-  const { plan, system, settings } = prepared;
-  const environment = await selectRuntime(system, plan.system, plan.seed, settings);
-  if (threads === 'reused') environment.reuseThreads?.();
-  return runTest({ ...prepared, environment }, options);
+/** An environment in which all programs start in the threads of earlier ones. */
+export function withReusedThreads(prepared: PreparedTest): Environment {
+  const environment = openEnvironment(prepared);
+  environment.reuseThreads?.();
+  return environment;
 }
 
 /** Whether two runs have the same history, byte for byte. */

@@ -59,7 +59,7 @@ export async function tryOne({ system, options }: Test, threads: ThreadPolicy): 
     hasFiles: needsLogs(prepared),
     work: {
       events: run.events,
-      elements: prepared.environment.elements?.() ?? 0,
+      elements: run.elements,
       operations: run.history.length,
       marks: marks.length,
       ofPrograms: prepared.system.simulation === undefined,

@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { Excerpts } from '../judge/excerpt.ts';
 import { violationSoFar } from '../judge/judge.ts';
-import type { PreparedTest } from '../plan/prepare.ts';
+import type { OpenTest } from '../plan/prepare.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Store } from './store.ts';
@@ -31,7 +31,7 @@ export interface HistoryWatch {
  * must be read again for each check, so they are checked only for `--stop-on-violation`. Otherwise returns `undefined`.
  */
 export function watchHistory(
-  prepared: PreparedTest,
+  prepared: OpenTest,
   recorder: Recorder,
   store: Pick<Store, 'folder' | 'history'>,
 ): HistoryWatch | undefined {
@@ -39,7 +39,7 @@ export function watchHistory(
   const hasExcerpts = workload.hasRegisters === true && !modelsOf(plan, workload).includes('safe');
   if (!plan.stopOnViolation && (!hasExcerpts || store.folder === undefined || plan.unconfirmed))
     return undefined;
-  const isBesideSimulation = plan.runtime === 'sim' && !plan.stopOnViolation;
+  const isBesideSimulation = prepared.runtime.traits.hasVirtualTime && !plan.stopOnViolation;
   const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
   const check = (signal: AbortSignal): Promise<string | undefined> =>

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkLogs } from '../../harness/run/check-logs.ts';
-import { prepare } from '../../harness/plan/prepare.ts';
+import { openEnvironment, prepare } from '../../harness/plan/prepare.ts';
 import { runTest } from '../../harness/run/run-test.ts';
 import { memoryRecorder } from '../../harness/record/recorder.ts';
 import { labrysInProcess, scratch } from './labrys.ts';
@@ -43,7 +43,7 @@ test.each([
   writeFileSync(join(node, 'stdout.log'), log);
   writeFileSync(join(node, 'times.jsonl'), `{"time":1,"stdout":${log.length},"stderr":0}\n`);
   const prepared = await prepare('two-phase-commit', traced);
-  const recorder = memoryRecorder(prepared.environment.time);
+  const recorder = memoryRecorder(openEnvironment(prepared).time);
   await checkLogs(prepared, folder.path, recorder);
   expect(JSON.parse(recorder.text())).toMatchObject({
     name: 'checked',

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReadStream } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
-import { prepare } from '../../plan/prepare.ts';
+import { openEnvironment, prepare } from '../../plan/prepare.ts';
 import { guestScript, JOB_MODULES } from '../../provision/vm/vm.ts';
 import { seeded } from '../../random.ts';
 import type { Recorder } from '../../record/recorder.ts';
@@ -64,7 +64,7 @@ const control: Control = new Int32Array(Uint8Array.from(input.subarray(0, CONTRO
 const job = JSON.parse(input.toString('utf8', CONTROL_BYTES)) as Job;
 process.chdir(job.folder);
 const test = await prepare(job.system, job.options);
-const prepared = { ...test, plan: { ...test.plan, run: 'guest' } };
+const prepared = { ...test, plan: { ...test.plan, run: 'guest' }, environment: openEnvironment(test) };
 const { plan, environment } = prepared;
 const { time } = environment;
 // Many programs seed their random numbers with the time.

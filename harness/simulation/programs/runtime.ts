@@ -42,7 +42,7 @@ export interface ProgramSimulation extends Simulation {
   /**
    * Run the programs in threads of earlier lives, where V8 has optimised Node's library. Call it before `provision`. Such a run has no trace.
    *
-   * @param newLives so many lives of each program get new threads first
+   * @param newLives the number of starts of each program that get a new thread before threads are reused
    */
   reuseThreads(newLives?: number): Readonly<Omit<Reuse, 'admits'>>;
   /** Write the nodes' data folders to `nodes/<name>/data` in this folder, as they were at the end. */

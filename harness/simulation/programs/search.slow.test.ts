@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { divideSwarm } from '../../plan/divide-swarm.ts';
 import { prepare } from '../../plan/prepare.ts';
+import { withReusedThreads } from '../../run/thread-policy.ts';
 import { runTest, type Run } from '../../run/run-test.ts';
 
 // They only compute, which takes long on a busy machine.
@@ -14,8 +15,7 @@ async function swarm(tests: number, bug?: string): Promise<readonly Run[]> {
   const runs: Run[] = [];
   for (const options of divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1, bug }).slice(0, tests)) {
     const prepared = await prepare(system, options);
-    prepared.environment.reuseThreads?.();
-    runs.push(await runTest(prepared, { needsMap: false }));
+    runs.push(await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) }));
     if (runs.at(-1)?.result.verdict === 'violation') break;
   }
   return runs;
