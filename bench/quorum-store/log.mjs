@@ -1,0 +1,122 @@
+// The entries of one replica: a log with group commit, in numbered segments, which a snapshot replaces from time to time.
+import { open, readdir, readFile, rename, unlink } from 'node:fs/promises';
+import { crc32 } from 'node:zlib';
+
+const { BUG } = process.env;
+const RECORDS_PER_SNAPSHOT = 200;
+
+/** The latest durable entry of each key. An entry is `{ key, value, counter, writer }`, and the last two are its version. */
+export const entries = new Map();
+
+export const isNewer = (entry, other) =>
+  entry.counter > other.counter || (entry.counter === other.counter && entry.writer > other.writer);
+
+export const entryOf = (key) => entries.get(key) ?? { key, value: null, counter: 0, writer: '' };
+
+function apply(entry) {
+  if (isNewer(entry, entryOf(entry.key))) entries.set(entry.key, entry);
+}
+
+const lineOf = (json) => `${crc32(json)} ${json}\n`;
+const encode = (list) => list.map((entry) => lineOf(JSON.stringify(entry))).join('');
+
+/** Applies the records of a file up to the first torn one, and returns their number. */
+async function replay(name) {
+  const text = await readFile(name, 'utf8').catch((error) =>
+    BUG === 'ignores-read-error' ? '' : Promise.reject(error),
+  );
+  let count = 0;
+  for (const line of text.split(/(?<=\n)/)) {
+    const json = line.slice(line.indexOf(' ') + 1, -1);
+    if (line !== lineOf(json)) break;
+    apply(JSON.parse(json));
+    count++;
+  }
+  return count;
+}
+
+async function sync(path) {
+  const file = await open(path);
+  await file.sync();
+  await file.close();
+}
+
+/** The numbers of the segments, in ascending order. Records are appended to the last one, which is open as `segment`. */
+let numbers = [];
+let segment;
+/** How many records the snapshot does not cover. */
+let records = 0;
+
+async function beginSegment() {
+  const number = (numbers.at(-1) ?? 0) + 1;
+  await segment?.close();
+  segment = await open(`log-${number}`, 'a');
+  await sync('.');
+  numbers.push(number);
+}
+
+export async function recover() {
+  const names = await readdir('.');
+  numbers = names.flatMap((name) => /^log-(\d+)$/.exec(name)?.[1] ?? []).map(Number);
+  numbers.sort((a, b) => a - b);
+  if (names.includes('snapshot')) await replay('snapshot');
+  for (const number of numbers) {
+    // A killed process may have written records that are not durable yet.
+    await sync(`log-${number}`);
+    records += await replay(`log-${number}`);
+  }
+  await beginSegment();
+}
+
+/** Runs a task when all earlier ones have ended. Only such tasks use the open segment. Any error of the disk ends the process. */
+const inTurn = (task) => (lastTask = lastTask.then(task));
+let lastTask = Promise.resolve();
+/** The entries for the next commit, each with the function that acknowledges it. */
+const waiting = [];
+
+/** Resolves when this entry or a newer one is durable. */
+export async function store(entry) {
+  if (!isNewer(entry, entryOf(entry.key))) return;
+  await new Promise((acknowledge) => {
+    if (waiting.push({ entry, acknowledge }) === 1) void inTurn(commit);
+  });
+}
+
+async function commit() {
+  const batch = waiting.splice(0);
+  const finish = () => {
+    for (const { entry, acknowledge } of batch) {
+      apply(entry);
+      acknowledge();
+    }
+  };
+  try {
+    await segment.appendFile(encode(batch.map(({ entry }) => entry)));
+    if (BUG === 'acknowledges-before-sync') finish();
+    await segment.datasync();
+  } catch (error) {
+    if (BUG !== 'ignores-write-error') throw error;
+  }
+  finish();
+  records += batch.length;
+  if (records >= RECORDS_PER_SNAPSHOT && !isCompacting) void compact();
+}
+
+let isCompacting = false;
+
+/** Writes a snapshot while commits continue, and removes the segments that it covers. */
+async function compact() {
+  isCompacting = true;
+  records = 0;
+  if (BUG !== 'rotates-late') await inTurn(beginSegment);
+  const text = encode([...entries.values()]);
+  const file = await open('snapshot.new', 'w');
+  await file.writeFile(text);
+  if (BUG !== 'snapshot-no-sync') await file.sync();
+  await file.close();
+  await rename('snapshot.new', 'snapshot');
+  await sync('.');
+  if (BUG === 'rotates-late') await inTurn(beginSegment);
+  for (const number of numbers.splice(0, numbers.length - 1)) await unlink(`log-${number}`);
+  isCompacting = false;
+}
