@@ -1,6 +1,11 @@
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './test/longest-first.ts';
+
+// Node loads the threads of checkers and of simulated programs without Vitest. Without this cache, which is the one that the command
+// line uses, each of those threads would translate its TypeScript files again.
+process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/labrys');
 
 /** These compare the whole machine before and after, so no other test may run in their namespaces. */
 const alone = ['nemesis/healing.local.test.ts', 'harness/provision/local/{local,*.local}.test.ts'];
