@@ -1,18 +1,15 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { findCompose } from '../../harness/provision/docker/compose/program.ts';
-import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import {
+  findTestEnvironment,
+  whyNoCompose,
+} from '../../harness/provision/docker/testing/test-environment.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { labrysInProcess, scratch, start, unless } from './labrys.ts';
 
 const { engine } = await findTestEnvironment();
-const missing = engine
-  ? await findCompose().then(
-      () => undefined,
-      () => 'Compose is not installed',
-    )
-  : 'no docker engine responds';
+const missing = await whyNoCompose(engine);
 
 const SHOP = join(import.meta.dirname, '../../examples/shop');
 

@@ -4,19 +4,16 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { debianImage } from '../../docker/products/debian-image.ts';
 import { commandPath } from '../../harness/index.ts';
-import { findCompose } from '../../harness/provision/docker/compose/program.ts';
 import type { Engine } from '../../harness/provision/docker/engine/engine.ts';
 import { ensureImage } from '../../harness/provision/docker/image/image.ts';
-import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import {
+  findTestEnvironment,
+  whyNoCompose,
+} from '../../harness/provision/docker/testing/test-environment.ts';
 import { labrysInProcess, scratch, unless } from './labrys.ts';
 
 const { engine } = await findTestEnvironment();
-const missing = engine
-  ? await findCompose().then(
-      () => undefined,
-      () => 'Compose is not installed',
-    )
-  : 'no docker engine responds';
+const missing = await whyNoCompose(engine);
 
 /** A service with the image of an included system. */
 async function withImageOf(product: string): Promise<object> {

@@ -1,18 +1,15 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { findCompose } from '../../harness/provision/docker/compose/program.ts';
 import { dockerMaintenance } from '../../harness/provision/docker/maintenance.ts';
-import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import {
+  findTestEnvironment,
+  whyNoCompose,
+} from '../../harness/provision/docker/testing/test-environment.ts';
 import { labrys, scratch, unless } from './labrys.ts';
 
 const { engine } = await findTestEnvironment();
-const missing = engine
-  ? await findCompose().then(
-      () => undefined,
-      () => 'Compose is not installed',
-    )
-  : 'no docker engine responds';
+const missing = await whyNoCompose(engine);
 
 describe.skipIf(missing)(unless(missing, 'a power failure of a compose service'), () => {
   test.concurrent.each([

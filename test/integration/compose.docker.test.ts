@@ -4,10 +4,13 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
-import { compose, findCompose } from '../../harness/provision/docker/compose/program.ts';
+import { compose } from '../../harness/provision/docker/compose/program.ts';
 import type { Engine } from '../../harness/provision/docker/engine/engine.ts';
 import { dockerMaintenance } from '../../harness/provision/docker/maintenance.ts';
-import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
+import {
+  findTestEnvironment,
+  whyNoCompose,
+} from '../../harness/provision/docker/testing/test-environment.ts';
 import {
   bin,
   labrys,
@@ -21,12 +24,7 @@ import {
 
 const root = join(import.meta.dirname, '../..');
 const { engine } = await findTestEnvironment();
-const missing = engine
-  ? await findCompose().then(
-      () => undefined,
-      () => 'Compose is not installed',
-    )
-  : 'no docker engine responds';
+const missing = await whyNoCompose(engine);
 const IMAGE = 'debian:bookworm-slim';
 
 /** Registers over HTTP, in the folder that a job prepares. */

@@ -1,3 +1,4 @@
+import { findCompose } from '../compose/program.ts';
 import { connect, type Engine } from '../engine/engine.ts';
 
 /** For tests that need an engine: `describe.skipIf(!engine)(`etcd on docker${unless}`, …)`. */
@@ -10,4 +11,13 @@ export interface TestEnvironment {
 export async function findTestEnvironment(): Promise<TestEnvironment> {
   const engine = await connect().catch(() => undefined);
   return { engine, unless: engine === undefined ? ' (skipped: no docker engine responds)' : '' };
+}
+
+/** Returns the reason why tests of compose files cannot run on this machine, or undefined if they can. */
+export async function whyNoCompose(engine: Engine | undefined): Promise<string | undefined> {
+  if (engine === undefined) return 'no docker engine responds';
+  return findCompose().then(
+    () => undefined,
+    () => 'Compose is not installed',
+  );
 }
