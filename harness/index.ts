@@ -37,6 +37,8 @@ export { deadline, type Time } from './time.ts';
 export type {
   Afterwards,
   AllowedValues,
+  CallbackAnswer,
+  Callbacks,
   Invocation,
   Observation,
   OperationGenerator,

@@ -1,6 +1,7 @@
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
 import { AssertionRecorder } from './assertions.ts';
+import { withCallbacks } from './callbacks.ts';
 import { readySeconds, startShare, untilAllReady } from './ready.ts';
 import { withOwnKeys } from './own-keys.ts';
 import type { DriveRequest, DriveSummary } from './request.ts';
@@ -40,6 +41,7 @@ export async function drive(given: DriveRequest): Promise<DriveSummary> {
     await prepareCluster(given);
     await given.beforeLoad?.();
     started = resources.use(await startWorkload(given, bound, assertions));
+    started = resources.use(await withCallbacks(given, started));
     given.onReady?.(await systemVersion(given));
   } catch (error) {
     if (given.signal.aborted) return emptySummary(given);

@@ -166,6 +166,7 @@ class SimulatedSystem {
           const { client: _, atMs: __, ...invocation } = next;
           return generator.replay ? (generator.replay(invocation, turn) ?? 'wait') : invocation;
         },
+        answer: generator.answer?.bind(generator),
         observe: (event) => generator.replay && generator.observe?.(event),
       };
     };

@@ -1,10 +1,11 @@
 /** The one place in which the checkers of a workload are called. */
-import type { ModelName } from 'knossos-js';
+import type { Disturbance, ModelName } from 'knossos-js';
 import { processorTime } from 'knossos-js/results';
 import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
 import { marksNamed, type Mark, type ReadHistory } from '../record/marks.ts';
+import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import { checkProperties } from './properties.ts';
 
 /** What a history is checked against. */
@@ -44,6 +45,7 @@ export async function check(
     defersMap,
     nodes,
     healedAt: healedAt(marks),
+    faults: disturbancesIn(marks),
   };
   return checkedOf(await selected.check(history, context), history, marks);
 }
@@ -52,6 +54,24 @@ export async function check(
 function healedAt(marks: readonly Mark[]): number {
   const phases = marksNamed(marks, 'phase');
   return phases.length === 0 ? -Infinity : (phases.find(({ what }) => what === 'final')?.time ?? Infinity);
+}
+
+/** The harness notices a crash within this time, in ns. */
+const CRASH_NOTICED = 5e9;
+
+/** A fault of the network and a scenario can affect other nodes than those that their marks name. */
+function disturbancesIn(marks: readonly Mark[]): Disturbance[] {
+  const faults = disturbingFaults(recordedFaults(marks)).map((fault): Disturbance => {
+    const { from, to = Infinity, nodes, needs = [], isScenario } = fault;
+    const isLocal = nodes.length > 0 && !isScenario && !needs.includes('cut') && !needs.includes('shape');
+    return { from: from * 1e9, to: to * 1e9, ...(isLocal && { nodes }), isClock: needs.includes('clock') };
+  });
+  const crashes = marksNamed(marks, 'crash').map(({ time, nodes }) => ({
+    from: time - CRASH_NOTICED,
+    to: Infinity,
+    nodes,
+  }));
+  return [...faults, ...crashes];
 }
 
 /**

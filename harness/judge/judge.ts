@@ -12,7 +12,7 @@ import { countMessages } from './count-messages.ts';
 import { checkProperties } from './properties.ts';
 import type { HistorySource } from './read-history.ts';
 import { resultOf, type JudgedRun } from './result-of.ts';
-import { withStory } from './story.ts';
+import { withLifeOfKey, withStory } from './story.ts';
 import { emptySurvey, survey, type CutShort } from './survey.ts';
 import { inThread } from './threads.ts';
 import type { NamedSubject } from './worker.ts';
@@ -93,8 +93,8 @@ export async function judge(
   const checkMs = Math.round(performance.now() - began);
   const properties = checkProperties(read.history, marks, plan);
   const isOwnWorkload = plan.workload.inSystem === true || /[/\\.]/.test(plan.workload.name);
-  if (isOwnWorkload)
-    for (const [i, checked] of checks.entries()) checks[i] = withStory(checked, read.history, marks);
+  const tell = workload.callbacks ? withLifeOfKey : isOwnWorkload ? withStory : undefined;
+  if (tell) for (const [i, checked] of checks.entries()) checks[i] = tell(checked, read.history, marks);
   const run = { folder, plan, ...surveyed, properties, cutShort, checkMs };
   let result = resultOf({ ...run, checks });
   onResult?.(result);

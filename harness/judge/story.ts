@@ -20,6 +20,8 @@ export interface StoryOptions {
   /** What the user's own code says about the violation, such as the name of a property and its message. */
   readonly texts?: readonly string[];
   readonly lastLines?: readonly string[] | undefined;
+  /** The ids of operations on other keys that belong to the story. */
+  readonly alsoShown?: readonly number[];
 }
 
 /**
@@ -30,14 +32,14 @@ export function storyOf(
   anomaly: Anomaly,
   history: History,
   marks: readonly Mark[],
-  { at, isCheck = () => false, texts = [], lastLines }: StoryOptions,
+  { at, isCheck = () => false, texts = [], lastLines, alsoShown = [] }: StoryOptions,
 ): Story {
   const key = anomaly.key ?? mentionedKey([...texts, ...(lastLines ?? [])].join(' '), history);
   const index = key === undefined ? NaN : history.keys.indexOf(key);
   const ids: number[] = [];
   for (let id = 0; id < history.length && (history.callTime[id] as number) <= at; id++) {
     const isOnKey = history.key[id] === index && !isCheck(history.names[history.f[id] as number] as string);
-    if (isOnKey || id === anomaly.impossible) ids.push(id);
+    if (isOnKey || id === anomaly.impossible || alsoShown.includes(id)) ids.push(id);
   }
   const omitted = Math.max(0, ids.length - MAX_OPERATIONS);
   const operations = ids.toSpliced(FIRST_OPERATIONS, omitted).map((id) => {
@@ -86,6 +88,21 @@ export function withStory(checked: Checked, history: History, marks: readonly Ma
   const story = storyOf({ ...anomaly, impossible: id }, history, marks, { at });
   const addsNothing = story.operations.every((one) => anomaly.operations.includes(one.id));
   return addsNothing ? checked : { ...checked, shown: { ...shown, story } };
+}
+
+/**
+ * Tells the counterexample of a workload with callbacks as a story, such as the life of one job across the workers. It also has the
+ * operations of the anomaly on other keys, such as the batch in which the job was added.
+ */
+export function withLifeOfKey(checked: Checked, history: History, marks: readonly Mark[]): Checked {
+  const { shown } = checked;
+  if (shown === undefined) return checked;
+  const { anomaly } = shown;
+  const at = Math.max(...anomaly.operations.map((id) => history.callTime[id] as number));
+  // If something is missing in the end, every later fault may be the cause.
+  const end = anomaly.impossible === undefined ? (history.callTime.at(-1) as number) : at;
+  const story = storyOf(anomaly, history, marks, { at: end, alsoShown: anomaly.operations });
+  return { ...checked, shown: { ...shown, story: { ...story, replacesFigure: true } } };
 }
 
 /** Numbers are not taken for keys, since most numbers in a text are something else. */

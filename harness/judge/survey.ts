@@ -24,7 +24,7 @@ export interface Survey {
   readonly keys: number;
   readonly coverage: Coverage;
   readonly health: Health;
-  /** Absent for a file of unknown origin, and for a workload of properties, whose checker says what was evaluated in the end. */
+  /** Absent for a file of unknown origin, and for a workload of properties or with callbacks, whose checker says what was seen in the end. */
   readonly endState?: EndState | undefined;
   /** Only if the plan requires an availability. */
   readonly unavailable?: Unavailable;
@@ -95,7 +95,7 @@ export function survey<Options>(
   marks: readonly Mark[],
   workload: Pick<
     Workload<Operations, Options>,
-    'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing'
+    'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing' | 'callbacks'
   >,
   options: Options,
   {
@@ -124,9 +124,10 @@ export function survey<Options>(
       loadSeconds: phases?.[0]?.seconds,
     }),
     ...(requires.availability !== undefined && { unavailable: unavailableIn(history, deadlineMs) }),
-    endState: requires.hasProperties
-      ? undefined
-      : endStateOf(history, workload.reads, phaseMark(marks, 'final')?.time ?? Infinity),
+    endState:
+      requires.hasProperties || workload.callbacks
+        ? undefined
+        : endStateOf(history, workload.reads, phaseMark(marks, 'final')?.time ?? Infinity),
     concurrency: concurrencyOf(history),
     storesNothing: workload.storesNothing,
     sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) => ({

@@ -1,8 +1,9 @@
 /// <reference types="node" preserve="true" />
+import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ClientBinding } from '../client.ts';
 import { UsageError } from '../errors.ts';
-import type { Node } from '../runtime.ts';
+import type { Node, Recipe } from '../runtime.ts';
 import type { SystemContext, Leader, Membership, Roles, Settings, System, SystemOption } from '../system.ts';
 import { usesImages } from '../settings.ts';
 import { deadline } from '../time.ts';
@@ -146,6 +147,27 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
     ...(kit.fixedLeader && { fixedLeader: true }),
   };
   return kit.hasLeader ? { ...system, leaders: reportedLeaders, setup: waitForLeader } : system;
+}
+
+/**
+ * The recipe of a node that runs a Node program. For containers, an image is built of the running Node, the program's folder, the files
+ * that it imports by relative paths, and the given npm packages with their dependencies.
+ *
+ * @param program its file: `new URL('./worker.ts', import.meta.url)`
+ * @param packages names, each with or without a version as in `pg@8`
+ */
+export function nodeProgram(
+  program: URL,
+  args: readonly string[],
+  { runtime }: Settings,
+  packages: readonly string[] = [],
+): Recipe {
+  const file = fileURLToPath(program);
+  if (!usesImages(runtime)) return { command: [process.execPath, file, ...args] };
+  const names = packages.map((name) => name.replace(/@\d+$/, ''));
+  const { command, image, build } = imageFor(basename(dirname(file)), file, names);
+  // The second word is the kit's own program.
+  return { command: [...command.toSpliced(1, 1), ...args], image, build };
 }
 
 function rolesFrom(roles: Readonly<Record<string, string>>): Roles {

@@ -75,6 +75,8 @@ export const Story = record({
     }),
   ),
   omittedOperations: fromZero,
+  /** Nodes have invoked some operations of the workload, so the story is shown in place of a figure of clients. */
+  replacesFigure: v.optional(flag),
   /** The faults that overlapped these operations. */
   faults: list(FaultInterval),
   /** The first faults between the operations and the violation, or without an operation the last ones before the violation. */
@@ -113,7 +115,7 @@ export type PropertyResult = TypeOf<typeof PropertyResult>;
 export const Counterexample = record({
   /** The name of the violated property, if it is one of the user's own. Its operations prove nothing by themselves, so they are not drawn. */
   property: v.optional(string),
-  /** Only for a user's own property or workload. */
+  /** Only for a user's own property or workload, and for a workload with callbacks. */
   story: v.optional(Story),
   checker: string,
   anomaly: Anomaly,

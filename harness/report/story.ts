@@ -1,4 +1,5 @@
 /** The properties of a run, and the story of a violation, as the terminal, the page and JUnit word them. */
+import { isCallback } from '../record/callback-process.ts';
 import type { FaultInterval, PropertyResult, Result, Story } from '../record/result.ts';
 import {
   formatCount,
@@ -39,7 +40,7 @@ export function storyLines({ counterexample }: Pick<Result, 'counterexample'>): 
     .map((one): StoryLine => ({
       at: one.call,
       kind: one.id === anomaly.impossible ? 'violation' : 'operation',
-      text: describeOperation(one),
+      text: describeOperation(one, story.key),
     }));
   return [
     ...story.faults.map((fault) => faultLine(fault, overlapNote(fault, story, anomaly.impossible))),
@@ -57,8 +58,8 @@ function overlapNote({ from, to = Infinity }: FaultInterval, { operations }: Sto
   return names.length === 0 ? '' : `. It overlapped ${names.join(', ')}`;
 }
 
-function describeOperation(operation: Story['operations'][number]): string {
-  const { process, f, input, output, outcome, error = 'no answer', call, end } = operation;
+function describeOperation(operation: Story['operations'][number], storyKey: Story['key']): string {
+  const { process, node, key, f, input, output, outcome, error = 'no answer', call, end } = operation;
   const invocation = `${formatName(f, 60)}${input === undefined ? '' : ` ${formatValue(input, MAX_VALUE)}`}`;
   const [took, why] = [formatDuration(end - call), formatName(error, MAX_VALUE)];
   const ending =
@@ -69,7 +70,10 @@ function describeOperation(operation: Story['operations'][number]): string {
         : output === undefined || output === null
           ? `It succeeded after ${took}`
           : `It returned ${formatValue(output, MAX_VALUE)} after ${took}`;
-  return `Client ${process} calls ${invocation}. ${ending}.`;
+  const target = key === undefined || key === storyKey ? '' : ` of ${formatKey(key)}`;
+  return isCallback(operation)
+    ? `${formatName(node ?? 'A node')} begins ${invocation}${target}. ${ending}.`
+    : `Client ${process} calls ${invocation}. ${ending}.`;
 }
 
 /** What a story leaves out, as a sentence, or an empty text. */

@@ -6,6 +6,7 @@
  */
 import type { ModelName } from 'knossos-js';
 import type { Pairs } from '../../harness/plan/test-options.ts';
+import { QUEUE_PROMISES } from '../../workloads/testing/job-workers.ts';
 import type { Mistake, Timing, Variant } from './store/mistakes.ts';
 
 /**
@@ -28,7 +29,7 @@ export interface Row {
   readonly workload: string;
   readonly model?: ModelName;
   readonly with?: Pairs;
-  /** Options that only shorten the history of each key, because the checker takes long to explain a violation in a long one. */
+  /** Options that the title omits. They shorten histories whose violations take long to explain, or describe the reference store. */
   readonly cheaper?: Pairs;
   /** What the workload and the model require, with its source. */
   readonly definition: string;
@@ -324,6 +325,33 @@ export const ROWS: readonly Row[] = [
     definition:
       'A message that the broker has accepted is delivered until it is acknowledged, and never afterwards (AMQP 0-9-1).',
     mistakes: QUEUES,
+  },
+  {
+    workload: 'jobs',
+    cheaper: { ...QUEUE_PROMISES, batch: 2, work: 100 },
+    definition:
+      'An acknowledged job runs until an attempt succeeds, at one worker at a time and in the order of its group, unless it is cancelled or replaced.',
+    mistakes: {
+      ...QUEUES,
+      lose: {
+        ...found,
+        except: { always: 'no pass' },
+        reason: 'If no job ever runs, the workers may be unable to reach Labrys.',
+      },
+      refused: {
+        result: 'no pass',
+        except: { rarely: 'found' },
+        reason: 'A store that refuses every request from some time on hands out no more jobs.',
+      },
+      damage: notApplicable('All jobs are in one key.'),
+      skip: {
+        ...found,
+        except: { rarely: 'allowed' },
+        reason: 'A job that does not reach its worker once is handed out again when its lease ends.',
+      },
+      repeat: found,
+      swap: allowed('The jobs that a worker receives together may run in any order.'),
+    },
   },
   {
     workload: 'list-append',

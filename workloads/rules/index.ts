@@ -2,6 +2,7 @@
 export { atomicCommit } from './atomic-commit/atomic-commit.ts';
 export { committedOffsets } from './committed-offsets.ts';
 export { consensus } from './consensus.ts';
+export { jobs, type JobPromises } from './jobs/jobs.ts';
 export { leases, type LeasesOptions } from './leases.ts';
 export { mapReads, type MapReadsOptions } from './map-reads.ts';
 export { membership, type MembershipOptions } from './membership.ts';

@@ -8,6 +8,7 @@ import atomicCommit from '../../../workloads/atomic-commit.ts';
 import bank from '../../../workloads/bank.ts';
 import consensus from '../../../workloads/consensus.ts';
 import hashSlots from '../../../workloads/hash-slots.ts';
+import jobs from '../../../workloads/jobs.ts';
 import lease from '../../../workloads/lease.ts';
 import lock from '../../../workloads/lock.ts';
 import map from '../../../workloads/map.ts';
@@ -71,6 +72,7 @@ export const PLAIN_WORKLOADS: readonly PlainWorkload[] = [
     resize: [v.strictTuple([integer, integer, integer, integer]), '[before, after, moved, total]'],
     owned: [v.strictTuple([integer, strings, strings]), '[epoch, members, keys]'],
   }),
+  plain(jobs, { add: null, cancel: BOOLEAN, attempt: null }),
   plain(lease, {
     grant: [v.number(), 'a duration in ms'],
     renew: [v.union([v.number(), v.literal(false)]), 'a duration in ms, or false'],

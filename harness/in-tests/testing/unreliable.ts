@@ -12,13 +12,14 @@ import queue from '../../../workloads/queue.ts';
 import register from '../../../workloads/register.ts';
 import sessions from '../../../workloads/sessions.ts';
 import set from '../../../workloads/set.ts';
+import { withWorkers } from '../../../workloads/testing/job-workers.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
 import { clientFor, NotApplied, type Call, type Client, type ClientBinding } from '../../client.ts';
 import { StateMachine } from '../../kit/state-machine.ts';
 import { stateMachineClient } from '../../kit/state-machine-client.ts';
 import { askOneNode, kitSystem } from '../../kit/system.ts';
 import type { Time } from '../../time.ts';
-import inMemory, { objectFor } from './in-memory.ts';
+import { IN_MEMORY, objectFor } from './in-memory.ts';
 import protocol from './lives.ts';
 
 /** The state machine of the replicated logs, without a log. */
@@ -218,5 +219,8 @@ export default kitSystem({
     'never-replicates': 'each node keeps what it is told to itself',
     forgets: 'a node begins without any data after a kill',
   },
-  clients: [...inMemory.clients, ...OBJECTS].map(withKindOfIds).map(atNodes),
+  clients: [...IN_MEMORY, ...OBJECTS]
+    .map(withKindOfIds)
+    .map(atNodes)
+    .map((binding) => withWorkers(binding, (node) => node === 'n1')),
 });

@@ -4,6 +4,7 @@ import type { MicroOperation } from 'knossos-js';
 import { NotApplied, type Key, type Session } from 'labrys/kit';
 import { INITIAL_BALANCE } from 'labrys/workloads/bank';
 import type { PredicateStep } from 'labrys/workloads/predicates';
+import { jobOperations, type JobTable, type StoredJob } from '../../../workloads/testing/job-workers.ts';
 import { VALUE, type Transaction } from './storage.ts';
 
 /** What an operation knows of its request, besides the input. */
@@ -114,6 +115,13 @@ function scoreOf(text: string): number {
 const ownerOf = (key: string, members: readonly string[]): string =>
   members.reduce((best, member) => (scoreOf(`${key} ${member}`) > scoreOf(`${key} ${best}`) ? member : best));
 
+/** Each job is a field of one key. */
+const jobTable = (tx: Transaction): JobTable => ({
+  now: tx.now,
+  jobs: () => elementsOf(tx, 'jobs') as StoredJob[],
+  put: (id, job) => tx.put('jobs', id, job),
+});
+
 /** The operations of each workload that stores something. */
 export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
   register: { ...registers, cas },
@@ -169,6 +177,12 @@ export const OPERATIONS: Readonly<Record<string, Readonly<Record<string, Operati
     nack: writing((tx, { key }, message: number) => {
       if (tx.get(key, message) !== null) tx.put(key, message, 0);
     }),
+  },
+  jobs: {
+    add: writing((tx, { key }, jobs: never) => jobOperations.add(jobTable(tx), key, jobs)),
+    cancel: writing((tx, { key }) => jobOperations.cancel(jobTable(tx), key)),
+    take: writing((tx) => tx.events(jobOperations.take(jobTable(tx)))),
+    finish: writing((tx, { key }, result: never) => jobOperations.finish(jobTable(tx), key, result)),
   },
   'list-append': { txn: transactions([]) },
   'rw-register': { txn: transactions(null) },

@@ -2,6 +2,7 @@
 import { NotApplied, type Call, type ClientBinding } from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import { loadWorkload } from '../../../harness/plan/plugins.ts';
+import { withWorkers } from '../../../workloads/testing/job-workers.ts';
 import { MISTAKES, TIMINGS, VARIANTS } from './mistakes.ts';
 import protocol, { TOKEN_REFUSED } from './node.ts';
 import { OPERATIONS } from './operations.ts';
@@ -46,5 +47,5 @@ export default kitSystem({
     loadMs: { about: 'the value of --time in ms, by which the nodes tell the end', default: '30000' },
     variant: { about: 'a correct but unusual behavior', default: 'plain', choices: Object.keys(VARIANTS) },
   },
-  clients: await Promise.all(Object.keys(OPERATIONS).map(clientOf)),
+  clients: (await Promise.all(Object.keys(OPERATIONS).map(clientOf))).map((binding) => withWorkers(binding)),
 });

@@ -1,0 +1,20 @@
+import type { BackendFactory, QueueOptions } from 'bullmq';
+
+/** BullMQ has no groups, so all jobs that have one share the queue `ordered`, which runs one job at a time. */
+export const [PLAIN, ORDERED] = ['plain', 'ordered'];
+
+/** The default is 30 s, which is too long for a test. */
+export const LOCK_MS = 4000;
+export const BACKOFF_MS = 500;
+
+/** The library, and the last two arguments of its constructors for the store with this URL. */
+export async function bullmqAt(store: string) {
+  const library = await import('bullmq');
+  const isRedis = store.startsWith('redis:');
+  // The types of the two backends differ only in their options for connections.
+  const connection = (
+    isRedis ? { url: store } : { connectionString: store, max: 4, migrate: true }
+  ) as QueueOptions['connection'];
+  const backend = (isRedis ? undefined : library.createPostgresBackend) as BackendFactory<never> as never;
+  return { ...library, connection, backend };
+}

@@ -1,0 +1,49 @@
+import { jobQueue, nodeProgram } from 'labrys/job-queue';
+import { type Payload, READY_TEXT } from '../job-worker.ts';
+import type { Settings } from 'labrys';
+import { BACKOFF_MS, bullmqAt, LOCK_MS, ORDERED, PLAIN } from './queues.ts';
+
+const storeOf = (options: Settings['options']): 'redis' | 'postgresql' =>
+  options['store'] === 'postgresql' ? 'postgresql' : 'redis';
+const packages = ({ options }: Settings): string[] => [
+  'bullmq@6',
+  storeOf(options) === 'redis' ? 'ioredis@5' : 'pg@8',
+];
+
+export default jobQueue({
+  name: 'bullmq',
+  about: 'the job queue BullMQ, on Redis or on PostgreSQL, with workers as nodes',
+  options: {
+    store: { about: 'where BullMQ keeps its jobs', default: 'redis', choices: ['redis', 'postgresql'] },
+  },
+  store: storeOf,
+  packages,
+  rate: 30,
+  with: { order: 'fifo', delay: 1500, fail: 0.2, backoff: BACKOFF_MS, lease: LOCK_MS },
+  worker: (store, settings) =>
+    nodeProgram(new URL('./worker.ts', import.meta.url), [store], settings, packages(settings)),
+  readyText: READY_TEXT,
+  async client(store) {
+    const { Queue, connection, backend } = await bullmqAt(store);
+    const defaultJobOptions = { attempts: 1000, backoff: BACKOFF_MS };
+    // Errors also reach the operations that they affect.
+    const open = (name: string) =>
+      new Queue<Payload>(name, { connection, defaultJobOptions }, backend).on('error', () => {});
+    const [plain, ordered] = [open(PLAIN), open(ORDERED)];
+    return {
+      async add({ value: jobs }) {
+        const queue = jobs[0]?.group === undefined ? plain : ordered;
+        // Without an id, a request that is sent again after a lost reply would add a second job.
+        const [first, ...others] = jobs.map(({ id, url, delay }) => ({
+          name: 'job',
+          data: { url },
+          opts: { jobId: id, delay },
+        }));
+        if (first && others.length === 0) await queue.add(first.name, first.data, first.opts);
+        else if (first) await queue.addBulk([first, ...others]);
+      },
+      cancel: async ({ key }) => (await plain.remove(String(key))) === 1,
+      [Symbol.asyncDispose]: async () => void (await Promise.all([plain.close(), ordered.close()])),
+    };
+  },
+});

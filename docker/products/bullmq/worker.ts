@@ -1,0 +1,23 @@
+import { logError, type Payload, runJob, startWorker } from '../job-worker.ts';
+import { bullmqAt, LOCK_MS, ORDERED, PLAIN } from './queues.ts';
+
+await startWorker(async (store) => {
+  const { Queue, Worker, connection, backend } = await bullmqAt(store);
+  const ordered = new Queue(ORDERED, { connection }, backend).on('error', logError);
+  await ordered.setGlobalConcurrency(1).finally(() => ordered.close());
+  // By default, a job fails for good when a second worker loses it.
+  const options = {
+    connection,
+    concurrency: 5,
+    lockDuration: LOCK_MS,
+    stalledInterval: 250,
+    maxStalledCount: 1000,
+  };
+  const workers = [PLAIN, ORDERED].map((name) =>
+    new Worker<Payload>(name, ({ data }) => runJob(data), options, backend).on('error', logError),
+  );
+  process.once(
+    'SIGTERM',
+    () => void Promise.all(workers.map((worker) => worker.close())).then(() => process.exit()),
+  );
+});

@@ -1,0 +1,49 @@
+import { jobQueue, nodeProgram } from 'labrys/job-queue';
+import type { Job } from 'labrys/workloads/jobs';
+import { READY_TEXT } from '../job-worker.ts';
+
+const PACKAGES = ['graphile-worker@0'];
+
+export default jobQueue({
+  name: 'graphile-worker',
+  about: 'the job queue Graphile Worker on PostgreSQL, with workers as nodes',
+  store: 'postgresql',
+  packages: () => PACKAGES,
+  // It keeps a job locked for four hours if its worker dies, or does not receive the reply that hands the job over.
+  intolerantOf: ['kill', 'connections'],
+  // A job is first retried after e seconds. The lease of four hours is longer than any test.
+  with: { order: 'fifo', delay: 1500, keyed: 0.2, fail: 0.2, backoff: 2700, lease: 3_600_000 },
+  worker: (store, settings) =>
+    nodeProgram(new URL('./worker.ts', import.meta.url), [store], settings, PACKAGES),
+  readyText: READY_TEXT,
+  async client(connectionString) {
+    const { Logger, makeWorkerUtils } = await import('graphile-worker');
+    const utils = await makeWorkerUtils({
+      connectionString,
+      maxPoolSize: 2,
+      logger: new Logger(() => () => {}),
+    });
+    return {
+      async add({ value: jobs }) {
+        const [first] = jobs as readonly [Job];
+        if (jobs.length === 1) await utils.addJob('job', { url: first.url }, specOf(first));
+        else
+          await utils.addJobs(
+            jobs.map((job) => ({ identifier: 'job', payload: { url: job.url }, ...specOf(job) })),
+          );
+      },
+      // A running job is not removed, but it is not retried either.
+      async cancel({ key }) {
+        await utils.withPgClient((client) => client.query('SELECT graphile_worker.remove_job($1)', [key]));
+        return true;
+      },
+      [Symbol.asyncDispose]: async () => utils.release(),
+    };
+  },
+});
+
+/** Only a job with a key can be removed. The jobs of groups are never cancelled, so they need none. */
+const specOf = ({ id, key = id, group, delay }: Job) => ({
+  ...(group === undefined ? { jobKey: key } : { queueName: group }),
+  ...(delay !== undefined && { runAt: new Date(Date.now() + delay) }),
+});

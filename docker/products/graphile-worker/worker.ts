@@ -1,0 +1,17 @@
+import { Logger, run } from 'graphile-worker';
+import { logError, type Payload, runJob, startWorker } from '../job-worker.ts';
+
+/** Leaves out the lines that the library writes for each job. */
+const logger = new Logger(() => (level, message, meta) => {
+  if (String(level) === 'error' && !meta?.['failure']) logError(message);
+});
+
+await startWorker((connectionString) =>
+  run({
+    connectionString,
+    logger,
+    concurrency: 5,
+    pollInterval: 500,
+    taskList: { job: (payload) => runJob(payload as Payload) },
+  }),
+);

@@ -1,0 +1,150 @@
+/** `labrys/job-queue`: makes a system of a job queue that keeps its jobs in Redis or PostgreSQL. See docs/how-to/a-job-queue.md. */
+import { readFileSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
+import { join } from 'node:path';
+import {
+  type Client,
+  clientFor,
+  defineSystem,
+  type Member,
+  type Node,
+  type Recipe,
+  type Settings,
+  type System,
+  type SystemContext,
+} from 'labrys';
+import jobs, { type JobsOps, type JobsOptions } from 'labrys/workloads/jobs';
+import postgresql from './postgresql/system.ts';
+import { serverConfig } from './redis/config.ts';
+import { sendOnce } from './redis/connection.ts';
+import { versions } from './redis/versions.ts';
+
+export { nodeProgram } from 'labrys/kit/system';
+
+type Options = Settings['options'];
+type StoreName = keyof typeof STORES;
+
+/** A job queue. Its nodes are `store`, `worker1`, `worker2` and so on, and faults can target the roles `@store` and `@worker`. */
+export interface JobQueue extends Pick<
+  System,
+  'name' | 'about' | 'options' | 'packages' | 'intolerantOf' | 'rate'
+> {
+  readonly store: StoreName | ((options: Options) => StoreName);
+  /**
+   * How to start a worker. It is started when the store accepts connections, and must survive later failures of the store.
+   *
+   * @param store its URL: `redis://host:port` or `postgresql://postgres@host:port/postgres`.
+   */
+  worker(store: string, settings: Settings, self: Member): Recipe;
+  /** A text that a worker prints when it has started. The test then waits for it. */
+  readonly readyText?: string;
+  /** Opens a client that adds and cancels jobs. Omit it if the test has a `--client` program. */
+  client?(store: string, settings: Settings): JobClient | Promise<JobClient>;
+  /** The options of the workload `jobs` that say what the queue can do and promises. `--with` overrides them. */
+  readonly with?: Partial<JobsOptions> | ((options: Options) => Partial<JobsOptions>);
+}
+
+export type JobClient = Pick<Client<JobsOps>, 'add'> &
+  Partial<Pick<Client<JobsOps>, 'cancel'> & AsyncDisposable>;
+
+interface Store {
+  /** The key of its port in `System.ports`. */
+  readonly port: string;
+  /** The npm package with which Labrys asks whether it is ready. */
+  readonly package: string;
+  url(address: string): string;
+  recipe(self: Member, settings: Settings): Recipe;
+  ready(node: Node, context: SystemContext): Promise<unknown>;
+}
+
+/** Both stores sync each change before they acknowledge it, so that a lost job is the fault of the queue. */
+const STORES = {
+  redis: {
+    port: 'redis',
+    package: '@redis/client@6',
+    url: (address) => `redis://${address}`,
+    recipe: (self, settings) => ({
+      command: ['redis-server', `${self.data}/redis.conf`],
+      files: { 'redis.conf': serverConfig(self, { ...settings, options: { aof: 'always' } }) },
+      ...versions.imageOf({}),
+    }),
+    ready: (node, context) => sendOnce(node, 'redis', ['PING'], context),
+  },
+  postgresql: {
+    port: 'sql',
+    package: 'pg@8',
+    url: (address) => `postgresql://postgres@${address}/postgres`,
+    recipe(self, settings) {
+      const { files, ...recipe } = postgresql.recipe(self, [self], { ...settings, options: {} });
+      // Queues expect the defaults. With the short limits for transactions, a busy machine would break their connections.
+      const defaults = 'lock_timeout = 0\nidle_in_transaction_session_timeout = 0\n';
+      return {
+        ...recipe,
+        files: { ...files, 'postgresql.conf': `${files?.['postgresql.conf']}${defaults}` },
+      };
+    },
+    ready: (node, context) => postgresql.ready(node, context),
+  },
+} satisfies Record<string, Store>;
+
+const STORE_NODE = 'store';
+/** For Bash: waits until `$1`, which is `host:port`, accepts connections, and then runs the other arguments. */
+const AFTER_STORE = 'until : < "/dev/tcp/${1%:*}/${1##*:}"; do sleep 0.1; done 2> /dev/null; exec "${@:2}"';
+
+/** Makes a {@link System} with one store and, by default, two workers. Its only workload is `jobs`. */
+export function jobQueue(queue: JobQueue): System {
+  const { store: storeName, worker, readyText, client, with: preset = {}, packages, ...others } = queue;
+  const storeOf = ({ options }: Settings): Store =>
+    STORES[typeof storeName === 'function' ? storeName(options) : storeName];
+  const started = new WeakSet<Node>();
+  return defineSystem({
+    ...others,
+    size: 3,
+    minNodes: () => 2,
+    nodeNames: (count) => Array.from({ length: count }, (_, i) => (i === 0 ? STORE_NODE : `worker${i}`)),
+    roles: { names: ['store', 'worker'], of: async ({ name }) => (name === STORE_NODE ? 'store' : 'worker') },
+    serves: ({ name }) => name === STORE_NODE,
+    ports: { sql: 5432, redis: 6379 },
+    readySeconds: 60,
+    packages: (settings) => [...new Set([...(packages?.(settings) ?? []), storeOf(settings).package])],
+    recipe(self, [first = self], settings) {
+      const store = storeOf(settings);
+      if (self.name === STORE_NODE) return store.recipe(self, settings);
+      const address = first.address(store.port);
+      const recipe = worker(store.url(address), settings, self);
+      return { ...recipe, command: ['bash', '-c', AFTER_STORE, 'worker', address, ...recipe.command] };
+    },
+    async ready(node, context) {
+      if (node.name === STORE_NODE) return void (await storeOf(context.settings).ready(node, context));
+      if (readyText === undefined || started.has(node)) return;
+      if (!node.lastLines(200).some((line) => line.includes(readyText)))
+        throw new Error(`it has not printed “${readyText}”`);
+      started.add(node);
+    },
+    version: async (_, { settings }) => installedVersion(packages?.(settings)[0]),
+    workloads: {
+      jobs: {
+        workload: 'jobs',
+        with(options) {
+          const entries = Object.entries(typeof preset === 'function' ? preset(options) : preset);
+          return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
+        },
+      },
+    },
+    clients: client
+      ? [
+          clientFor(jobs, ({ node, settings }) => {
+            const store = storeOf(settings);
+            return client(store.url(node.address(store.port)), settings);
+          }),
+        ]
+      : [],
+  });
+}
+
+/** The version of an npm package such as `bullmq@6`, as it is installed in the current project. */
+function installedVersion(required: string | undefined): string | undefined {
+  if (required === undefined) return undefined;
+  const manifest = findPackageJSON(required.replace(/@\d+$/, ''), join(process.cwd(), 'package.json'));
+  return manifest && (JSON.parse(readFileSync(manifest, 'utf8')) as { version: string }).version;
+}

@@ -1,0 +1,63 @@
+import { jobQueue, nodeProgram } from 'labrys/job-queue';
+import type { Job } from 'labrys/workloads/jobs';
+import { READY_TEXT } from '../job-worker.ts';
+import { ORDERED, PLAIN, QUEUE_OPTIONS } from './queues.ts';
+
+const PACKAGES = ['pg-boss@12'];
+
+export default jobQueue({
+  name: 'pg-boss',
+  about: 'the job queue pg-boss on PostgreSQL, with workers as nodes',
+  store: 'postgresql',
+  packages: () => PACKAGES,
+  rate: 20,
+  with: {
+    order: 'strict',
+    delay: 1500,
+    keyed: 0.05,
+    fail: 0.2,
+    backoff: QUEUE_OPTIONS.retryDelay * 1000,
+    lease: QUEUE_OPTIONS.expireInSeconds * 1000,
+  },
+  worker: (store, settings) =>
+    nodeProgram(new URL('./worker.ts', import.meta.url), [store], settings, PACKAGES),
+  readyText: READY_TEXT,
+  async client(connectionString) {
+    const { PgBoss } = await import('pg-boss');
+    const boss = new PgBoss({ connectionString, max: 1, migrate: false, supervise: false, schedule: false });
+    // Errors also reach the operations that they affect.
+    boss.on('error', () => {});
+    const close = (): Promise<void> => boss.stop({ graceful: false });
+    await boss.start().catch(async (error: unknown) => {
+      await close();
+      throw error;
+    });
+    return {
+      async add({ value: jobs }) {
+        const [first] = jobs as readonly [Job];
+        const [queue, data] = [first.group === undefined ? PLAIN : ORDERED, { url: first.url }];
+        if (first.key !== undefined) await boss.upsert(queue, data, { singletonKey: first.key });
+        else if (jobs.length === 1) await boss.send(queue, data, optionsOf(first));
+        else
+          await boss.insert(
+            queue,
+            jobs.map((job) => ({ ...optionsOf(job), data: { url: job.url } })),
+          );
+      },
+      // pg-boss cancels running jobs too, so it never refuses. If it finds no job, that must have ended.
+      async cancel({ key }) {
+        await boss.cancel(PLAIN, uuidOf(String(key)));
+        return true;
+      },
+      [Symbol.asyncDispose]: close,
+    };
+  },
+});
+
+/** The jobs of groups are never cancelled, so pg-boss chooses their ids, as it does for most users. */
+const optionsOf = ({ id, delay, group }: Job) => ({
+  ...(group === undefined ? { id: uuidOf(id) } : { singletonKey: group }),
+  ...(delay !== undefined && { startAfter: new Date(Date.now() + delay) }),
+});
+
+const uuidOf = (id: string): string => `00000000-0000-4000-8000-${id.replace(/\D/g, '').padStart(12, '0')}`;

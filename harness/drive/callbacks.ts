@@ -1,0 +1,186 @@
+/** Serves and records the requests that nodes make to Labrys. See {@link Workload.callbacks}. */
+import { randomUUID } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Key, Operations } from 'knossos-js';
+import type { Call, Client, ClientBinding, Connection } from '../client.ts';
+import { UsageError } from '../errors.ts';
+import { seeded, type Random } from '../random.ts';
+import { FIRST_CALLBACK_PROCESS } from '../record/callback-process.ts';
+import type { Node } from '../runtime.ts';
+import { parseAddress } from '../support/sockets.ts';
+import type { Callbacks, OperationGenerator } from '../workload.ts';
+import type { DriveRequest } from './request.ts';
+import { generatorOf } from './source.ts';
+import type { Started } from './start-workload.ts';
+
+/** Adds the callbacks of the workload to a run, if it has any. Disposing of the result ends only those. */
+export async function withCallbacks(request: DriveRequest, started: Started): Promise<Started> {
+  const { workload, binding } = started;
+  const { callbacks } = workload;
+  if (callbacks === undefined) return { ...started, [Symbol.asyncDispose]: async () => {} };
+  const calls = new CallbackRecorder(request, callbacks.f);
+  const server = request.traits.hasVirtualTime ? undefined : await serve(request, calls);
+  const urlOf = (key: Key): string => `${server?.url ?? ''}${key}`;
+  const requestAs: Connection['requestAs'] = (node, url) =>
+    new Promise((resolve) => calls.begin(node, url, (status) => resolve(status === 200)));
+  const open: ClientBinding['open'] = async (connection) =>
+    passingUrls(await binding.open(server ? connection : { ...connection, requestAs }), callbacks, urlOf);
+  return {
+    ...started,
+    workload: { ...workload, main: (...args) => (calls.source = generatorOf(workload.main(...args))) },
+    binding: { ...binding, open },
+    async [Symbol.asyncDispose]() {
+      calls.close();
+      server?.close();
+    },
+  };
+}
+
+/** The same client, whose methods get their inputs with the URLs. */
+function passingUrls(
+  client: Client<Operations>,
+  callbacks: Callbacks<Operations>,
+  urlOf: (key: Key) => string,
+): Client<Operations> {
+  return new Proxy(client, {
+    get(target, f) {
+      const method: unknown = Reflect.get(target, f);
+      if (typeof method !== 'function') return method;
+      if (typeof f === 'symbol') return method.bind(target);
+      return (call: Call): unknown =>
+        method.call(target, { ...call, value: callbacks.withUrls(f, call.value, urlOf) });
+    },
+  });
+}
+
+/** Records each request as an operation, which lies within the time for which the node waited. */
+class CallbackRecorder {
+  /** The generator of the main phase, once that has begun. */
+  source: OperationGenerator<Operations> | undefined;
+  readonly #request: DriveRequest;
+  readonly #f: string;
+  readonly #random: Random;
+  /** For each node, the processes that have no operation now. */
+  readonly #idle = new Map<string, number[]>();
+  #processes = 0;
+  /** For each request that is waiting, the function that answers it. */
+  readonly #waiting = new Set<() => void>();
+
+  constructor(request: DriveRequest, f: string) {
+    this.#request = request;
+    this.#f = f;
+    this.#random = seeded(request.plan.seed).fork('callbacks');
+  }
+
+  /** Calls `respond` with an HTTP status. Returns the function to call if the node stops waiting. */
+  begin(node: string, key: Key, respond: (status: number) => void): () => void {
+    const { recorder, time } = this.#request;
+    const { source } = this;
+    const answer = source?.answer?.(key, this.#random);
+    if (answer === undefined) {
+      respond(404);
+      return () => {};
+    }
+    const f = this.#f;
+    const idle = this.#idle.get(node) ?? [];
+    this.#idle.set(node, idle);
+    const process = idle.pop() ?? FIRST_CALLBACK_PROCESS + this.#processes++;
+    const finish = (): void => {
+      timer.cancel();
+      this.#waiting.delete(finish);
+      // The end is recorded first, so that the node cannot act on the response before it.
+      ignoringFullDisk(() => recorder.end(process, 'ok', f, key, answer.output));
+      source?.observe?.({ process, type: 'ok', f, key, value: answer.output });
+      idle.push(process);
+      respond(answer.fails ? 500 : 200);
+    };
+    const timer = time.after(answer.ms, finish);
+    this.#waiting.add(finish);
+    ignoringFullDisk(() => recorder.invoke(process, node, f, key, answer.input));
+    source?.observe?.({ process, type: 'invoke', f, key, value: answer.input });
+    return () => {
+      if (!this.#waiting.delete(finish)) return;
+      timer.cancel();
+      ignoringFullDisk(() =>
+        recorder.end(process, 'info', f, key, undefined, 'the node closed the connection'),
+      );
+      source?.observe?.({ process, type: 'info', f, key });
+    };
+  }
+
+  /** Answers the waiting requests at once, and refuses further ones. */
+  close(): void {
+    this.source = undefined;
+    for (const finish of this.#waiting) finish();
+  }
+}
+
+/** If the history is no longer writable, the load generator gets the same error and stops the run. */
+function ignoringFullDisk(record: () => unknown): void {
+  try {
+    record();
+  } catch {}
+}
+
+/**
+ * Listens on the address by which the nodes know this machine, such as that of a container bridge. Other machines may be able to reach
+ * it too, so the URLs contain a secret.
+ */
+async function serve(
+  { cluster, system }: DriveRequest,
+  calls: CallbackRecorder,
+): Promise<{ readonly url: string; close(): void }> {
+  const [port] = Object.keys(system.ports);
+  const hostOf = (node: Node): string | undefined => node.member?.host ?? clientHostOf(node, port);
+  const names = new Map(cluster.nodes.map((node) => [hostOf(node), node.name]));
+  const host = await ownAddressTowards([...names.keys()].find((one) => one !== undefined));
+  const prefix = `/${randomUUID()}/`;
+  const server = createServer((request, response) => {
+    const { url = '', socket } = request;
+    // A node could otherwise reuse a connection just as the server closes it, and its request would fail for no reason.
+    const respond = (status: number): void => void response.writeHead(status, { connection: 'close' }).end();
+    request.resume();
+    if (!url.startsWith(prefix)) return respond(404);
+    const { remoteAddress = 'an unknown node' } = socket;
+    response.once(
+      'close',
+      calls.begin(names.get(remoteAddress) ?? remoteAddress, url.slice(prefix.length), respond),
+    );
+  });
+  await once(server.listen(0, host), 'listening');
+  return {
+    url: `http://${host}:${(server.address() as AddressInfo).port}${prefix}`,
+    close: () => server.close().closeAllConnections(),
+  };
+}
+
+/** The host to which clients connect. A service of a compose file need not have the port. */
+function clientHostOf(node: Node, port: string | undefined): string | undefined {
+  try {
+    return port === undefined ? undefined : parseAddress(node.address(port)).host;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Connecting a datagram socket chooses a route, and sends nothing. */
+async function ownAddressTowards(host: string | undefined): Promise<string> {
+  if (host === undefined)
+    throw new UsageError(
+      'the nodes of this workload must connect to Labrys, but their addresses are unknown',
+      {
+        hint: 'Use --runtime local or docker, and give the system a port.',
+      },
+    );
+  const socket = createSocket('udp4');
+  try {
+    socket.connect(9, host);
+    await once(socket, 'connect');
+    return socket.address().address;
+  } finally {
+    socket.close();
+  }
+}

@@ -1,0 +1,343 @@
+import type { Key } from 'knossos-js';
+import type { Random } from '../harness/random.ts';
+import type {
+  CallbackAnswer,
+  Invocation,
+  Observation,
+  OperationGenerator,
+  RequiredEvent,
+  Turn,
+  Workload,
+} from '../harness/workload.ts';
+import { DEFAULT_PROMISES, jobs } from './rules/jobs/jobs.ts';
+import {
+  bindingCancelOf,
+  livesOf,
+  successOf,
+  type AttemptResult,
+  type Life,
+  type RecordedJob,
+} from './rules/jobs/lives.ts';
+import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
+
+/** A job to add. It has at most one of `delay`, `key` and `group`, and only if the option that enables it is set. */
+export interface Job extends RecordedJob {
+  /** The payload. To run the job, a worker requests this URL, waits for the answer, and fails unless its status is 200. */
+  readonly url: string;
+}
+
+/** See docs/how-to/a-job-queue.md. */
+export type JobsOps = {
+  /** Adds one or more jobs, in one request if the queue can do that. A job with a `key` is always alone. */
+  add: { in: readonly Job[]; out: void };
+  /**
+   * Cancels the job whose id is the key. Returns true if the queue will not hand it out any more, which includes a job that it does
+   * not find. Returns false if the queue refuses, for example because the job is running.
+   */
+  cancel: { in: void; out: boolean };
+  /** Labrys records this operation when a worker requests the URL of a job, so clients do not have it. Its input counts from 1. */
+  attempt: { in: number; out: AttemptResult };
+};
+
+export interface JobsOptions {
+  /** The largest number of jobs in one `add`. */
+  readonly batch: number;
+  /** The longest delay of a job, in ms. With 0, no job has a delay. */
+  readonly delay: number;
+  /** The share of additions whose job has a key. */
+  readonly keyed: number;
+  /** The share of operations that cancel a job. Without delays and failures, no cancel could be seen to fail, so there are none. */
+  readonly cancel: number;
+  /** The share of first attempts that fail. If it is above 0, the queue must retry failed jobs. */
+  readonly fail: number;
+  /** The longest time that an attempt takes, in ms. */
+  readonly work: number;
+  /** `fifo`: the jobs of a group keep their order unless there is a fault. `strict`: they always do, even if attempts fail. */
+  readonly order: 'none' | 'fifo' | 'strict';
+  /** `after-faults`: a job is handed out again only if its attempt failed or its worker lost it. `any`: it may be at any time. */
+  readonly repeats: 'after-faults' | 'any';
+  /** The shortest time after which the queue takes a job away from a worker that has stopped responding, in ms. */
+  readonly lease: number;
+  /** The shortest time between a failed attempt and the next one, in ms. */
+  readonly backoff: number;
+  /** The time within which every job must have run after all faults were healed, in ms. */
+  readonly within: number;
+}
+
+/** The names of all groups, for a queue that must declare them in advance. */
+export const GROUPS: readonly string[] = ['g0', 'g1', 'g2', 'g3'];
+
+const workload: Workload<JobsOps, JobsOptions> = {
+  name: 'jobs',
+  about: 'adds and cancels jobs that workers run; none may be lost, repeated, reordered or early',
+  defaults: { ...DEFAULT_PROMISES, batch: 4, delay: 0, keyed: 0, cancel: 0.2, fail: 0, work: 400 },
+  allowedValues: {
+    order: oneOf('none', 'fifo', 'strict'),
+    repeats: oneOf('after-faults', 'any'),
+    lease: milliseconds(),
+    backoff: milliseconds(),
+    within: milliseconds(1000),
+    batch: wholeNumber(1, 100),
+    delay: milliseconds(),
+    keyed: numberFrom({ below: 1 }),
+    cancel: numberFrom({ below: 1 }),
+    fail: numberFrom(),
+    work: milliseconds(),
+  },
+  reads: ['attempt'],
+  optional: ['cancel'],
+  callbacks: {
+    f: 'attempt',
+    withUrls: (f, input, urlOf) =>
+      f === 'add' ? (input as readonly RecordedJob[]).map((job) => ({ ...job, url: urlOf(job.id) })) : input,
+  },
+  pace: () => ({ rate: 40, deadlineMs: 3000 }),
+  main: (options) => new Producer(options),
+  final: (options, _, main) => new Drain(options, main instanceof Producer ? main : new Producer(options)),
+  finalWaitMs: (options) => longestDrainMs(options),
+  checkers: (options) => [jobs(options)],
+  sometimes: (options) => ({
+    'a job succeeded': someJob((life) => successOf(life) !== undefined),
+    ...(options.delay > 0 && {
+      'a job with a delay started': someJob(
+        ({ delay, attempts }) => delay !== undefined && attempts.length > 0,
+      ),
+    }),
+    ...(options.keyed > 0 && { 'two jobs with the same key were added': twoJobsOfOne('key') }),
+    ...(options.order !== 'none' && { 'two jobs were added to the same group': twoJobsOfOne('group') }),
+    ...(options.fail > 0 && {
+      'a failed job was tried again': someJob(
+        ({ attempts }) => attempts[0]?.output === 'failed' && attempts.length > 1,
+      ),
+    }),
+    ...(hasCancels(options) && {
+      'a job was cancelled before it had succeeded': someJob(
+        (life) => bindingCancelOf(life) !== undefined && !successOf(life),
+      ),
+    }),
+  }),
+};
+
+export default workload;
+
+const hasCancels = ({ cancel, delay, fail }: JobsOptions): boolean => cancel > 0 && (delay > 0 || fail > 0);
+
+function someJob(matches: (life: Life) => boolean): RequiredEvent<JobsOps> {
+  return (history) => livesOf(history).some(matches);
+}
+
+function twoJobsOfOne(field: 'key' | 'group'): RequiredEvent<JobsOps> {
+  return (history) => {
+    const names = livesOf(history).flatMap((life) => (life.add.outcome === 'ok' && life[field]) || []);
+    return new Set(names).size < names.length;
+  };
+}
+
+/** The shares of additions that are batches and that go to a group, and of other jobs that have a delay. */
+const SHARES = { batch: 0.25, group: 0.2, delay: 0.3 };
+/** Most attempts are short, so that queues are often empty and workers compete for each job. This share takes up to `work`. */
+const LONG_ATTEMPTS = 0.2;
+const SHORT_ATTEMPT_MS = 20;
+/** A cancel chooses the job to which something happened last, or else one of this many recent ones. */
+const RECENT = 10;
+
+interface JobState extends RecordedJob {
+  /** Whether the job was added in the final phase. */
+  readonly isProbe: boolean;
+  attempts: number;
+  mayBeCancelled: boolean;
+  /** Whether the job has succeeded, or one that may have replaced it. */
+  isDone: boolean;
+  /** The other job with its key, unless that one was certainly added later. */
+  readonly mayReplace: JobState[];
+}
+
+/**
+ * Adds and cancels jobs, and answers their attempts. Mistakes hide where a request meets a change of the job's state. So a cancel
+ * prefers the job that was added, started or ended last, and a key is used again at once. Each key is used only twice, because a
+ * third job would hide the loss of the second.
+ */
+class Producer implements OperationGenerator<JobsOps> {
+  /** The acknowledged jobs that must still succeed. */
+  readonly unfinished = new Set<JobState>();
+  /** The number of jobs of the main phase that have succeeded. */
+  finished = 0;
+  readonly #options: JobsOptions;
+  readonly #jobs = new Map<Key | undefined, JobState>();
+  /** The jobs of each `add`, by its key, until it returns. */
+  readonly #adding = new Map<Key | undefined, readonly JobState[]>();
+  /** Acknowledged jobs that may be cancelled, the one with the latest event last. */
+  #recent: JobState[] = [];
+  /** The job whose key has been used only once. */
+  #firstOfKey: JobState | undefined;
+  #nextNumber = 0;
+
+  constructor(options: JobsOptions) {
+    this.#options = options;
+  }
+
+  next({ random }: Turn): Invocation<JobsOps> {
+    const { cancel, keyed, batch, order, delay } = this.#options;
+    const occurs = (share: number): boolean => random.fraction() < share;
+    if (this.#firstOfKey) return this.#replace(this.#firstOfKey);
+    if (hasCancels(this.#options) && this.#recent.length > 0 && occurs(cancel)) {
+      const { id } = occurs(2 / 3) ? (this.#recent.at(-1) as JobState) : random.pick(this.#recent);
+      return { f: 'cancel', key: id };
+    }
+    if (occurs(keyed)) {
+      const add = this.add([{ key: `k${this.#nextNumber}` }]);
+      this.#firstOfKey = this.#jobs.get(add.key);
+      return add;
+    }
+    const length = batch > 1 && occurs(SHARES.batch) ? 2 + random.below(batch - 1) : 1;
+    const group = order !== 'none' && occurs(SHARES.group) ? random.pick(GROUPS) : undefined;
+    const draw = (): Omit<RecordedJob, 'id'> =>
+      group ? { group } : delay > 0 && occurs(SHARES.delay) ? { delay: 1 + random.below(delay) } : {};
+    return this.add(Array.from({ length }, draw));
+  }
+
+  /** The operation that adds new jobs with these properties. Its key is the id of the first. */
+  add(properties: readonly Omit<RecordedJob, 'id'>[], isProbe = false): Invocation<JobsOps> {
+    return this.#register(
+      properties.map((job, i) => ({ id: `j${this.#nextNumber + i}`, ...job })),
+      isProbe,
+    );
+  }
+
+  replay(recorded: Invocation<JobsOps>): Invocation<JobsOps> {
+    return recorded.f === 'add' ? this.#register(recorded.value, false) : recorded;
+  }
+
+  #register(value: readonly RecordedJob[], isProbe: boolean): Invocation<JobsOps> {
+    this.#nextNumber = Math.max(this.#nextNumber, ...value.map(({ id }) => Number(id.slice(1)) + 1));
+    const states = value.map((job) => ({
+      ...job,
+      isProbe,
+      attempts: 0,
+      mayBeCancelled: false,
+      isDone: false,
+      mayReplace: [],
+    }));
+    for (const state of states) this.#jobs.set(state.id, state);
+    const key = value[0]?.id;
+    this.#adding.set(key, states);
+    // The URLs differ between runs, so they are added on the way to the client and are not recorded.
+    return { f: 'add', key, value: value as unknown as readonly Job[] };
+  }
+
+  #replace(first: JobState): Invocation<JobsOps> {
+    this.#firstOfKey = undefined;
+    const add = this.add([{ key: first.key }]);
+    const second = this.#jobs.get(add.key) as JobState;
+    second.mayReplace.push(first);
+    if (this.#adding.has(first.id)) {
+      first.mayReplace.push(second);
+      second.isDone = first.isDone;
+    }
+    return add;
+  }
+
+  /** A probe ends at once. The job of a group fails only in a queue that promises to hold the later ones back. */
+  answer(key: Key, random: Random): CallbackAnswer | undefined {
+    const job = this.#jobs.get(key);
+    if (job === undefined) return undefined;
+    const { fail, work, order } = this.#options;
+    const mayFail = job.attempts++ === 0 && !job.isProbe && (job.group === undefined || order === 'strict');
+    const fails = mayFail && random.fraction() < fail;
+    const longestMs = random.fraction() < LONG_ATTEMPTS ? work : Math.min(work, SHORT_ATTEMPT_MS);
+    const ms = job.isProbe ? 0 : random.fraction() * longestMs;
+    return { input: job.attempts, ms, output: fails ? 'failed' : 'done', fails };
+  }
+
+  observe({ f, type, key, value }: Observation<JobsOps>): void {
+    const job = this.#jobs.get(key);
+    if (job === undefined) return;
+    if (f === 'add' && type !== 'invoke') {
+      if (type === 'ok') for (const added of this.#adding.get(key) ?? []) this.#onAdded(added);
+      this.#adding.delete(key);
+    } else if (f === 'cancel') {
+      job.mayBeCancelled = false;
+      this.#recent = this.#recent.filter((other) => other !== job);
+      if (type === 'info' || value === true) this.unfinished.delete(job);
+    } else if (f === 'attempt') {
+      this.#onEvent(job);
+      if (value === 'done') this.#onDone(job);
+    }
+  }
+
+  #onAdded(job: JobState): void {
+    if (!job.isDone) this.unfinished.add(job);
+    job.mayBeCancelled = job.key === undefined && job.group === undefined;
+    this.#onEvent(job);
+  }
+
+  #onDone(job: JobState): void {
+    if (!job.isDone && !job.isProbe) this.finished++;
+    for (const done of [job, ...job.mayReplace]) {
+      done.isDone = true;
+      this.unfinished.delete(done);
+    }
+  }
+
+  #onEvent(job: JobState): void {
+    if (job.mayBeCancelled)
+      this.#recent = [...this.#recent.filter((other) => other !== job).slice(1 - RECENT), job];
+  }
+}
+
+const PROBE_INTERVAL_MS = 500;
+
+/** A queue that is still finishing jobs after `within` gets as much time again. */
+const longestDrainMs = ({ within, delay }: JobsOptions): number => 2 * within + delay + 4 * PROBE_INTERVAL_MS;
+
+/**
+ * The final phase waits until all jobs have succeeded, and until cancelled ones would have started. Meanwhile it adds a probe twice
+ * a second. The first probe must run as well, and the later ones prove for how long the queue was available.
+ */
+class Drain implements OperationGenerator<JobsOps> {
+  readonly #options: JobsOptions;
+  readonly #producer: Producer;
+  /** Times in ms. */
+  #began: number | undefined;
+  #lastProbe = -Infinity;
+  #progress = { finished: 0, at: 0 };
+  /** When each probe was invoked, by its id. */
+  readonly #probes = new Map<Key | undefined, number>();
+  /** The id of the first probe that was acknowledged. */
+  #first: Key | undefined;
+  /** When the last acknowledged probe was invoked. */
+  #availableUntil = -Infinity;
+
+  constructor(options: JobsOptions, producer: Producer) {
+    this.#options = options;
+    this.#producer = producer;
+  }
+
+  next({ time }: Turn): Invocation<JobsOps> | 'wait' | 'done' {
+    const now = time / 1e6;
+    const began = (this.#began ??= now);
+    const { finished, unfinished } = this.#producer;
+    if (finished > this.#progress.finished) this.#progress = { finished, at: now };
+    const { within, delay, backoff } = this.#options;
+    const isWaiting = unfinished.values().some(({ id, isProbe }) => !isProbe || id === this.#first);
+    const needed = isWaiting
+      ? Math.max(
+          (this.#probes.get(this.#first) ?? began) + within + delay + PROBE_INTERVAL_MS,
+          this.#progress.at + within / 2,
+        )
+      : began + Math.min(within, Math.max(delay, backoff)) + PROBE_INTERVAL_MS;
+    if (this.#availableUntil > needed || now - began > longestDrainMs(this.#options)) return 'done';
+    if (now - this.#lastProbe < PROBE_INTERVAL_MS) return 'wait';
+    this.#lastProbe = now;
+    const probe = this.#producer.add([{}], true);
+    this.#probes.set(probe.key, now);
+    return probe;
+  }
+
+  observe(event: Observation<JobsOps>): void {
+    this.#producer.observe(event);
+    if (event.type !== 'ok') return;
+    this.#first ??= event.key;
+    this.#availableUntil = Math.max(this.#availableUntil, this.#probes.get(event.key) ?? -Infinity);
+  }
+}

@@ -1,0 +1,363 @@
+import type {
+  Anomaly,
+  CheckContext,
+  Checker,
+  Disturbance,
+  History,
+  Operation,
+  Operations,
+  Verdict,
+} from 'knossos-js';
+import {
+  anomaly,
+  atTime,
+  count,
+  defineChecker,
+  duration,
+  examplesOf,
+  extent,
+  extentsByKind,
+  firstWhere,
+  verdictFrom,
+} from 'knossos-js/authoring';
+import { bindingCancelOf, livesOf, successOf, type Life } from './lives.ts';
+
+/** What a job queue promises. These are options of the workload `jobs`, which describes them. Durations are in ms. */
+export interface JobPromises {
+  readonly order: 'none' | 'fifo' | 'strict';
+  readonly repeats: 'after-faults' | 'any';
+  readonly lease: number;
+  readonly backoff: number;
+  readonly within: number;
+}
+
+export const DEFAULT_PROMISES: JobPromises = {
+  order: 'none',
+  repeats: 'after-faults',
+  lease: 2000,
+  backoff: 0,
+  within: 30_000,
+};
+
+/**
+ * A job queue runs each job until one attempt succeeds, and otherwise only as its {@link JobPromises | promises} allow.
+ *
+ * `add` takes a list of jobs. `cancel` and `attempt` have the id of a job as their key. A cancel returns true if the job will not be
+ * handed out any more. An attempt is a request that a worker's handler makes to the recorder, so all times come from one clock, and
+ * the handler certainly ran from the call of the operation until its return. The worker may have taken the job long before.
+ *
+ * ```
+ *   lost job               An acknowledged job has no successful attempt, and was neither cancelled nor replaced.
+ *   refused job ran        A job has an attempt although its add failed.
+ *   overlapping attempts   An attempt started during another one, which cannot have lost the job.
+ *   duplicated job         An attempt started after a successful one, which cannot have lost the job.
+ *   reordered jobs         A job of a group started before an earlier one had succeeded.
+ *   cancelled job ran      An attempt started that cannot have been handed out before the job was cancelled.
+ *   early job              An attempt started before the job's delay or the backoff had passed.
+ * ```
+ *
+ * A worker can lose a job through a fault, or by stalling for the length of the lease, which no history shows. If only a stall explains
+ * an anomaly, the verdict is `unknown`. It takes O(n log n + n·f) time for n jobs with few attempts each, and f faults.
+ */
+export function jobs<Ops extends Operations = Operations>(promises: Partial<JobPromises> = {}): Checker<Ops> {
+  return defineChecker({
+    name: 'jobs',
+    operations: ['add', 'cancel', 'attempt'],
+    bytesPerOperation: 600,
+    check: (history, context) =>
+      new JobCheck(history, { ...DEFAULT_PROMISES, ...promises }, context).verdict(),
+  });
+}
+
+/** What each kind of anomaly means for a job. */
+const EFFECTS = {
+  'lost job': 'were acknowledged and never ran to their end',
+  'refused job ran': 'ran although they had been refused',
+  'overlapping attempts': 'ran twice at the same time',
+  'duplicated job': 'ran again after they had succeeded',
+  'reordered jobs': 'were overtaken by a later job of their group',
+  'cancelled job ran': 'started after they had been cancelled',
+  'early job': 'started too early',
+};
+
+const NS_PER_MS = 1e6;
+/** Queues round times to milliseconds, and the clocks of machines differ a little. */
+const CLOCK_ERROR_MS = 10;
+/** A fault that ended this long before a job was added may still affect it, because connections are restored late. */
+const AFTEREFFECT_MS = 1000;
+
+class JobCheck {
+  readonly #promises: JobPromises;
+  readonly #lives: readonly Life[];
+  readonly #faults: readonly Disturbance[];
+  readonly #healedAt: number;
+  /** The nodes that have run jobs, and to which no client has talked. Every other node may be a part of the store. */
+  readonly #workers = new Set<string | undefined>();
+  readonly #nodes: ReadonlySet<string | undefined>;
+  readonly #anomalies: Anomaly[] = [];
+  /** The anomalies that only a stalled worker can explain. */
+  readonly #doubts: Anomaly[] = [];
+  /** The numbers of jobs to which these things happened, whether or not the promises allow that. */
+  readonly #seen = { lost: 0, duplicated: 0, overlapping: 0, reordered: 0 };
+
+  constructor(
+    history: History,
+    promises: JobPromises,
+    { faults = [], healedAt = -Infinity, nodes }: CheckContext,
+  ) {
+    this.#promises = promises;
+    this.#lives = livesOf(history);
+    this.#faults = faults;
+    this.#healedAt = healedAt;
+    this.#nodes = new Set(nodes ?? history.nodes);
+    for (const { attempts } of this.#lives) for (const { node } of attempts) this.#workers.add(node);
+    for (const { add } of this.#lives) this.#workers.delete(add.node);
+  }
+
+  verdict(): Verdict {
+    const lives = this.#lives;
+    for (const life of lives) {
+      this.#checkRefusal(life);
+      this.#checkRepetitions(life);
+      this.#checkStarts(life);
+    }
+    if (this.#promises.order !== 'none')
+      for (const [group, members] of Map.groupBy(lives, (life) => life.group))
+        if (group !== undefined) this.#checkOrder(members);
+    const { reason, postponed } = this.#checkLosses();
+    const [doubt] = this.#doubts;
+    return verdictFrom('jobs', {
+      anomalies: examplesOf(this.#anomalies),
+      reason: doubt
+        ? `${doubt.explanation} No fault explains that, but a worker that stalled for the lease of ${duration(this.#promises.lease * NS_PER_MS)} would. Repeat the test with a lower rate, or state the queue’s real lease with --with lease=MS`
+        : reason,
+      extents: extentsByKind(this.#anomalies, lives.length, 'jobs', EFFECTS),
+      unseen: extent(postponed, lives.length, 'jobs', 'may have been lost, or postponed by a wrong clock')[0],
+      facts: { jobs: lives.length, ...this.#seen },
+    });
+  }
+
+  #checkRefusal({ id, add, attempts: [first] }: Life): void {
+    if (add.outcome === 'fail' && first)
+      this.#anomalies.push(
+        anomalyOf(
+          'refused job ran',
+          id,
+          [add],
+          first,
+          `${started(first)}, although the queue had refused to add it.`,
+        ),
+      );
+  }
+
+  /** An attempt whose connection broke may have ended at any time, so it contradicts no later one. */
+  #checkRepetitions(life: Life): void {
+    const { id, add, attempts } = life;
+    const found = new Set<'overlapping' | 'duplicated'>();
+    let isReported = this.#promises.repeats === 'any';
+    for (const [i, later] of attempts.entries()) {
+      const before = attempts.slice(0, i);
+      const running = before.find((one) => one.outcome === 'ok' && one.return > later.call);
+      const succeeded = before.find((one) => one.output === 'done' && one.return < later.call);
+      const earlier = running ?? succeeded;
+      if (earlier === undefined) continue;
+      if (running) found.add('overlapping');
+      if (succeeded) found.add('duplicated');
+      if (isReported) continue;
+      const explanation = running
+        ? `${started(later)}, while ${workerOf(earlier)} was still running it.`
+        : `${started(later)}, although ${workerOf(earlier)} had finished it${atTime(earlier.returnTime)}.`;
+      const kind = running ? 'overlapping attempts' : 'duplicated job';
+      const isCause = (fault: Disturbance): boolean => this.#mayTakeJob(fault, before, later);
+      isReported = this.#reportUnlessLost(
+        anomalyOf(kind, id, [add, earlier], later, explanation),
+        life,
+        later,
+        isCause,
+      );
+    }
+    for (const what of found) this.#seen[what]++;
+  }
+
+  /**
+   * Whether a fault can have taken a job from the worker that held it. The later attempt may belong to the worker that took the job
+   * first and was then delayed. But a wrong clock delays nothing, and gives no worker the right to take the job of another.
+   */
+  #mayTakeJob({ nodes, isClock }: Disturbance, before: readonly Operation[], later: Operation): boolean {
+    const holders = (isClock ? before : [...before, later]).map(({ node }) => node);
+    if (nodes === undefined || holders.some((node) => !this.#nodes.has(node))) return true;
+    return nodes.some((node) => holders.includes(node) || !this.#workers.has(node));
+  }
+
+  /** Reports an anomaly unless a worker may have lost the job before the attempt started. Returns whether it is a violation. */
+  #reportUnlessLost(
+    found: Anomaly,
+    life: Life,
+    { callTime }: Operation,
+    isCause: (fault: Disturbance) => boolean,
+  ): boolean {
+    if (this.#mayHaveExpired(life, callTime)) {
+      if (this.#faultsDuring(life, callTime, this.#promises.within).length === 0) this.#doubts.push(found);
+      return false;
+    }
+    if (this.#faultsDuring(life, callTime).some(isCause)) return false;
+    this.#anomalies.push(found);
+    return true;
+  }
+
+  /** A lease cannot begin before its job is added. */
+  #mayHaveExpired({ add }: Life, time: number): boolean {
+    return time >= add.callTime + (this.#promises.lease - CLOCK_ERROR_MS) * NS_PER_MS;
+  }
+
+  /** The faults between the addition of a job, or `beforeMs` earlier, and a time. */
+  #faultsDuring({ add }: Life, until: number, beforeMs = AFTEREFFECT_MS): Disturbance[] {
+    return this.#faults.filter(({ from, to }) => from <= until && to >= add.callTime - beforeMs * NS_PER_MS);
+  }
+
+  #checkStarts(life: Life): void {
+    const { id, add, attempts } = life;
+    const cancel = bindingCancelOf(life);
+    for (const attempt of attempts) {
+      const due = this.#dueAfter(life, attempt, attempt.callTime);
+      if (due) {
+        const explanation = `${started(attempt)}, although ${due.why}.`;
+        this.#anomalies.push(anomalyOf('early job', id, [add, due.cause], attempt, explanation));
+        return;
+      }
+      const waiting = cancel && this.#dueAfter(life, attempt, cancel.returnTime);
+      if (cancel && waiting) {
+        const explanation = `${started(attempt)}, although it had been cancelled${atTime(cancel.returnTime)}. No worker can have taken it before that, because ${waiting.why}.`;
+        this.#anomalies.push(
+          anomalyOf('cancelled job ran', id, [add, waiting.cause, cancel], attempt, explanation),
+        );
+        return;
+      }
+    }
+  }
+
+  /** The reason why the queue cannot have handed out a job for this attempt until `time`, if there is one. */
+  #dueAfter(life: Life, attempt: Operation, time: number): { cause: Operation; why: string } | undefined {
+    const { add, delay = 0, attempts } = life;
+    const { repeats, backoff } = this.#promises;
+    const isBefore = (since: number, ms: number): boolean =>
+      time < since + Math.max(0, ms - CLOCK_ERROR_MS) * NS_PER_MS;
+    if (
+      isBefore(add.callTime, delay) &&
+      !this.#faultsDuring(life, attempt.callTime).some(({ isClock }) => isClock)
+    )
+      return {
+        cause: add,
+        why: `it was added${atTime(add.callTime)} with a delay of ${duration(delay * NS_PER_MS)}`,
+      };
+
+    const failed = attempts.findLast((one) => one.output === 'failed' && one.return < attempt.call);
+    if (failed === undefined || !isBefore(failed.returnTime, backoff)) return undefined;
+    if (repeats === 'any' || this.#mayHaveExpired(life, time) || this.#faultsDuring(life, time).length > 0)
+      return undefined;
+    const wait = backoff > 0 ? `, and a retry waits for ${duration(backoff * NS_PER_MS)}` : '';
+    return { cause: failed, why: `its previous attempt failed${atTime(failed.returnTime)}${wait}` };
+  }
+
+  /** Each job of a group is compared with the later job that started first, which has the fewest excuses. */
+  #checkOrder(members: readonly Life[]): void {
+    const startOf = (life: Life | undefined): number => life?.attempts[0]?.call ?? Infinity;
+    const earlierOf = (a: Life | undefined, b: Life | undefined): Life | undefined =>
+      startOf(a) <= startOf(b) ? a : b;
+    /** Of the members from this index on, the one that started first. */
+    const firstFrom: (Life | undefined)[] = Array.from({ length: members.length + 1 });
+    for (let i = members.length - 1; i >= 0; i--) firstFrom[i] = earlierOf(members[i], firstFrom[i + 1]);
+
+    for (const [i, life] of members.entries()) {
+      const { id, add, group } = life;
+      let next = firstFrom[firstWhere(i, members.length, (j) => (members[j] as Life).add.call > add.return)];
+      for (let j = i + 1; members[j]?.add === add; j++) next = earlierOf(next, members[j]);
+      const success = successOf(life);
+      const start = next?.attempts[0];
+      if (!next || !start || !success || success.return < start.call) continue;
+      this.#seen.reordered++;
+      const when = next.add === add ? 'earlier in the same batch' : 'earlier';
+      const explanation = `${started(start)}, although ${id} was added to its group ${group} ${when}, and ${success.call > start.call ? `started only${atTime(success.callTime)}` : `finished only${atTime(success.returnTime)}`}.`;
+      const found = anomalyOf('reordered jobs', id, [add, next.add, success], start, explanation);
+      if (this.#promises.order === 'strict') this.#anomalies.push(found);
+      else this.#reportUnlessLost(found, life, start, () => true);
+    }
+  }
+
+  /**
+   * A job is lost if the queue has accepted another one long after it was due. The queue may only be slow if it was still finishing old
+   * jobs then. A wrong clock may have scheduled a job for the far future; `postponed` counts those.
+   */
+  #checkLosses(): { readonly reason?: string; readonly postponed: number } {
+    const lives = this.#lives;
+    const unfinished = unfinishedOf(lives);
+    if (unfinished.length > 0 && lives.every(({ attempts }) => attempts.length === 0))
+      return { reason: NO_ATTEMPT, postponed: 0 };
+    const withinNs = this.#promises.within * NS_PER_MS;
+    const last = lives.findLast(({ add }) => add.outcome === 'ok')?.add;
+    const now = last?.callTime ?? -Infinity;
+    const isOld = ({ add }: Life): boolean => add.callTime < this.#healedAt;
+    const isBusy = lives.some(
+      (life) => isOld(life) && (successOf(life)?.returnTime ?? -Infinity) > now - withinNs / 2,
+    );
+    let [waiting, postponed] = [0, 0];
+    for (const life of unfinished) {
+      const { id, add, delay = 0, attempts } = life;
+      const waited = now - Math.max(this.#healedAt, add.returnTime + delay * NS_PER_MS);
+      const isOverdue = waited >= withinNs;
+      // The job of a group also waits for the earlier ones.
+      const faults = life.group === undefined ? this.#faultsDuring(life, Infinity) : this.#faults;
+      if (!isOverdue && !isOld(life)) continue;
+      if (faults.some(({ isClock }) => isClock)) postponed++;
+      else if (!last || !isOverdue || isBusy) waiting++;
+      else {
+        this.#seen.lost++;
+        const fate =
+          attempts.length === 0
+            ? 'no worker started it'
+            : `it did not succeed in ${count(attempts.length, 'attempt')}, and was not tried again`;
+        const explanation = `The queue acknowledged ${id}${atTime(add.returnTime)}, but ${fate} in the ${duration(waited)} after it was due and all faults were healed.`;
+        this.#anomalies.push({ ...anomaly('lost job', [add, ...attempts], explanation), key: id });
+      }
+    }
+    if (waiting === 0) return { postponed };
+    const reason = `${count(waiting, 'job')} had not run when the test ended, but the queue may have needed more time; repeat the test with a lower rate, or allow more time with --with within=MS`;
+    return { reason, postponed };
+  }
+}
+
+const NO_ATTEMPT =
+  'no worker requested the URL of any job; see the output of the workers, and check that they can connect to this machine';
+
+/** The acknowledged jobs without a successful attempt, except those that may have been cancelled or replaced. */
+function unfinishedOf(lives: readonly Life[]): Life[] {
+  /** For each key, the latest event at which a job that has succeeded can have been added. */
+  const lastAdded = new Map<string | undefined, number>();
+  for (const life of lives)
+    if (life.key !== undefined && successOf(life))
+      lastAdded.set(life.key, Math.max(lastAdded.get(life.key) ?? -1, life.add.return));
+  return lives.filter(
+    (life) =>
+      life.add.outcome === 'ok' &&
+      !successOf(life) &&
+      (lastAdded.get(life.key) ?? -1) < life.add.call &&
+      life.cancels.every(({ outcome, output }) => outcome === 'fail' || output === false),
+  );
+}
+
+/** An anomaly in the life of a job, which shows in the attempt `impossible`. */
+function anomalyOf(
+  kind: string,
+  id: string,
+  causes: readonly Operation[],
+  impossible: Operation,
+  explanation: string,
+): Anomaly {
+  return { ...anomaly(kind, [...causes, impossible], explanation), key: id, impossible: impossible.id };
+}
+
+const workerOf = ({ node }: Operation): string => node ?? 'a worker';
+
+/** `worker2 started j17 at 1.250 s`. */
+const started = (attempt: Operation): string =>
+  `${workerOf(attempt)} started ${attempt.key}${atTime(attempt.callTime)}`;

@@ -1,0 +1,50 @@
+import type { Operation } from 'knossos-js';
+
+/** A job as the history records it, in the input of `add`. */
+export interface RecordedJob {
+  /** Unique in a run: `j17`. */
+  readonly id: string;
+  /** The job must not start until this many milliseconds after it was added. */
+  readonly delay?: number;
+  /** The job replaces a job with the same key that has not started yet. */
+  readonly key?: string;
+  /** The jobs of a group run one at a time, in the order in which they were added. */
+  readonly group?: string;
+}
+
+/** How Labrys answered an attempt. After `failed`, the worker's handler raises an error. */
+export type AttemptResult = 'done' | 'failed';
+
+/** Everything that a history says about one job. */
+export interface Life extends RecordedJob {
+  readonly add: Operation;
+  /** Its position in its batch, from 0. */
+  readonly position: number;
+  /** In the order in which they started. */
+  readonly attempts: Operation[];
+  readonly cancels: Operation[];
+}
+
+/** The lives of all jobs, in the order in which they were added. Takes linear time. */
+export function livesOf(history: Iterable<Operation>): Life[] {
+  const lives = new Map<unknown, Life>();
+  for (const operation of history) {
+    const { f, key, input } = operation;
+    if (f === 'attempt') lives.get(key)?.attempts.push(operation);
+    else if (f === 'cancel') lives.get(key)?.cancels.push(operation);
+    else
+      for (const [position, job] of (input as readonly RecordedJob[]).entries())
+        lives.set(job.id, { ...job, add: operation, position, attempts: [], cancels: [] });
+  }
+  return [...lives.values()];
+}
+
+/** The successful attempt that ended first. */
+export const successOf = ({ attempts }: Life): Operation | undefined =>
+  attempts.filter(({ output }) => output === 'done').toSorted((a, b) => a.return - b.return)[0];
+
+/** The cancel after which the job must not be handed out any more. It does not count if it may have overtaken the `add`. */
+export const bindingCancelOf = ({ add, cancels }: Life): Operation | undefined =>
+  cancels
+    .filter(({ output, call }) => output === true && call > add.return)
+    .toSorted((a, b) => a.return - b.return)[0];

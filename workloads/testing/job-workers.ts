@@ -1,0 +1,98 @@
+/** A correct job queue for simulated tests, and the workers that such tests need in place of nodes that send HTTP requests. */
+import type { Key } from 'knossos-js';
+import type { Call, ClientBinding } from '../../harness/client.ts';
+import type { Job } from '../jobs.ts';
+
+/** The options of the workload that {@link jobOperations} supports. */
+export const QUEUE_PROMISES = {
+  order: 'strict',
+  delay: 600,
+  keyed: 0.1,
+  fail: 0.2,
+  backoff: 200,
+  lease: 1000,
+  within: 4000,
+} as const;
+
+export interface StoredJob extends Job {
+  /** When the job may be handed out, in ms. While it is leased, that is the end of the lease. */
+  readonly due: number;
+  readonly isLeased: boolean;
+}
+
+/** The jobs of a queue in the order of adding, and the time in ms. Writing `null` removes a job. */
+export interface JobTable {
+  readonly now: number;
+  jobs(): readonly StoredJob[];
+  put(id: string, job: StoredJob | null): void;
+}
+
+/** The operations of a queue, each of which must run atomically. Workers call `take` and `finish`. */
+export const jobOperations = {
+  add(table: JobTable, _: Key, jobs: readonly Job[]): void {
+    const key = jobs[0]?.key;
+    for (const old of table.jobs())
+      if (key !== undefined && old.key === key && !old.isLeased) table.put(old.id, null);
+    for (const job of jobs) table.put(job.id, { ...job, due: table.now + (job.delay ?? 0), isLeased: false });
+  },
+  cancel(table: JobTable, id: Key): boolean {
+    if (table.jobs().some((job) => job.id === id && job.isLeased)) return false;
+    table.put(String(id), null);
+    return true;
+  },
+  take(table: JobTable): readonly StoredJob[] {
+    const all = table.jobs();
+    const isFirst = (job: StoredJob): boolean =>
+      job.group === undefined || all.find(({ group }) => group === job.group) === job;
+    const taken = all
+      .filter((job) => job.due <= table.now && isFirst(job))
+      .map((job) => ({ ...job, due: table.now + QUEUE_PROMISES.lease, isLeased: true }));
+    for (const job of taken) table.put(job.id, job);
+    return taken;
+  },
+  /** The end of the lease identifies the attempt, so a worker that has lost the job changes nothing. */
+  finish(table: JobTable, _: Key, [job, isDone]: readonly [StoredJob, boolean]): void {
+    if (table.jobs().some(({ id, due }) => id === job.id && due === job.due))
+      table.put(job.id, isDone ? null : { ...job, due: table.now + QUEUE_PROMISES.backoff, isLeased: false });
+  },
+};
+
+const POLL_MS = 100;
+
+/** Makes the clients of `jobs` at the given nodes work on jobs until they are closed. They must have all of {@link jobOperations}. */
+export function withWorkers(
+  binding: ClientBinding,
+  worksAt = (_node: string): boolean => true,
+): ClientBinding {
+  if (binding.workload !== 'jobs') return binding;
+  return {
+    ...binding,
+    async open(connection) {
+      const client = await binding.open(connection);
+      const { node, process, time, requestAs } = connection;
+      if (requestAs === undefined || !worksAt(node.name)) return client;
+      const closed = new AbortController();
+      const { signal } = closed;
+      const ask = async (f: string, value: unknown): Promise<unknown> => {
+        const call: Call = {
+          key: '',
+          value,
+          process,
+          session: { id: process, token: undefined },
+          answeredBy() {},
+          signal,
+        };
+        return client[f]?.(call).catch(() => undefined);
+      };
+      const run = async (job: StoredJob): Promise<void> =>
+        void (await ask('finish', [job, await requestAs(`worker${process}`, job.url)]));
+      const poll = async (): Promise<void> => {
+        if (signal.aborted) return;
+        time.after(POLL_MS, () => void poll());
+        for (const job of ((await ask('take', null)) ?? []) as StoredJob[]) void run(job);
+      };
+      time.after((process * 37) % POLL_MS, () => void poll());
+      return Object.assign({}, client, { [Symbol.asyncDispose]: async () => closed.abort() });
+    },
+  };
+}
