@@ -60,7 +60,10 @@ export async function run(words: readonly string[]): Promise<number> {
       '[tests...]',
       "the arguments of each `labrys test`, in quotes: 'raft -w set --nemesis kill' (default: as configured)",
     )
-    .option('--budget <duration>', 'repeat the tests with new seeds for this long (default: run each once)')
+    .option(
+      '--budget <duration>',
+      'time limit, until which the tests are repeated with new seeds (default: run each once)',
+    )
     .option(
       '--stop-on-violation',
       'with --budget: try no more seeds after the first violation that is not known',

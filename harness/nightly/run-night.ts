@@ -6,18 +6,19 @@ import { writeFailure } from '../support/inspect-error.ts';
 import { timeInName } from '../plan/run-id.ts';
 import { readTrend, type TrendLine } from '../report/trend/trend.ts';
 import { readConfig } from '../plan/load-config.ts';
+import { Scheduler, usableProcessors } from '../run/scheduler.ts';
 import { interrupts } from '../support/interrupt.ts';
 import { KeptRuns } from './keep/kept-runs.ts';
 import { NightRecord } from './campaign/night-record.ts';
 import { readTests } from './schedule/read-tests.ts';
-import { Searchers } from './schedule/search-seeds.ts';
+import { Budget } from './schedule/budget.ts';
 import { assignShards, type Shard } from './schedule/shards.ts';
 import { withNotifications, type Notify } from './notify/notify.ts';
 import { NightRun } from './schedule/night-run.ts';
 import { endNight, type EndOptions, type NightOutput, type NightResult } from './end-night.ts';
 
 export interface NightOptions extends EndOptions {
-  /** The tests are repeated with new seeds for this long. Default: each runs once. */
+  /** The time limit of the night, until which the tests are repeated with new seeds. Default: each runs once. */
   readonly budgetMs?: number;
   /** Try no more seeds after the first violation that is not known. */
   readonly stopOnViolation?: boolean;
@@ -59,6 +60,7 @@ async function runTests(
   print: (line: string) => void,
   notify?: Notify,
 ): Promise<NightResult> {
+  const budget = new Budget(options.budgetMs || undefined);
   const config = await readConfig(options.config);
   const lines = named.length > 0 ? named : (config.nightly ?? []);
   if (lines.length === 0)
@@ -67,7 +69,7 @@ async function runTests(
     });
   const name = timeInName(new Date());
   const date = Number(name.slice(0, 10).replaceAll('-', ''));
-  const { seed = date, budgetMs = 0, shrinkMs = 60_000, stopOnViolation = false, shard } = options;
+  const { seed = date, shrinkMs = 60_000, stopOnViolation = false, shard } = options;
   const results = resolve(options.results ?? 'results');
 
   const all = await readTests(lines, options);
@@ -86,18 +88,18 @@ async function runTests(
   const keep = options.keep && new KeptRuns(record, options.keep, (line) => print(escapeControls(line)));
 
   using interrupted = interrupts(print);
-  await using searchers = new Searchers(interrupted.stop);
+  await using scheduler = new Scheduler(usableProcessors(), { stop: interrupted.stop, kill: budget.overdue });
   const night = new NightRun({
     record,
     seed,
     seconds,
-    budgetMs,
+    budget,
     stopOnViolation,
     shrinkMs,
     keep,
     print,
     interrupted,
-    searchers,
+    scheduler,
   });
   await night.run(all.filter(({ test }) => shard === undefined || shards.get(test) === shard.number));
   const result = await endNight(record, await night.end(), notify);

@@ -4,27 +4,27 @@ import { createBirpc } from 'birpc';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
 import { needsNamespaces } from '../plan/select-runtime.ts';
 import { enterNamespace } from '../provision/local/enter-namespace.ts';
+import { marksNamed } from '../record/marks.ts';
 import type { Cluster } from '../runtime.ts';
 import { parseAddress } from '../support/sockets.ts';
 import { locatedMessage, locationOf } from '../support/source-location.ts';
 import { checkRun } from './check-run.ts';
 import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
 import type { Observer } from './run-test.ts';
-import { summarizeSwarm } from './search.ts';
 import { shrinkRun } from './shrink/shrink-run.ts';
 import { testSystem } from './test-system.ts';
-import { ThreadPolicy } from './thread-policy.ts';
+import { outcomeOf, ThreadPolicy } from './thread-policy.ts';
 import { tryOne } from './try-one.ts';
 
 const print = (): void => {};
-/** All seeds that this process tries are one search. */
-const threads = new ThreadPolicy();
-/** The policy for the tests of the parent's swarm. The parent confirms a violation. */
-const parentsThreads = new ThreadPolicy({ defersViolations: true });
+/** All tests that this process tries are one search. The parent confirms a violation. */
+const threads = new ThreadPolicy({ defersViolations: true });
 let lastTest: Promise<unknown> = Promise.resolve();
 /** While the parent may control its nodes. */
 let waiting: Cluster | undefined;
 let isTesting = false;
+/** Whether a test in memory is under way that has temporary files to remove. */
+let hasFiles = false;
 let isEnding = false;
 
 /** Do something that may have a cluster to remove before this process ends. */
@@ -34,10 +34,10 @@ function interruptibly<T>(work: () => Promise<T>): Promise<T> {
 }
 
 const functions: ChildFunctions = {
-  async test({ night, needsMap, processes, waitsForParent, ...test }) {
+  async test({ night, needsMap, selected, waitsForParent, ...test }) {
     // The parent has started this process there. If that failed, this throws the reason.
     if (await needsNamespaces(test)) enterNamespace();
-    const { folder, plan, result } = await interruptibly(() =>
+    const run = await interruptibly(() =>
       testSystem(
         test,
         {
@@ -49,17 +49,21 @@ const functions: ChildFunctions = {
           },
           beforeLoad: waitsForParent ? waitForParent : undefined,
         },
-        { night, needsMap, processes },
+        { night, needsMap, selected },
       ),
     );
-    return { folder, plan, result };
+    const { folder, plan, result, marks } = run;
+    const isCutShort = marksNamed(marks, 'interrupted').length > 0 && !outcomeOf(run).hasCrashed;
+    return { folder, plan, result, isCutShort };
   },
-  search: ({ limitMs, ...swarm }) => summarizeSwarm(swarm, threads, limitMs),
   tryTest({ isDistrusted, ...test }) {
-    if (isDistrusted) parentsThreads.distrust();
+    if (isDistrusted) threads.distrust();
     const reply = lastTest.then(async () => {
-      const { tried } = await tryOne(test, parentsThreads);
-      return { tried, isDistrusted: parentsThreads.isDistrusted };
+      if (isEnding) process.exit();
+      const { tried } = await tryOne(test, threads, () => (hasFiles = true)).finally(
+        () => (hasFiles = false),
+      );
+      return { tried, isDistrusted: threads.isDistrusted };
     });
     lastTest = reply.catch(() => {});
     return reply;
@@ -74,13 +78,15 @@ const functions: ChildFunctions = {
   },
   end() {
     isEnding = true;
+    if (hasFiles) return;
     // A run that has begun listens to this signal, and removes its cluster first.
     if (!isTesting || !process.emit('SIGHUP', 'SIGHUP')) process.exit();
   },
 };
 
 const parent = createBirpc<ParentFunctions, ChildFunctions>(functions, {
-  post: (message) => void process.send?.(message, () => isEnding && !isTesting && process.exit()),
+  post: (message) =>
+    void process.send?.(message, () => isEnding && !isTesting && !hasFiles && process.exit()),
   on: (receive) =>
     void process.on('message', (message: { readonly forwardTo?: string }, server) =>
       message.forwardTo === undefined ? receive(message) : forward(server as Server, message.forwardTo),

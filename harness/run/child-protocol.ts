@@ -4,21 +4,23 @@ import type { Plan } from '../record/plan.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
 import type { RunOptions } from './run-test.ts';
+import type { Selected } from './test-system.ts';
 import type { Tried } from './try-one.ts';
 
 export interface ChildFunctions {
-  /** See {@link testSystem}. With `waitsForParent`, it calls {@link ParentFunctions.beforeLoad}. */
+  /**
+   * See {@link testSystem}. With `waitsForParent`, it calls {@link ParentFunctions.beforeLoad}. `isCutShort` says that the
+   * run was interrupted before its history was complete, and that no node had crashed until then.
+   */
   test(
     request: Test &
       Pick<RunOptions, 'needsMap'> & {
         readonly night?: Plan['night'];
         readonly waitsForParent?: boolean;
-        readonly processes?: number;
+        readonly selected?: Selected;
       },
-  ): Promise<Judged>;
-  /** See {@link summarizeSwarm}. */
-  search(swarm: Test & { readonly limitMs?: number }): Promise<readonly Tried[]>;
-  /** Runs one test of a swarm, after those that were requested before. See {@link SwarmHelper}. */
+  ): Promise<Judged & { readonly isCutShort: boolean }>;
+  /** See {@link Searcher.tryTest}. */
   tryTest(
     request: Test & { readonly isDistrusted: boolean },
   ): Promise<{ readonly tried: Tried; readonly isDistrusted: boolean }>;

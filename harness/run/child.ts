@@ -23,8 +23,8 @@ const KEPT_CHARACTERS = 10_000;
 export interface ChildOptions extends Partial<ParentFunctions> {
   /** The runtime of the test that it will run. Default `local`. */
   readonly runtime: RuntimeName | undefined;
-  /** Each is passed on as a Ctrl-C. */
-  readonly interrupts?: Partial<Pick<Interrupts, 'stop' | 'abandon'>>;
+  /** `stop` and `abandon` are each passed on as a Ctrl-C. `kill` ends the process at once, so the caller must remove its leftovers. */
+  readonly interrupts?: Partial<Pick<Interrupts, 'stop' | 'abandon'>> & { readonly kill?: AbortSignal };
   /** Whether what the user's code prints appears in the output of this process. Default false. */
   readonly showsOutput?: boolean;
 }
@@ -59,6 +59,9 @@ export class Child implements AsyncDisposable {
     const interrupt = (): void => void child.kill('SIGINT');
     const signals = [interrupts.stop, interrupts.abandon];
     for (const signal of signals) signal?.addEventListener('abort', interrupt);
+    const kill = (): void => void child.kill('SIGKILL');
+    if (interrupts.kill?.aborted) kill();
+    interrupts.kill?.addEventListener('abort', kill);
     this.#ended = once(child, 'close')
       .then(
         ([code, signal]) => howEnded(code as number | null, signal as string | null),
@@ -66,6 +69,7 @@ export class Child implements AsyncDisposable {
       )
       .then((how) => {
         for (const signal of signals) signal?.removeEventListener('abort', interrupt);
+        interrupts.kill?.removeEventListener('abort', kill);
         const last = errorLine(stderr.split('\n'));
         const message = `the test’s process ${how} before it had a verdict${last === undefined ? '' : `: ${last}`}`;
         this.call.$close(new EnvironmentError(message));

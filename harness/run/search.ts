@@ -2,7 +2,7 @@
 import type { Test } from '../plan/command-line.ts';
 import { divideSwarm, isBudgetSpent } from '../plan/divide-swarm.ts';
 import { inOrder, type Helper } from '../support/in-order.ts';
-import { SwarmHelper } from './searchers.ts';
+import type { LentSearcher, Scheduler } from './scheduler.ts';
 import { ThreadPolicy, type TriedRun } from './thread-policy.ts';
 import { tryOne, type SwarmTest, type Tried } from './try-one.ts';
 
@@ -13,65 +13,53 @@ const TESTS_PER_HELPER = 8;
 
 export interface SearchOptions {
   readonly threads?: ThreadPolicy;
-  /** How many processes may run tests at once, this one included. Default 1. */
-  readonly processes?: number;
+  /** Runs the tests in place of this process, which then loads none of the user's files. */
+  readonly searcher?: LentSearcher;
+  /** Lends helpers on the processors that nothing else needs. Without it, the tests run one after another. */
+  readonly scheduler?: Scheduler;
 }
 
 /**
  * Yields the tests of a simulated swarm in their order, up to the first that has a violation or cannot start. Without `time`, it
- * ends when {@link isBudgetSpent}. Any other simulated test is a swarm of one. The tests and their results do not depend on `processes`.
+ * ends when {@link isBudgetSpent}. Any other simulated test is a swarm of one. The tests and their results do not depend on the
+ * number of helpers.
  */
 export async function* searchSwarm(
   { system, options: swarm }: Test,
-  { threads = new ThreadPolicy(), processes = 1 }: SearchOptions = {},
+  { threads = new ThreadPolicy(), searcher, scheduler }: SearchOptions = {},
 ): AsyncGenerator<SwarmTest> {
   const tests = divideSwarm(swarm).map((options): Test => ({ system, options }));
-  const helpers: SwarmHelper[] = [];
+  using helpers = new DisposableStack();
+  let helperCount = 0;
   /** The runs of this process until they are yielded. Keeping all would keep all their histories. */
-  const runs = new Map<Tried, TriedRun>();
-  let first: { readonly endedAt: number; readonly hasFiles: boolean } | undefined;
+  const runs = new Map<Tried, TriedRun | undefined>();
+  let firstEndedAt = Infinity;
 
   const run = async (index: number): Promise<Tried> => {
-    const test = await tryOne(tests[index] as Test, threads);
-    runs.set(test.tried, test.run);
-    first ??= { endedAt: performance.now(), hasFiles: test.tried.hasFiles };
-    return test.tried;
+    const test = tests[index] as Test;
+    const done: SwarmTest = searcher
+      ? { tried: await searcher.tryTest(test, threads) }
+      : await tryOne(test, threads);
+    runs.set(done.tried, done.run);
+    firstEndedAt = Math.min(firstEndedAt, performance.now());
+    return done.tried;
   };
   const areEnough = (done: readonly Tried[]): boolean =>
     done.some(({ endsSwarm }) => endsSwarm) ||
     (swarm.time === undefined && isBudgetSpent(done.map(({ work }) => work)));
   const recruit = (remaining: number): readonly Helper<Tried>[] => {
-    if (first === undefined || helpers.length > 0 || performance.now() < first.endedAt + ALONE_MS) return [];
-    const count = Math.min(processes - 1, Math.floor(remaining / TESTS_PER_HELPER));
-    while (helpers.length < count) helpers.push(new SwarmHelper(threads, first.hasFiles));
-    return helpers.map((helper) => (index) => helper.tryTest(tests[index] as Test));
+    const joining: Helper<Tried>[] = [];
+    if (performance.now() < firstEndedAt + ALONE_MS) return joining;
+    for (; (helperCount + 1) * TESTS_PER_HELPER <= remaining; helperCount++) {
+      const helper = helpers.use(scheduler?.helper());
+      if (helper === undefined) break;
+      joining.push((index) => helper.tryTest(tests[index] as Test, threads));
+    }
+    return joining;
   };
 
-  try {
-    for await (const tried of inOrder({ count: tests.length, run, areEnough, recruit })) {
-      yield { tried, run: runs.get(tried) };
-      runs.delete(tried);
-    }
-  } finally {
-    await Promise.all(helpers.map((helper) => helper[Symbol.asyncDispose]()));
+  for await (const tried of inOrder({ count: tests.length, run, areEnough, recruit })) {
+    yield { tried, run: runs.get(tried) };
+    runs.delete(tried);
   }
-}
-
-/**
- * {@link searchSwarm} for a caller in another process.
- *
- * @param limitMs no further test begins if it would probably end after this time. The first one always runs.
- */
-export async function summarizeSwarm(
-  swarm: Test,
-  threads: ThreadPolicy,
-  limitMs = Infinity,
-): Promise<readonly Tried[]> {
-  const began = performance.now();
-  const all: Tried[] = [];
-  for await (const { tried } of searchSwarm(swarm, { threads })) {
-    all.push(tried);
-    if (performance.now() - began + tried.tookMs > limitMs) break;
-  }
-  return all;
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { scratch } from '../../test/integration/labrys.ts';
 import type { Run } from './run-test.ts';
 import { searchSwarm } from './search.ts';
-import { SwarmHelper } from './searchers.ts';
+import { Searcher } from './searcher.ts';
 import { testSystem } from './test-system.ts';
 import { ThreadPolicy } from './thread-policy.ts';
 import { tryOne, type Tried } from './try-one.ts';
@@ -33,10 +33,12 @@ test('the tests of a swarm have the same results in a helper, which is given sev
     system: 'raft',
     options: { runtime: 'sim', nemesis: 'swarm', time: 8000, seed } as const,
   }));
-  const comparable = (tried: Tried): unknown => JSON.parse(JSON.stringify({ ...tried, tookMs: 0 }));
+  // The name of a run and the time of its check differ.
+  const comparable = ({ plan, result, ...tried }: Tried): unknown =>
+    JSON.parse(JSON.stringify({ ...tried, reproduce: plan.reproduce, sentence: result.sentence }));
   const threads = new ThreadPolicy();
-  await using helper = new SwarmHelper(threads, false);
-  const there = Promise.all(tests.map((one) => helper.tryTest(one)));
+  await using helper = new Searcher();
+  const there = Promise.all(tests.map((one) => helper.tryTest(one, threads)));
   const here: Tried[] = [];
   for (const one of tests) here.push((await tryOne(one, threads)).tried);
   expect((await there).map(comparable)).toEqual(here.map(comparable));

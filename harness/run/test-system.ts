@@ -9,10 +9,18 @@ import type { Result, RunVerdict } from '../record/result.ts';
 import { localCommand } from '../support/hints.ts';
 import { recordConfirmed, recordTest, type RecordedRun } from './record-test.ts';
 import type { Observer, RunOptions } from './run-test.ts';
+import { Scheduler } from './scheduler.ts';
 import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
 import { NO_TESTS, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TriedRun } from './thread-policy.ts';
+
+export interface TestSystemOptions extends Pick<Plan, 'night'>, Pick<RunOptions, 'needsMap'> {
+  /** How many processors a simulated swarm may use. Default 1. */
+  readonly processors?: number;
+  /** The test to record, if the caller has searched the swarm already. */
+  readonly selected?: Selected;
+}
 
 /**
  * Run a test, and record it in a folder. Of a simulated swarm, only the test that stands for all is recorded. On the runtime `local`,
@@ -21,18 +29,19 @@ import { ThreadPolicy, withReusedThreads, type TriedRun } from './thread-policy.
 export async function testSystem(
   test: Test,
   observer: Observer,
-  {
-    night,
-    needsMap,
-    processes,
-  }: Pick<Plan, 'night'> & Pick<RunOptions, 'needsMap'> & Pick<SearchOptions, 'processes'> = {},
+  { night, needsMap, processors = 1, selected: given }: TestSystemOptions = {},
 ): Promise<RecordedRun> {
   const began = performance.now();
   const { system, options } = test;
   const seeded = { system, options: { ...options, seed: seedOf(options) } };
   const threads = new ThreadPolicy({ defersViolations: true });
-  const select = async (): Promise<readonly [Selected, PreparedTest]> => {
-    const selected = await selectTest(seeded, { threads, processes }, observer.print);
+  if (given?.isDistrusted) threads.distrust();
+  const search = async (): Promise<Found> => {
+    await using scheduler = new Scheduler(processors);
+    using _thisProcess = await scheduler.reserve(1);
+    return await selectTest(seeded, { threads, scheduler }, observer.print);
+  };
+  const withPlan = async (selected: Found): Promise<readonly [Found, PreparedTest]> => {
     const prepared = await prepare(system, selected.options);
     const plan = {
       ...prepared.plan,
@@ -41,7 +50,7 @@ export async function testSystem(
     };
     return [selected, { ...prepared, plan }];
   };
-  let [selected, prepared] = await select();
+  let [selected, prepared] = await withPlan(given ?? (await search()));
   if (selected.verdict === 'violation' && threads.reusesThreads(prepared)) {
     const confirmed = await recordConfirmed(prepared, selected.violation, options, observer, {
       began,
@@ -52,7 +61,7 @@ export async function testSystem(
       'The test has another history in new threads than in reused ones. The swarm starts again, in new threads only.',
     );
     threads.distrust();
-    [selected, prepared] = await select();
+    [selected, prepared] = await withPlan(await search());
   }
   // Only a run in new threads may accuse the system.
   const isReused = selected.verdict === 'pass' && !selected.hasCrashed && threads.reusesThreads(prepared);
@@ -80,33 +89,43 @@ export async function testSystem(
 const isFailure = (verdict: RunVerdict | undefined): boolean =>
   verdict === 'violation' || verdict === 'could-not-run';
 
-/** A test, with its result if it has run in memory. */
-interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
+/** A test, with its result if it has run in memory. It can be sent to another process. */
+export interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
   readonly options: TestOptions;
   readonly sentence?: string;
   /** How many tests of the swarm have passed or shown a violation. */
   readonly decided?: number;
+  /** See {@link ThreadPolicy.isDistrusted}. */
+  readonly isDistrusted?: boolean;
+}
+
+interface Found extends Selected {
   /** Its run in memory, if that has shown a violation in this process. */
   readonly violation?: TriedRun | undefined;
 }
 
-async function selectTest(swarm: Test, search: SearchOptions, print: Print): Promise<Selected> {
+/** Searches a simulated swarm for the test that stands for all. Any other test is returned without running it. */
+export async function selectTest(
+  swarm: Test,
+  search: SearchOptions,
+  print: Print = () => {},
+): Promise<Found> {
   const tests = divideSwarm(swarm.options);
   if (tests.length === 1) return { options: tests[0] as TestOptions };
   // Without a time, the work that the tests take decides how many there are.
   const count = swarm.options.time === undefined ? '' : ` of ${tests.length}`;
-  const done: Required<Omit<Selected, 'swarm' | 'decided' | 'violation'>>[] = [];
+  const done: Required<Omit<Selected, 'swarm' | 'decided' | 'isDistrusted'>>[] = [];
   let totals = NO_TESTS;
   let violation: TriedRun | undefined;
   for await (const { tried, run } of searchSwarm(swarm, search)) {
-    const { options, verdict, hasCrashed, sentence, reproduce } = tried;
-    done.push({ options, verdict, hasCrashed, sentence });
+    const { options, verdict, hasCrashed, plan, result } = tried;
+    done.push({ options, verdict, hasCrashed, sentence: result.sentence });
     totals = withTest(totals, tried.figures);
     const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
     if (verdict === 'violation') violation = run;
-    else print(`${outcome} in test ${done.length}${count}: ${localCommand(reproduce)}`);
+    else print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
   }
   const decided = done.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation').length;
-  const recorded = { ...recordedOf(done), decided, violation };
+  const recorded = { ...recordedOf(done), decided, violation, isDistrusted: search.threads?.isDistrusted };
   return recorded.verdict === 'pass' ? { ...recorded, swarm: totals } : recorded;
 }

@@ -15,19 +15,14 @@ import { outcomeOf, type ThreadPolicy, type TriedRun } from './thread-policy.ts'
 export interface Tried extends Required<Outcome> {
   /** These options repeat the test alone, also if it is part of a swarm. */
   readonly options: TestOptions;
-  readonly reproduce: string;
-  readonly sentence: string;
-  readonly violation?: { readonly plan: Plan; readonly result: Result };
+  readonly plan: Plan;
+  readonly result: Result;
+  /** See {@link TriedRun.hasReused}. */
+  readonly hasReused: boolean;
   /** Whether it has a violation or could not start, so that no further test of its swarm runs. */
   readonly endsSwarm: boolean;
-  /** Whether its nodes wrote their output to a temporary folder. */
-  readonly hasFiles: boolean;
   readonly work: Work;
   readonly figures: SwarmFigures;
-  /** How long it took, in real time. */
-  readonly tookMs: number;
-  /** Of virtual time. */
-  readonly seconds: number;
   readonly elections: number;
   /** The name of each injected fault. */
   readonly faults: readonly string[];
@@ -42,21 +37,28 @@ export interface SwarmTest {
   readonly run?: TriedRun;
 }
 
-/** Prepares one simulated test, and runs it in memory. */
-export async function tryOne({ system, options }: Test, threads: ThreadPolicy): Promise<Required<SwarmTest>> {
-  const began = performance.now();
+/**
+ * Prepares one simulated test, and runs it in memory.
+ *
+ * @param onFiles called before the test runs, if its nodes will write their output to a temporary folder
+ */
+export async function tryOne(
+  { system, options }: Test,
+  threads: ThreadPolicy,
+  onFiles?: () => void,
+): Promise<Required<SwarmTest>> {
   const prepared = await prepare(system, options);
+  if (needsLogs(prepared)) onFiles?.();
   const run = await threads.tryTest(prepared);
-  const { plan, result, marks } = run;
+  const { plan, result, marks, hasReused } = run;
   const roles = marksNamed(marks, 'role');
   const tried: Tried = {
     ...outcomeOf(run),
     options,
-    reproduce: plan.reproduce,
-    sentence: result.sentence,
-    violation: result.verdict === 'violation' ? { plan, result } : undefined,
+    plan,
+    result,
+    hasReused,
     endsSwarm: result.verdict === 'violation' || run.failure !== undefined,
-    hasFiles: needsLogs(prepared),
     work: {
       events: run.events,
       elements: run.elements,
@@ -65,8 +67,6 @@ export async function tryOne({ system, options }: Test, threads: ThreadPolicy): 
       ofPrograms: prepared.system.simulation === undefined,
     },
     figures: figuresOf(run, prepared.faultKinds ?? []),
-    tookMs: performance.now() - began,
-    seconds: result.metrics.seconds,
     elections: roles.filter(({ details }) => details.role === 'leader').length,
     faults: injectedFaults(recordedFaults(marks)).map(({ name }) => name),
     states: statesOf(roles),

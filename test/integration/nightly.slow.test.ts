@@ -101,21 +101,32 @@ test('--stop-on-violation ends a search, and the violation appears again alone',
   expect(runs[0]?.searched.violations).toBeGreaterThan(0);
 }, 120_000);
 
-test('a budget that is spent cuts a swarm short, and leaves a violation as it is', async () => {
+test('when the budget ends, what hangs is killed, and the night reports exactly what it has judged', async () => {
   using folder = scratch();
-  const swarm = 'raft --runtime sim --nemesis swarm --seed 1';
-  const broken = `${join(import.meta.dirname, '../../examples/toykv/system.ts')} --runtime sim --time 2s --seed 1`;
-  const argv = ['nightly', swarm, broken, '--budget', '1ms', '--json', '--results', folder.path];
-  const { stdout, stderr } = await start(argv).finished;
-  const { runs } = JSON.parse(stdout) as { runs: Run[] };
-  expect(
-    runs.map(({ verdict, searched }) => [verdict === 'violation', searched.tests]),
-    stderr,
-  ).toEqual([
-    [true, 1],
-    [false, 1],
+  /** A night of a system that hangs while it is loaded, except in the first `loads` processes. */
+  async function night(name: string, loads: 0 | 1, more = '') {
+    const [system, results] = [join(folder.path, `${name}.mjs`), join(folder.path, name)];
+    writeFileSync(
+      system,
+      `import { mkdirSync } from 'node:fs';
+       export { default } from ${JSON.stringify(join(import.meta.dirname, '../../harness/kit/example/system.ts'))};
+       const isFirst = mkdirSync(${JSON.stringify(`${results}-loaded`)}, { recursive: true }) !== undefined;
+       if (!isFirst || ${loads} === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`,
+    );
+    const line = `${system} --runtime sim --time 2s --seed 1 ${more}`;
+    const { code, stdout } = await start(['nightly', line, '--budget', '15s', '--results', results]).finished;
+    return [code, stdout, readdirSync(results).filter((run) => existsSync(join(results, run, 'plan.json')))];
+  }
+  const nights = [night('none', 0), night('pass', 1), night('violation', 1, '--bug backup-reads')];
+  expect(await Promise.all(nights)).toEqual([
+    [3, expect.stringMatching(/has no verdict\n.*budget of 15.0 s ended before this test had a verdict/), []],
+    [0, expect.stringMatching(/^The only test had the expected result\n.*\n +\d+ simulated test/), []],
+    [
+      3,
+      expect.stringMatching(/^1 possible violation.*\n.*To confirm it, run: .*violation\.mjs .*--seed \d+/),
+      [],
+    ],
   ]);
-  expect(readFileSync(join(folder.path, 'trend.jsonl'), 'utf8')).not.toMatch(/"(shrunk|replays)"/);
 }, 120_000);
 
 test('a harmless edit does not fix a violation, and removing the bug does', async () => {
@@ -160,7 +171,7 @@ test('a search whose process dies could not run', async () => {
      if (mkdirSync(${JSON.stringify(join(folder.path, 'loaded'))}, { recursive: true })) process.exit(1);`,
   );
   const results = join(folder.path, 'results');
-  const { code, runs } = await nightWith(results, `${system} --runtime sim --time 2s`, '--budget', '1s');
+  const { code, runs } = await nightWith(results, `${system} --runtime sim --time 2s`, '--budget', '5s');
   expect([code, runs[0]?.verdict]).toEqual([3, 'could-not-run']);
   expect(readFileSync(join(results, 'junit.xml'), 'utf8')).toContain('but not in the same way alone');
 }, 120_000);

@@ -5,7 +5,7 @@ import { parseOptions } from '../../plan/test-options.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { Observer } from '../../run/run-test.ts';
-import { simulationsAtOnce } from '../../run/searchers.ts';
+import { usableProcessors } from '../../run/scheduler.ts';
 import { testSystem } from '../../run/test-system.ts';
 import { RunPrinter } from '../print.ts';
 import { openProgressView } from '../progress-view.ts';
@@ -35,7 +35,7 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
         printer.withdraw();
       },
     },
-    { processes: simulationsAtOnce() },
+    { processors: usableProcessors() },
   );
   await printer.finish(run);
   const exitCode = exitCodes[run.result.verdict];

@@ -176,3 +176,18 @@ test('deleted runs stay in the trend, invalid lines are skipped, and the last ve
   expect(page).toMatch(/1 of 1 test\D*no verdict/);
   expect(page).toContain('toykv · register');
 });
+
+test('a run that the budget has cut short counts only if there is no other, but an unconfirmed violation always does', () => {
+  const [pass] = nights('p') as [TrendLine];
+  const late = (budgetEndedBefore: TrendLine['budgetEndedBefore']): TrendLine => ({
+    ...pass,
+    run: 'late',
+    verdict: 'could-not-run',
+    budgetEndedBefore,
+  });
+  const outcomeOf = (...lines: TrendLine[]) => campaignOf(lines).tests[0]?.nights[0]?.outcome;
+  expect(outcomeOf(pass, late('verdict'))).toBe('pass');
+  expect(outcomeOf(late('verdict'))).toBe('could-not-run');
+  expect(outcomeOf(pass, late('confirmation'))).toBe('could-not-run');
+  expect(headlineOf(campaignOf([pass, late('confirmation')])).text).toMatch(/^1 possible violation/);
+});

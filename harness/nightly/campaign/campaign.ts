@@ -146,10 +146,15 @@ function missingOf(plan: NightPlan, lines: readonly TrendLine[]): readonly strin
 function nightOf(night: string, runs: readonly TrendLine[], fresh: ReadonlySet<TrendLine>): Night {
   const severity = ({ verdict, known }: TrendLine): number =>
     known ? bySeverity.length - 1.5 : bySeverity.indexOf(verdict);
+  // A run that the budget has cut short says nothing about the system, so it counts only if there is no other.
+  const complete = runs.filter(({ budgetEndedBefore }) => budgetEndedBefore !== 'verdict');
+  const counted = complete.length > 0 ? complete : runs;
   // Of the passes, only the last one keeps its folder.
-  const [worst] = (runs.every(({ verdict }) => verdict === 'pass') ? runs.toReversed() : runs).toSorted(
-    (a, b) => severity(a) - severity(b) || Number(fresh.has(b)) - Number(fresh.has(a)),
-  ) as [TrendLine];
+  const [worst] = (
+    counted.every(({ verdict }) => verdict === 'pass') ? counted.toReversed() : counted
+  ).toSorted((a, b) => severity(a) - severity(b) || Number(fresh.has(b)) - Number(fresh.has(a))) as [
+    TrendLine,
+  ];
   const searched = runs.findLast((run) => run.searched)?.searched;
   return { night, outcome: outcomeOf(worst), worst, runs, searched };
 }

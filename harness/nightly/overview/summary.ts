@@ -1,4 +1,5 @@
 import type { Tone } from '../../report/headline.ts';
+import type { TrendLine } from '../../report/trend/trend.ts';
 import { html, type Html } from '../../report/markup/html.ts';
 import { formatCount, formatName, plural } from '../../report/format.ts';
 import {
@@ -89,11 +90,23 @@ export function headlineOf(campaign: Campaign): Headline {
     return failure(`No new violation, ${plural(still.length, 'unfixed violation')}`, still);
   const ran = lastNights(campaign).length + missing.length;
   if (ran === 0) return { text: 'No runs yet', tone: 'warn', detail: '“labrys test” starts one.' };
+  const outOfTime = (before: TrendLine['budgetEndedBefore']): readonly TrendLine[] =>
+    lastNights(campaign).flatMap(({ runs, worst }) =>
+      (before === 'verdict' ? [worst] : runs).filter((line) => line.budgetEndedBefore === before),
+    );
+  const unconfirmed = outOfTime('confirmation');
+  if (unconfirmed.length > 0)
+    return {
+      text: `${plural(unconfirmed.length, 'possible violation')}, not confirmed within the budget`,
+      tone: 'warn',
+      detail: unconfirmed[0]?.sentence,
+    };
   const undecided = changed('undecided').length + changed('could-not-run').length + missing.length;
   if (undecided > 0)
     return {
       text: `No violation, but ${formatCount(undecided)} of ${plural(ran, 'test')} ${undecided === 1 ? 'has' : 'have'} no verdict`,
       tone: 'warn',
+      detail: outOfTime('verdict')[0]?.sentence,
     };
   const accepted = changed('known').length;
   if (accepted > 0) return { text: `No new violation, ${plural(accepted, 'known violation')}`, tone: 'good' };

@@ -15,7 +15,12 @@ import { trendLine, type Replays, type TrendLine } from '../../report/trend/tren
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { divideSwarm, recordedOf } from '../../plan/divide-swarm.ts';
-import { simulationsAtOnce } from '../../run/searchers.ts';
+import { isSwarm } from '../../plan/parse.ts';
+import type { TestOptions } from '../../plan/test-options.ts';
+import type { Scheduler } from '../../run/scheduler.ts';
+import { selectTest, type Selected } from '../../run/test-system.ts';
+import { ThreadPolicy } from '../../run/thread-policy.ts';
+import { localCommand } from '../../support/hints.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { investigate } from '../origin/investigate.ts';
 import { removeRun, type KeptRuns } from '../keep/kept-runs.ts';
@@ -23,8 +28,8 @@ import { NightReports } from '../reports/night-reports.ts';
 import type { NightTest } from './read-tests.ts';
 import { removeIfFull } from '../../record/full-disk.ts';
 import { checkInterruptedRuns, runGuarded, type Ended, type TestRequest } from './run-guarded.ts';
-import { Search, type Searchers, type SeedTest } from './search-seeds.ts';
-import { sideBySide } from './side-by-side.ts';
+import type { Budget } from './budget.ts';
+import { Search, triedTests, type SeedTest, type Tried } from './search-seeds.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { runInTerminal } from '../reports/terminal.ts';
 
@@ -44,9 +49,9 @@ interface NightRequest {
   readonly seed: number;
   /** How long each test took, and is updated. */
   readonly seconds: Map<string, number>;
-  readonly budgetMs: number;
+  readonly budget: Budget;
   readonly stopOnViolation: boolean;
-  readonly searchers: Searchers;
+  readonly scheduler: Scheduler;
   readonly shrinkMs: number;
   readonly keep: KeptRuns | undefined;
   readonly print: (line: string) => void;
@@ -57,7 +62,9 @@ interface Job {
   readonly test: NightTest;
   readonly seed: number;
   /** These replace the options of a swarm, in order to record only one of its tests. */
-  readonly options?: SeedTest['options'];
+  readonly options?: TestOptions;
+  /** What the same test has shown in memory. The job records that, and may use the grace after the budget for it. */
+  readonly tried?: Tried;
   /** Its seed has shown a violation in an earlier night. */
   readonly isRepetition?: boolean;
   /** It ends a search, and only the second Ctrl-C interrupts it. */
@@ -74,12 +81,15 @@ interface Turn {
  * Runs the tests of a night. With a time budget, they are repeated with new seeds for as long as another run fits. Simulated tests
  * then run in processes that are kept, and only the seeds that are worth a folder are repeated as runs of their own.
  *
- * Only the first run of each test, and the recording of what a search has found, take place whether they fit into the budget or not.
+ * When the budget ends, no further run begins, and those under way are interrupted. What a search has found is recorded during the
+ * grace that follows, or else gets a line in the trend without a folder.
  */
 export class NightRun {
   readonly #reports: NightReports;
   readonly #request: NightRequest;
-  readonly #began = performance.now();
+  /** Aborted by the first Ctrl-C, or when the budget has ended. */
+  readonly #stop: AbortSignal;
+  readonly #threads = new ThreadPolicy();
   #tests: readonly NightTest[] = [];
   readonly #ended = new Set<string>();
   /** The runs that have ended. */
@@ -93,27 +103,29 @@ export class NightRun {
   readonly #last = new Map<string, TrendLine>();
   readonly #lastPass = new Map<string, TrendLine>();
   readonly #searches = new Map<NightTest, { search: Search; printedMs: number }>();
-  /** How many simulated tests can run at once. */
-  readonly #room = simulationsAtOnce();
+  /** The tests whose own process has refused their command line or their files. Another seed could help only a swarm. */
+  readonly #wrong = new Set<NightTest>();
   /** Whether `--stop-on-violation` has ended the search. */
   #isStopped = false;
 
   constructor(request: NightRequest) {
     this.#request = request;
+    this.#stop = AbortSignal.any([request.interrupted.stop, request.budget.spent]);
     this.#reports = new NightReports(request.record, request.print);
   }
 
   async run(tests: readonly NightTest[]): Promise<void> {
     this.#tests = tests;
     await this.#reports.write();
-    const { record, budgetMs } = this.#request;
+    const { record, budget } = this.#request;
     const { states } = await record.campaign();
     this.#earlier = new EarlierViolations(states.filter(({ last }) => last.night !== record.plan.night));
     const forEach = (some: readonly NightTest[], run: (test: NightTest) => Promise<unknown>): Promise<void> =>
       this.#take(some.values().map((test) => ({ test, run: () => run(test) })));
-    if (budgetMs > 0) {
+    if (budget.isLimited) {
       await this.#take(this.#turnsInBudget());
       await forEach([...this.#searches.keys()], (test) => this.#recordSearch(test));
+      await this.#noteTestsWithoutTime();
     } else {
       await forEach(tests, (test) => this.#runNewSeed(test));
       await forEach(tests, (test) => this.#confirmFixes(test));
@@ -122,11 +134,10 @@ export class NightRun {
 
   /** Take turns side by side. The iterator yields `undefined` while there is nothing to do. */
   #take(turns: Iterator<Turn | undefined, undefined>): Promise<void> {
-    return sideBySide(
+    return this.#request.scheduler.runAll(
       () => turns.next().value,
       ({ test }) => sizeOf(test),
-      this.#room,
-      async ({ run }) => void (await run()),
+      ({ run }) => run(),
     );
   }
 
@@ -162,17 +173,12 @@ export class NightRun {
     }
   }
 
-  get #elapsedMs(): number {
-    return performance.now() - this.#began;
-  }
-
   /** What is left of the budget, apart from the time that it will take to record the searches. Infinite without a budget. */
   get #remainingMs(): number {
-    const { budgetMs } = this.#request;
-    if (budgetMs === 0) return Infinity;
+    const { budget, scheduler } = this.#request;
     const recordings = [...this.#searches.values()].map(({ search }) => search.longestMs);
-    const sideBySideMs = recordings.reduce((sum, ms) => sum + ms, 0) / this.#room;
-    return budgetMs - this.#elapsedMs - Math.max(sideBySideMs, ...recordings);
+    const sideBySideMs = recordings.reduce((sum, ms) => sum + ms, 0) / scheduler.processors;
+    return budget.remainingMs - Math.max(sideBySideMs, ...recordings);
   }
 
   /** How long the last run of a test took. `undefined` if it has never run. */
@@ -182,9 +188,12 @@ export class NightRun {
   }
 
   #hasTimeForSeed(test: NightTest): boolean {
-    if (test.problem !== undefined || this.#isStopped || this.#request.interrupted.stop.aborted) return false;
+    if (test.problem !== undefined || this.#wrong.has(test) || this.#isStopped || this.#stop.aborted)
+      return false;
     // The duration of a new test is known when its first run has ended.
-    return this.#remainingMs > (isSimulated(test) ? 0 : (this.#runMs(test) ?? Infinity));
+    if (!isSimulated(test)) return this.#remainingMs > (this.#runMs(test) ?? Infinity);
+    // Until then, other seeds would only delay its first verdict on a busy machine. A swarm takes too long to wait for.
+    return this.#remainingMs > 0 && (this.#searchOf(test).search.longestMs > 0 || isDivided(test));
   }
 
   /**
@@ -202,45 +211,88 @@ export class NightRun {
   }
 
   async #runNewSeed(test: NightTest): Promise<TrendLine | undefined> {
-    if (this.#request.interrupted.stop.aborted) return undefined;
+    // A wrong command line takes no time.
+    if ((test.problem === undefined ? this.#stop : this.#request.interrupted.stop).aborted) return undefined;
     return this.#runJob({ test, seed: this.#nextSeed(test) });
   }
 
-  /** Try seeds of a simulated test for one turn. */
+  /** Try seeds of a simulated test for one turn. The first turn has one seed only, so that all tests get one soon. */
   async #search(test: NightTest): Promise<void> {
-    const { interrupted, print } = this.#request;
-    const until = this.#elapsedMs + TURN_MS;
-    if (interrupted.stop.aborted) return;
+    const { scheduler, print } = this.#request;
+    if (this.#stop.aborted) return;
     const state = this.#searchOf(test);
-    // It is not yet known how much time to keep for the recording, so the first swarm gets half of what is left. That of a
-    // seeded bug is never cut short, because the night fails if it misses the bug.
-    const firstLimitMs = test.options.bug === undefined ? this.#remainingMs / 2 : undefined;
-    await this.#trySeed(test, this.#seeds.has(test) ? this.#remainingMs : firstLimitMs);
-    while (this.#elapsedMs < until && this.#hasTimeForSeed(test))
-      await this.#trySeed(test, this.#remainingMs);
-    if (this.#elapsedMs < state.printedMs + PROGRESS_MS || !this.#hasTimeForSeed(test)) return;
-    state.printedMs = this.#elapsedMs;
+    const until = performance.now() + (this.#seeds.has(test) ? TURN_MS : 0);
+    if (state.search.longestMs > 0) await this.#trySeed(test);
+    // A swarm that must find a seeded bug gets all the time that it needs.
+    else if (test.options.bug !== undefined) await this.#trySeed(test, Infinity);
+    // It is not yet known how much time to keep for the recording, and the other tests need their share.
+    else
+      await this.#trySeed(test, this.#remainingMs / Math.max(2, this.#tests.length / scheduler.processors));
+    while (performance.now() < until && this.#hasTimeForSeed(test)) await this.#trySeed(test);
+    if (performance.now() < state.printedMs + PROGRESS_MS || !this.#hasTimeForSeed(test)) return;
+    state.printedMs = performance.now();
     print(escapeControls(`  ${shortName(test.test)}: ${describeSearch(state.search.searched)}`));
     // So the reports have the test, even if the night is killed.
     if (!this.#last.has(test.test)) await this.#recordSearch(test);
   }
 
   #searchOf(test: NightTest): { readonly search: Search; printedMs: number } {
-    const state = this.#searches.get(test) ?? { search: new Search(), printedMs: 0 };
+    const state = this.#searches.get(test) ?? { search: new Search(), printedMs: performance.now() };
     this.#searches.set(test, state);
     return state;
   }
 
-  /** Simulate the next seed in memory. If it shows something new, `labrys test` repeats the test that does. */
-  async #trySeed(test: NightTest, limitMs: number | undefined): Promise<void> {
-    const { searchers, interrupted } = this.#request;
+  /**
+   * Simulate the next seed in memory. If it shows something new, `labrys test` repeats the test that does.
+   *
+   * @param limitMs a swarm begins no further test that would probably end after this time
+   */
+  async #trySeed(test: NightTest, limitMs = this.#remainingMs): Promise<void> {
     const seed = this.#nextSeed(test, { isSearched: true });
-    const tried = await searchers.try(test, seed, limitMs);
-    if (interrupted.stop.aborted || !this.#searchOf(test).search.add(seed, tried)) return;
-    const { verdict, options } = recordedOf(tried);
-    const line = await this.#runJob({ test, seed, options });
-    if (line?.verdict !== verdict && line?.verdict !== 'violation' && !interrupted.stop.aborted)
-      await this.#withoutRun({ test, seed }, dependsOnEarlierTests(seed));
+    const { search } = this.#searchOf(test);
+    const until = performance.now() + limitMs;
+    do {
+      const tests = await this.#simulate(test, seed, until);
+      if (tests.length === 0 || this.#request.interrupted.stop.aborted) return;
+      const tried = recordedOf(tests);
+      let line: TrendLine | undefined;
+      const job = { test, seed, tried, options: tried.options };
+      const isReal = await search.recordIfNew(tried, async () => {
+        line = await this.#recordFailure(job);
+        return !(tried.hasReused && line !== undefined && !isFailure(line));
+      });
+      if (isReal) search.add(seed, tests);
+      else this.#threads.distrust();
+      if (line !== undefined) await this.#followUp(job, line);
+      if (isReal) return;
+    } while (!this.#stop.aborted);
+  }
+
+  /** The tests of a seed that have ended in time. None if a swarm with a seeded bug was cut short, because that is no miss. */
+  async #simulate(test: NightTest, seed: number, until: number): Promise<readonly Tried[]> {
+    const { scheduler, budget } = this.#request;
+    using searcher = scheduler.searcher();
+    const tests: Tried[] = [];
+    let isCutShort = false;
+    for await (const tried of triedTests(test, seed, { threads: this.#threads, searcher })) {
+      const isKilled = tried.result === undefined && budget.overdue.aborted;
+      if (!isKilled) tests.push(tried);
+      if (!isKilled && isFailure(tried)) break;
+      isCutShort = isKilled || this.#stop.aborted || performance.now() + tried.tookMs > until;
+      if (isCutShort) break;
+    }
+    return isCutShort && test.options.bug !== undefined && isDivided(test) ? [] : tests;
+  }
+
+  /** Repeat a test that has failed in memory, in a new process and in new threads. Only that run may accuse the system. */
+  async #recordFailure(job: Job & SeedTest): Promise<TrendLine | undefined> {
+    const { tried, seed } = job;
+    const line = await this.#record(job);
+    if (line === undefined || this.#request.interrupted.stop.aborted || line.budgetEndedBefore) return line;
+    const isExplained = tried.hasReused && !isFailure(line);
+    if (line.verdict !== tried.verdict && line.verdict !== 'violation' && !isExplained)
+      this.#withoutRun(job, dependsOnEarlierTests(seed));
+    return line;
   }
 
   /** Record the test that stands for those without a violation, and the figures of the search. */
@@ -248,8 +300,17 @@ export class NightRun {
     const { representative } = this.#searchOf(test).search;
     // After the first Ctrl-C, this short run still takes place: without it, nothing would show what has passed.
     if (representative !== undefined && !this.#request.interrupted.abandon.aborted)
-      await this.#runJob({ test, ...representative, isLast: true });
+      await this.#runJob({ test, ...representative, options: representative.tried.options, isLast: true });
     this.#recordFigures(test);
+  }
+
+  /** Add a line for each test that the budget has left without one. */
+  async #noteTestsWithoutTime(): Promise<void> {
+    if (this.#request.interrupted.stop.aborted) return;
+    for (const test of this.#tests.filter((one) => !this.#last.has(one.test))) {
+      const job = { test, seed: this.#seeds.get(test) ?? this.#nextSeed(test) };
+      await this.#followUp(job, this.#outOfTime(job));
+    }
   }
 
   /** Add the figures of a test's search to its last line. */
@@ -268,7 +329,7 @@ export class NightRun {
         this.#earlier.absentFrom(test.test).some((one) => one.last.seed === seed);
       while (isAbsent() && this.#earlier.runsOf(test.test, seed) < (isExact(test) ? 1 : REPLAYS)) {
         const expectedMs = this.#runMs(test) ?? 0;
-        if (this.#request.interrupted.stop.aborted || this.#remainingMs < expectedMs) return;
+        if (this.#stop.aborted || this.#remainingMs < expectedMs) return;
         const line = await this.#runJob({ test, seed, options, isRepetition: true });
         if (line === undefined || line.verdict === 'could-not-run') return;
       }
@@ -297,29 +358,27 @@ export class NightRun {
           `  ${shortName(test.test)}: running ${plural(neededTests(), 'more test')} to see whether an earlier violation is fixed`,
         ),
       );
-    const until = this.#elapsedMs + CONFIRMATION_MS;
+    const until = performance.now() + CONFIRMATION_MS;
     // Undecided tests are no evidence. If most are, more of them do not help.
     for (let [seeds, decided] = [0, 0]; decided < neededTests() && seeds < 2 * neededTests(); seeds++) {
-      if (!canRun() || this.#elapsedMs > until) break;
+      if (!canRun() || performance.now() > until) break;
       if (isSimulated(test)) {
-        await this.#trySeed(test, until - this.#elapsedMs);
+        await this.#trySeed(test, until - performance.now());
         ({ decided } = this.#searchOf(test).search);
       } else if ((await this.#runNewSeed(test))?.verdict !== 'undecided') decided++;
     }
     this.#recordFigures(test);
   }
 
-  /** Run a test and record its result. Whatever fails costs only this test. */
   async #runJob(job: Job): Promise<TrendLine | undefined> {
-    const { record, interrupted, print } = this.#request;
-    const { test } = job.test;
-    const isFirst = !this.#ended.has(test);
-    let line: TrendLine | undefined;
-    try {
-      line = await this.#lineOf(job);
-    } catch (error) {
-      line = await this.#withoutRun(job, (error as Error).message);
-    }
+    const line = await this.#record(job);
+    return line && this.#followUp(job, line);
+  }
+
+  /** Run a test and record its result. Whatever fails costs only this test. */
+  async #record(job: Job): Promise<TrendLine | undefined> {
+    const { record } = this.#request;
+    const line = await this.#lineOf(job).catch((error: Error) => this.#withoutRun(job, error.message));
     if (line === undefined) return undefined;
     if (line.verdict === 'violation' && this.#request.stopOnViolation && !isKnown(line, record.plan))
       this.#isStopped = true;
@@ -327,8 +386,16 @@ export class NightRun {
     if (line.verdict === 'pass' && !job.isRepetition) this.#keepOnly(line);
     // The violation is in all reports before it is repeated.
     await this.#reports.write();
+    return line;
+  }
+
+  /** Repeat an unexpected violation and look for its origin, as far as there is time. Then print the result. */
+  async #followUp(job: Job, recorded: TrendLine): Promise<TrendLine> {
+    const { record, print } = this.#request;
+    const { test } = job.test;
+    let line = recorded;
     const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
-    if (line.verdict === 'violation' && !isExpected && !interrupted.stop.aborted) {
+    if (line.verdict === 'violation' && !isExpected && !this.#stop.aborted) {
       const replays =
         job.isRepetition || isExact(job.test)
           ? undefined
@@ -339,6 +406,9 @@ export class NightRun {
       );
       await this.#reports.write();
     }
+    const isFirst = !this.#ended.has(test);
+    // The verdict of the earlier runs stands.
+    if (line.budgetEndedBefore === 'verdict' && !isFirst) return line;
     this.#ended.add(test);
     this.#last.set(test, line);
     const progress = isFirst ? `  (${this.#ended.size} of ${this.#tests.length})` : '';
@@ -349,29 +419,36 @@ export class NightRun {
   /** Remove the folder of the previous pass of a test in this night. Its line in the trend remains. */
   #keepOnly(pass: TrendLine): void {
     const previous = this.#lastPass.get(pass.test);
+    if (!this.#runs.has(pass.run)) return;
     this.#lastPass.set(pass.test, pass);
+    if (previous !== undefined) this.#removeFolder(previous.run);
+  }
+
+  #removeFolder(run: string): void {
     const { record, print } = this.#request;
     // `--keep` may have removed it.
-    if (previous === undefined || !existsSync(join(record.results, previous.run))) return;
-    const problem = removeRun(record.results, previous.run);
+    if (!existsSync(join(record.results, run))) return;
+    const problem = removeRun(record.results, run);
     if (problem !== undefined) print(escapeControls(problem));
   }
 
   /** Run a test, and return its line in the trend. `undefined` if it was interrupted before it began. */
   async #lineOf(job: Job): Promise<TrendLine | undefined> {
     const { test, seed } = job;
-    const { record, interrupted, seconds } = this.#request;
+    const { record, interrupted, seconds, budget } = this.#request;
     const { results, plan } = record;
     if (test.problem !== undefined) return this.#withoutRun({ test, seed }, test.problem);
+    if (budget.overdue.aborted) return this.#outOfTime(job);
     const start = performance.now();
+    const selected = await this.#select(job);
+    if (job.tried === undefined && this.#stop.aborted) return undefined;
     const attempt = async (): Promise<Ended> => {
       await this.#makeRoom();
       const ended = await runGuarded({
         ...this.#requestOf(job),
         results,
         night: { name: plan.night, test: test.test, seed },
-        // A swarm gets the processors that no other test needs.
-        processes: Math.max(1, Math.floor(this.#room / this.#tests.length)),
+        selected,
         onViolation: () => void this.#reports.write(),
       });
       if (ended.run !== undefined) this.#runs.add(ended.run);
@@ -379,10 +456,14 @@ export class NightRun {
       return ended;
     };
     let ended = await attempt();
+    const isWrong = 'isWrong' in ended && ended.isWrong;
+    if (isWrong && !isSwarm(test.options.nemesis)) this.#wrong.add(test);
     // Once more, unless the command line is wrong. The result of a run that tested something is never replaced.
-    if (couldNotRun(ended) && !('isWrong' in ended && ended.isWrong) && !interrupted.stop.aborted)
-      ended = await attempt();
+    if (couldNotRun(ended) && !isWrong && !this.#stop.aborted) ended = await attempt();
     if (ended.run === undefined && interrupted.stop.aborted) return undefined;
+    // A process that is still loading ends with the first signal.
+    const isCutShort = ended.isCutShort || (ended.run === undefined && job.tried === undefined);
+    if (isCutShort && budget.spent.aborted) return this.#outOfTime(job, ended.run);
     seconds.set(test.test, (performance.now() - start) / 1000);
     if (ended.verdict === undefined) return this.#withoutRun({ test, seed }, ended.sentence, ended.run);
     // The run has written it, unless the disk was full.
@@ -393,13 +474,68 @@ export class NightRun {
     return line;
   }
 
-  #requestOf({ test, seed, options, isLast }: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
-    const { stop, abandon } = this.#request.interrupted;
+  /** The test that stands for a simulated swarm. `undefined` if the run has to find out by itself, as after a failure of the search. */
+  async #select({ test, seed, options, tried, isLast }: Job): Promise<Selected | undefined> {
+    const { scheduler } = this.#request;
+    const threads = this.#threads;
+    if (isLast && tried?.verdict === 'pass') {
+      const { verdict, result } = tried;
+      return {
+        options: tried.options,
+        verdict,
+        sentence: result?.sentence,
+        isDistrusted: threads.isDistrusted,
+      };
+    }
+    if (options !== undefined || !isDivided(test)) return undefined;
+    using searcher = scheduler.searcher();
+    const swarm = { system: test.system, options: { ...test.options, seed } };
+    return await selectTest(swarm, { threads, searcher, scheduler }).catch(() => undefined);
+  }
+
+  #requestOf({
+    test,
+    seed,
+    options,
+    tried,
+    isLast,
+  }: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
+    const { interrupted, budget } = this.#request;
+    const { abandon } = interrupted;
+    const stop = isLast ? abandon : tried ? interrupted.stop : this.#stop;
     return {
       system: test.system,
       options: options ?? { ...test.options, seed },
-      interrupts: { stop: isLast ? abandon : stop, abandon },
+      interrupts: { stop, abandon, kill: budget.overdue },
     };
+  }
+
+  /** Add the line of a job for which the budget was too short. If the test has a result in memory, the line says what that was. */
+  #outOfTime(job: Job, run?: string): TrendLine {
+    const { record, budget } = this.#request;
+    const { plan, result } = job.tried ?? {};
+    if (plan === undefined || result === undefined)
+      return this.#withoutRun(job, budget.tooShort, run, job.tried ? undefined : 'verdict');
+    if (run !== undefined) this.#removeFolder(run);
+    if (result.verdict === 'violation')
+      return this.#withoutRun(
+        job,
+        budget.unconfirmed(result.sentence, localCommand(plan.reproduce)),
+        `${this.#nameWithoutRun(job.test)}-${plan.seed}`,
+        'confirmation',
+      );
+    const night = { name: record.plan.night, test: job.test.test, seed: job.seed };
+    const line = {
+      ...trendLine({ ...plan, night }, result),
+      run: `${this.#nameWithoutRun(job.test)}-${plan.seed}`,
+    };
+    record.add(line);
+    return line;
+  }
+
+  #nameWithoutRun({ test }: NightTest): string {
+    const { night, tests } = this.#request.record.plan;
+    return `${night}-without-run-${tests.findIndex((one) => one.test === test)}`;
   }
 
   async #makeRoom(): Promise<void> {
@@ -409,15 +545,20 @@ export class NightRun {
   }
 
   /** Add a line for a test without a result. */
-  async #withoutRun({ test, seed }: Job, sentence: string, run?: string): Promise<TrendLine> {
+  #withoutRun(
+    { test, seed }: Job,
+    sentence: string,
+    run?: string,
+    budgetEndedBefore?: TrendLine['budgetEndedBefore'],
+  ): TrendLine {
     const { record } = this.#request;
-    const { night, tests } = record.plan;
+    const { night } = record.plan;
     // Only a run knows the name of a user's system.
     const earlier = record.read().findLast((line) => line.test === test.test);
     const none = { operations: 0, operationsPerSecond: 0, unknownRatio: 0, p50Ms: 0, p99Ms: 0, checkMs: 0 };
     const line: TrendLine = {
       format: 'labrys/trend@1',
-      run: run ?? `${night}-without-run-${tests.findIndex((one) => one.test === test.test)}`,
+      run: run ?? `${this.#nameWithoutRun(test)}${budgetEndedBefore ? `-${seed}` : ''}`,
       night,
       test: test.test,
       system: earlier?.system ?? systemName(test.system),
@@ -427,6 +568,7 @@ export class NightRun {
       seed,
       verdict: 'could-not-run',
       sentence,
+      budgetEndedBefore,
       ...none,
       seconds: 0,
       machine: '',
@@ -443,7 +585,7 @@ export class NightRun {
     let [violations, of] = [0, 0];
     while (of < REPLAYS && this.#remainingMs > (this.#runMs(job.test) ?? 0)) {
       const ended = await runGuarded({ ...this.#requestOf(job), results });
-      if (ended.verdict === undefined || this.#request.interrupted.stop.aborted) break;
+      if (ended.verdict === undefined || this.#stop.aborted) break;
       const { plan, result } = await readVerdict(join(results, ended.run));
       of++;
       const night = { name: '', test: job.test.test };
@@ -455,7 +597,8 @@ export class NightRun {
 
   /** Look for the origin of a violation, once a night for each test and signature, and add it to the run's report. */
   async #investigate(line: TrendLine, test: NightTest): Promise<void> {
-    const { record, interrupted: interrupts, shrinkMs } = this.#request;
+    const { record, interrupted, budget, shrinkMs } = this.#request;
+    const interrupts = { stop: this.#stop, abandon: interrupted.abandon, kill: budget.overdue };
     const keys = (line.signatures ?? []).map((signature) => `${line.test} ${signature}`);
     if (interrupts.stop.aborted || keys.every((key) => this.#investigated.has(key))) return;
     for (const key of keys) this.#investigated.add(key);
@@ -473,6 +616,12 @@ export class NightRun {
 
 const isSimulated = ({ options, problem }: NightTest): boolean =>
   options.runtime === 'sim' && problem === undefined;
+
+/** Whether it is a simulated swarm of several tests. */
+const isDivided = (test: NightTest): boolean => isSimulated(test) && divideSwarm(test.options).length > 1;
+
+const isFailure = ({ verdict }: Pick<Tried, 'verdict'>): boolean =>
+  verdict === 'violation' || verdict === 'could-not-run';
 
 /** Whether the same seed gives the same run, so that repeating it shows nothing new. */
 const isExact = ({ options }: NightTest): boolean => options.runtime === 'sim' || options.runtime === 'vm';

@@ -6,8 +6,11 @@ import { readPlan } from '../../record/plan-file.ts';
 import type { Plan } from '../../record/plan.ts';
 import type { Result } from '../../record/result.ts';
 import { workloadOf } from '../../run/check-run.ts';
-import { Child } from '../../run/child.ts';
+import { Child, type ChildOptions } from '../../run/child.ts';
 import { removeLeftovers } from '../../run/clean.ts';
+import type { Selected } from '../../run/test-system.ts';
+import { renderRun } from '../../report/report.ts';
+import { readVerdict } from '../../report/run-files.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { removeMessagesIfFull } from '../../record/full-disk.ts';
 
@@ -15,34 +18,37 @@ export interface TestRequest extends Test {
   readonly results: string;
   /** The night that the run is part of. */
   readonly night?: Plan['night'];
-  /** How many processes a simulated swarm may use. Default 1. */
-  readonly processes?: number;
+  /** See {@link TestSystemOptions.selected}. */
+  readonly selected?: Selected;
   /** Called as soon as a violation is in the trend. */
   readonly onViolation?: () => void;
-  readonly interrupts: Pick<Interrupts, 'stop' | 'abandon'>;
+  readonly interrupts: ChildOptions['interrupts'] & Pick<Interrupts, 'stop' | 'abandon'>;
 }
 
 /** How a test ended: with a result, which is in the run's folder, or without one, and why. */
-export type Ended =
-  | Result
-  | {
-      readonly run?: string;
-      readonly verdict?: undefined;
-      readonly sentence: string;
-      /** The command line, or a file that it names, is wrong. */
-      readonly isWrong?: boolean;
-    };
+export type Ended = (Result | WithoutResult) & {
+  /** The run was interrupted or killed before it had shown anything wrong. */
+  readonly isCutShort?: boolean;
+};
+
+interface WithoutResult {
+  readonly run?: string;
+  readonly verdict?: undefined;
+  readonly sentence: string;
+  /** The command line, or a file that it names, is wrong. */
+  readonly isWrong?: boolean;
+}
 
 /**
  * Run a test in a {@link Child}. If that dies, or cannot write its result, what it has left running is removed, and the history
- * that it has recorded is checked.
+ * that it has recorded is checked. After `interrupts.kill`, there is time for that only if the run has announced a violation.
  */
 export async function runGuarded({
   system,
   options,
   results,
   night,
-  processes,
+  selected,
   onViolation,
   interrupts,
 }: TestRequest): Promise<Ended> {
@@ -54,18 +60,46 @@ export async function runGuarded({
       onViolation,
       onStart: (name) => (run = name),
     });
-    const { result } = await child.call.test({ system, options: { ...options, results }, night, processes });
-    if (result.unconfirmed === undefined) return result;
+    const { result, isCutShort } = await child.call.test({
+      system,
+      options: { ...options, results },
+      night,
+      selected,
+    });
+    if (result.unconfirmed === undefined)
+      return { ...result, isCutShort: isCutShort && result.verdict !== 'violation' };
     return { run: result.run, sentence: 'The test was interrupted before its violation was confirmed.' };
   } catch (error) {
     if (!(error instanceof LabrysError)) throw error;
     const sentence = asOneLine(error.message, error.hint);
-    if (run === undefined) return { sentence, isWrong: error instanceof UsageError };
-    removeMessagesIfFull(join(results, run));
+    const isKilled = interrupts.kill?.aborted === true;
+    if (run === undefined) return { sentence, isWrong: error instanceof UsageError, isCutShort: isKilled };
+    const folder = join(results, run);
+    removeMessagesIfFull(folder);
     await removeLeftovers(run, { results, config: options.config });
-    const result = await checkHistory(join(results, run), interrupts, { isOwn: true }).catch(() => undefined);
-    return result?.verdict === 'violation' && result.unconfirmed === undefined ? result : { run, sentence };
+    const recorded = isKilled ? await recordedResult(folder) : undefined;
+    if (recorded !== undefined) return recorded;
+    const result =
+      isKilled && !hasAnnouncedViolation(folder)
+        ? undefined
+        : await checkHistory(folder, interrupts, { isOwn: true }).catch(() => undefined);
+    if (result?.verdict === 'violation' && result.unconfirmed === undefined) return result;
+    return { run, sentence, isCutShort: isKilled };
   }
+}
+
+/** The verdict of a run that was killed while it removed its cluster or wrote its report. */
+async function recordedResult(folder: string): Promise<Result | undefined> {
+  const { result } = (await readVerdict(folder).catch(() => undefined)) ?? {};
+  if (result === undefined || result.unconfirmed !== undefined) return undefined;
+  // If this fails, `labrys report` says why.
+  if (!existsSync(join(folder, 'index.html'))) await renderRun(folder).catch(() => {});
+  return result;
+}
+
+function hasAnnouncedViolation(folder: string): boolean {
+  const log = join(folder, 'run.log');
+  return existsSync(log) && readFileSync(log, 'utf8').includes('"message":"violation"');
 }
 
 /** Give a verdict to the runs of killed nights that had seen a violation while they went on, and have no result. */
@@ -76,11 +110,10 @@ export async function checkInterruptedRuns(
 ): Promise<void> {
   for (const run of readdirSync(results)) {
     const folder = join(results, run);
-    const log = join(folder, 'run.log');
-    if (existsSync(join(folder, 'result.json')) || !existsSync(log)) continue;
+    if (existsSync(join(folder, 'result.json'))) continue;
     try {
       const { night } = readPlan(folder);
-      if (night && !isRunning(night.name) && readFileSync(log, 'utf8').includes('"message":"violation"'))
+      if (night && !isRunning(night.name) && hasAnnouncedViolation(folder))
         await checkHistory(folder, interrupts, { isOwn: false });
     } catch {
       // The folder stays as it is, and `labrys check` says what is wrong with it.
@@ -94,11 +127,11 @@ export async function checkInterruptedRuns(
  */
 async function checkHistory(
   folder: string,
-  interrupts: TestRequest['interrupts'],
+  { stop, abandon }: TestRequest['interrupts'],
   { isOwn }: { readonly isOwn: boolean },
 ): Promise<Result | undefined> {
   if (!existsSync(join(folder, 'history.jsonl'))) return undefined;
-  await using child = new Child({ runtime: 'sim', interrupts });
+  await using child = new Child({ runtime: 'sim', interrupts: { stop, abandon } });
   const workload = isOwn ? workloadOf(readPlan(folder)) : undefined;
   return (await child.call.check({ folder, workload })).result;
 }

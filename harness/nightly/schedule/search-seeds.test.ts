@@ -3,10 +3,10 @@ import type { RunVerdict } from '../../record/result.ts';
 import { Search, type Tried } from './search-seeds.ts';
 
 const tried = (verdict: RunVerdict, ...signatures: string[]): Tried[] => [
-  { verdict, signatures, seconds: 1, elections: 0, faults: [], states: [], options: {}, tookMs: 1 },
+  { verdict, signatures, elections: 0, faults: [], states: [], options: {}, tookMs: 1 },
 ];
 
-test('only the first seed with each signature, and the first that could not run, are new', () => {
+test('only the first seed with each signature, and the first that could not run, are recorded', async () => {
   const search = new Search();
   const seeds = [
     tried('pass'),
@@ -16,14 +16,12 @@ test('only the first seed with each signature, and the first that could not run,
     tried('could-not-run'),
     tried('could-not-run'),
   ];
-  expect(seeds.map((tests, seed) => search.add(seed, tests))).toEqual([
-    false,
-    true,
-    false,
-    true,
-    true,
-    false,
-  ]);
+  const recorded: number[] = [];
+  for (const [seed, tests] of seeds.entries()) {
+    await search.recordIfNew(tests[0] as Tried, async () => recorded.push(seed) > 0);
+    search.add(seed, tests);
+  }
+  expect(recorded).toEqual([1, 3, 4]);
   expect(search.searched).toMatchObject({
     tests: 6,
     violations: 3,
@@ -31,6 +29,19 @@ test('only the first seed with each signature, and the first that could not run,
     seeds: [{ first: 0, count: 6 }],
     signatures: { a: 3, b: 1 },
   });
+});
+
+test('a violation that was an effect of reused threads does not hide another one with its signature', async () => {
+  const search = new Search();
+  const [violation] = tried('violation', 'a') as [Tried];
+  const recorded: boolean[] = [];
+  const answers = [false, true, true].map((isReal) =>
+    search.recordIfNew(violation, async () => (recorded.push(isReal), isReal)),
+  );
+  expect([await Promise.all(answers), recorded]).toEqual([
+    [false, true, true],
+    [false, true],
+  ]);
 });
 
 test('the last pass stands for a search, unless more than a fifth is undecided', () => {

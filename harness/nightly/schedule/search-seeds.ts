@@ -1,79 +1,51 @@
-import { jointVerdict, recordedOf, type Outcome } from '../../plan/divide-swarm.ts';
+import { jointVerdict, recordedOf } from '../../plan/divide-swarm.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';
 import type { Searched } from '../../report/trend/trend.ts';
-import { Child } from '../../run/child.ts';
+import { searchSwarm, type SearchOptions } from '../../run/search.ts';
 import type { Tried as TriedRun } from '../../run/try-one.ts';
 import type { NightTest } from './read-tests.ts';
 
-/** A simulated test that left no files, with the signatures of its violation. */
+/** A simulated test that left no files, with the signatures of its violation. It has no plan and no result if its process has failed. */
 export interface Tried
-  extends Pick<TriedRun, 'options' | 'tookMs' | 'seconds' | 'elections' | 'faults' | 'states'>, Outcome {
+  extends
+    Pick<TriedRun, 'options' | 'verdict' | 'elections' | 'faults' | 'states'>,
+    Partial<Pick<TriedRun, 'plan' | 'result' | 'hasCrashed' | 'hasReused'>> {
   readonly signatures: readonly string[];
+  /** How long it took, in real time. */
+  readonly tookMs: number;
 }
 
-const FAILED: Omit<Tried, 'options' | 'tookMs'> = {
-  verdict: 'could-not-run',
-  signatures: [],
-  seconds: 0,
-  elections: 0,
-  faults: [],
-  states: [],
-};
+const FAILED = { verdict: 'could-not-run', signatures: [], elections: 0, faults: [], states: [] } as const;
 
 /**
- * Processes that run simulated tests, one for each concurrent request. They are kept for the next request, because a new one
- * spends most of a test's time on loading and compiling code.
+ * Yields the tests that `labrys test` runs with this seed. See {@link recordedOf}. If the searcher fails, the last one is `could-not-run`.
+ * The time of the first test of a new searcher includes the start of its process.
  */
-export class Searchers implements AsyncDisposable {
-  readonly #idle: Child[] = [];
-  readonly #stop: AbortSignal;
-
-  /** @param stop ends the tests that are under way. They count as `could-not-run`, as do those whose process dies. */
-  constructor(stop: AbortSignal) {
-    this.#stop = stop;
-  }
-
-  /**
-   * The tests that `labrys test` runs with this seed. See {@link recordedOf}. The time of the first one includes the start of a process.
-   *
-   * @param limitMs a swarm is cut short after about this time
-   */
-  async try(
-    { system, options: given, test }: NightTest,
-    seed: number,
-    limitMs?: number,
-  ): Promise<readonly Tried[]> {
-    const began = performance.now();
-    const options = { ...given, seed };
-    const child = this.#idle.pop() ?? new Child({ runtime: 'sim', interrupts: { stop: this.#stop } });
-    try {
-      const tried = await child.call.search({ system, options, limitMs });
-      const startMs = performance.now() - began - tried.reduce((sum, { tookMs }) => sum + tookMs, 0);
-      this.#idle.push(child);
-      return tried.map(({ violation, tookMs, ...figures }, index) => ({
-        ...figures,
-        tookMs: index === 0 ? startMs + tookMs : tookMs,
-        signatures: violation
-          ? signaturesOf({ ...violation.plan, night: { name: '', test } }, violation.result)
-          : [],
-      }));
-    } catch {
-      // The recorded run with the same seed explains it.
-      await child[Symbol.asyncDispose]();
-      return [{ ...FAILED, options, tookMs: performance.now() - began }];
+export async function* triedTests(
+  { system, options: given, test }: NightTest,
+  seed: number,
+  search: SearchOptions,
+): AsyncGenerator<Tried> {
+  const options = { ...given, seed };
+  let began = performance.now();
+  try {
+    for await (const { tried } of searchSwarm({ system, options }, search)) {
+      const signatures = signaturesOf({ ...tried.plan, night: { name: '', test } }, tried.result);
+      yield { ...tried, signatures, tookMs: performance.now() - began };
+      began = performance.now();
     }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#idle.map((child) => child[Symbol.asyncDispose]()));
+  } catch {
+    // The recorded run with the same seed explains it.
+    yield { ...FAILED, options, tookMs: performance.now() - began };
   }
 }
 
-/** A seed of a night, with the options of the one test that stands for it. */
-export interface SeedTest extends Pick<Tried, 'options'> {
+/** A seed of a night, with the one test that stands for it. */
+export interface SeedTest {
   readonly seed: number;
+  readonly tried: Tried;
 }
 
 /** The results of one test's seeds. */
@@ -84,33 +56,50 @@ export class Search {
   readonly #signatures = new Map<string, number>();
   readonly #faults = new Map<string, number>();
   readonly #states = new Set<string>();
-  readonly #seen = new Set<string>();
+  /** For each signature, and for `could-not-run`: whether the run that records it first has shown it again. */
+  readonly #recorded = new Map<string, Promise<boolean>>();
   #crashed: SeedTest | undefined;
   #longestMs = 0;
   #seconds = 0;
   #elections = 0;
 
-  /** Count the tests of a seed. Returns whether it is the first to show some violation, or the first that could not run. */
-  add(seed: number, tests: readonly Tried[]): boolean {
+  /**
+   * Has `record` repeat a test with a folder, if it is the first to show some violation or the first that could not run. Resolves to
+   * false if that run has shown the failure to be an effect of reused threads, which `record` says by resolving to false.
+   */
+  async recordIfNew({ verdict, signatures }: Tried, record: () => Promise<boolean>): Promise<boolean> {
+    const kinds = verdict === 'could-not-run' ? [verdict] : signatures;
+    for (;;) {
+      const earlier = kinds.map((kind) => this.#recorded.get(kind));
+      if (earlier.includes(undefined)) break;
+      if ((await Promise.all(earlier)).every(Boolean)) return true;
+    }
+    const recording = record().then((isReal) => {
+      if (!isReal) for (const kind of kinds) this.#recorded.delete(kind);
+      return isReal;
+    });
+    for (const kind of kinds) this.#recorded.set(kind, recording);
+    return recording;
+  }
+
+  /** Count the tests of a seed. */
+  add(seed: number, tests: readonly Tried[]): void {
     this.#seeds.add({ first: seed, count: 1 });
     const hasFailed = tests.some(({ verdict }) => verdict === 'violation' || verdict === 'could-not-run');
-    for (const { verdict, seconds, elections, faults, states, signatures, options, tookMs } of tests) {
+    for (const tried of tests) {
+      const { verdict, result, elections, faults, states, signatures, tookMs } = tried;
       // A seed that has failed is recorded as such, and does not stand for the others.
-      if (!hasFailed) this.#lastTests.set(verdict, { seed, options });
-      // The time of a violation includes its confirmation.
-      if (verdict !== 'violation') this.#longestMs = Math.max(this.#longestMs, tookMs);
+      if (!hasFailed) this.#lastTests.set(verdict, { seed, tried });
+      this.#longestMs = Math.max(this.#longestMs, tookMs);
       for (const found of signatures) this.#signatures.set(found, (this.#signatures.get(found) ?? 0) + 1);
       this.#verdicts[verdict]++;
-      this.#seconds += seconds;
+      this.#seconds += result?.metrics.seconds ?? 0;
       this.#elections += elections;
       for (const name of faults) this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
       for (const state of states) this.#states.add(state);
     }
-    const { verdict, signatures, hasCrashed, options } = recordedOf(tests);
-    if (verdict === 'undecided' && hasCrashed) this.#crashed ??= { seed, options };
-    const { size } = this.#seen;
-    for (const found of verdict === 'could-not-run' ? [verdict] : signatures) this.#seen.add(found);
-    return this.#seen.size > size;
+    const tried = recordedOf(tests);
+    if (tried.verdict === 'undecided' && tried.hasCrashed) this.#crashed ??= { seed, tried };
   }
 
   /** The test that stands for all without a violation: the first with a crash, else the last one that passed, unless too many are undecided. */

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assignShards, parseShard } from './shards.ts';
-import { sideBySide } from './side-by-side.ts';
 
 test('every test is in one part, and no part is longer than the shortest by more than one test', () => {
   fc.assert(
@@ -26,23 +25,4 @@ test('every test is in one part, and no part is longer than the shortest by more
   );
   expect(parseShard('2/4')).toEqual({ number: 2, of: 4 });
   for (const wrong of ['0/4', '5/4', '2', '2/0', 'a/b']) expect(() => parseShard(wrong)).toThrow(/like 2\/4/);
-});
-
-test('jobs run side by side as far as there is room, and a large one alone', async () => {
-  const jobs = [1, 1, 1, 5, 1];
-  let [used, most] = [0, 0];
-  const seen: string[] = [];
-  await sideBySide(
-    () => jobs.shift(),
-    (size) => size,
-    2,
-    async (size) => {
-      used += Math.min(size, 2);
-      most = Math.max(most, used);
-      await new Promise((resolve) => setImmediate(resolve));
-      seen.push(`${size}`);
-      used -= Math.min(size, 2);
-    },
-  );
-  expect([most, seen.join('')]).toEqual([2, '11151']);
 });

@@ -80,6 +80,11 @@ export const TrendLine = record({
   derivedSeed: v.optional(number),
   verdict: RunVerdict,
   sentence: string,
+  /**
+   * The night's budget has ended before the test had a `verdict`, or before the `confirmation` of a violation that a search had seen.
+   * The verdict of such a line is `could-not-run`.
+   */
+  budgetEndedBefore: v.optional(oneOf('verdict', 'confirmation')),
   /** What was violated, see {@link signaturesOf}. Absent in old lines. */
   signatures: v.optional(list(string)),
   /** Every violation was listed as known when the night ended. */

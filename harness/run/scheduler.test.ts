@@ -1,0 +1,60 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { Scheduler, usableProcessors } from './scheduler.ts';
+
+const tick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+test('jobs begin in their order, and as soon as the processors that they need are free', async () => {
+  const jobs = fc.array(fc.record({ size: fc.integer({ min: 1, max: 6 }), ticks: fc.nat(4) }));
+  await fc.assert(
+    fc.asyncProperty(jobs, fc.integer({ min: 1, max: 4 }), async (all, processors) => {
+      const waiting = [...all];
+      const begun: typeof all = [];
+      const sizeOf = ({ size }: (typeof all)[number]): number => Math.min(size, processors);
+      let used = 0;
+      await new Scheduler(processors).runAll(
+        () => waiting.shift(),
+        ({ size }) => size,
+        async (job) => {
+          begun.push(job);
+          used += sizeOf(job);
+          expect(used).toBeLessThanOrEqual(processors);
+          for (let n = 0; n <= job.ticks; n++) await tick();
+          const next = all[begun.length];
+          if (next !== undefined) expect(used + sizeOf(next)).toBeGreaterThan(processors);
+          used -= sizeOf(job);
+        },
+      );
+      expect([begun, used]).toEqual([all, 0]);
+    }),
+  );
+});
+
+test('jobs that are known only when another one has ended are run, too', async () => {
+  const [waiting, ended] = [[1], [] as number[]];
+  await new Scheduler(2).runAll(
+    () => waiting.shift(),
+    () => 1,
+    async (job) => {
+      await tick();
+      ended.push(job);
+      if (job < 3) waiting.push(job + 1);
+    },
+  );
+  expect(ended).toEqual([1, 2, 3]);
+});
+
+test('no helper gets a processor that is taken, or that a job is waiting for', async () => {
+  const scheduler = new Scheduler(2);
+  const first = await scheduler.reserve(1);
+  const large = scheduler.reserve(2);
+  expect(scheduler.helper()).toBeUndefined();
+  first[Symbol.dispose]();
+  await large;
+  expect(scheduler.helper()).toBeUndefined();
+});
+
+test('each processor needs a gigabyte of free memory, except for the first', () => {
+  const gigabytes = [0.2, 2.5, 64];
+  expect(gigabytes.map((free) => usableProcessors(8, free * 2 ** 30))).toEqual([1, 2, 8]);
+});

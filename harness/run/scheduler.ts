@@ -1,0 +1,117 @@
+/** Shares the processors of the machine among the tests of a swarm or a night. */
+import { availableParallelism } from 'node:os';
+import type { ChildOptions } from './child.ts';
+import { Searcher } from './searcher.ts';
+
+/** The memory that a simulated test needs, with its check. */
+const TEST_BYTES = 2 ** 30;
+
+/**
+ * The number of processors for which there is enough free memory, and at least 1. Node takes the limits of a container into account
+ * for both.
+ */
+export const usableProcessors = (
+  processors = availableParallelism(),
+  freeBytes = process.availableMemory(),
+): number => Math.max(1, Math.min(processors, Math.floor(freeBytes / TEST_BYTES)));
+
+/** A searcher that its user has alone. Disposing returns it to the scheduler. */
+export interface LentSearcher extends Pick<Searcher, 'tryTest'>, Disposable {}
+
+/**
+ * Lets jobs run as far as there are processors, and owns the processes that simulate their tests. These are kept for the next job,
+ * because a new one spends seconds on loading and compiling code. Disposing ends them all.
+ */
+export class Scheduler implements AsyncDisposable {
+  readonly processors: number;
+  readonly #interrupts: ChildOptions['interrupts'];
+  readonly #searchers = new Set<Searcher>();
+  readonly #idle: Searcher[] = [];
+  #free: number;
+  /** The requests for processors that have to wait, in their order. */
+  readonly #waiting: { readonly count: number; readonly grant: () => void }[] = [];
+
+  /** @param interrupts those of the searchers. A test that is under way then rejects. */
+  constructor(processors = usableProcessors(), interrupts?: ChildOptions['interrupts']) {
+    this.processors = this.#free = processors;
+    this.#interrupts = interrupts;
+  }
+
+  /** Waits until `count` processors are free, and takes them until the result is disposed. Requests are granted in their order. */
+  async reserve(count: number): Promise<Disposable> {
+    await new Promise<void>((grant) => {
+      this.#waiting.push({ count, grant });
+      this.#release(0);
+    });
+    return { [Symbol.dispose]: () => this.#release(count) };
+  }
+
+  #release(count: number): void {
+    this.#free += count;
+    for (let [first] = this.#waiting; first && first.count <= this.#free; [first] = this.#waiting) {
+      this.#free -= first.count;
+      this.#waiting.shift();
+      first.grant();
+    }
+  }
+
+  /**
+   * Runs jobs in their order, as many at once as there are processors.
+   *
+   * @param next returns the next job, or undefined if there is none. It is called when a processor is free, and again whenever a job has ended.
+   * @param sizeOf how many processors a job takes. One that takes more than there are runs alone.
+   */
+  async runAll<Job>(
+    next: () => Job | undefined,
+    sizeOf: (job: Job) => number,
+    run: (job: Job) => Promise<unknown>,
+  ): Promise<void> {
+    const running = new Set<Promise<unknown>>();
+    for (;;) {
+      const reserved = new DisposableStack();
+      reserved.use(await this.reserve(1));
+      const job = next();
+      if (job === undefined) {
+        reserved.dispose();
+        if (running.size === 0) return;
+        await Promise.race(running);
+        continue;
+      }
+      reserved.use(await this.reserve(Math.min(this.processors, sizeOf(job)) - 1));
+      const ended = run(job).finally(() => {
+        running.delete(ended);
+        reserved.dispose();
+      });
+      running.add(ended);
+    }
+  }
+
+  /** A searcher for a job that has a processor already. */
+  searcher(): LentSearcher {
+    return this.#lend(0);
+  }
+
+  /** A searcher with a processor of its own, if there is one that no job needs. */
+  helper(): LentSearcher | undefined {
+    if (this.#free < 1 || this.#waiting.length > 0) return undefined;
+    this.#free--;
+    return this.#lend(1);
+  }
+
+  #lend(processors: number): LentSearcher {
+    const searcher = this.#idle.pop() ?? new Searcher(this.#interrupts);
+    this.#searchers.add(searcher);
+    const takeBack = (isAlive: boolean): void => {
+      if (isAlive) this.#idle.push(searcher);
+      this.#release(processors);
+    };
+    return {
+      tryTest: (test, threads) => searcher.tryTest(test, threads),
+      [Symbol.dispose]: () => searcher.whenIdle(takeBack),
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([...this.#searchers].map((searcher) => searcher[Symbol.asyncDispose]()));
+  }
+}
